@@ -416,6 +416,15 @@
 							</path>
 						</annotationProcessorPaths>
 					</configuration>
+					<executions>
+						<!-- Error Prone and NullAway check the source alone -->
+						<execution>
+							<id>default-testCompile</id>
+							<configuration>
+								<compilerArgs combine.self="override" />
+							</configuration>
+						</execution>
+					</executions>
 				</plugin>
 				<plugin>
 					<groupId>org.apache.maven.plugins</groupId>

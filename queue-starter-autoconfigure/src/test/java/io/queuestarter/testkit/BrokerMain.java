@@ -4,8 +4,6 @@ import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-import org.apache.kafka.common.Uuid;
-
 /**
  * Formats the data folder if it is new, and becomes a broker. Works with all versions of
  * Kafka that we support.
@@ -21,8 +19,8 @@ public final class BrokerMain {
 		if (!Files.exists(Path.of(args[1]))) {
 			// Ends its JVM.
 			Process format = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-					"-cp", System.getProperty("java.class.path"), "kafka.tools.StorageTool", "format", "-t",
-					Uuid.randomUuid().toString(), "-c", properties)
+					"-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"), "kafka.tools.StorageTool",
+					"format", "-t", args[2], "-c", properties)
 				.redirectErrorStream(true)
 				.redirectOutput(new File(properties).toPath().resolveSibling("format.log").toFile())
 				.start();

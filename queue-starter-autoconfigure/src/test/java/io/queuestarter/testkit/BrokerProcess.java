@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Uuid;
 import org.awaitility.Awaitility;
 
 /**
@@ -32,7 +33,10 @@ public final class BrokerProcess implements AutoCloseable {
 
 	private final String classPath;
 
-	private BrokerProcess(Path folder, int port, String classPath) {
+	private final String clusterId;
+
+	private BrokerProcess(Path folder, int port, String classPath, String clusterId) {
+		this.clusterId = clusterId;
 		this.folder = folder;
 		this.port = port;
 		this.classPath = classPath;
@@ -48,7 +52,12 @@ public final class BrokerProcess implements AutoCloseable {
 	 * The same with a class path that has another version of Kafka, and with properties.
 	 */
 	static BrokerProcess start(Path folder, String classPath, Map<String, String> properties) {
-		int port = freePort();
+		return start(folder, classPath, Uuid.randomUuid().toString(), freePort(), properties);
+	}
+
+	/** The same for one of the brokers of a cluster. */
+	static BrokerProcess start(Path folder, String classPath, String clusterId, int port,
+			Map<String, String> properties) {
 		int controller = freePort();
 		List<String> lines = new ArrayList<>(List.of("process.roles=broker,controller", "node.id=1",
 				"controller.quorum.voters=1@localhost:" + controller, "controller.listener.names=CONTROLLER",
@@ -63,11 +72,11 @@ public final class BrokerProcess implements AutoCloseable {
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);
 		}
-		return new BrokerProcess(folder, port, classPath);
+		return new BrokerProcess(folder, port, classPath, clusterId);
 	}
 
 	/** Below those that connections get, so that it is free again after a kill. */
-	private static int freePort() {
+	static int freePort() {
 		for (int attempt = 0; attempt < 100; attempt++) {
 			int port = ThreadLocalRandom.current().nextInt(20_000, 32_000);
 			try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
@@ -82,7 +91,8 @@ public final class BrokerProcess implements AutoCloseable {
 
 	private ChildJvm run() {
 		return ChildJvm.start(this.classPath, BrokerMain.class, this.folder.resolve("broker.log"),
-				List.of(this.folder.resolve("server.properties").toString(), this.folder.resolve("data").toString()));
+				List.of(this.folder.resolve("server.properties").toString(), this.folder.resolve("data").toString(),
+						this.clusterId));
 	}
 
 	/** Address of the broker. */

@@ -102,7 +102,6 @@ public final class QueueApp implements AutoCloseable {
 
 		Builder(List<Class<?>> beans) {
 			this.beans = new ArrayList<>(beans);
-			with("spring.kafka.bootstrap-servers", Broker.bootstrap());
 			// A consumer that closes waits for its last fetch.
 			with("spring.kafka.consumer.fetch-max-wait", "50ms");
 			with("kafka-queue.defaults.ledger.commit-interval", "50ms");
@@ -138,7 +137,12 @@ public final class QueueApp implements AutoCloseable {
 
 		/** Starts the application. */
 		public QueueApp start() {
-			if ("consumer".equals(this.properties.get("spring.kafka.consumer.properties.group.protocol"))) {
+			boolean isEmbedded = !this.properties.containsKey("spring.kafka.bootstrap-servers");
+			if (isEmbedded) {
+				with("spring.kafka.bootstrap-servers", Broker.bootstrap());
+			}
+			if (isEmbedded
+					&& "consumer".equals(this.properties.get("spring.kafka.consumer.properties.group.protocol"))) {
 				Assumptions.assumeTrue(Broker.hasConsumerProtocol(), "The broker has no group.protocol=consumer");
 			}
 			this.beans.add(0, (this.web == WebApplicationType.NONE) ? Plain.class : Web.class);
