@@ -35,7 +35,6 @@ import io.queuestarter.actuate.PayloadAccess;
 import io.queuestarter.actuate.QueueAudit;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.browse.LetterFilter;
-import io.queuestarter.jobs.ClusterLook;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.JobAction;
 import io.queuestarter.jobs.JobRequest;
@@ -49,7 +48,6 @@ import io.queuestarter.observe.QueueHealth;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueState;
 import io.queuestarter.queue.Queues;
-import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;
@@ -235,7 +233,7 @@ class AccessFaultTests {
 			assertThat(details(app, queue).get("pollProblem")).asString().contains(problem);
 			QueuesEndpoint.QueueDetail detail = Objects.requireNonNull(new QueuesEndpoint(app.bean(Queues.class),
 					app.bean(Doctor.class), app.bean(DeadLetterWatch.class), new QueueAudit((event) -> {
-					}), new PayloadAccess(Show.NEVER, Set.of(), List.of()), () -> new ClusterLook(Broker.admin()))
+					}), new PayloadAccess(Show.NEVER, Set.of(), List.of()))
 				.detail(queue, null));
 			assertThat(detail.pollProblem()).contains(problem);
 		});

@@ -14,6 +14,9 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
@@ -58,19 +61,20 @@ class ArchitectureTests {
 		Map.entry("handler", Set.of("", "context", "delivery", "dispatch", "outage", "log")),
 		Map.entry("inbox", Set.of("", "delivery")),
 		Map.entry("push", Set.of("")),
-		Map.entry("deadletter", Set.of("", "delivery", "handler", "log")),
+		Map.entry("cluster", Set.of("")),
+		Map.entry("deadletter", Set.of("", "cluster", "delivery", "handler", "log")),
 		Map.entry("settle", Set.of("", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "outage", "log")),
-		Map.entry("consumer", Set.of("", "context", "ledger", "delivery", "dispatch", "settle")),
-		Map.entry("queue", Set.of("", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "settle",
+		Map.entry("consumer", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "settle")),
+		Map.entry("browse", Set.of("", "cluster", "context", "ledger", "deadletter")),
+		Map.entry("queue", Set.of("", "cluster", "browse", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "settle",
 				"outage", "log", "consumer")),
-		Map.entry("browse", Set.of("", "context", "ledger", "deadletter")),
-		Map.entry("listener", Set.of("", "context", "delivery", "handler", "inbox", "browse", "consumer", "queue")),
-		Map.entry("jobs", Set.of("", "context", "ledger", "delivery", "dispatch", "deadletter", "browse", "queue")),
-		Map.entry("observe", Set.of("", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue")),
-		Map.entry("actuate", Set.of("", "context", "dispatch", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue", "observe")),
-		Map.entry("autoconfigure", Set.of("", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
+		Map.entry("listener", Set.of("", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "consumer", "queue")),
+		Map.entry("jobs", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "browse", "queue")),
+		Map.entry("observe", Set.of("", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue")),
+		Map.entry("actuate", Set.of("", "cluster", "context", "dispatch", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue", "observe")),
+		Map.entry("autoconfigure", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
 				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "push", "observe", "actuate")),
-		Map.entry("test", Set.of("", "delivery", "handler", "inbox", "deadletter", "consumer", "queue", "listener"))
+		Map.entry("test", Set.of("", "cluster", "delivery", "handler", "inbox", "deadletter", "consumer", "queue", "listener"))
 	// @formatter:on
 	);
 
@@ -82,6 +86,13 @@ class ArchitectureTests {
 
 	@ArchTest
 	static final ArchRule packagesAreFreeOfCycles = slices().matching(ROOT + ".(*)..").should().beFreeOfCycles();
+
+	@ArchTest
+	static final ArchRule onlyThePackageClusterHasKafkaClients = noClasses().that()
+		.resideOutsideOfPackage(ROOT + ".cluster..")
+		.should()
+		.dependOnClassesThat()
+		.belongToAnyOf(Admin.class, KafkaConsumer.class, KafkaProducer.class);
 
 	@ArchTest
 	static final ArchRule ledgerIsPureJava = classes().that()

@@ -167,7 +167,7 @@ public final class DeadLetterActions {
 			case "source" -> JobTarget.SOURCE;
 			default -> {
 				if (action == JobAction.REPLAY || queue.deadLetterTopics().contains(text)
-						|| !TOPIC.matcher(text).matches() || !this.jobs.exists(text)) {
+						|| !TOPIC.matcher(text).matches() || !queue.cluster().writtenTopics().state(text).exists()) {
 					throw new InvalidParameterException("target", text,
 							(action == JobAction.REPLAY) ? List.of("handler", "source") : List.of("handler", "source",
 									"an existing topic that is not a dead-letter topic of this queue"));

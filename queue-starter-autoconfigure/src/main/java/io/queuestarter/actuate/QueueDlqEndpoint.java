@@ -232,7 +232,7 @@ public class QueueDlqEndpoint {
 	}
 
 	private static LetterSource source(Queue queue) {
-		return new LetterSource(queue.deadLetterTopics(), queue.group());
+		return new LetterSource(queue.cluster(), queue.deadLetterTopics(), queue.group());
 	}
 
 	private static ContextRules rulesOf(Queue queue) {

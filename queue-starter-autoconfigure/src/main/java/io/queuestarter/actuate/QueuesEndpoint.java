@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
@@ -20,7 +19,6 @@ import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.OpenRecords;
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.dispatch.LimitReason;
-import io.queuestarter.jobs.ClusterLook;
 import io.queuestarter.jobs.GroupPartition;
 import io.queuestarter.observe.DeadLetterWatch;
 import io.queuestarter.observe.Doctor;
@@ -56,8 +54,6 @@ public class QueuesEndpoint {
 
 	private final PayloadAccess access;
 
-	private final Supplier<ClusterLook> cluster;
-
 	/**
 	 * Creates the endpoint.
 	 * @param queues the queues
@@ -65,16 +61,14 @@ public class QueuesEndpoint {
 	 * @param deadLetters provides the counts of unresolved dead letters
 	 * @param audit publishes audit events
 	 * @param access who may see keys and payloads
-	 * @param cluster reads consumer groups from the broker
 	 */
 	public QueuesEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
-			PayloadAccess access, Supplier<ClusterLook> cluster) {
+			PayloadAccess access) {
 		this.queues = queues;
 		this.doctor = doctor;
 		this.deadLetters = deadLetters;
 		this.commands = new QueueCommands(audit);
 		this.access = access;
-		this.cluster = cluster;
 	}
 
 	/**
@@ -97,7 +91,7 @@ public class QueuesEndpoint {
 	public @Nullable QueueDetail detail(@Selector String id, @Nullable Boolean group) {
 		return this.queues.find(id)
 			.map((queue) -> QueueDetail.of(queue, summary(queue), this.doctor.findings(queue),
-					Boolean.TRUE.equals(group) ? this.cluster.get().progress(queue.group()) : null))
+					Boolean.TRUE.equals(group) ? GroupPartition.all(queue.cluster(), queue.group()) : null))
 			.orElse(null);
 	}
 

@@ -34,16 +34,17 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.QueueMonitor;
 import io.queuestarter.browse.DeadLetterBrowser;
 import io.queuestarter.browse.LetterScanner;
+import io.queuestarter.cluster.Clusters;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.handler.AttemptObserver;
 import io.queuestarter.handler.JsonPayloads;
 import io.queuestarter.handler.OnDemandMessageConverter;
 import io.queuestarter.handler.TransactionGuard;
 import io.queuestarter.inbox.Inbox;
-import io.queuestarter.jobs.ClusterClients;
+import io.queuestarter.jobs.CommitRenewal;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.JobListener;
-import io.queuestarter.jobs.ResolvedKeeper;
 import io.queuestarter.listener.QueueDefinitions;
 import io.queuestarter.listener.QueueListenerContainerFactory;
 import io.queuestarter.listener.QueueSettingsSource;
@@ -53,6 +54,7 @@ import io.queuestarter.observe.Doctor;
 import io.queuestarter.observe.QueueSnapshots;
 import io.queuestarter.observe.QueuesHealth;
 import io.queuestarter.observe.SourceCheck;
+import io.queuestarter.queue.LogWatch;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.Queues;
 
@@ -116,10 +118,11 @@ public final class KafkaQueueAutoConfiguration {
 	QueueRuntime queueRuntime(ObjectProvider<ConsumerFactory<?, ?>> consumerFactories,
 			ObjectProvider<ProducerFactory<?, ?>> producerFactories, ObjectProvider<CircuitBreakerRegistry> breakers,
 			ObjectProvider<QueueCircuitKey> circuitKeys) {
-		Map<String, Object> connection = unique(consumerFactories).getConfigurationProperties();
+		ConsumerFactory<?, ?> consumers = unique(consumerFactories);
 		ProducerFactory<?, ?> producers = producerFactories.getIfUnique();
-		return new QueueRuntime(TimeSource.SYSTEM, connection,
-				(producers != null) ? producers.getConfigurationProperties() : Map.of(),
+		return new QueueRuntime(TimeSource.SYSTEM,
+				new Clusters(consumers::getConfigurationProperties,
+						(producers != null) ? producers::getConfigurationProperties : Map::of),
 				breakers.getIfUnique(CircuitBreakerRegistry::ofDefaults), circuitKeys.getIfUnique());
 	}
 
@@ -142,18 +145,18 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
-	DeadLetterJobs queueDeadLetterJobs(QueueRuntime runtime, KafkaQueueProperties properties,
-			ObjectProvider<JobListener> listeners) {
-		return new DeadLetterJobs(new ClusterClients(runtime), ManagementFactory.getRuntimeMXBean().getName(),
+	DeadLetterJobs queueDeadLetterJobs(KafkaQueueProperties properties, ObjectProvider<JobListener> listeners) {
+		return new DeadLetterJobs(KafkaCluster::newConsumer, ManagementFactory.getRuntimeMXBean().getName(),
 				properties.dlq().rules(), listeners.orderedStream().toList());
 	}
 
 	@Bean(initMethod = "start")
 	@Lazy(false)
 	@ConditionalOnMissingBean
+	// With the runtime as a parameter, the checks end before their clients close.
 	Doctor queueDoctor(Queues queues, QueueRuntime runtime, KafkaQueueProperties properties) {
-		return new Doctor(queues, new SourceCheck(runtime::admin), new BrokerLoadCheck(runtime::admin),
-				runtime.logWatch(), properties.doctor().settings());
+		return new Doctor(queues, new SourceCheck(), new BrokerLoadCheck(), new LogWatch(),
+				properties.doctor().settings());
 	}
 
 	@Bean
@@ -165,18 +168,26 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	DeadLetterBrowser queueDeadLetterBrowser(QueueRuntime runtime, KafkaQueueProperties properties) {
-		return new DeadLetterBrowser(() -> LetterScanner.open(runtime.consumerProperties(), runtime.time()::nanoTime),
-				runtime::admin, properties.dlq().search().settings(), runtime.time()::nanoTime);
+		return new DeadLetterBrowser((cluster) -> LetterScanner.open(cluster, runtime.time()::nanoTime),
+				properties.dlq().search().settings(), runtime.time()::nanoTime);
 	}
 
 	@Bean(initMethod = "start")
 	@Lazy(false)
 	@ConditionalOnMissingBean
-	DeadLetterWatch queueDeadLetterWatch(Queues queues, DeadLetterBrowser browser, KafkaQueueProperties properties,
-			QueueRuntime runtime) {
-		return new DeadLetterWatch(queues, browser,
-				new ResolvedKeeper(new ClusterClients(runtime), ManagementFactory.getRuntimeMXBean().getName()),
-				properties.metrics().validDlqDepthInterval());
+	DeadLetterWatch queueDeadLetterWatch(Queues queues, DeadLetterBrowser browser, KafkaQueueProperties properties) {
+		return new DeadLetterWatch(queues, browser, properties.metrics().validDlqDepthInterval());
+	}
+
+	@Bean
+	@Lazy(false)
+	@ConditionalOnMissingBean
+	CommitRenewal queueCommitRenewal(Queues queues, QueueRuntime runtime) {
+		CommitRenewal renewal = new CommitRenewal(ManagementFactory.getRuntimeMXBean().getName());
+		if (runtime.hasBroker()) {
+			queues.forEach((queue) -> renewal.add(queue, runtime.chores("renewal")));
+		}
+		return renewal;
 	}
 
 	@Bean

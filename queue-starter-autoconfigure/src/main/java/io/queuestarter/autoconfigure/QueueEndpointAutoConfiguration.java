@@ -23,13 +23,10 @@ import io.queuestarter.actuate.QueueJobsEndpoint;
 import io.queuestarter.actuate.QueueUiEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.browse.DeadLetterBrowser;
-import io.queuestarter.jobs.ClusterClients;
-import io.queuestarter.jobs.ClusterLook;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.Planner;
 import io.queuestarter.observe.DeadLetterWatch;
 import io.queuestarter.observe.Doctor;
-import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.Queues;
 
 /**
@@ -50,16 +47,16 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
 	QueuesEndpoint queuesEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
-			PayloadAccess access, QueueRuntime runtime) {
-		return new QueuesEndpoint(queues, doctor, deadLetters, audit, access, () -> new ClusterLook(runtime.admin()));
+			PayloadAccess access) {
+		return new QueuesEndpoint(queues, doctor, deadLetters, audit, access);
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
 	QueueDlqEndpoint queueDlqEndpoint(Queues queues, DeadLetterBrowser browser, KafkaQueueProperties properties,
-			PayloadAccess access, DeadLetterJobs jobs, QueueRuntime runtime, QueueAudit audit) {
-		Planner planner = new Planner(new ClusterClients(runtime), browser, jobs.rules());
+			PayloadAccess access, DeadLetterJobs jobs, QueueAudit audit) {
+		Planner planner = new Planner(browser, jobs.rules());
 		return new QueueDlqEndpoint(queues, browser, access,
 				new DeadLetterActions(queues, jobs, planner, audit, access, properties.dlq().validMergeRate()));
 	}

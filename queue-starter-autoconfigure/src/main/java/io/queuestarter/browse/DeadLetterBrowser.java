@@ -1,40 +1,40 @@
 package io.queuestarter.browse;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
-import org.jspecify.annotations.Nullable;
+import org.apache.kafka.common.acl.AclOperation;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.cluster.ClusterException;
+import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.cluster.TopicAdmin;
+import io.queuestarter.cluster.TopicState;
 
 /**
  * Searches dead letters. Read-only: it commits no offsets and joins no consumer group. At
  * most four calls read at once, each with its own consumer; the others wait. One idle
- * consumer is kept for reuse. The configured timeout applies to the wait and to the
- * search. <em>Thread-safe.</em>
+ * consumer per cluster is kept for reuse. The configured timeout applies to the wait and
+ * to the search. <em>Thread-safe.</em>
  */
 public final class DeadLetterBrowser implements AutoCloseable {
 
@@ -43,9 +43,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 
 	private static final int MOST_AT_ONCE = 4;
 
-	private final Supplier<LetterScanner> scanners;
-
-	private final Supplier<Admin> admin;
+	private final Function<KafkaCluster, LetterScanner> scanners;
 
 	private final SearchSettings settings;
 
@@ -55,21 +53,19 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	private final Semaphore free = new Semaphore(MOST_AT_ONCE);
 
 	/** Kept for the next call. */
-	private final AtomicReference<@Nullable LetterScanner> idle = new AtomicReference<>();
+	private final Map<KafkaCluster, LetterScanner> idle = new ConcurrentHashMap<>();
 
 	private volatile boolean closed;
 
 	/**
 	 * Creates a browser.
 	 * @param scanners opens a scanner
-	 * @param admin admin client that reads the resolved offsets
 	 * @param settings limits of a search
 	 * @param nanoTime clock for the timeout
 	 */
-	public DeadLetterBrowser(Supplier<LetterScanner> scanners, Supplier<Admin> admin, SearchSettings settings,
+	public DeadLetterBrowser(Function<KafkaCluster, LetterScanner> scanners, SearchSettings settings,
 			LongSupplier nanoTime) {
 		this.scanners = scanners;
-		this.admin = admin;
 		this.settings = settings;
 		this.nanoTime = nanoTime;
 	}
@@ -90,12 +86,12 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	 * @param view converts each match
 	 * @return the matches
 	 * @throws InvalidParameterException if the cursor does not belong to these topics
-	 * @throws BrowseException if the broker timed out or returned an error
+	 * @throws QueueException if the broker timed out or returned an error
 	 */
 	public <T> LetterPage<T> search(LetterSource source, LetterSearch search, LetterView<T> view) {
 		Map<TopicPartition, Long> cursor = (search.cursor() != null)
 				? LetterCursor.read(search.cursor(), source.topics()) : Map.of();
-		return read((scanner, deadline) -> {
+		return read(source.cluster(), (scanner, deadline) -> {
 			Map<TopicPartition, LetterLog> logs = logs(scanner, source, deadline);
 			logs.keySet().removeIf((partition) -> !search.filter().admits(partition));
 			ScanPlan plan = new ScanPlan(logs, search, cursor);
@@ -131,12 +127,12 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	 * @param offset offset in the partition
 	 * @param view converts the dead letter
 	 * @return the dead letter, or empty if the offset holds no record
-	 * @throws BrowseException if the broker timed out or returned an error
+	 * @throws QueueException if the broker timed out or returned an error
 	 */
 	public <T> Optional<T> find(LetterSource source, TopicPartition partition, long offset, LetterView<T> view) {
-		return read((scanner, deadline) -> {
+		return read(source.cluster(), (scanner, deadline) -> {
 			Map<TopicPartition, LetterLog> logs = logs(scanner,
-					new LetterSource(Set.of(partition.topic()), source.group()), deadline);
+					new LetterSource(source.cluster(), Set.of(partition.topic()), source.group()), deadline);
 			LetterLog log = logs.get(partition);
 			if (log == null || offset < log.span().start() || offset >= log.span().end()) {
 				return Optional.empty();
@@ -155,14 +151,20 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	}
 
 	/**
-	 * Summarizes the dead-letter topics of several queues. The timeout applies to the
-	 * whole call. If a source cannot be read, its overview contains the error.
+	 * Summarizes the dead-letter topics of several queues. The timeout applies to all
+	 * queues of a cluster together. If a source cannot be read, its overview contains the
+	 * error.
 	 * @param sources dead-letter topics by queue
 	 * @return one overview per source, in the same order
 	 */
 	public List<SourceOverview> overview(List<LetterSource> sources) {
-		return read(
-				(scanner, deadline) -> sources.stream().map((source) -> overview(scanner, source, deadline)).toList());
+		Map<LetterSource, SourceOverview> found = new HashMap<>();
+		sources.stream()
+			.collect(Collectors.groupingBy(LetterSource::cluster))
+			.forEach((cluster, own) -> found.putAll(read(cluster, (scanner, deadline) -> own.stream()
+				.distinct()
+				.collect(Collectors.toMap(Function.identity(), (source) -> overview(scanner, source, deadline))))));
+		return sources.stream().map((source) -> Objects.requireNonNull(found.get(source))).toList();
 	}
 
 	private SourceOverview overview(LetterScanner scanner, LetterSource source, Deadline deadline) {
@@ -179,7 +181,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 			}
 			return new SourceOverview(topics, null);
 		}
-		catch (BrowseException ex) {
+		catch (BrowseException | ClusterException ex) {
 			return new SourceOverview(topics, ex.getMessage());
 		}
 	}
@@ -188,13 +190,13 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	 * Counts the unresolved dead letters.
 	 * @param source topics to read
 	 * @return the count and the oldest timestamp
-	 * @throws BrowseException if the broker timed out or returned an error
+	 * @throws QueueException if the broker timed out or returned an error
 	 */
 	public LetterDepth depth(LetterSource source) {
 		if (isEmpty(source)) {
 			return new LetterDepth(0, null);
 		}
-		return read((scanner, deadline) -> {
+		return read(source.cluster(), (scanner, deadline) -> {
 			Map<TopicPartition, LetterLog> logs = logs(scanner, source, deadline);
 			long count = 0;
 			Instant oldest = null;
@@ -209,37 +211,33 @@ public final class DeadLetterBrowser implements AutoCloseable {
 		});
 	}
 
-	/** Most queues have no dead letters, and so need no consumer that looks for them. */
+	/**
+	 * Most queues have no dead letters, and so need no consumer that looks for them.
+	 * Neither do those that may not read them; this method throws then.
+	 */
 	private boolean isEmpty(LetterSource source) {
-		Deadline deadline = new Deadline(this.settings.timeout(), this.nanoTime);
-		Set<TopicPartition> partitions = partitions(source.topics(), deadline);
-		return offsets(partitions, OffsetSpec.earliest(), deadline)
-			.equals(offsets(partitions, OffsetSpec.latest(), deadline));
-	}
-
-	private Map<TopicPartition, Long> offsets(Set<TopicPartition> partitions, OffsetSpec which, Deadline deadline) {
-		Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
-		partitions.forEach((partition) -> specs.put(partition, which));
-		Map<TopicPartition, Long> offsets = new HashMap<>();
-		Map<TopicPartition, ListOffsetsResultInfo> found = get("offsets of " + partitions,
-				this.admin.get().listOffsets(specs).all(), deadline.remaining());
-		if (found != null) {
-			found.forEach((partition, info) -> offsets.put(partition, info.offset()));
+		TopicAdmin topics = source.cluster().topics().quietly().within(this.settings.timeout());
+		Collection<TopicState> states = topics.states(source.topics()).values();
+		List<TopicPartition> partitions = states.stream().flatMap((topic) -> topic.partitions().stream()).toList();
+		if (topics.offsets(partitions, OffsetSpec.earliest()).equals(topics.offsets(partitions, OffsetSpec.latest()))) {
+			return true;
 		}
-		return offsets;
+		states.forEach((topic) -> topic.require(AclOperation.READ));
+		source.cluster().groups().quietly().commits(Resolved.group(source.group()));
+		return false;
 	}
 
 	/**
 	 * Reuses the idle consumer, because Kafka's client logs dozens of lines per new
 	 * consumer. A consumer is closed after an error.
 	 */
-	private <T> T read(BiFunction<LetterScanner, Deadline, T> question) {
+	private <T> T read(KafkaCluster cluster, BiFunction<LetterScanner, Deadline, T> question) {
 		if (!isFreeBefore(new Deadline(this.settings.timeout(), this.nanoTime))) {
 			throw new BrowseException("Waited " + this.settings.timeout().toSeconds()
 					+ " s for other searches; at most " + MOST_AT_ONCE + " run at once", null);
 		}
 		try {
-			return readNow(question);
+			return readNow(cluster, question);
 		}
 		finally {
 			this.free.release();
@@ -256,14 +254,14 @@ public final class DeadLetterBrowser implements AutoCloseable {
 		}
 	}
 
-	private <T> T readNow(BiFunction<LetterScanner, Deadline, T> question) {
-		LetterScanner scanner = this.idle.getAndSet(null);
+	private <T> T readNow(KafkaCluster cluster, BiFunction<LetterScanner, Deadline, T> question) {
+		LetterScanner scanner = this.idle.remove(cluster);
 		if (scanner == null) {
-			scanner = this.scanners.get();
+			scanner = this.scanners.apply(cluster);
 		}
 		try {
 			T answer = question.apply(scanner, new Deadline(this.settings.timeout(), this.nanoTime));
-			if (this.idle.compareAndSet(null, scanner)) {
+			if (this.idle.putIfAbsent(cluster, scanner) == null) {
 				scanner = null;
 			}
 			return answer;
@@ -281,10 +279,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	@Override
 	public void close() {
 		this.closed = true;
-		LetterScanner last = this.idle.getAndSet(null);
-		if (last != null) {
-			last.close();
-		}
+		this.idle.keySet().stream().map(this.idle::remove).filter(Objects::nonNull).forEach(LetterScanner::close);
 	}
 
 	private static void readOldest(LetterScanner scanner, LetterSample sample, Deadline deadline) {
@@ -292,11 +287,16 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	}
 
 	private Map<TopicPartition, LetterLog> logs(LetterScanner scanner, LetterSource source, Deadline deadline) {
-		Map<TopicPartition, LogSpan> spans = scanner.spans(partitions(source.topics(), deadline), deadline.remaining());
+		// Asks the broker, because a consumer may have cached a deleted topic.
+		List<TopicPartition> partitions = source.cluster()
+			.topics()
+			.within(deadline.remaining())
+			.partitions(source.topics());
+		Map<TopicPartition, LogSpan> spans = scanner.spans(partitions, deadline.remaining());
 		// Read after the end offsets: records merged in between must not count as
 		// unresolved.
 		Map<TopicPartition, OffsetAndMetadata> commits = spans.isEmpty() ? Map.of()
-				: commits(Resolved.group(source.group()), deadline.remaining());
+				: source.cluster().groups().within(deadline.remaining()).commits(Resolved.group(source.group()));
 		Map<TopicPartition, LogSpan> now = isAnyBeyond(commits, spans)
 				? scanner.spans(spans.keySet(), deadline.remaining()) : spans;
 		Map<TopicPartition, LetterLog> logs = new HashMap<>();
@@ -312,45 +312,6 @@ public final class DeadLetterBrowser implements AutoCloseable {
 			OffsetAndMetadata commit = commits.get(entry.getKey());
 			return commit != null && commit.offset() > entry.getValue().end();
 		});
-	}
-
-	/** Asks the broker, because a consumer may have cached a deleted topic. */
-	private Set<TopicPartition> partitions(Set<String> topics, Deadline deadline) {
-		Set<TopicPartition> partitions = new HashSet<>();
-		this.admin.get().describeTopics(topics).topicNameValues().forEach((topic, answer) -> {
-			TopicDescription description = get("topic '" + topic + "'", answer, deadline.remaining());
-			if (description != null) {
-				description.partitions()
-					.forEach((partition) -> partitions.add(new TopicPartition(topic, partition.partition())));
-			}
-		});
-		return partitions;
-	}
-
-	private Map<TopicPartition, OffsetAndMetadata> commits(String group, Duration timeout) {
-		Map<TopicPartition, OffsetAndMetadata> commits = get("offsets of group '" + group + "'",
-				this.admin.get().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata(), timeout);
-		return (commits != null) ? commits : Map.of();
-	}
-
-	/** Returns null if the topic does not exist. */
-	private static <T> @Nullable T get(String question, KafkaFuture<T> answer, Duration timeout) {
-		try {
-			return answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-		}
-		catch (ExecutionException ex) {
-			if (ex.getCause() instanceof UnknownTopicOrPartitionException) {
-				return null;
-			}
-			throw new BrowseException("Could not read " + question + ": " + ex.getCause(), ex);
-		}
-		catch (TimeoutException | KafkaException ex) {
-			throw new BrowseException("Could not read " + question + ": " + ex, ex);
-		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-			throw new BrowseException("Interrupted while reading " + question, ex);
-		}
 	}
 
 }

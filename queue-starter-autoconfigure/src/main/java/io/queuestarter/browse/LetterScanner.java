@@ -5,10 +5,8 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -16,13 +14,13 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.cluster.KafkaCluster;
 
 /**
  * Reads dead-letter topics, all partitions in parallel. Its consumer joins no group and
@@ -33,9 +31,6 @@ public final class LetterScanner implements AutoCloseable {
 	private static final Duration POLL = Duration.ofMillis(200);
 
 	private static final Duration CLOSE = Duration.ofMillis(500);
-
-	/** Makes client ids unique: duplicate ids cause MBean conflicts. */
-	private static final AtomicLong NUMBER = new AtomicLong();
 
 	private final Consumer<byte[], byte[]> consumer;
 
@@ -48,42 +43,19 @@ public final class LetterScanner implements AutoCloseable {
 
 	/**
 	 * Opens a scanner.
-	 * @param properties consumer properties of the application
+	 * @param cluster cluster of the dead letters
 	 * @param nanoTime clock for timeouts
 	 * @return the scanner; the caller must close it
 	 */
-	public static LetterScanner open(Map<String, Object> properties, LongSupplier nanoTime) {
+	public static LetterScanner open(KafkaCluster cluster, LongSupplier nanoTime) {
 		try {
-			return new LetterScanner(
-					new KafkaConsumer<>(reader(properties), new ByteArrayDeserializer(), new ByteArrayDeserializer()),
+			return new LetterScanner(cluster.newConsumer(
+					Map.of(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 200)),
 					nanoTime);
 		}
 		catch (KafkaException ex) {
 			throw new BrowseException("Could not create the consumer for dead letters: " + ex.getMessage(), ex);
 		}
-	}
-
-	/**
-	 * Keeps the application's connection and isolation settings, but no group settings.
-	 */
-	static Map<String, Object> reader(Map<String, Object> consumer) {
-		Map<String, Object> properties = new HashMap<>(consumer);
-		properties.keySet()
-			.removeAll(List.of(ConsumerConfig.GROUP_ID_CONFIG, ConsumerConfig.GROUP_INSTANCE_ID_CONFIG,
-					ConsumerConfig.GROUP_PROTOCOL_CONFIG, ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG,
-					ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG,
-					ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG));
-		properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
-		properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
-		// Applies only if retention deletes records during the scan.
-		properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
-		properties.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 500);
-		properties.put(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1);
-		properties.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 200);
-		properties.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, 8 * 1024 * 1024);
-		properties.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, 1024 * 1024);
-		properties.put(ConsumerConfig.CLIENT_ID_CONFIG, "queue-dead-letter-reader-" + NUMBER.incrementAndGet());
-		return properties;
 	}
 
 	/**

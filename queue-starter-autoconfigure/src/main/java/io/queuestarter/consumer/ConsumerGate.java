@@ -38,7 +38,7 @@ public final class ConsumerGate implements InvocationHandler {
 
 	private @Nullable Object @Nullable [] subscription;
 
-	/** Number of side topics in the current subscription. */
+	/** Changes of the side topics that the current subscription includes. */
 	private int sideTopics;
 
 	/**
@@ -94,7 +94,7 @@ public final class ConsumerGate implements InvocationHandler {
 			case "subscribe" -> {
 				this.subscribe = method;
 				this.subscription = args;
-				this.sideTopics = this.queue.queue().sideTopics().readCount();
+				this.sideTopics = this.queue.queue().sideTopics().changes();
 			}
 			case "unsubscribe" -> this.queue.leave();
 			case "close" -> {
@@ -116,7 +116,7 @@ public final class ConsumerGate implements InvocationHandler {
 	 * Reports failed polls to the queue: the container retries some without any event.
 	 */
 	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) throws Throwable {
-		int current = this.queue.queue().sideTopics().readCount();
+		int current = this.queue.queue().sideTopics().changes();
 		if (current != this.sideTopics && this.subscribe != null) {
 			this.sideTopics = current;
 			pass(this.subscribe, this.subscription);

@@ -78,6 +78,14 @@ public interface ConsumerHost {
 	}
 
 	/**
+	 * Whether the pauses of operators were read.
+	 * @return {@code false} while no polled record may be dispatched or moved
+	 */
+	default boolean arePausesKnown() {
+		return true;
+	}
+
+	/**
 	 * A poll succeeded.
 	 * @param now current time
 	 */

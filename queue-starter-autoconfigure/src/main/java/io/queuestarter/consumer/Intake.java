@@ -73,6 +73,9 @@ public final class Intake {
 	/** Whether records of the highest priority are still to be fetched. */
 	private boolean highFirst;
 
+	/** Whether all polled records stay pending. */
+	private boolean isHeld;
+
 	/**
 	 * Whether all partitions are paused because too many records are buffered. Ends at
 	 * half the limit.
@@ -193,6 +196,7 @@ public final class Intake {
 		List<ConsumerRecord<byte[], byte[]>> below = old.letGo(offset);
 		old.ledger().advance();
 		OwnedPartition owned = begin(old.id(), old.assignment().progress().below(offset), null, old.life());
+		owned.assignment().queues().pause(old.assignment().queues().isPaused());
 		owned.add(below, this.time);
 		return owned;
 	}
@@ -205,7 +209,9 @@ public final class Intake {
 		for (OwnedPartition partition : this.busy) {
 			partition.advance();
 		}
-		admit();
+		if (!this.isHeld) {
+			admit();
+		}
 		int waiting = this.lanes.waiting();
 		this.full = this.full ? waiting > this.limits.records() / 2 : waiting >= this.limits.records();
 		for (OwnedPartition partition : this.busy) {
@@ -247,6 +253,14 @@ public final class Intake {
 	/** Buffers no more records of lower priorities until the highest has caught up. */
 	void highFirst(boolean isBehind) {
 		this.highFirst = isBehind;
+	}
+
+	void hold(boolean held) {
+		this.isHeld = held;
+	}
+
+	boolean isHeld() {
+		return this.isHeld;
 	}
 
 	/** Lower priorities use a quarter of the buffer, so the highest always has room. */

@@ -53,6 +53,9 @@ final class OwnedPartition {
 	/** Last commit that the broker acknowledged. */
 	private @Nullable OffsetAndMetadata committed;
 
+	/** Whether to commit even if nothing has changed. */
+	private boolean isRenewalDue;
+
 	/** Marks of commits without a response; the broker may hold any of them. */
 	private final Set<Long> unanswered = new HashSet<>();
 
@@ -241,7 +244,11 @@ final class OwnedPartition {
 		OffsetAndMetadata before = this.committed;
 		boolean isKnown = current != null && before != null && this.unanswered.isEmpty()
 				&& before.offset() == current.offset() && before.metadata().equals(current.metadata());
-		return isKnown ? null : current;
+		return (isKnown && !this.isRenewalDue) ? null : current;
+	}
+
+	void renew() {
+		this.isRenewalDue = true;
 	}
 
 	void sent(OffsetAndMetadata commit) {
@@ -250,6 +257,7 @@ final class OwnedPartition {
 
 	void acknowledged(OffsetAndMetadata commit) {
 		this.committed = commit;
+		this.isRenewalDue = false;
 		this.unanswered.clear();
 	}
 

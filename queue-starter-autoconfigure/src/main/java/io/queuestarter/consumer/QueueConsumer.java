@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -28,8 +29,8 @@ import io.queuestarter.settle.Relief;
 
 /**
  * The queue's side of one Kafka consumer: polls, commits and assigned partitions.
- * <em>Consumer thread only</em>, except {@link #views()}, {@link #records()} and
- * {@link #signal()}.
+ * <em>Consumer thread only</em>, except {@link #views()}, {@link #records()},
+ * {@link #renewCommits()} and {@link #signal()}.
  */
 /*
  * Records enter the ledger when the container passes them to the listener, not when poll
@@ -73,6 +74,9 @@ public final class QueueConsumer {
 	private final Handover handover;
 
 	private final Relief relief;
+
+	/** Set by any thread. */
+	private final AtomicBoolean isRenewalDue = new AtomicBoolean();
 
 	/** Polled, but not yet passed to the listener. */
 	private @Nullable ConsumerRecords<byte[], byte[]> handedOver;
@@ -127,6 +131,13 @@ public final class QueueConsumer {
 	 */
 	public List<OpenRecords> records() {
 		return this.views.records();
+	}
+
+	/**
+	 * Makes the next commit include all partitions, also unchanged ones. Thread-safe.
+	 */
+	public void renewCommits() {
+		this.isRenewalDue.set(true);
 	}
 
 	ConsumerHost queue() {
@@ -185,6 +196,8 @@ public final class QueueConsumer {
 			this.views.take();
 		}
 		this.retentionLoss.lookIfDue(now);
+		this.takeover.notePositions(this.positions);
+		awaitPauses();
 		this.intake.highFirst(this.queue.isRanked() && isHighestBehind());
 		this.intake.proceed();
 		this.relief.lookIfDue(this.intake.assignments(), now);
@@ -192,6 +205,15 @@ public final class QueueConsumer {
 			commit(now);
 		}
 		this.views.takeIfDue();
+	}
+
+	/** Keeps polled records pending until the pauses of operators are applied. */
+	private void awaitPauses() {
+		boolean areKnown = this.queue.arePausesKnown();
+		if (areKnown && this.intake.isHeld()) {
+			this.views.take();
+		}
+		this.intake.hold(!areKnown);
 	}
 
 	/** Whether records of the highest priority can still be fetched. */
@@ -295,10 +317,14 @@ public final class QueueConsumer {
 		this.intake.reached(this.positions.after(records));
 		startedOver.forEach((partition) -> this.topics.startedOver(this.intake.present(partition)));
 		this.handedOver = null;
+		awaitPauses();
 		this.intake.proceed();
 	}
 
 	private void commit(long now) {
+		if (this.isRenewalDue.getAndSet(false)) {
+			this.intake.partitions().forEach(OwnedPartition::renew);
+		}
 		Map<OwnedPartition, OffsetAndMetadata> changes = Commits.changes(this.intake.partitions());
 		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
 		this.commits.begin(now, changes);
@@ -345,6 +371,7 @@ public final class QueueConsumer {
 	void assigned(Collection<TopicPartition> partitions) {
 		this.handover.received(partitions);
 		this.queue.assigned(partitions, this.consumer.subscription(), this::partitionsOf);
+		awaitPauses();
 		if (!partitions.isEmpty() && this.takeover.begin(partitions)) {
 			this.views.take();
 		}

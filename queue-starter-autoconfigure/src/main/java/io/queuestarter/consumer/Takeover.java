@@ -58,6 +58,9 @@ final class Takeover {
 
 	private final Set<TopicPartition> waiting = new HashSet<>();
 
+	/** Partitions whose first position must be committed, even without a record. */
+	private final Set<TopicPartition> unplaced = new HashSet<>();
+
 	private long askedNanos;
 
 	Takeover(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake, TopicWatch topics,
@@ -109,6 +112,9 @@ final class Takeover {
 				if (isOwed || this.latest) {
 					seek(partition, isOwed);
 				}
+				if (this.latest) {
+					this.unplaced.add(partition);
+				}
 			}
 		}
 		LOGGER.info("Queue '{}' was assigned {}; {} records above the watermark are already settled", this.queue.id(),
@@ -121,7 +127,26 @@ final class Takeover {
 		for (TopicPartition partition : partitions) {
 			restart(partition);
 			seek(partition, true);
+			this.unplaced.add(partition);
 		}
+	}
+
+	/**
+	 * Notes the first positions as soon as they are known. Without a commit, the next
+	 * owner would start at the end again, and skip the records sent in between.
+	 */
+	void notePositions(Positions positions) {
+		this.unplaced.removeIf((id) -> {
+			OwnedPartition partition = this.intake.partition(id);
+			if (partition == null || partition.expected() >= 0) {
+				return true;
+			}
+			long position = positions.of(id);
+			if (position >= 0) {
+				this.intake.reached(partition, position);
+			}
+			return position >= 0;
+		});
 	}
 
 	/** Restarts a partition after its position was set. */
@@ -129,7 +154,10 @@ final class Takeover {
 		OwnedPartition old = this.intake.close(partition);
 		if (old != null) {
 			old.ledger().forEachOutstanding(Delivery::letGo);
-			this.intake.begin(partition, Progress.UNKNOWN, null, this.topics.lifeOf(partition));
+			this.intake.begin(partition, Progress.UNKNOWN, null, this.topics.lifeOf(partition))
+				.assignment()
+				.queues()
+				.pause(this.queue.isPaused(partition));
 		}
 	}
 
@@ -211,6 +239,7 @@ final class Takeover {
 	/** The partitions were started, or handed over. */
 	void forget(Collection<TopicPartition> partitions) {
 		partitions.forEach(this.waiting::remove);
+		partitions.forEach(this.unplaced::remove);
 	}
 
 	/**

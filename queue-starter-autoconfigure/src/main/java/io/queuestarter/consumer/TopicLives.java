@@ -9,11 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -21,6 +19,9 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import io.queuestarter.cluster.ClusterException;
+import io.queuestarter.cluster.TopicSightings;
 
 /**
  * Detects topics that were deleted and recreated, by their topic ids. Each time a topic
@@ -41,7 +42,7 @@ public final class TopicLives {
 
 	private final String queue;
 
-	private final @Nullable Supplier<Admin> admin;
+	private final @Nullable Function<Collection<String>, TopicSightings> admin;
 
 	private final Map<String, Topic> topics = new ConcurrentHashMap<>();
 
@@ -50,9 +51,9 @@ public final class TopicLives {
 	/**
 	 * Begins without a topic.
 	 * @param queue id of the queue
-	 * @param admin provides the admin client, {@code null} without a broker
+	 * @param admin describes topics without waiting; {@code null} without a broker
 	 */
-	public TopicLives(String queue, @Nullable Supplier<Admin> admin) {
+	public TopicLives(String queue, @Nullable Function<Collection<String>, TopicSightings> admin) {
 		this.queue = queue;
 		this.admin = admin;
 	}
@@ -65,8 +66,10 @@ public final class TopicLives {
 	/**
 	 * Requests the current topic ids and waits for the response, up to a limit. Without a
 	 * response nothing changes.
+	 * @param names the topics
+	 * @param limit maximum wait
 	 */
-	void await(Collection<String> names, Duration limit) {
+	public void await(Collection<String> names, Duration limit) {
 		try {
 			if (!query(names).await(limit.toNanos(), TimeUnit.NANOSECONDS)) {
 				LOGGER.debug("The broker did not describe {} within {}", names, limit);
@@ -82,18 +85,18 @@ public final class TopicLives {
 			return new CountDownLatch(0);
 		}
 		try {
-			Admin client = this.admin.get();
-			KafkaFuture<String> cluster = client.describeCluster().clusterId();
-			Map<String, KafkaFuture<TopicDescription>> answers = client.describeTopics(names).topicNameValues();
+			TopicSightings sightings = this.admin.apply(names);
+			Map<String, KafkaFuture<TopicDescription>> answers = sightings.topics();
 			CountDownLatch open = new CountDownLatch(answers.size());
-			cluster.whenComplete((clusterId, unknown) -> answers
-				.forEach((name, answer) -> answer.whenComplete((description, error) -> {
-					answered(name, clusterId, description, error);
-					open.countDown();
-				})));
+			sightings.cluster()
+				.whenComplete((clusterId, unknown) -> answers
+					.forEach((name, answer) -> answer.whenComplete((description, error) -> {
+						answered(name, clusterId, description, error);
+						open.countDown();
+					})));
 			return open;
 		}
-		catch (KafkaException | IllegalStateException ex) {
+		catch (ClusterException ex) {
 			LOGGER.warn("Queue '{}' cannot read topic ids and would not detect a recreated topic", this.queue, ex);
 			return new CountDownLatch(0);
 		}

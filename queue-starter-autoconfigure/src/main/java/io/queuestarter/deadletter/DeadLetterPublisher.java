@@ -1,7 +1,6 @@
 package io.queuestarter.deadletter;
 
 import java.time.Duration;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
@@ -11,7 +10,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -20,14 +18,13 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.errors.RecordBatchTooLargeException;
-import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.kafka.core.ProducerFactory;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.cluster.Compression;
+import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.deadletter.Letter.Form;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.Stage;
@@ -36,7 +33,7 @@ import io.queuestarter.log.LogLimit;
 
 /**
  * Writes the dead letters of one queue, and its records for side topics and other lanes.
- * All queues share one producer. <em>Thread-safe.</em>
+ * Queues of one cluster share the producers. <em>Thread-safe.</em>
  */
 /*
  * Threads: one publisher thread does all writes, retries and topic checks. It may block
@@ -50,9 +47,9 @@ import io.queuestarter.log.LogLimit;
  * Other topics are not affected.
  *
  * Records that are too large, or that the broker refuses, concern only themselves. A
- * record that is too large is written again without exception message and stack trace. If
- * that fails too, it waits alone, as a refused record does. Other records of a refused
- * batch are written again.
+ * record that is too large is written again compressed, and then without exception
+ * message and stack trace. If that fails too, it waits alone, as a refused record does.
+ * Other records of a refused batch are written again.
  */
 public final class DeadLetterPublisher extends LetterCounts implements DeadLetters, AutoCloseable {
 
@@ -60,7 +57,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 
 	private final DeadLetterSettings settings;
 
-	private final ProducerFactory<byte[], byte[]> producers;
+	private final CopyProducers producers;
 
 	private final DeadLetterTopics topics;
 
@@ -68,9 +65,9 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 
 	private final LogLimit moved;
 
-	private final HeldLetters oversized = new HeldLetters("too large for", "raise max.message.bytes of the topic");
+	private final HeldLetters oversized = new HeldLetters("too large for");
 
-	private final HeldLetters refused = new HeldLetters("refused by", "see the log for the cause");
+	private final HeldLetters refused = new HeldLetters("refused by");
 
 	private final LogLimit refusals;
 
@@ -92,8 +89,8 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 	 * @param topics checks and creates topics
 	 * @param nanoTime monotonic clock
 	 */
-	public DeadLetterPublisher(DeadLetterSettings settings, ProducerFactory<byte[], byte[]> producers,
-			DeadLetterTopics topics, LongSupplier nanoTime) {
+	public DeadLetterPublisher(DeadLetterSettings settings, CopyProducers producers, DeadLetterTopics topics,
+			LongSupplier nanoTime) {
 		this.settings = settings;
 		this.producers = producers;
 		this.topics = topics;
@@ -107,53 +104,6 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 		});
 		this.thread.setKeepAliveTime(30, TimeUnit.SECONDS);
 		this.thread.allowCoreThreadTimeOut(true);
-	}
-
-	/**
-	 * Checks or creates a topic before it is needed. Never blocks; problems are logged as
-	 * warnings.
-	 * @param source a topic that the queue consumes
-	 * @param topic the topic to write to
-	 * @param kind type of the topic
-	 * @param ready runs once the topic exists
-	 */
-	public void prepare(String source, String topic, Destination.Kind kind, Runnable ready) {
-		execute(() -> {
-			try {
-				ensure(source, topic, kind);
-				ready.run();
-				this.topics.check(topic);
-			}
-			catch (Throwable ex) {
-				lookedUpInVain("Queue '{}': {} stay in memory: {}", kind.records, ex);
-			}
-		}, null);
-	}
-
-	/**
-	 * Finds topics that the consumer group has read, or has to read. Never blocks.
-	 * @param candidates topics to check; they may be missing
-	 * @param found called with the name of each topic found
-	 */
-	public void used(Collection<String> candidates, Consumer<String> found) {
-		execute(() -> {
-			try {
-				this.topics.used(candidates, this.settings.group()).forEach(found);
-			}
-			catch (Throwable ex) {
-				lookedUpInVain("Queue '{}': could not check {} for unprocessed records and tries again: {}", candidates,
-						ex);
-				schedule(() -> used(candidates, found), this.settings.maxPause(), null);
-			}
-		}, null);
-	}
-
-	/** Logs a failed check, unless the publisher is closing. */
-	private void lookedUpInVain(String message, Object what, Throwable error) {
-		if (!this.thread.isShutdown()) {
-			LOGGER.warn(message, this.settings.listener(), what,
-					(error instanceof QueueException) ? error.getMessage() : error.toString());
-		}
 	}
 
 	@Override
@@ -172,6 +122,10 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 	}
 
 	private void send(Letter letter, Form form) {
+		send(letter, form, Compression.CONFIGURED);
+	}
+
+	private void send(Letter letter, Form form, Compression compression) {
 		Delivery delivery = letter.delivery();
 		if (letter.isDue(this.nanoTime.getAsLong())) {
 			letter.takeBack();
@@ -192,7 +146,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 		AtomicBoolean failed = new AtomicBoolean();
 		try {
 			ensure(delivery.assignment().stage().source(), topic, letter.destination().kind());
-			Producer<byte[], byte[]> producer = this.producers.createProducer();
+			Producer<byte[], byte[]> producer = this.producers.of(topic, compression);
 			ProducerRecord<byte[], byte[]> written = letter.write(record, form, this.settings,
 					() -> producer.partitionsFor(topic).size());
 			producer.send(written, (metadata, error) -> {
@@ -200,13 +154,13 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 					acknowledged(letter, form);
 				}
 				else if (failed.compareAndSet(false, true)) {
-					execute(() -> failed(letter, form, error), letter);
+					execute(() -> failed(letter, form, compression, error), letter);
 				}
 			});
 		}
 		catch (Throwable ex) {
 			if (failed.compareAndSet(false, true)) {
-				failed(letter, form, ex);
+				failed(letter, form, compression, ex);
 			}
 		}
 	}
@@ -249,10 +203,15 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 					Errors.describe(letter.failure().error())));
 	}
 
-	private void failed(Letter letter, Form form, Throwable error) {
+	private void failed(Letter letter, Form form, Compression compression, Throwable error) {
+		Compression next = compression.after(error);
+		if (next != null) {
+			send(letter, form, next);
+			return;
+		}
 		failed();
 		String topic = letter.destination().topic();
-		if (error instanceof RecordTooLargeException || error instanceof RecordBatchTooLargeException) {
+		if (compression.isInsufficient(error)) {
 			tooLarge(letter, form, error);
 			return;
 		}
@@ -272,6 +231,9 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 		backlog.failed((message != null) ? message : error.getClass().getSimpleName() + " for '" + topic + "'");
 		if (!backlog.isPausing()) {
 			this.ensured.remove(topic);
+			if (error instanceof AuthorizationException) {
+				this.producers.denied(topic);
+			}
 			Duration pause = pause(backlog);
 			// Log last, because the error's getMessage() may throw.
 			letter.log()
@@ -303,11 +265,13 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			send(letter, Form.STUB);
 			return;
 		}
-		Duration pause = holdAlone(letter, this.oversized);
+		String limit = Compression.clientLimit(error);
+		String advice = (limit != null) ? "raise " + limit + " under spring.kafka.producer.properties"
+				: "raise max.message.bytes of the topic";
+		Duration pause = holdAlone(letter, this.oversized, advice);
 		letter.log()
-			.run(() -> LOGGER.error(
-					"{} is too large for '{}', even{}; raise the topic's max.message.bytes, " + "next write in {}",
-					letter.delivery(), topic, form.text, pause, error));
+			.run(() -> LOGGER.error("{} is too large for '{}', even{}; {}, next write in {}", letter.delivery(), topic,
+					form.text, advice, pause, error));
 	}
 
 	/** If a side topic or another lane refuses a record, it is dead-lettered. */
@@ -317,7 +281,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			send(letter.to(fallback, DeadLetterReason.REFUSED));
 			return;
 		}
-		Duration pause = holdAlone(letter, this.refused);
+		Duration pause = holdAlone(letter, this.refused, "see the log for the cause");
 		letter.log()
 			.run(() -> this.refusals.warn(LOGGER,
 					"Queue '{}': {} was refused by '{}': {}; it waits in memory, next write in {}",
@@ -325,9 +289,9 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 					error.getMessage(), pause));
 	}
 
-	private Duration holdAlone(Letter letter, HeldLetters held) {
+	private Duration holdAlone(Letter letter, HeldLetters held, String advice) {
 		Duration pause = this.settings.maxPause();
-		held.add(letter.delivery(), letter.destination().topic());
+		held.add(letter.delivery(), letter.destination().topic(), advice);
 		letter.hold();
 		schedule(() -> send(letter), pause, letter);
 		return pause;

@@ -57,6 +57,14 @@ public record Destination(Kind kind, String topic, @Nullable Integer partition) 
 			this.isRead = isRead;
 		}
 
+		/**
+		 * Whether the queue also consumes such a topic.
+		 * @return {@code true} for side and schedule topics
+		 */
+		public boolean isRead() {
+			return this.isRead;
+		}
+
 	}
 
 }

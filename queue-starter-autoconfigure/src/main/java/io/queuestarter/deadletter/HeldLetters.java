@@ -17,17 +17,18 @@ final class HeldLetters {
 
 	private final String reason;
 
-	private final String advice;
+	/** Volatile; the fix for the last letter. */
+	private volatile String advice = "";
 
 	/** Destination topic by delivery. */
 	private final Map<Delivery, String> topics = new ConcurrentHashMap<>();
 
-	HeldLetters(String reason, String advice) {
+	HeldLetters(String reason) {
 		this.reason = reason;
-		this.advice = advice;
 	}
 
-	void add(Delivery delivery, String topic) {
+	void add(Delivery delivery, String topic, String fix) {
+		this.advice = fix;
 		this.topics.put(delivery, topic);
 	}
 

@@ -127,9 +127,8 @@ public final class DeadLetterJobs implements SmartLifecycle {
 			this.jobs.put(job.id(), job);
 		}
 		try {
-			JobLock.Owner owner = JobLock.owner(new ClusterLook(this.clients.admin()), Resolved.group(queue.group()),
-					null);
-			if (owner != null && !owner.isKeeper()) {
+			JobLock.Owner owner = JobLock.owner(queue.cluster(), Resolved.group(queue.group()), null);
+			if (owner != null) {
 				throw new JobRunningException(owner.job(), owner.instance(), owner.host());
 			}
 			begin(job, queue);
@@ -184,15 +183,6 @@ public final class DeadLetterJobs implements SmartLifecycle {
 
 	private static String newId() {
 		return "j" + UUID.randomUUID().toString().substring(0, 8);
-	}
-
-	/**
-	 * Asks the broker whether a topic exists.
-	 * @param topic name of the topic
-	 * @return {@code true} if it exists
-	 */
-	public boolean exists(String topic) {
-		return new ClusterLook(this.clients.admin()).exists(topic);
 	}
 
 	/**

@@ -1,10 +1,21 @@
 package io.queuestarter.jobs;
 
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 import org.apache.kafka.clients.admin.MemberDescription;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.ledger.AckedSetCodec;
 
 /**
@@ -21,7 +32,33 @@ import io.queuestarter.ledger.AckedSetCodec;
 public record GroupPartition(String topic, int partition, @Nullable String reader, long committed, long end,
 		long finished) {
 
-	static GroupPartition of(TopicPartition partition, @Nullable MemberDescription member,
+	/**
+	 * How far a group has read its partitions, and who reads them.
+	 * @param cluster cluster of the group
+	 * @param group a consumer group
+	 * @return all existing partitions that are assigned or have a committed offset
+	 */
+	public static List<GroupPartition> all(KafkaCluster cluster, String group) {
+		Map<TopicPartition, MemberDescription> readers = new HashMap<>();
+		cluster.groups()
+			.members(group)
+			.forEach((member) -> member.assignment().topicPartitions().forEach((read) -> readers.put(read, member)));
+		Map<TopicPartition, OffsetAndMetadata> commits = cluster.groups().commits(group);
+		Set<String> topics = Stream.of(readers, commits)
+			.flatMap((known) -> known.keySet().stream())
+			.map(TopicPartition::topic)
+			.collect(Collectors.toSet());
+		List<TopicPartition> partitions = new ArrayList<>(cluster.topics().partitions(topics));
+		partitions.removeIf((partition) -> !readers.containsKey(partition) && !commits.containsKey(partition));
+		partitions.sort(Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition));
+		Map<TopicPartition, Long> ends = cluster.topics().offsets(partitions, OffsetSpec.latest());
+		return partitions.stream()
+			.map((partition) -> of(partition, readers.get(partition), commits.get(partition),
+					ends.getOrDefault(partition, -1L)))
+			.toList();
+	}
+
+	private static GroupPartition of(TopicPartition partition, @Nullable MemberDescription member,
 			@Nullable OffsetAndMetadata commit, long end) {
 		long finished = (commit != null) ? AckedSetCodec.decode(commit.offset(), commit.metadata())
 			.map((set) -> set.below(end).settled().count())

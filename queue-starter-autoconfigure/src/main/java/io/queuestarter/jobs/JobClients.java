@@ -2,32 +2,22 @@ package io.queuestarter.jobs;
 
 import java.util.Map;
 
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.producer.Producer;
+
+import io.queuestarter.cluster.KafkaCluster;
 
 /**
- * Creates Kafka clients for jobs. <em>Thread-safe.</em>
+ * Creates the consumers of jobs. <em>Thread-safe.</em>
  */
+@FunctionalInterface
 public interface JobClients {
 
 	/**
 	 * Creates a consumer without auto-commit.
+	 * @param cluster cluster of the dead letters
 	 * @param overrides properties that override the application's
 	 * @return the consumer; the caller must close it
 	 */
-	Consumer<byte[], byte[]> consumer(Map<String, Object> overrides);
-
-	/**
-	 * Creates an idempotent producer.
-	 * @return the producer; the caller must close it
-	 */
-	Producer<byte[], byte[]> producer();
-
-	/**
-	 * Shared admin client.
-	 * @return the client; do not close it
-	 */
-	Admin admin();
+	Consumer<byte[], byte[]> consumer(KafkaCluster cluster, Map<String, Object> overrides);
 
 }

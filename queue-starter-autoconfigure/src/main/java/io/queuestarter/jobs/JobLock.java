@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -11,7 +12,10 @@ import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.cluster.KafkaCluster;
 
 /**
  * Ensures that only one job at a time works on a dead-letter topic, across all instances.
@@ -24,7 +28,7 @@ final class JobLock implements ConsumerRebalanceListener {
 	/** Time until the group removes a crashed instance. */
 	static final Duration SESSION = Duration.ofSeconds(10);
 
-	/** Job id of the short-lived member that {@link ResolvedKeeper} creates. */
+	/** Job id of the member that {@link ResolvedKeeper} creates; it is no job. */
 	static final String KEEPER = "keeper";
 
 	private static final String CLIENT_ID_PREFIX = "queue-job-";
@@ -50,9 +54,15 @@ final class JobLock implements ConsumerRebalanceListener {
 	 * committed offsets. While a group has members, Kafka deletes old offsets of topics
 	 * that no member subscribes to.
 	 */
-	static Set<String> subscription(ClusterLook cluster, String group, Collection<String> topics) {
-		Set<String> all = new HashSet<>(cluster.readable(cluster.committed(group)));
-		all.addAll(topics);
+	static Set<String> subscription(KafkaCluster cluster, String group, Collection<String> topics) {
+		Set<String> all = new HashSet<>(topics);
+		List<String> committed = cluster.groups().commits(group).keySet().stream().map(TopicPartition::topic).toList();
+		cluster.topics()
+			.states(committed)
+			.values()
+			.stream()
+			.filter((topic) -> topic.allows(AclOperation.READ))
+			.forEach((topic) -> all.add(topic.name()));
 		return all;
 	}
 
@@ -67,9 +77,6 @@ final class JobLock implements ConsumerRebalanceListener {
 		settings.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, (int) SESSION.toMillis());
 		settings.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, 1_000);
 		settings.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 60_000);
-		settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 2_000);
-		settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
-		settings.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
 		return settings;
 	}
 
@@ -106,11 +113,12 @@ final class JobLock implements ConsumerRebalanceListener {
 	 * @param except id of a job to ignore, or {@code null}
 	 * @return the job, or {@code null} if there is none
 	 */
-	static @Nullable Owner owner(ClusterLook cluster, String group, @Nullable String except) {
-		return cluster.members(group)
+	static @Nullable Owner owner(KafkaCluster cluster, String group, @Nullable String except) {
+		return cluster.groups()
+			.members(group)
 			.stream()
 			.map(Owner::of)
-			.filter((owner) -> !owner.job().equals(except))
+			.filter((owner) -> !owner.job().equals(except) && !owner.job().equals(KEEPER))
 			.findFirst()
 			.orElse(null);
 	}
@@ -123,11 +131,6 @@ final class JobLock implements ConsumerRebalanceListener {
 	 * @param host client host as seen by the broker
 	 */
 	record Owner(String job, String instance, String host) {
-
-		/** Whether this is the short-lived member, which leaves within seconds. */
-		boolean isKeeper() {
-			return this.job.equals(KEEPER);
-		}
 
 		private static Owner of(MemberDescription member) {
 			String client = member.clientId();

@@ -13,6 +13,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.QueueException;
 import io.queuestarter.browse.LetterFilter;
 import io.queuestarter.browse.Resolved;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.queue.Queue;
 
 /**
@@ -37,7 +38,7 @@ final class JobRun implements Runnable {
 
 	private final JobClients clients;
 
-	private final ClusterLook cluster;
+	private final KafkaCluster cluster;
 
 	private final String instance;
 
@@ -47,7 +48,7 @@ final class JobRun implements Runnable {
 		this.job = job;
 		this.queue = queue;
 		this.clients = clients;
-		this.cluster = new ClusterLook(clients.admin());
+		this.cluster = queue.cluster();
 		this.instance = instance;
 		this.rules = rules;
 	}
@@ -75,8 +76,8 @@ final class JobRun implements Runnable {
 		checkTarget();
 		Collection<String> topics = topics();
 		Ownership ownership = new Ownership(this.job, group(), topics, this.cluster);
-		try (Consumer<byte[], byte[]> consumer = this.clients
-			.consumer(JobLock.settings(group(), this.job.id(), this.instance, this.job.created().toEpochMilli()))) {
+		try (Consumer<byte[], byte[]> consumer = this.clients.consumer(this.cluster,
+				JobLock.settings(group(), this.job.id(), this.instance, this.job.created().toEpochMilli()))) {
 			consumer.subscribe(JobLock.subscription(this.cluster, group(), this.queue.deadLetterTopics()),
 					ownership.lock());
 			if (!ownership.await(consumer)) {
@@ -86,7 +87,7 @@ final class JobRun implements Runnable {
 			Map<TopicPartition, Long> begins = consumer.beginningOffsets(ownership.partitions());
 			ResolvedLog resolved = new ResolvedLog(consumer, begins, ownership::checkAll);
 			if (this.job.request().isPurgeOfAll()) {
-				new PrefixPurge(this.clients.admin()).run(this.job, consumer, begins, resolved);
+				new PrefixPurge(this.cluster.topics()).run(this.job, consumer, begins, resolved);
 			}
 			else {
 				move(ownership, consumer, begins, resolved);
@@ -100,7 +101,7 @@ final class JobRun implements Runnable {
 	/** The target may have been deleted since the plan was made. */
 	private void checkTarget() {
 		String topic = this.job.request().target().topic();
-		if (topic != null && !this.cluster.exists(topic)) {
+		if (topic != null && !this.cluster.writtenTopics().state(topic).exists()) {
 			throw new JobFailedException("Topic '" + topic + "', the target of the job, no longer exists", null);
 		}
 	}
@@ -176,7 +177,7 @@ final class JobRun implements Runnable {
 		}
 		return (request.target().kind() == JobTarget.Kind.HANDLER)
 				? new HandlerMover(new Redelivery(this.queue), request.edit())
-				: new TopicMover(this.clients.producer(), request.target(), request.edit(), batch());
+				: new TopicMover(this.cluster.newProducers("queue-jobs"), request.target(), request.edit(), batch());
 	}
 
 	private int batch() {

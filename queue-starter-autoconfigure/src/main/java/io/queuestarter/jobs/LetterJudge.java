@@ -8,6 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.browse.DeadLetter;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.queue.Queue;
 
@@ -22,11 +23,11 @@ final class LetterJudge {
 
 	private final MergeRules rules;
 
-	private final ClusterLook cluster;
+	private final KafkaCluster cluster;
 
 	private final Map<String, Boolean> existing = new HashMap<>();
 
-	LetterJudge(Queue queue, JobRequest request, MergeRules rules, ClusterLook cluster) {
+	LetterJudge(Queue queue, JobRequest request, MergeRules rules, KafkaCluster cluster) {
 		this.queue = queue;
 		this.request = request;
 		this.rules = rules;
@@ -77,7 +78,7 @@ final class LetterJudge {
 			return SkipReason.FOREIGN_ORIGIN;
 		}
 		if (this.request.target().kind() == JobTarget.Kind.SOURCE
-				&& !this.existing.computeIfAbsent(origin, this.cluster::exists)) {
+				&& !this.existing.computeIfAbsent(origin, (topic) -> this.cluster.topics().state(topic).exists())) {
 			return SkipReason.VANISHED_ORIGIN;
 		}
 		return null;

@@ -15,6 +15,8 @@ import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.delivery.Assignment;
+
 /**
  * Assigns all partitions of a dead-letter topic to one job: the current owner, or else
  * the job that started first. This turns the consumer group into a lock. A crashed
@@ -24,6 +26,9 @@ public final class OldestJobAssignor implements ConsumerPartitionAssignor, Confi
 
 	/** Consumer property with the start time and id of the job. */
 	static final String JOB = "kafka-queue.job";
+
+	/** Its value for a member that wants no partitions. It sorts after all jobs. */
+	static final String NO_JOB = "none";
 
 	private String job = "";
 
@@ -56,9 +61,10 @@ public final class OldestJobAssignor implements ConsumerPartitionAssignor, Confi
 
 	@Override
 	public GroupAssignment assign(Cluster metadata, GroupSubscription groupSubscription) {
-		Map<String, Subscription> members = groupSubscription.groupSubscription();
+		Map<String, Subscription> members = new HashMap<>(groupSubscription.groupSubscription());
 		Map<String, List<TopicPartition>> given = new HashMap<>();
 		members.keySet().forEach((member) -> given.put(member, new ArrayList<>()));
+		members.values().removeIf((member) -> text(member.userData()).equals(NO_JOB));
 		members.values().stream().flatMap((member) -> member.topics().stream()).distinct().forEach((topic) -> {
 			String owner = ownerOf(topic, members);
 			List<PartitionInfo> partitions = metadata.partitionsForTopic(topic);

@@ -9,6 +9,8 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.cluster.KafkaCluster;
+
 /**
  * Checks that a job may move its dead letters: no other job works on them, and their
  * topics were not deleted or created again since the job or its plan began. <em>Job
@@ -24,7 +26,7 @@ final class Ownership {
 
 	private final String group;
 
-	private final ClusterLook cluster;
+	private final KafkaCluster cluster;
 
 	private final JobLock lock;
 
@@ -36,14 +38,14 @@ final class Ownership {
 	 * Reads the topics from the broker.
 	 * @throws JobFailedException if none of them exists
 	 */
-	Ownership(Job job, String group, Collection<String> topics, ClusterLook cluster) {
+	Ownership(Job job, String group, Collection<String> topics, KafkaCluster cluster) {
 		this.job = job;
 		this.group = group;
 		this.cluster = cluster;
 		this.lock = new JobLock(topics);
 		PlanEnds planned = job.request().ends();
 		this.ids = new TopicIds(cluster, topics, (planned != null) ? planned.topics() : Map.of());
-		this.partitions = cluster.partitions(topics);
+		this.partitions = cluster.topics().partitions(topics);
 		if (this.partitions.isEmpty()) {
 			throw new JobFailedException("No dead-letter topic found for queue '" + job.queue() + "'", null);
 		}
@@ -72,7 +74,7 @@ final class Ownership {
 			}
 			if (this.lock.isDecided()) {
 				JobLock.Owner owner = owner();
-				if (owner != null && !owner.isKeeper()) {
+				if (owner != null) {
 					throw lost(owner);
 				}
 			}

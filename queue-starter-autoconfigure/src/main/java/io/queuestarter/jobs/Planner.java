@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
@@ -14,6 +15,7 @@ import io.queuestarter.browse.DeadLetterBrowser;
 import io.queuestarter.browse.LetterPage;
 import io.queuestarter.browse.LetterSearch;
 import io.queuestarter.browse.LetterSource;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.queue.Queue;
 
 /**
@@ -21,20 +23,16 @@ import io.queuestarter.queue.Queue;
  */
 public final class Planner {
 
-	private final JobClients clients;
-
 	private final DeadLetterBrowser browser;
 
 	private final MergeRules rules;
 
 	/**
 	 * Creates a planner.
-	 * @param clients creates Kafka clients
 	 * @param browser reads dead letters
 	 * @param rules which dead letters can be merged
 	 */
-	public Planner(JobClients clients, DeadLetterBrowser browser, MergeRules rules) {
-		this.clients = clients;
+	public Planner(DeadLetterBrowser browser, MergeRules rules) {
 		this.browser = browser;
 		this.rules = rules;
 	}
@@ -46,19 +44,20 @@ public final class Planner {
 	 * @return the plan; its job stops at the current end offsets
 	 */
 	public Plan plan(Queue queue, JobRequest request) {
-		ClusterLook cluster = new ClusterLook(this.clients.admin());
+		KafkaCluster cluster = queue.cluster();
 		// Ids first: end offsets must not come from an older topic than the ids.
 		Map<String, Uuid> ids = new TopicIds(cluster, queue.deadLetterTopics(), Map.of()).ids();
-		Map<TopicPartition, Long> ends = cluster.ends(cluster.partitions(ids.keySet()));
+		Map<TopicPartition, Long> ends = cluster.topics()
+			.offsets(cluster.topics().partitions(ids.keySet()), OffsetSpec.latest());
 		LetterJudge judge = new LetterJudge(queue, request, this.rules, cluster);
 		Count count = new Count(request);
 		LetterPage<Boolean> page = this.browser.search(
-				new LetterSource(Set.copyOf(queue.deadLetterTopics()), queue.group()),
+				new LetterSource(queue.cluster(), Set.copyOf(queue.deadLetterTopics()), queue.group()),
 				new LetterSearch(request.filter(), false, Integer.MAX_VALUE, null),
 				(letter, resolved) -> count.add(letter, judge));
 		Map<String, String> obstacles = new TreeMap<>();
 		if (request.isPurgeOfAll()) {
-			new PrefixPurge(this.clients.admin())
+			new PrefixPurge(cluster.topics())
 				.obstacles(ends.keySet().stream().filter(request.filter()::admits).toList())
 				.forEach((partition, obstacle) -> obstacles.put(partition.toString(), obstacle));
 		}

@@ -1,6 +1,5 @@
 package io.queuestarter.jobs;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
@@ -8,19 +7,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
-import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.QueueException;
+import io.queuestarter.cluster.ClusterException;
+import io.queuestarter.cluster.TopicAdmin;
+import io.queuestarter.cluster.TopicState;
 
 /**
  * Deletes all records of dead-letter topics up to given end offsets. Checks the cleanup
@@ -28,11 +28,9 @@ import io.queuestarter.QueueException;
  */
 final class PrefixPurge {
 
-	private static final Duration TIMEOUT = Duration.ofSeconds(10);
+	private final TopicAdmin admin;
 
-	private final Admin admin;
-
-	PrefixPurge(Admin admin) {
+	PrefixPurge(TopicAdmin admin) {
 		this.admin = admin;
 	}
 
@@ -79,49 +77,41 @@ final class PrefixPurge {
 
 	private Map<TopicPartition, String> delete(Map<TopicPartition, RecordsToDelete> deletions) {
 		Map<TopicPartition, String> failures = new HashMap<>();
-		this.admin.deleteRecords(deletions).lowWatermarks().forEach((partition, future) -> {
-			String failure = failure(future);
-			if (failure != null) {
-				failures.put(partition, failure);
-			}
-		});
+		this.admin.delete(deletions)
+			.forEach((partition, error) -> failures.put(partition,
+					error.getCause() + (error.isDenied() ? "" : "; records may or may not be deleted")));
 		return failures;
-	}
-
-	private static @Nullable String failure(KafkaFuture<?> future) {
-		try {
-			future.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-			return null;
-		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-			return "interrupted; records may or may not be deleted";
-		}
-		catch (ExecutionException ex) {
-			return String.valueOf(ex.getCause());
-		}
-		catch (TimeoutException ex) {
-			return "no response within " + TIMEOUT + "; records may or may not be deleted";
-		}
 	}
 
 	/** Why records cannot be deleted, by partition; empty if all can. */
 	Map<TopicPartition, String> obstacles(Collection<TopicPartition> partitions) {
-		ClusterLook cluster = new ClusterLook(this.admin);
 		Map<String, Optional<String>> topics = new HashMap<>();
 		Map<TopicPartition, String> obstacles = new HashMap<>();
 		for (TopicPartition partition : partitions) {
-			topics.computeIfAbsent(partition.topic(), (topic) -> Optional.ofNullable(obstacle(cluster, topic)))
+			topics.computeIfAbsent(partition.topic(), (topic) -> Optional.ofNullable(obstacle(topic)))
 				.ifPresent((obstacle) -> obstacles.put(partition, obstacle));
 		}
 		return obstacles;
 	}
 
-	private static @Nullable String obstacle(ClusterLook cluster, String topic) {
+	private @Nullable String obstacle(String name) {
+		String otherwise = ", or purge with a filter, which only marks records as resolved";
 		try {
-			return cluster.undeletable(topic);
+			TopicState topic = this.admin.state(name);
+			// If the policy is unknown, the broker checks it.
+			Config config = this.admin.configs(List.of(topic)).get(name);
+			ConfigEntry policy = (config != null) ? config.get(TopicConfig.CLEANUP_POLICY_CONFIG) : null;
+			if (policy != null && !String.valueOf(policy.value()).contains(TopicConfig.CLEANUP_POLICY_DELETE)) {
+				return "cleanup.policy is '" + policy.value() + "', so records cannot be deleted; add 'delete'"
+						+ otherwise;
+			}
+			if (!topic.exists()) {
+				return "the topic no longer exists";
+			}
+			return topic.allows(AclOperation.DELETE) ? null
+					: "no permission to delete records; grant DELETE on the topic" + otherwise;
 		}
-		catch (QueueException ex) {
+		catch (ClusterException ex) {
 			return ex.getMessage();
 		}
 	}

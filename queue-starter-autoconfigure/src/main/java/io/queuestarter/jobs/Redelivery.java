@@ -64,6 +64,9 @@ final class Redelivery implements AutoCloseable {
 		if (state != QueueState.RUNNING && state != QueueState.STARTING && !paused) {
 			return "queue is " + state;
 		}
+		if (!this.queue.commands().areKnown()) {
+			return "commands of operators are not read yet";
+		}
 		if (paused && assignments().anyMatch((assignment) -> assignment.outstanding() > 0)) {
 			// One dead letter is tried: if it succeeds, the pause ends.
 			return "queue is PAUSED because record after record failed";

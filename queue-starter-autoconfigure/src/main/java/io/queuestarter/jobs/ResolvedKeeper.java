@@ -1,92 +1,149 @@
 package io.queuestarter.jobs;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.KafkaException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.QueueException;
 import io.queuestarter.browse.Resolved;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.queue.Queue;
 
 /**
- * Prevents Kafka from deleting the resolved offsets. Kafka deletes the offsets of a group
- * that had no members for {@code offsets.retention.minutes}, a week by default. All dead
- * letters would then count as unresolved again. So a member joins the group briefly twice
- * a day, unless a job is a member. A commit is not enough, because the time counts from
- * when the last member left. <em>Thread-safe.</em>
+ * A member of the group that stores a queue's resolved dead letters. It gets no
+ * partitions and is no obstacle to jobs. <em>Thread-safe.</em>
+ * <p>
+ * Committing again would not keep these offsets. Once a job has joined the group, Kafka
+ * counts their retention from when its last member left. While a member subscribes to
+ * their topics, they do not expire.
  */
-public final class ResolvedKeeper {
+final class ResolvedKeeper {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(ResolvedKeeper.class);
+	private static final Duration POLL = Duration.ofMillis(200);
 
-	private static final Duration INTERVAL = Duration.ofHours(12);
+	private static final Duration LEAVE = Duration.ofSeconds(5);
 
-	private static final Duration JOIN_LIMIT = Duration.ofSeconds(15);
-
-	private static final Duration POLL = Duration.ofMillis(100);
-
-	private final JobClients clients;
+	private final Queue queue;
 
 	private final String instance;
 
-	private final Map<String, Instant> last = new ConcurrentHashMap<>();
+	@GuardedBy("this")
+	private @Nullable Member member;
 
-	/**
-	 * Creates a keeper.
-	 * @param clients creates Kafka clients
-	 * @param instance name of this instance
-	 */
-	public ResolvedKeeper(JobClients clients, String instance) {
-		this.clients = clients;
+	@GuardedBy("this")
+	private boolean isClosed;
+
+	ResolvedKeeper(Queue queue, String instance) {
+		this.queue = queue;
 		this.instance = instance;
 	}
 
 	/**
-	 * Joins the group of a queue's dead letters, if it is due. May block for some
-	 * seconds; jobs that start meanwhile wait. Errors are logged, and the next call tries
-	 * again.
-	 * @param queue the queue
-	 * @param now the current time
+	 * Joins the group if it has offsets and no member. Waits for the broker.
+	 * @throws KafkaException if the last member has failed; the next call starts another
 	 */
-	public void keep(Queue queue, Instant now) {
-		String group = Resolved.group(queue.group());
-		Instant before = this.last.get(group);
-		if (before != null && before.plus(INTERVAL).isAfter(now)) {
-			return;
-		}
-		try {
-			renew(queue, group, now);
-			this.last.put(group, now);
-		}
-		catch (QueueException | KafkaException ex) {
-			LOGGER.warn("Could not join group '{}' to keep its resolved dead letters from expiring; will retry: {}",
-					group, ex.toString());
+	void keep() {
+		KafkaCluster cluster = this.queue.cluster();
+		String group = Resolved.group(this.queue.group());
+		Set<String> topics = cluster.groups().quietly().commits(group).isEmpty() ? Set.of()
+				: JobLock.subscription(cluster, group, Set.of());
+		if (!isMember(cluster, topics) && !topics.isEmpty() && cluster.groups().members(group).isEmpty()) {
+			join(new Member(cluster, group, topics));
 		}
 	}
 
-	private void renew(Queue queue, String group, Instant now) {
-		ClusterLook cluster = new ClusterLook(this.clients.admin());
-		if (cluster.committed(group).isEmpty() || JobLock.owner(cluster, group, null) != null) {
-			return;
+	/** Ends a member that has failed or is out of date. */
+	private synchronized boolean isMember(KafkaCluster cluster, Set<String> topics) {
+		Member current = this.member;
+		if (current == null) {
+			return false;
 		}
-		JobLock lock = new JobLock(queue.deadLetterTopics());
-		try (Consumer<byte[], byte[]> consumer = this.clients
-			.consumer(JobLock.settings(group, JobLock.KEEPER, this.instance, now.toEpochMilli()))) {
-			consumer.subscribe(JobLock.subscription(cluster, group, queue.deadLetterTopics()), lock);
-			long limit = System.nanoTime() + JOIN_LIMIT.toNanos();
-			while (!lock.isDecided() && System.nanoTime() - limit < 0) {
-				consumer.poll(POLL);
+		if (current.thread.isAlive() && current.cluster.equals(cluster) && current.topics.equals(topics)) {
+			return true;
+		}
+		this.member = null;
+		current.isWanted = false;
+		current.awaitEnd();
+		if (current.failure != null) {
+			throw current.failure;
+		}
+		return false;
+	}
+
+	private synchronized void join(Member next) {
+		if (!this.isClosed) {
+			this.member = next;
+			next.thread.start();
+		}
+	}
+
+	/** Leaves the group for good, without waiting. */
+	synchronized void close() {
+		this.isClosed = true;
+		if (this.member != null) {
+			this.member.isWanted = false;
+		}
+	}
+
+	/** Waits until the group is left, so that no job waits for a session timeout. */
+	synchronized void awaitClosed() {
+		if (this.member != null) {
+			this.member.awaitEnd();
+		}
+	}
+
+	private final class Member {
+
+		private final KafkaCluster cluster;
+
+		private final Set<String> topics;
+
+		private final Thread thread;
+
+		/** Volatile; cleared once. */
+		private volatile boolean isWanted = true;
+
+		/** Volatile; set once by the member's thread. */
+		private volatile @Nullable KafkaException failure;
+
+		Member(KafkaCluster cluster, String group, Set<String> topics) {
+			this.cluster = cluster;
+			this.topics = topics;
+			this.thread = new Thread(() -> stay(group), "queue-keeper-" + group);
+			this.thread.setDaemon(true);
+		}
+
+		private void stay(String group) {
+			// The queue makes the client id unique.
+			Map<String, Object> settings = JobLock.settings(group, JobLock.KEEPER,
+					ResolvedKeeper.this.instance + "/" + ResolvedKeeper.this.queue.id(), 0);
+			settings.put(OldestJobAssignor.JOB, OldestJobAssignor.NO_JOB);
+			try (Consumer<byte[], byte[]> consumer = this.cluster.newConsumer(settings)) {
+				consumer.subscribe(this.topics);
+				while (this.isWanted) {
+					consumer.poll(POLL);
+					// A group leader of another version may assign partitions.
+					consumer.pause(consumer.assignment());
+				}
 			}
-			if (!lock.isDecided()) {
-				throw new QueueException("Not joined within " + JOIN_LIMIT, null);
+			catch (KafkaException ex) {
+				this.failure = ex;
 			}
 		}
+
+		private void awaitEnd() {
+			try {
+				this.thread.join(LEAVE.toMillis());
+			}
+			catch (InterruptedException ex) {
+				Thread.currentThread().interrupt();
+			}
+		}
+
 	}
 
 }

@@ -6,6 +6,8 @@ import java.util.Map;
 
 import org.apache.kafka.common.Uuid;
 
+import io.queuestarter.cluster.KafkaCluster;
+
 /**
  * Detects by topic id that a topic was deleted and created again. Kafka's consumers and
  * commits do not notice this. Offsets resolved in the old topic would hide dead letters
@@ -13,7 +15,7 @@ import org.apache.kafka.common.Uuid;
  */
 final class TopicIds {
 
-	private final ClusterLook cluster;
+	private final KafkaCluster cluster;
 
 	/** Ids of the topics that existed at first. */
 	private final Map<String, Uuid> ids = new HashMap<>();
@@ -22,10 +24,10 @@ final class TopicIds {
 	 * Reads topic ids from the broker.
 	 * @param known ids that are already known
 	 */
-	TopicIds(ClusterLook cluster, Collection<String> topics, Map<String, Uuid> known) {
+	TopicIds(KafkaCluster cluster, Collection<String> topics, Map<String, Uuid> known) {
 		this.cluster = cluster;
 		for (String topic : topics) {
-			Uuid id = known.containsKey(topic) ? known.get(topic) : cluster.id(topic);
+			Uuid id = known.containsKey(topic) ? known.get(topic) : cluster.topics().state(topic).id();
 			if (id != null) {
 				this.ids.put(topic, id);
 			}
@@ -43,7 +45,7 @@ final class TopicIds {
 	 */
 	void check() {
 		this.ids.forEach((topic, id) -> {
-			if (!id.equals(this.cluster.id(topic))) {
+			if (!id.equals(this.cluster.topics().state(topic).id())) {
 				throw new JobFailedException(
 						"Topic '" + topic
 								+ "' was deleted or created again since the job or its plan was created; the job stops",

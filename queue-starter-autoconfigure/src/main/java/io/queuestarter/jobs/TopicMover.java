@@ -1,7 +1,6 @@
 package io.queuestarter.jobs;
 
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -10,12 +9,14 @@ import java.util.function.BiConsumer;
 
 import com.netflix.concurrency.limits.limit.Gradient2Limit;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.browse.DeadLetter;
+import io.queuestarter.cluster.Compression;
+import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.deadletter.Refusals;
 import io.queuestarter.delivery.History;
@@ -24,8 +25,8 @@ import io.queuestarter.delivery.Origin;
 /**
  * Writes dead letters to a named topic or to their source topics. The result of each is
  * the broker's response to its write. The idempotent producer retries writes within its
- * delivery timeout. This class only repeats writes that were refused because of another
- * record in their batch.
+ * delivery timeout. This class only repeats writes that need compression, or were refused
+ * because of another record in their batch.
  * <p>
  * When the write latency rises, the job reduces the number of writes in flight. This uses
  * the gradient limit of Netflix's concurrency-limits.
@@ -43,10 +44,7 @@ final class TopicMover implements Mover {
 	 */
 	private static final int MOST_TIMES = 5;
 
-	/** Longer than the producer's delivery timeout. */
-	private static final Duration CLOSE = Duration.ofSeconds(20);
-
-	private final Producer<byte[], byte[]> producer;
+	private final CopyProducers producers;
 
 	private final JobTarget target;
 
@@ -64,8 +62,8 @@ final class TopicMover implements Mover {
 	/** Repeated writes in flight. */
 	private int repeats;
 
-	TopicMover(Producer<byte[], byte[]> producer, JobTarget target, @Nullable Edit edit, int most) {
-		this.producer = producer;
+	TopicMover(CopyProducers producers, JobTarget target, @Nullable Edit edit, int most) {
+		this.producers = producers;
 		this.target = target;
 		this.edit = edit;
 		this.limit = Gradient2Limit.newBuilder()
@@ -98,19 +96,20 @@ final class TopicMover implements Mover {
 			.add(Origin.HEADER, Origin.of(letter.record(), true).text().getBytes(StandardCharsets.UTF_8));
 		ProducerRecord<byte[], byte[]> copy = new ProducerRecord<>(topicOf(letter), partitionOf(letter), null,
 				record.key(), record.value(), headers);
-		send(letter, copy, 1);
+		send(letter, copy, Compression.CONFIGURED, 1);
 	}
 
-	private void send(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, int time) {
+	private void send(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression, int time) {
 		int before = this.inFlight++;
 		this.repeats += (time > 1) ? 1 : 0;
 		long start = System.nanoTime();
 		try {
-			this.producer.send(copy, (metadata, error) -> this.ended
-				.add(new Ended(letter, copy, time, start, System.nanoTime() - start, before, error)));
+			this.producers.of(copy.topic(), compression)
+				.send(copy, (metadata, error) -> this.ended
+					.add(new Ended(letter, copy, compression, time, start, System.nanoTime() - start, before, error)));
 		}
 		catch (RuntimeException ex) {
-			this.ended.add(new Ended(letter, copy, time, start, System.nanoTime() - start, before, ex));
+			this.ended.add(new Ended(letter, copy, compression, time, start, System.nanoTime() - start, before, ex));
 		}
 	}
 
@@ -126,7 +125,7 @@ final class TopicMover implements Mover {
 			return null;
 		}
 		int count = this.partitions.computeIfAbsent(topicOf(letter),
-				(topic) -> this.producer.partitionsFor(topic).size());
+				(topic) -> this.producers.of(topic, Compression.CONFIGURED).partitionsFor(topic).size());
 		return (origin < count) ? origin : null;
 	}
 
@@ -138,8 +137,15 @@ final class TopicMover implements Mover {
 			this.repeats -= (next.time() > 1) ? 1 : 0;
 			this.limit.onSample(next.startNanos(), Math.max(1, next.latencyNanos()), next.before() + 1,
 					next.error() != null);
-			if (next.error() != null && Refusals.isOfAnother(next.error()) && next.time() < MOST_TIMES) {
-				send(next.letter(), next.copy(), next.time() + 1);
+			Compression smaller = (next.error() != null) ? next.compression().after(next.error()) : null;
+			if (next.error() instanceof AuthorizationException) {
+				this.producers.denied(next.copy().topic());
+			}
+			if (smaller != null) {
+				send(next.letter(), next.copy(), smaller, next.time() + 1);
+			}
+			else if (next.error() != null && Refusals.isOfAnother(next.error()) && next.time() < MOST_TIMES) {
+				send(next.letter(), next.copy(), next.compression(), next.time() + 1);
 			}
 			else {
 				sink.accept(next.letter(), (next.error() == null) ? MoveResult.DONE : MoveResult.failed(next.error()));
@@ -160,11 +166,11 @@ final class TopicMover implements Mover {
 
 	@Override
 	public void close() {
-		this.producer.close(CLOSE);
+		this.producers.reset();
 	}
 
-	private record Ended(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, int time, long startNanos,
-			long latencyNanos, int before, @Nullable Exception error) {
+	private record Ended(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression, int time,
+			long startNanos, long latencyNanos, int before, @Nullable Exception error) {
 
 	}
 

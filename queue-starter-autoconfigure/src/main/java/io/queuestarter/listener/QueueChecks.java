@@ -9,6 +9,8 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +23,7 @@ import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.consumer.Foreign;
+import io.queuestarter.deadletter.TargetTopic;
 import io.queuestarter.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueSettings;
@@ -83,6 +86,32 @@ final class QueueChecks {
 		}
 		return (this.endpoint.getTopicPattern() != null) ? List.of(this.endpoint.getTopicPattern().pattern())
 				: List.of();
+	}
+
+	/** Consumer properties that the annotation sets. */
+	Map<String, String> listenerProperties() {
+		return (this.listener != null) ? this.listener.stringPropertyNames()
+			.stream()
+			.collect(Collectors.toMap(Function.identity(), this.listener::getProperty)) : Map.of();
+	}
+
+	/**
+	 * A queue works without its side and schedule topics, and a pattern may match any
+	 * topic later. Such names are reported as findings.
+	 */
+	void topicNames(Queue queue) {
+		try {
+			if (this.endpoint.getTopicPattern() == null) {
+				queue.targets()
+					.stream()
+					.filter((target) -> !target.kind().isRead())
+					.forEach(TargetTopic::requireLegalName);
+			}
+		}
+		catch (QueueConfigurationException ex) {
+			throw new QueueConfigurationException(
+					"Queue '" + id() + "' (method " + method() + "): " + ex.getDescription(), ex.getAction());
+		}
 	}
 
 	void consumer(QueueSettings settings) {
@@ -177,7 +206,7 @@ final class QueueChecks {
 	void sharing(Queue queue, Collection<Queue> others) {
 		String group = queue.group();
 		for (Queue other : others) {
-			if (!other.group().equals(group)) {
+			if (!other.group().equals(group) || !other.cluster().address().equals(queue.cluster().address())) {
 				continue;
 			}
 			List<String> common = new ArrayList<>(queue.subscription());

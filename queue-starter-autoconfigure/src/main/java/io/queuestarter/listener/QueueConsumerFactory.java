@@ -34,16 +34,18 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	private final ConsumerFactory<?, ?> application;
 
-	private final ConsumerFactory<byte[], byte[]> bytes;
-
 	private final Queue queue;
 
-	@SuppressWarnings("unchecked")
 	QueueConsumerFactory(ConsumerFactory<?, ?> application, Queue queue) {
 		this.application = application;
 		this.queue = queue;
-		this.bytes = hasInstances(application) ? copy((ConsumerFactory<byte[], byte[]>) application)
-				: (ConsumerFactory<byte[], byte[]>) application;
+	}
+
+	/** Not kept, because the application may change the properties of its factory. */
+	@SuppressWarnings("unchecked")
+	private ConsumerFactory<byte[], byte[]> bytes() {
+		ConsumerFactory<byte[], byte[]> factory = (ConsumerFactory<byte[], byte[]>) this.application;
+		return hasInstances(factory) ? copy(factory) : factory;
 	}
 
 	private static boolean hasInstances(ConsumerFactory<?, ?> factory) {
@@ -98,12 +100,11 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		}
 		String instanceId = instanceId(settings, clientIdSuffix);
 		if (instanceId == null) {
-			return this.queue.gate(this.bytes.createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties),
-					latest);
+			return this.queue.gate(bytes().createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties), latest);
 		}
 		properties.setProperty(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, instanceId);
 		return this.queue.gate(this.queue.staticMembers()
-			.member(instanceId, () -> this.bytes.createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties)),
+			.member(instanceId, () -> bytes().createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties)),
 				latest);
 	}
 

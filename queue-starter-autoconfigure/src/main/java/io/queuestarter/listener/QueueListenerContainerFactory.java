@@ -149,11 +149,12 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		QueueChecks checks = new QueueChecks(definition, endpoint, this.consumerFactory.getConfigurationProperties());
 		String group = checks.group(queueSettings) + queueSettings.lanes().groupSuffix();
 		checks.consumer(queueSettings);
-		Queue queue = new Queue(queueSettings, group, checks.subscription(), this.runtime);
+		Queue queue = new Queue(queueSettings, group, checks.subscription(), checks.listenerProperties(), this.runtime);
 		QueueChecks.inbox(queueSettings, definition.method());
 		checks.priorities(queueSettings);
 		checks.deadLetters(queueSettings, queue.subscription());
 		checks.sideTopics(queueSettings, queue.subscription());
+		checks.topicNames(queue);
 		checks.sharing(queue, this.queues.all());
 		methodEndpoint.setGroupId(group);
 		methodEndpoint.setBatchListener(queueSettings.workers().batch() != null);

@@ -11,16 +11,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-import org.apache.kafka.clients.admin.Admin;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.QueueException;
-import io.queuestarter.jobs.ClusterLook;
+import io.queuestarter.cluster.ClusterException;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.observe.Finding.Kind;
 import io.queuestarter.queue.Queue;
 
@@ -48,54 +45,52 @@ public final class BrokerLoadCheck {
 	/** During a deployment, fewer consumers share the partitions. */
 	private static final Duration DEPLOYMENT = Duration.ofMinutes(10);
 
-	private final Supplier<Admin> admin;
-
 	/** By queue id. */
 	private final Map<String, TopicGrowth> patterns = new HashMap<>();
 
-	/** By consumer group. */
+	/** By cluster and consumer group. */
 	private final Map<String, MemberHistory> groups = new HashMap<>();
 
 	/** When each problem started, by queue id. */
 	private final Map<String, Map<Kind, Instant>> since = new HashMap<>();
 
-	/**
-	 * Creates a check.
-	 * @param admin shared admin client
-	 */
-	public BrokerLoadCheck(Supplier<Admin> admin) {
-		this.admin = admin;
-	}
-
 	/** Returns the findings by queue id. */
 	Map<String, List<Finding>> look(Collection<Queue> queues, Instant now) {
-		ClusterLook cluster = new ClusterLook(this.admin.get());
+		Set<KafkaCluster> silent = new HashSet<>();
 		Set<String> asked = new HashSet<>();
 		for (Queue queue : queues.stream().filter(Queue::isStarted).toList()) {
+			KafkaCluster cluster = queue.cluster();
+			if (silent.contains(cluster)) {
+				continue;
+			}
 			try {
 				countTopics(queue, cluster, now);
-				if (asked.add(queue.group())) {
-					this.groups.computeIfAbsent(queue.group(), MemberHistory::new)
-						.add(cluster.members(queue.group()), now);
+				if (asked.add(groupOf(queue))) {
+					this.groups.computeIfAbsent(groupOf(queue), (key) -> new MemberHistory(queue.group()))
+						.add(cluster.groups().quietly().members(queue.group()), now);
 				}
 			}
-			catch (QueueException ex) {
+			catch (ClusterException ex) {
 				LOGGER.debug("Topics and members of queue '{}' stay unknown until the next check", queue.id(), ex);
-				if (ex.getCause() instanceof TimeoutException) {
+				if (ex.isUnanswered()) {
 					// Without a broker, one queue has waited long enough.
-					break;
+					silent.add(cluster);
 				}
 			}
 		}
 		return queues.stream().collect(Collectors.toMap(Queue::id, (queue) -> findings(queue, now)));
 	}
 
-	private void countTopics(Queue queue, ClusterLook cluster, Instant now) {
+	private static String groupOf(Queue queue) {
+		return queue.cluster().address() + " " + queue.group();
+	}
+
+	private void countTopics(Queue queue, KafkaCluster cluster, Instant now) {
 		if (queue.hasPattern()) {
 			TopicGrowth growth = this.patterns.computeIfAbsent(queue.id(),
 					(id) -> new TopicGrowth(queue.subscription().get(0)));
 			if (growth.isDue(now)) {
-				growth.add(cluster.topics().stream().filter(queue::consumes).count(), now);
+				growth.add(cluster.topics().names().stream().filter(queue::consumes).count(), now);
 			}
 		}
 	}
@@ -121,7 +116,7 @@ public final class BrokerLoadCheck {
 		Optional.ofNullable(this.patterns.get(queue.id()))
 			.flatMap(TopicGrowth::problem)
 			.ifPresent((text) -> problems.put(Kind.PATTERN_GROWING, text));
-		Optional.ofNullable(this.groups.get(queue.group()))
+		Optional.ofNullable(this.groups.get(groupOf(queue)))
 			.flatMap(MemberHistory::problem)
 			.ifPresent((text) -> problems.put(Kind.CONSUMERS_RESTARTING, text));
 		return problems;

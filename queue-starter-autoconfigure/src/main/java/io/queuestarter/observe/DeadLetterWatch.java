@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.browse.DeadLetterBrowser;
 import io.queuestarter.browse.LetterDepth;
 import io.queuestarter.browse.LetterSource;
-import io.queuestarter.jobs.ResolvedKeeper;
+import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.Queues;
 
@@ -33,8 +33,6 @@ public final class DeadLetterWatch implements AutoCloseable {
 
 	private final DeadLetterBrowser browser;
 
-	private final ResolvedKeeper keeper;
-
 	private final Duration interval;
 
 	private final ScheduledExecutorService thread;
@@ -48,13 +46,11 @@ public final class DeadLetterWatch implements AutoCloseable {
 	 * Creates a watch; {@link #start()} starts it.
 	 * @param queues the queues
 	 * @param browser reads the dead letters
-	 * @param keeper keeps the offsets of resolved dead letters from expiring
 	 * @param interval time between two counts
 	 */
-	public DeadLetterWatch(Queues queues, DeadLetterBrowser browser, ResolvedKeeper keeper, Duration interval) {
+	public DeadLetterWatch(Queues queues, DeadLetterBrowser browser, Duration interval) {
 		this.queues = queues;
 		this.browser = browser;
-		this.keeper = keeper;
 		this.interval = interval;
 		this.thread = Executors.newSingleThreadScheduledExecutor((task) -> {
 			Thread created = new Thread(task, "queue-dead-letter-watch");
@@ -87,13 +83,16 @@ public final class DeadLetterWatch implements AutoCloseable {
 			return true;
 		}
 		try {
-			this.depths.put(queue.id(), this.browser.depth(new LetterSource(topics, queue.group())));
-			this.keeper.keep(queue, Instant.now());
+			this.depths.put(queue.id(), this.browser.depth(new LetterSource(queue.cluster(), topics, queue.group())));
 			return true;
 		}
 		catch (RuntimeException ex) {
 			// An exception would end the schedule.
 			this.depths.remove(queue.id());
+			if (ex instanceof ClusterException cause && cause.isDenied()) {
+				// Missing permissions have a finding of their own.
+				return true;
+			}
 			if (this.failing || this.thread.isShutdown()) {
 				LOGGER.debug("Counting the dead letters of queue '{}' failed again", queue.id(), ex);
 			}

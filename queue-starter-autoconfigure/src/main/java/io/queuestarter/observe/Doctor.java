@@ -89,18 +89,11 @@ public final class Doctor implements AutoCloseable {
 	public void start() {
 		long nanos = this.settings.interval().toNanos();
 		this.thread.scheduleWithFixedDelay(this::look, nanos, nanos, TimeUnit.NANOSECONDS);
-		this.thread.scheduleWithFixedDelay(this::follow, 0, 2, TimeUnit.SECONDS);
+		this.thread.scheduleWithFixedDelay(this::sample, 0, 2, TimeUnit.SECONDS);
 	}
 
-	private void follow() {
-		try {
-			this.queues.all().forEach((queue) -> demand(queue).sample(queue.inFlight()));
-			this.queues.all().stream().filter(Queue::isStarted).forEach((queue) -> queue.commands().applyPauses());
-			this.queues.all().stream().filter(Queue::isStarted).forEach((queue) -> queue.commands().look());
-		}
-		catch (RuntimeException ex) {
-			LOGGER.warn("Could not check for commands of operators; next check in 2 s", ex);
-		}
+	private void sample() {
+		this.queues.all().forEach((queue) -> demand(queue).sample(queue.inFlight()));
 	}
 
 	private void look() {
@@ -170,6 +163,10 @@ public final class Doctor implements AutoCloseable {
 			findings.add(new Finding(Kind.PAUSED, null, null, null, pause.since(), pause.toString()));
 		}
 		findings.addAll(unloggedFindings(queue));
+		queue.troubles()
+			.all()
+			.forEach((trouble, since) -> findings.add(new Finding(Kind.valueOf(trouble.kind().name()), trouble.topic(),
+					null, null, since, trouble.text())));
 		return findings;
 	}
 

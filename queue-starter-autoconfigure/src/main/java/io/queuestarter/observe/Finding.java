@@ -56,7 +56,19 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		 * A circuit breaker is open, or an operator has paused the queue, a lane or a
 		 * partition.
 		 */
-		PAUSED;
+		PAUSED,
+
+		/** A function is off, because a permission is missing. */
+		PERMISSION_MISSING,
+
+		/** A topic that the queue writes to is missing or cannot be used. */
+		TOPIC_UNUSABLE,
+
+		/** A topic that the queue writes to is weaker than its source. */
+		TOPIC_WEAK,
+
+		/** State that the queue keeps in the cluster could not be read or renewed. */
+		STATE_UNKNOWN;
 
 		/**
 		 * Value of the meter tag {@code kind}.

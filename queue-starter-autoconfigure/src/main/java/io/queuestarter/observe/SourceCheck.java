@@ -9,14 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 
-import org.apache.kafka.clients.admin.Admin;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.QueueException;
-import io.queuestarter.jobs.ClusterLook;
+import io.queuestarter.cluster.ClusterException;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.observe.Finding.Kind;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueState;
@@ -28,37 +25,30 @@ import io.queuestarter.queue.QueueState;
  */
 public final class SourceCheck {
 
-	private final Supplier<Admin> admin;
-
 	private Map<String, List<Finding>> last = Map.of();
 
-	/** Groups without partitions, perhaps only because of a rebalance. */
+	/** Queues whose group has no partitions, perhaps only because of a rebalance. */
 	private Set<String> idle = Set.of();
-
-	/**
-	 * Creates a check.
-	 * @param admin shared admin client
-	 */
-	public SourceCheck(Supplier<Admin> admin) {
-		this.admin = admin;
-	}
 
 	/** Returns the findings by queue id. */
 	Map<String, List<Finding>> look(Collection<Queue> queues) {
-		ClusterLook cluster = new ClusterLook(this.admin.get());
 		Set<String> idleNow = new HashSet<>();
 		Map<String, List<Finding>> found = new HashMap<>();
-		String silence = null;
+		Map<KafkaCluster, String> silent = new HashMap<>();
 		for (Queue queue : queues) {
 			if (queue.state() != QueueState.STOPPED && queue.state() != QueueState.FAILED) {
+				KafkaCluster cluster = queue.cluster();
+				String silence = silent.get(cluster);
 				try {
 					// Without a broker, the first queue has waited long enough.
 					found.put(queue.id(), (silence != null) ? List.of(finding(queue, Kind.BROKER, null, silence))
 							: examine(queue, cluster, idleNow));
 				}
-				catch (QueueException ex) {
+				catch (ClusterException ex) {
 					String problem = String.valueOf(ex.getMessage());
-					silence = (ex.getCause() instanceof TimeoutException) ? problem : null;
+					if (ex.isUnanswered()) {
+						silent.put(cluster, problem);
+					}
 					found.put(queue.id(), List.of(finding(queue, Kind.BROKER, null, problem)));
 				}
 			}
@@ -68,14 +58,14 @@ public final class SourceCheck {
 		return this.last;
 	}
 
-	private List<Finding> examine(Queue queue, ClusterLook cluster, Set<String> idleNow) {
+	private List<Finding> examine(Queue queue, KafkaCluster cluster, Set<String> idleNow) {
 		List<Finding> findings = new ArrayList<>();
 		for (String topic : missing(queue, cluster)) {
 			findings.add(finding(queue, Kind.TOPIC_MISSING, topic, "there is no such topic"));
 		}
 		if (findings.isEmpty() && queue.partitions().isEmpty() && isUnread(queue.group(), cluster)) {
-			idleNow.add(queue.group());
-			if (this.idle.contains(queue.group())) {
+			idleNow.add(queue.id());
+			if (this.idle.contains(queue.id())) {
 				findings.add(finding(queue, Kind.NO_PARTITIONS, null,
 						"no consumer of group '" + queue.group() + "' has partitions"));
 			}
@@ -84,17 +74,24 @@ public final class SourceCheck {
 	}
 
 	/** Subscribed topics that do not exist, or the pattern if it matches none. */
-	private static List<String> missing(Queue queue, ClusterLook cluster) {
+	private static List<String> missing(Queue queue, KafkaCluster cluster) {
 		if (!queue.hasPattern()) {
-			return queue.subscription().stream().filter((topic) -> !cluster.exists(topic)).toList();
+			return queue.subscription()
+				.stream()
+				.filter((topic) -> !cluster.topics().quietly().state(topic).exists())
+				.toList();
 		}
-		return (queue.partitions().isEmpty() && cluster.topics().stream().noneMatch(queue::consumes))
+		return (queue.partitions().isEmpty() && cluster.topics().names().stream().noneMatch(queue::consumes))
 				? queue.subscription() : List.of();
 	}
 
 	/** A spare instance has no partitions either, but others of its group have them. */
-	private static boolean isUnread(String group, ClusterLook cluster) {
-		return cluster.members(group).stream().allMatch((member) -> member.assignment().topicPartitions().isEmpty());
+	private static boolean isUnread(String group, KafkaCluster cluster) {
+		return cluster.groups()
+			.quietly()
+			.members(group)
+			.stream()
+			.allMatch((member) -> member.assignment().topicPartitions().isEmpty());
 	}
 
 	/** A finding of the last check keeps its time. */

@@ -10,7 +10,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -69,21 +68,24 @@ final class Consumers implements ConsumerHost {
 	/** Partitions by source topic; written by the consumer threads. */
 	private final Map<String, Integer> sizes = new ConcurrentHashMap<>();
 
-	/** Whether an operator has paused a partition. */
-	private final Predicate<TopicPartition> paused;
+	private final Commands commands;
+
+	private final Upkeep upkeep;
 
 	/** Written by {@link LogWatch}; may be stale. */
 	private volatile Map<TopicPartition, LogBounds> logs = Map.of();
 
-	Consumers(QueueSettings settings, QueueLanes lanes, QueueTopics topics, QueueRuntime runtime,
-			Predicate<TopicPartition> paused) {
+	Consumers(Queue queue, QueueLanes lanes, QueueTopics topics, QueueRuntime runtime, Upkeep upkeep) {
+		QueueSettings settings = queue.settings();
 		this.settings = settings;
 		this.lanes = lanes;
 		this.topics = topics;
 		this.time = runtime.time();
-		this.topicLives = new TopicLives(settings.id(), runtime.hasBroker() ? runtime::admin : null);
+		this.topicLives = new TopicLives(settings.id(),
+				runtime.hasBroker() ? (names) -> queue.cluster().topics().sight(names) : null);
 		this.moves = new LogLimit(this.time::nanoTime);
-		this.paused = paused;
+		this.commands = queue.commands();
+		this.upkeep = upkeep;
 		this.turns = new TopicTurns(settings.id(), settings.priorities(), this::stageOf, lanes.engines());
 	}
 
@@ -121,6 +123,13 @@ final class Consumers implements ConsumerHost {
 	/** Wakes the consumers: there may be room again. */
 	void raise() {
 		this.all.forEach((consumer) -> consumer.signal().raise());
+	}
+
+	/** Asks for the topic ids first: a recreated topic must not get the old offsets. */
+	void renewCommits() {
+		this.topicLives.await(partitions().stream().map((view) -> view.partition().topic()).distinct().toList(),
+				Duration.ofSeconds(3));
+		this.all.forEach(QueueConsumer::renewCommits);
 	}
 
 	boolean isEmpty() {
@@ -212,7 +221,8 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public void assigned(Collection<TopicPartition> partitions, Set<String> subscription,
 			ToIntFunction<String> partitionsOf) {
-		this.topics.assigned(partitions, subscription);
+		this.topics.assigned(subscription);
+		this.upkeep.assigned(partitions);
 		if (this.lanes.isRateShared()) {
 			subscription.stream()
 				.filter(this.topics::isSource)
@@ -230,7 +240,12 @@ final class Consumers implements ConsumerHost {
 
 	@Override
 	public boolean isPaused(TopicPartition partition) {
-		return this.paused.test(partition);
+		return this.commands.isPaused(partition.toString());
+	}
+
+	@Override
+	public boolean arePausesKnown() {
+		return this.commands.areKnown();
 	}
 
 	@Override

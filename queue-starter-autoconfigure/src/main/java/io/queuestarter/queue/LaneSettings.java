@@ -60,6 +60,7 @@ public record LaneSettings(ContextRules rules, String defaultLane, Map<String, Q
 		return (topic == null || this.foreign != Foreign.FORWARD) ? List.of()
 				: this.rules.lanes()
 					.stream()
+					.filter((lane) -> !this.served.containsKey(lane))
 					.map((lane) -> topic.replace("{topic}", source).replace("{lane}", lane))
 					.distinct()
 					.toList();

@@ -7,6 +7,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 
+import io.queuestarter.cluster.Clusters;
 import io.queuestarter.delivery.TimeSource;
 
 /**
@@ -30,7 +31,8 @@ public final class ManualRuntime {
 			DefaultKafkaProducerFactory<byte[], byte[]> producers) {
 		return new QueueRuntime(time, timer, (settings) -> new WorkerThreads(workers, timer, (nanos) -> {
 		}, () -> {
-		}), Map.of(), producers, CircuitBreakerRegistry.ofDefaults(), null);
+		}), new Clusters(Map::of, Map::of), (topic, compression) -> producers.createProducer(),
+				CircuitBreakerRegistry.ofDefaults(), null);
 	}
 
 }

@@ -15,6 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
+import io.queuestarter.cluster.ClusterLink;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.consumer.ConsumerGate;
 import io.queuestarter.consumer.ConsumerSignal;
 import io.queuestarter.consumer.IntakeCounts;
@@ -25,7 +27,10 @@ import io.queuestarter.consumer.QueueConsumer;
 import io.queuestarter.consumer.StaticMembers;
 import io.queuestarter.consumer.TopicLives;
 import io.queuestarter.deadletter.DeadLetterPublisher;
+import io.queuestarter.deadletter.Destination;
+import io.queuestarter.deadletter.TargetTopic;
 import io.queuestarter.delivery.ByteBudget;
+import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.outage.CircuitState;
@@ -58,6 +63,12 @@ public final class Queue {
 
 	private final Commands commands;
 
+	private final ClusterLink cluster;
+
+	private final Troubles troubles;
+
+	private final Upkeep upkeep;
+
 	/** Set once before the container starts. */
 	private volatile int fetchMinBytes = 1;
 
@@ -66,19 +77,26 @@ public final class Queue {
 	 * @param settings its settings
 	 * @param group its consumer group
 	 * @param sources topics it subscribes to, or one pattern
+	 * @param properties consumer properties of its listener
 	 * @param runtime components shared by all queues
 	 */
-	public Queue(QueueSettings settings, String group, List<String> sources, QueueRuntime runtime) {
+	public Queue(QueueSettings settings, String group, List<String> sources, Map<String, String> properties,
+			QueueRuntime runtime) {
 		this.settings = settings;
 		this.group = group;
 		this.runtime = runtime;
+		this.cluster = new ClusterLink(() -> runtime.clusters().of(properties));
+		this.troubles = new Troubles(settings.id());
 		this.life = new QueueLife(settings.id(), group, this::stopWorkers);
 		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), this::consumes);
-		this.lanes = new QueueLanes(settings, group, sideTopics, runtime, this::raise, this::share, this.life::fail);
+		DeadLetterPublisher publisher = runtime.deadLetters(settings, group, this::deadLetterOf, sideTopics::read,
+				this.cluster, this::ensure);
+		this.lanes = new QueueLanes(settings, group, sideTopics, runtime, publisher, this::raise, this::share,
+				this.life::fail);
 		this.topics = new QueueTopics(settings, sources, sideTopics, this.lanes, this.life::fail);
-		this.consumers = new Consumers(settings, this.lanes, this.topics, runtime, this::isPaused);
-		this.commands = new Commands(settings.id(), group, this.lanes, this.consumers::records, this.topics::any,
-				runtime);
+		this.commands = new Commands(this, this.lanes, this.topics::any);
+		this.upkeep = new Upkeep(this, this.topics, runtime);
+		this.consumers = new Consumers(this, this.lanes, this.topics, runtime, this.upkeep);
 		this.servedLanes = settings.lanes().served().isEmpty() ? List.of()
 				: IntStream.range(0, this.lanes.engines().size())
 					.mapToObj((index) -> new QueueLane(this, this.lanes.engines().get(index), index))
@@ -94,8 +112,12 @@ public final class Queue {
 		return this.topics.consumes(topic);
 	}
 
-	private boolean isPaused(TopicPartition partition) {
-		return this.commands.isPaused(partition.toString());
+	private @Nullable Destination deadLetterOf(Delivery delivery) {
+		return this.lanes.deadLetterOf(delivery);
+	}
+
+	private void ensure(String source, String topic, Destination.Kind kind) {
+		this.topics.ensure(source, topic, kind, cluster());
 	}
 
 	private void raise() {
@@ -162,6 +184,8 @@ public final class Queue {
 	public void starting() {
 		this.life.starting();
 		this.topics.starting();
+		this.cluster.update();
+		this.upkeep.starting();
 		this.lanes.start();
 		LOGGER.info("Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}", id(), this.group,
 				this.settings.workers().maxInFlight(), this.settings.workers().virtual() ? "virtual" : "platform",
@@ -198,6 +222,7 @@ public final class Queue {
 	 * Closes the components that do not stop with the container.
 	 */
 	public void close() {
+		this.troubles.close();
 		this.lanes.close();
 	}
 
@@ -323,6 +348,39 @@ public final class Queue {
 	 */
 	public Commands commands() {
 		return this.commands;
+	}
+
+	/**
+	 * The cluster that the queue reads from.
+	 * @return the cluster, which may change when the queue starts
+	 */
+	public KafkaCluster cluster() {
+		return this.cluster.get();
+	}
+
+	/**
+	 * Problems with the cluster.
+	 * @return the problems
+	 */
+	public Troubles troubles() {
+		return this.troubles;
+	}
+
+	/**
+	 * Topics that the queue may write to.
+	 * @return the topics, for all known source topics
+	 */
+	public List<TargetTopic> targets() {
+		return this.topics.targets();
+	}
+
+	/**
+	 * Commits offsets and commands again, although they have not changed. Waits for the
+	 * broker.
+	 */
+	public void renewCommits() {
+		this.consumers.renewCommits();
+		this.commands.renew();
 	}
 
 	/**

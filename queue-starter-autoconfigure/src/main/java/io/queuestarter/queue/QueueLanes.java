@@ -10,6 +10,8 @@ import java.util.function.DoubleSupplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
+import org.jspecify.annotations.Nullable;
+
 import io.queuestarter.QueueException;
 import io.queuestarter.consumer.Foreign;
 import io.queuestarter.consumer.IntakeCounts;
@@ -69,14 +71,13 @@ final class QueueLanes implements LaneSorter.Actions {
 	/** Whether slots are shared between tenants, in any lane. */
 	private final boolean hasTenants;
 
-	QueueLanes(QueueSettings settings, String group, SideTopics sideTopics, QueueRuntime runtime, Runnable roomListener,
-			DoubleSupplier share, Consumer<Throwable> fatal) {
+	QueueLanes(QueueSettings settings, String group, SideTopics sideTopics, QueueRuntime runtime,
+			DeadLetterPublisher deadLetters, Runnable roomListener, DoubleSupplier share, Consumer<Throwable> fatal) {
 		this.settings = settings;
 		this.group = group;
 		this.time = runtime.time();
 		this.bytes = new ByteBudget(settings.limits().bytes(), roomListener);
-		this.deadLetters = runtime.deadLetters(settings, group, (delivery) -> routes(delivery).deadLetter(delivery),
-				sideTopics::read);
+		this.deadLetters = deadLetters;
 		this.foreign = routes(settings, sideTopics);
 		for (Map.Entry<String, QueueSettings> lane : settings.lanes().settings(settings).entrySet()) {
 			Routes own = routes(lane.getValue(), sideTopics);
@@ -95,6 +96,11 @@ final class QueueLanes implements LaneSorter.Actions {
 
 	private Routes routes(Delivery delivery) {
 		return delivery.context().isServed() ? this.routes.get(delivery.context().index()) : this.foreign;
+	}
+
+	/** Dead-letter topic of a record, or null if it has none. */
+	@Nullable Destination deadLetterOf(Delivery delivery) {
+		return routes(delivery).deadLetter(delivery);
 	}
 
 	/** Dead-letter topics of all lanes and of records whose lane is not served. */
@@ -191,7 +197,7 @@ final class QueueLanes implements LaneSorter.Actions {
 		QueueEngine engine = this.engines.get(Math.max(0, delivery.context().index()));
 		Interventions interventions = engine.settler().interventions();
 		String why = command.toString();
-		Destination letters = routes(delivery).deadLetter(delivery);
+		Destination letters = deadLetterOf(delivery);
 		return switch (command.action()) {
 			case RETRY -> interventions.retry(delivery, why);
 			case DEAD_LETTER -> letters != null && interventions.deadLetter(delivery, letters, why);

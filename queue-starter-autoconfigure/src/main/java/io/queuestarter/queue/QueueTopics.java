@@ -1,9 +1,12 @@
 package io.queuestarter.queue;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -11,17 +14,21 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.cluster.TopicState;
+import io.queuestarter.cluster.WrittenTopics;
 import io.queuestarter.deadletter.Destination;
+import io.queuestarter.deadletter.TargetTopic;
 import io.queuestarter.settle.SideTopics;
 
 /**
- * Topics of one queue. Checks or creates the topics it writes to before the first record
- * needs them. <em>Thread-safe.</em>
+ * Topics of one queue: its sources, and the targets that it writes copies to.
+ * <em>Thread-safe.</em>
  */
 final class QueueTopics {
 
@@ -42,6 +49,9 @@ final class QueueTopics {
 	private final Consumer<Throwable> fatal;
 
 	private final Set<String> seen = ConcurrentHashMap.newKeySet();
+
+	/** Targets that have existed since the start. */
+	private final Set<String> prepared = ConcurrentHashMap.newKeySet();
 
 	/** Set once before the container starts; null unless the queue consumes a pattern. */
 	private volatile @Nullable Pattern pattern;
@@ -96,6 +106,7 @@ final class QueueTopics {
 	/** Forgets known topics, because they may have changed since the last run. */
 	void starting() {
 		this.seen.clear();
+		this.prepared.clear();
 	}
 
 	SideTopics sideTopics() {
@@ -113,41 +124,94 @@ final class QueueTopics {
 	}
 
 	/**
-	 * Prepares the target topics of all new source topics. With a pattern, the
-	 * subscription names all matching topics. Also looks for side topics in use, because
-	 * the instance that read them may have stopped.
+	 * Notes the source topics. With a pattern, the subscription names all matching
+	 * topics.
 	 */
-	void assigned(Collection<TopicPartition> partitions, Set<String> subscribed) {
+	void assigned(Set<String> subscribed) {
 		this.current = Set.copyOf(subscribed);
-		Stream<String> topics = (this.pattern != null) ? subscribed.stream()
-				: partitions.stream().map(TopicPartition::topic);
-		topics.map((topic) -> this.sideTopics.stage(topic).source()).distinct().forEach((source) -> {
+		subscribed.stream().map((topic) -> this.sideTopics.stage(topic).source()).distinct().forEach((source) -> {
 			if (this.seen.add(source)) {
-				prepare(source);
+				this.settings.lanes().forwardTopics(source).forEach(this::refuseLoop);
+				this.lanes.deadLetterTopics(source).forEach(this::refuseLoop);
 			}
 		});
-		if (this.sideTopics.exist()) {
-			this.lanes.deadLetters()
-				.used(sources().stream().flatMap(this.sideTopics::allFor).toList(), this.sideTopics::read);
+	}
+
+	/** Topics that the queue may write to, for all known source topics. */
+	List<TargetTopic> targets() {
+		List<TargetTopic> targets = new ArrayList<>();
+		for (Destination.Kind kind : Destination.Kind.values()) {
+			Map<String, List<String>> sourcesByName = new TreeMap<>();
+			sources().forEach((source) -> names(kind, source)
+				.forEach((name) -> sourcesByName.computeIfAbsent(name, (key) -> new ArrayList<>()).add(source)));
+			sourcesByName.forEach((name, own) -> targets.add(new TargetTopic(name, kind, own)));
+		}
+		return targets;
+	}
+
+	private Stream<String> names(Destination.Kind kind, String source) {
+		return switch (kind) {
+			case DEAD_LETTER -> this.lanes.deadLetterTopics(source);
+			case SIDE -> this.sideTopics.exist() ? Stream.of(this.sideTopics.nameFor(source)) : Stream.empty();
+			case SCHEDULED -> this.sideTopics.exist() ? Stream.of(this.sideTopics.scheduled(source)) : Stream.empty();
+			case FORWARD -> this.settings.lanes().forwardTopics(source).stream();
+		};
+	}
+
+	/** Whether missing targets are created. */
+	boolean creates() {
+		return this.settings.deadLetters().create();
+	}
+
+	/** An ordered queue must not run later records before a moved one. */
+	boolean isWritten(TargetTopic target) {
+		return target.kind() != Destination.Kind.SIDE || this.settings.ordering() == Ordering.UNORDERED;
+	}
+
+	/**
+	 * Whether a target should exist before the first record needs it. One that somebody
+	 * deletes later is created by the next record.
+	 */
+	boolean isAwaited(TargetTopic target) {
+		return !this.prepared.contains(target.name()) && switch (target.kind()) {
+			case DEAD_LETTER -> !isSecondOfItsKind(target.sources().get(0), target.name());
+			case SIDE -> isWritten(target);
+			case SCHEDULED, FORWARD -> false;
+		};
+	}
+
+	/** Uses a target as far as its permissions allow. */
+	void found(TargetTopic target, TopicState state) {
+		if (state.description() != null) {
+			this.prepared.add(target.name());
+		}
+		if (target.kind().isRead()) {
+			this.sideTopics.deny(target.name(),
+					state.isDenied() || (state.exists() && !state.allows(AclOperation.READ)));
+		}
+		if (target.kind() == Destination.Kind.SIDE && isWritten(target) && state.allows(AclOperation.WRITE)) {
+			target.sources().forEach(this.sideTopics::ready);
 		}
 	}
 
-	/** Prepares the side and dead-letter topics of a source topic. */
-	private void prepare(String source) {
-		// An ordered queue must not run later records before a moved one.
-		if (this.sideTopics.exist() && this.settings.ordering() == Ordering.UNORDERED) {
-			this.lanes.deadLetters()
-				.prepare(source, this.sideTopics.nameFor(source), Destination.Kind.SIDE,
-						() -> this.sideTopics.ready(source));
+	/** Checks or creates a target before a record is written to it. May block. */
+	void ensure(String source, String topic, Destination.Kind kind, KafkaCluster cluster) {
+		TargetTopic target = targets().stream()
+			.filter((known) -> known.name().equals(topic))
+			.findAny()
+			.orElseGet(() -> new TargetTopic(topic, kind, List.of(source)));
+		WrittenTopics written = cluster.writtenTopics();
+		TopicState state = written.state(topic);
+		if (state.isDenied()) {
+			state.require(AclOperation.WRITE);
 		}
-		this.settings.lanes().forwardTopics(source).forEach(this::refuseLoop);
-		this.lanes.deadLetterTopics(source).forEach((topic) -> {
-			refuseLoop(topic);
-			if (!isSecondOfItsKind(source, topic)) {
-				this.lanes.deadLetters().prepare(source, topic, Destination.Kind.DEAD_LETTER, () -> {
-				});
-			}
-		});
+		state = target.ensure(state, cluster, creates() ? written : null);
+		// The list of permissions may be incomplete. A write shows whether it works, but
+		// not whether the record can be read again.
+		if (kind.isRead()) {
+			state.require(AclOperation.READ);
+		}
+		found(target, state);
 	}
 
 	/** Stops the queue if its pattern is so unusual that it still matches. */
@@ -183,7 +247,8 @@ final class QueueTopics {
 			.orElse(null);
 	}
 
-	private Collection<String> sources() {
+	/** Source topics; with a pattern, those seen since the start. */
+	Collection<String> sources() {
 		return (this.pattern != null) ? this.seen : this.sources;
 	}
 

@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -37,6 +38,11 @@ public final class SideTopics {
 	/** Side and schedule topics that are subscribed to. */
 	private final Set<String> read = ConcurrentHashMap.newKeySet();
 
+	/** Topics that may not be read. A subscription to one would fail every poll. */
+	private final Set<String> denied = ConcurrentHashMap.newKeySet();
+
+	private final AtomicInteger changes = new AtomicInteger();
+
 	/**
 	 * Creates the side topics of a queue.
 	 * @param name name template, or {@code null} for none; {@code {topic}} stands for the
@@ -65,8 +71,12 @@ public final class SideTopics {
 		return Objects.requireNonNull(this.name).replace(SOURCE, source);
 	}
 
-	/** Name of the schedule topic of a source. */
-	String scheduled(String source) {
+	/**
+	 * Name of the schedule topic of a source.
+	 * @param source source topic
+	 * @return the name
+	 */
+	public String scheduled(String source) {
 		return nameFor(source) + SCHEDULED;
 	}
 
@@ -92,15 +102,37 @@ public final class SideTopics {
 	 * @param topic name of a side or schedule topic
 	 */
 	public void read(String topic) {
-		this.read.add(topic);
+		if (this.read.add(topic)) {
+			this.changes.incrementAndGet();
+		}
 	}
 
 	/**
-	 * Number of side and schedule topics subscribed to.
+	 * Whether a topic is known to hold records.
+	 * @param topic name of a side or schedule topic
+	 * @return {@code true} after {@link #read}
+	 */
+	public boolean isRead(String topic) {
+		return this.read.contains(topic);
+	}
+
+	/**
+	 * Sets whether the permission to read a topic is missing.
+	 * @param topic name of a side or schedule topic
+	 * @param isDenied whether to leave it out of the subscription
+	 */
+	public void deny(String topic, boolean isDenied) {
+		if ((isDenied ? this.denied.add(topic) : this.denied.remove(topic)) && isRead(topic)) {
+			this.changes.incrementAndGet();
+		}
+	}
+
+	/**
+	 * Number of changes to the subscription.
 	 * @return the number, which never decreases
 	 */
-	public int readCount() {
-		return this.read.size();
+	public int changes() {
+		return this.changes.get();
 	}
 
 	/**
@@ -108,7 +140,8 @@ public final class SideTopics {
 	 */
 	@Nullable String of(Stage stage) {
 		boolean isSideOrDeadLetter = stage.kind() == Stage.Kind.SIDE || stage.kind() == Stage.Kind.DEAD_LETTER;
-		return (isSideOrDeadLetter || !this.ready.contains(stage.source())) ? null : nameFor(stage.source());
+		return (isSideOrDeadLetter || !this.ready.contains(stage.source())
+				|| this.denied.contains(nameFor(stage.source()))) ? null : nameFor(stage.source());
 	}
 
 	/**
@@ -142,7 +175,7 @@ public final class SideTopics {
 	 * @return all topics
 	 */
 	public Collection<String> with(Collection<String> topics) {
-		return Stream.concat(topics.stream(), this.read.stream()).distinct().toList();
+		return Stream.concat(topics.stream(), subscribed()).distinct().toList();
 	}
 
 	/**
@@ -151,8 +184,12 @@ public final class SideTopics {
 	 * @return pattern of all topics
 	 */
 	public Pattern with(Pattern topics) {
-		String names = this.read.stream().map((topic) -> "|" + Pattern.quote(topic)).collect(Collectors.joining());
+		String names = subscribed().map((topic) -> "|" + Pattern.quote(topic)).collect(Collectors.joining());
 		return names.isEmpty() ? topics : Pattern.compile("(?:" + topics + ")" + names, topics.flags());
+	}
+
+	private Stream<String> subscribed() {
+		return this.read.stream().filter((topic) -> !this.denied.contains(topic));
 	}
 
 }

@@ -11,22 +11,20 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Headers;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.util.ClassUtils;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.cluster.Compression;
+import io.queuestarter.cluster.CopyProducers;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.handler.JsonPayloads;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.Queues;
@@ -46,17 +44,16 @@ public final class QueueTester implements AutoCloseable {
 
 	private final TestBed bed;
 
-	private final Producer<byte[], byte[]> producer;
+	private final CopyProducers producers;
 
 	private final Consumer<byte[], byte[]> consumer;
 
 	QueueTester(Queues queues, QueueRuntime runtime, Payloads payloads, AttemptJournal journal) {
 		this.queues = queues;
 		this.payloads = payloads;
-		this.producer = new KafkaProducer<>(runtime.producerProperties(), new ByteArraySerializer(),
-				new ByteArraySerializer());
-		this.consumer = new KafkaConsumer<>(runtime.consumerProperties(), new ByteArrayDeserializer(),
-				new ByteArrayDeserializer());
+		KafkaCluster cluster = runtime.clusters().of(Map.of());
+		this.producers = cluster.newProducers("queue-tester");
+		this.consumer = cluster.newConsumer(Map.of());
 		this.bed = new BrokerBed(journal);
 	}
 
@@ -96,7 +93,9 @@ public final class QueueTester implements AutoCloseable {
 	 */
 	public TestRecord send(ProducerRecord<byte[], byte[]> record) {
 		try {
-			RecordMetadata sent = this.producer.send(record).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+			RecordMetadata sent = this.producers.of(record.topic(), Compression.CONFIGURED)
+				.send(record)
+				.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
 			return new TestRecord(this.bed, new TopicPartition(sent.topic(), sent.partition()), sent.offset());
 		}
 		catch (InterruptedException ex) {
@@ -110,7 +109,7 @@ public final class QueueTester implements AutoCloseable {
 
 	@Override
 	public void close() {
-		this.producer.close(Duration.ZERO);
+		this.producers.reset();
 		this.consumer.close();
 	}
 

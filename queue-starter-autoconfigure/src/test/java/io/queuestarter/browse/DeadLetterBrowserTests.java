@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.KafkaHeaders;
 
+import io.queuestarter.cluster.Clusters;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.ledger.AckedSet;
 import io.queuestarter.ledger.AckedSetCodec;
@@ -106,7 +107,7 @@ class DeadLetterBrowserTests {
 		Broker.sendNumbers(topic, 1, 10);
 		resolve("browse-resolved", topic, 3, 5, 6);
 
-		LetterSource source = new LetterSource(Set.of(topic), "browse-resolved");
+		LetterSource source = new LetterSource(Broker.cluster(Map.of()), Set.of(topic), "browse-resolved");
 		LetterPage<String> open = this.browser.search(source, new LetterSearch(LetterFilter.NONE, false, 20, null),
 				this::place);
 		LetterPage<String> all = this.browser.search(source, new LetterSearch(LetterFilter.NONE, true, 20, null),
@@ -206,7 +207,8 @@ class DeadLetterBrowserTests {
 		resolve("browse-overview", topic, 1);
 
 		SourceOverview overview = this.browser
-			.overview(List.of(new LetterSource(Set.of(topic, "browse-none-dlq"), "browse-overview")))
+			.overview(List
+				.of(new LetterSource(Broker.cluster(Map.of()), Set.of(topic, "browse-none-dlq"), "browse-overview")))
 			.get(0);
 
 		assertThat(overview.problem()).isNull();
@@ -221,11 +223,10 @@ class DeadLetterBrowserTests {
 	void readerIsKeptForTheNextSearchAndSeesWhatIsNewOnTopics() {
 		String topic = Broker.newTopic("browse-kept", 1);
 		AtomicInteger opened = new AtomicInteger();
-		try (DeadLetterBrowser counted = new DeadLetterBrowser(() -> {
+		try (DeadLetterBrowser counted = new DeadLetterBrowser((cluster) -> {
 			opened.incrementAndGet();
-			return LetterScanner.open(Map.of(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, Broker.bootstrap()),
-					System::nanoTime);
-		}, Broker::admin, SETTINGS, System::nanoTime)) {
+			return LetterScanner.open(cluster, System::nanoTime);
+		}, SETTINGS, System::nanoTime)) {
 			Broker.send(new ProducerRecord<>(topic, 0, 5000L, null, Broker.bytes("first")));
 			assertThat(counted.depth(source(topic)).count()).isOne();
 			Broker.growTopic(topic, 2);
@@ -251,11 +252,8 @@ class DeadLetterBrowserTests {
 		CompletableFuture<String> answer = new CompletableFuture<>();
 		AtomicLong hours = new AtomicLong();
 		ExecutorService operators = Executors.newFixedThreadPool(4);
-		try (DeadLetterBrowser busy = new DeadLetterBrowser(
-				() -> LetterScanner.open(Map.of(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, Broker.bootstrap()),
-						System::nanoTime),
-				Broker::admin, SETTINGS,
-				() -> (reading.getCount() > 0) ? 0 : Duration.ofHours(hours.incrementAndGet()).toNanos())) {
+		try (DeadLetterBrowser busy = new DeadLetterBrowser((cluster) -> LetterScanner.open(cluster, System::nanoTime),
+				SETTINGS, () -> (reading.getCount() > 0) ? 0 : Duration.ofHours(hours.incrementAndGet()).toNanos())) {
 			List<Future<LetterPage<String>>> searches = new ArrayList<>();
 			for (int i = 0; i < 4; i++) {
 				searches.add(operators.submit(() -> busy.search(source(topic),
@@ -266,7 +264,7 @@ class DeadLetterBrowserTests {
 			}
 			assertThat(reading.await(30, TimeUnit.SECONDS)).isTrue();
 
-			assertThatExceptionOfType(BrowseException.class).isThrownBy(() -> busy.overview(List.of()))
+			assertThatExceptionOfType(BrowseException.class).isThrownBy(() -> busy.overview(List.of(source(topic))))
 				.withMessage("Waited 10 s for other searches; at most 4 run at once");
 
 			answer.complete("found");
@@ -356,7 +354,7 @@ class DeadLetterBrowserTests {
 	}
 
 	private static LetterSource source(String topic) {
-		return new LetterSource(Set.of(topic), "browse");
+		return new LetterSource(Broker.cluster(Map.of()), Set.of(topic), "browse");
 	}
 
 	private static DeadLetterBrowser browser(SearchSettings settings) {
@@ -373,8 +371,9 @@ class DeadLetterBrowserTests {
 		properties.put(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG, "uniform");
 		properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, true);
 		properties.putAll(more);
-		return new DeadLetterBrowser(() -> LetterScanner.open(properties, System::nanoTime), Broker::admin, settings,
-				System::nanoTime);
+		return new DeadLetterBrowser(
+				(cluster) -> LetterScanner.open(new Clusters(() -> properties, Map::of).of(Map.of()), System::nanoTime),
+				settings, System::nanoTime);
 	}
 
 	private static ProducerRecord<byte[], byte[]> letter(String topic, int partition, long millis, String reason,

@@ -5,8 +5,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Executors;
 
-import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -16,12 +16,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.deadletter.TooLarge;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.outage.OutageSettings;
 import io.queuestarter.queue.LaneSettings;
+import io.queuestarter.queue.ManualRuntime;
 import io.queuestarter.queue.Priorities;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueRuntime;
@@ -48,10 +50,11 @@ class ConsumerGateTests {
 
 	private final ScriptedConsumer kafka = new ScriptedConsumer();
 
-	private final QueueRuntime runtime = new QueueRuntime(TimeSource.SYSTEM, Map.of("bootstrap.servers", "localhost:1"),
-			Map.of(), CircuitBreakerRegistry.ofDefaults(), null);
+	private final QueueRuntime runtime = ManualRuntime.of(TimeSource.SYSTEM,
+			Executors.newSingleThreadScheduledExecutor(), (worker) -> new Thread(worker).start(),
+			new DefaultKafkaProducerFactory<>(Map.of()));
 
-	private final Queue queue = new Queue(settings(), "group", List.of("orders"), this.runtime);
+	private final Queue queue = new Queue(settings(), "group", List.of("orders"), Map.of(), this.runtime);
 
 	private final Consumer<byte[], byte[]> consumer = this.queue.gate(this.kafka, false);
 

@@ -84,7 +84,7 @@ final class SimulatedProcess {
 		this.timer = new ManualTimer(simulation.clock());
 		QueueRuntime runtime = ManualRuntime.of(simulation.clock(), this.timer, this::startWorker,
 				new DefaultKafkaProducerFactory<>(Map.of()));
-		this.queue = new Queue(settings, "group", List.of("orders"), runtime);
+		this.queue = new Queue(settings, "group", List.of("orders"), Map.of(), runtime);
 		this.queue.engines().forEach(this::bind);
 		this.queue.bind(CONTAINER, 1);
 		this.queue.starting();

@@ -8,7 +8,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterResult;
 import org.apache.kafka.clients.admin.DescribeTopicsResult;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -23,12 +22,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+import io.queuestarter.cluster.TopicSightings;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.testkit.Records;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.mockito.ArgumentMatchers.anyCollection;
 import static org.mockito.BDDMockito.given;
 import static org.mockito.Mockito.mock;
 
@@ -45,13 +44,12 @@ class TopicLivesTests {
 
 	private static final Uuid SECOND = Uuid.randomUuid();
 
-	private final Admin admin = mock();
-
 	private final DescribeTopicsResult topics = mock();
 
 	private final DescribeClusterResult cluster = mock();
 
-	private final TopicLives lives = new TopicLives("queue", () -> this.admin);
+	private final TopicLives lives = new TopicLives("queue",
+			(names) -> new TopicSightings(this.cluster.clusterId(), this.topics.topicNameValues()));
 
 	private final TopicWatch watch = new TopicWatch(this.lives);
 
@@ -59,8 +57,6 @@ class TopicLivesTests {
 
 	@BeforeEach
 	void answer() {
-		given(this.admin.describeTopics(anyCollection())).willReturn(this.topics);
-		given(this.admin.describeCluster()).willReturn(this.cluster);
 		given(this.cluster.clusterId()).willReturn(KafkaFuture.completedFuture("cluster"));
 		begin(0);
 		see(FIRST, 3);

@@ -19,10 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.cluster.Compression;
+import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.context.RecordContext;
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
@@ -83,12 +84,9 @@ class DeadLetterWriteFailureTests {
 				throw new NoClassDefFoundError("org/example/Login");
 			}
 		})) {
-			publisher.prepare("orders", "orders-dlq", Destination.Kind.DEAD_LETTER, () -> {
-			});
-
 			awaitSettled(publish(publisher, 0));
-			assertThat(output).contains(
-					"Queue 'orders': dead letters stay in memory: java.lang.NoClassDefFoundError: org/example/Login");
+			assertThat(output).contains("could not be written to 'orders-dlq'",
+					"java.lang.NoClassDefFoundError: org/example/Login");
 		}
 	}
 
@@ -450,7 +448,7 @@ class DeadLetterWriteFailureTests {
 	}
 
 	private DeadLetterPublisher publisher(Producer<byte[], byte[]> producer, DeadLetterTopics topics) {
-		return new DeadLetterPublisher(settings(), () -> producer, topics, System::nanoTime);
+		return new DeadLetterPublisher(settings(), (name, compression) -> producer, topics, System::nanoTime);
 	}
 
 	private DeadLetterSettings settings() {
@@ -459,7 +457,7 @@ class DeadLetterWriteFailureTests {
 	}
 
 	/** A producer that always fails, until it is renewed. */
-	private static final class Producers implements ProducerFactory<byte[], byte[]> {
+	private static final class Producers implements CopyProducers {
 
 		private final Exception error;
 
@@ -470,7 +468,7 @@ class DeadLetterWriteFailureTests {
 		}
 
 		@Override
-		public Producer<byte[], byte[]> createProducer() {
+		public Producer<byte[], byte[]> of(String topic, Compression compression) {
 			Producer<byte[], byte[]> producer = mock();
 			Exception answer = (this.renewals.get() == 0) ? this.error : null;
 			given(producer.send(any(), any())).willAnswer((call) -> {

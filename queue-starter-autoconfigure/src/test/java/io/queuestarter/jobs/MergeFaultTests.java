@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -25,7 +24,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.OffsetCommitCallback;
 import org.apache.kafka.clients.consumer.RetriableCommitFailedException;
 import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -40,6 +38,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.browse.LetterFilter;
 import io.queuestarter.browse.Resolved;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.OffsetRanges;
@@ -110,7 +109,7 @@ class MergeFaultTests {
 		letters(topic, 40, "order-");
 
 		try (QueueApp app = app(topic).start()) {
-			Stall stall = new Stall(new ClusterClients(app.bean(QueueRuntime.class)));
+			Stall stall = new Stall();
 			DeadLetterJobs stalled = new DeadLetterJobs(stall, "stalled", new MergeRules(3, Duration.ofDays(1)),
 					List.of());
 			stalled.start();
@@ -412,14 +411,16 @@ class MergeFaultTests {
 	}
 
 	private static boolean isOwner(String id) {
-		JobLock.Owner owner = JobLock.owner(new ClusterLook(Broker.admin()), "fault.dlq", null);
+		JobLock.Owner owner = JobLock.owner(Broker.cluster(Map.of()), "fault.dlq", null);
 		return owner != null && owner.job().equals(id);
 	}
 
 	private static void joinAndLeave(QueueApp app, String topic, String id) {
 		JobLock lock = new JobLock(List.of(topic + "-dlq"));
-		try (Consumer<byte[], byte[]> other = new ClusterClients(app.bean(QueueRuntime.class))
-			.consumer(JobLock.settings("fault.dlq", id, "elsewhere", System.currentTimeMillis()))) {
+		try (Consumer<byte[], byte[]> other = app.bean(QueueRuntime.class)
+			.clusters()
+			.of(Map.of())
+			.newConsumer(JobLock.settings("fault.dlq", id, "elsewhere", System.currentTimeMillis()))) {
 			other.subscribe(List.of(topic + "-dlq"), lock);
 			QueueApp.eventually().until(() -> {
 				other.poll(Duration.ofMillis(20));
@@ -514,13 +515,7 @@ class MergeFaultTests {
 	/** Clients whose consumers stand still for a while, as in a process that does. */
 	private static final class Stall implements JobClients {
 
-		private final JobClients clients;
-
 		private final AtomicBoolean stalled = new AtomicBoolean();
-
-		Stall(JobClients clients) {
-			this.clients = clients;
-		}
 
 		void begin() {
 			this.stalled.set(true);
@@ -532,8 +527,8 @@ class MergeFaultTests {
 
 		@Override
 		@SuppressWarnings("unchecked")
-		public Consumer<byte[], byte[]> consumer(Map<String, Object> overrides) {
-			Consumer<byte[], byte[]> consumer = this.clients.consumer(overrides);
+		public Consumer<byte[], byte[]> consumer(KafkaCluster cluster, Map<String, Object> overrides) {
+			Consumer<byte[], byte[]> consumer = cluster.newConsumer(overrides);
 			return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(Consumer.class.getClassLoader(),
 					new Class<?>[] { Consumer.class }, (proxy, method, arguments) -> {
 						if (method.getName().equals("poll")) {
@@ -546,16 +541,6 @@ class MergeFaultTests {
 							throw ex.getCause();
 						}
 					});
-		}
-
-		@Override
-		public Producer<byte[], byte[]> producer() {
-			return this.clients.producer();
-		}
-
-		@Override
-		public Admin admin() {
-			return this.clients.admin();
 		}
 
 	}

@@ -50,7 +50,7 @@ class BrokerLoadCheckTests {
 		try (Trial trial = Trial.on("wide", 101)) {
 			QueueApp app = trial.start("spring.kafka.consumer.fetch-min-size=64KB");
 			Trial.awaitPartitions(app, 101);
-			BrokerLoadCheck check = new BrokerLoadCheck(Broker::admin);
+			BrokerLoadCheck check = new BrokerLoadCheck();
 
 			assertThat(look(check, Trial.queue(app), NOW)).isEmpty();
 			assertThat(look(check, Trial.queue(app), NOW.plusSeconds(599))).isEmpty();
@@ -70,7 +70,7 @@ class BrokerLoadCheckTests {
 		String prefix = Broker.newTopic("tenant", 1);
 		try (QueueApp app = QueueApp.of(Tenants.class).with("prefix", prefix).start()) {
 			Queue queue = app.queue("tenants");
-			BrokerLoadCheck check = new BrokerLoadCheck(Broker::admin);
+			BrokerLoadCheck check = new BrokerLoadCheck();
 			for (int hour = 0; hour < 3; hour++) {
 				assertThat(look(check, queue, NOW.plus(Duration.ofHours(hour)))).isEmpty();
 				for (int tenant = 0; tenant < 4; tenant++) {

@@ -45,6 +45,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.test.EmbeddedKafkaKraftBroker;
 import org.springframework.util.FileSystemUtils;
 
+import io.queuestarter.cluster.Clusters;
+import io.queuestarter.cluster.KafkaCluster;
+
 /**
  * The broker of this JVM's tests, and an administrator's view of it. Embedded, unless the
  * system property {@code test.broker} names another one.
@@ -56,6 +59,9 @@ public final class Broker {
 	private static final String BOOTSTRAP = start();
 
 	private static final Admin ADMIN = Admin.create(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap()));
+
+	private static final Clusters CLUSTERS = new Clusters(
+			() -> Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap()), Map::of);
 
 	private static final KafkaProducer<byte[], byte[]> PRODUCER = new KafkaProducer<>(
 			Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap(), ProducerConfig.LINGER_MS_CONFIG, 0),
@@ -128,6 +134,11 @@ public final class Broker {
 	/** Client of an administrator. */
 	public static Admin admin() {
 		return ADMIN;
+	}
+
+	/** The broker as a queue with these listener properties connects to it. */
+	public static KafkaCluster cluster(Map<String, String> properties) {
+		return CLUSTERS.of(properties);
 	}
 
 	/** Creates a topic of a name not used before. */

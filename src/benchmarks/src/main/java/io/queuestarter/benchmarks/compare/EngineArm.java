@@ -74,9 +74,7 @@ final class EngineArm implements Arm {
 
 		private final Stages stages;
 
-		private final TopicLives topicLives = new TopicLives(id(), () -> {
-			throw new IllegalStateException("Topics do not change here");
-		});
+		private final TopicLives topicLives = new TopicLives(id(), null);
 
 		private final PartitionMemory memory = new PartitionMemory();
 

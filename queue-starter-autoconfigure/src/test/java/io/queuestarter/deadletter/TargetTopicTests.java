@@ -15,25 +15,28 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.deadletter.Destination.Kind;
 import io.queuestarter.testkit.Broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-class AdminDeadLetterTopicsTests {
+class TargetTopicTests {
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|',
-			value = { "DEAD_LETTER | Dead-letter topic | set another topic with dlq.topic, or set dlq.enabled=false.",
-					"SIDE | Side topic | set another topic with retry.side-topic." })
+			value = { "DEAD_LETTER | Dead-letter topic | Set another topic with dlq.topic, or set dlq.enabled=false.",
+					"SIDE | Side topic | Set another topic with retry.side-topic." })
 	void missingTopicIsNamedByWhatItIsFor(Kind kind, String name, String advice) {
 		String source = Broker.newTopic("named", 1);
 
 		assertThatExceptionOfType(QueueException.class)
 			.isThrownBy(() -> topics(false).ensure(source, source + "-other", kind))
-			.withMessage(name + " '" + source + "-other' does not exist. Create it (kafka-topics.sh --create --topic "
-					+ source + "-other --partitions 1), grant this application CREATE on the topic, or " + advice);
+			.withMessageStartingWith(
+					name + " '" + source + "-other' does not exist, and dlq.create is false. " + advice)
+			.withMessageContaining("--create --topic " + source
+					+ "-other --partitions 1 --replication-factor 1 --config cleanup.policy=delete");
 	}
 
 	/*
@@ -103,9 +106,10 @@ class AdminDeadLetterTopicsTests {
 		assertThat(retention.value()).isEqualTo(expected);
 	}
 
-	private static AdminDeadLetterTopics topics(boolean create) {
-		return new AdminDeadLetterTopics(Broker::admin, () -> {
-		}, create);
+	private static DeadLetterTopics topics(boolean create) {
+		KafkaCluster cluster = Broker.cluster(Map.of());
+		return (source, topic, kind) -> new TargetTopic(topic, kind, List.of(source))
+			.ensure(cluster.topics().state(topic), cluster, create ? cluster.writtenTopics() : null);
 	}
 
 }

@@ -1,0 +1,54 @@
+package io.queuestarter.cluster;
+
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+
+import io.queuestarter.QueueException;
+
+/**
+ * Thrown when the cluster denied, refused or did not answer a request. What was asked is
+ * then unknown.
+ */
+public final class ClusterException extends QueueException {
+
+	private static final long serialVersionUID = 1L;
+
+	ClusterException(String request, Throwable cause) {
+		super("Could not " + request + ": " + cause, cause);
+	}
+
+	/**
+	 * Whether a permission is missing.
+	 * @return {@code false} also if the login failed
+	 */
+	public boolean isDenied() {
+		return getCause() instanceof AuthorizationException;
+	}
+
+	/**
+	 * Whether no broker answered in time.
+	 * @return {@code true} if further requests would probably wait as long
+	 */
+	public boolean isUnanswered() {
+		return getCause() instanceof TimeoutException;
+	}
+
+	/**
+	 * Whether the cluster does not offer the request, as some managed services do.
+	 * @return {@code true} if asking again would not help
+	 */
+	public boolean isUnsupported() {
+		return getCause() instanceof UnsupportedVersionException || getCause() instanceof InvalidRequestException;
+	}
+
+	boolean isAbsent() {
+		return getCause() instanceof UnknownTopicOrPartitionException || getCause() instanceof InvalidTopicException
+				|| getCause() instanceof GroupIdNotFoundException;
+	}
+
+}

@@ -1,0 +1,96 @@
+package io.queuestarter.cluster;
+
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+/**
+ * Producers for one cluster, created on first use. A topic is written as the consumers'
+ * user, unless only the producers' user may write it. <em>Thread-safe.</em>
+ */
+final class ClusterProducers implements CopyProducers {
+
+	/** Longer than the default delivery timeout. */
+	private static final Duration CLOSE = Duration.ofSeconds(20);
+
+	private final Users users;
+
+	private final String client;
+
+	/** By topic. */
+	private final Map<String, User> writers = new ConcurrentHashMap<>();
+
+	/** The user whose write was denied last, by topic. */
+	private final Map<String, User> denied = new ConcurrentHashMap<>();
+
+	private final Map<Variant, Producer<byte[], byte[]>> producers = new ConcurrentHashMap<>();
+
+	ClusterProducers(Users users, String client) {
+		this.users = users;
+		this.client = client;
+	}
+
+	@Override
+	public Producer<byte[], byte[]> of(String topic, Compression compression) {
+		User writer = this.writers.get(topic);
+		if (writer == null) {
+			writer = choose(topic);
+			this.writers.put(topic, writer);
+		}
+		return this.producers.computeIfAbsent(new Variant(writer, compression), this::create);
+	}
+
+	private User choose(String topic) {
+		User consumer = this.users.consumer();
+		TopicState own = consumer.topics().quietly().state(topic);
+		if (own.allows(AclOperation.WRITE) && !consumer.equals(this.denied.get(topic))) {
+			return consumer;
+		}
+		return this.users.producer().filter((other) -> {
+			TopicState seen = other.topics().state(topic);
+			// Clusters that were set up from one template may have the same cluster id.
+			return seen.allows(AclOperation.WRITE) && (own.isDenied() || Objects.equals(own.id(), seen.id()));
+		}).orElse(consumer);
+	}
+
+	private Producer<byte[], byte[]> create(Variant variant) {
+		Map<String, Object> properties = ClientProperties.producer(variant.user().properties(),
+				this.users.producerProperties(), this.client);
+		if (variant.compression() != Compression.CONFIGURED) {
+			properties.put(ProducerConfig.COMPRESSION_TYPE_CONFIG,
+					variant.compression().name().toLowerCase(Locale.ROOT));
+		}
+		return new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer());
+	}
+
+	@Override
+	public void denied(String topic) {
+		User writer = this.writers.remove(topic);
+		if (writer != null) {
+			this.denied.put(topic, writer);
+		}
+	}
+
+	@Override
+	public void reset() {
+		this.writers.clear();
+		for (Variant variant : this.producers.keySet()) {
+			Producer<byte[], byte[]> producer = this.producers.remove(variant);
+			if (producer != null) {
+				producer.close(CLOSE);
+			}
+		}
+	}
+
+	private record Variant(User user, Compression compression) {
+	}
+
+}

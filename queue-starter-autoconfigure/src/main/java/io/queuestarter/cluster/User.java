@@ -1,0 +1,64 @@
+package io.queuestarter.cluster;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * A user at fixed bootstrap servers. It follows the application's properties while they
+ * name these servers. <em>Thread-safe.</em>
+ */
+final class User {
+
+	private final String address;
+
+	private final Supplier<Map<String, Object>> application;
+
+	private final Requests requests = new Requests(new AdminConnection(this::properties));
+
+	/** Volatile; the last properties that named the address. */
+	private volatile Map<String, Object> properties;
+
+	/** Volatile; set once. */
+	private volatile boolean isClosed;
+
+	User(Map<String, Object> first, Supplier<Map<String, Object>> application) {
+		this.address = ClientProperties.address(first);
+		this.properties = new HashMap<>(first);
+		this.application = application;
+	}
+
+	String address() {
+		return this.address;
+	}
+
+	/** Properties for a new client. */
+	Map<String, Object> properties() {
+		if (this.isClosed) {
+			throw new IllegalStateException("The application has shut down");
+		}
+		Map<String, Object> current = new HashMap<>(this.application.get());
+		if (ClientProperties.address(current).equals(this.address)) {
+			this.properties = current;
+		}
+		return this.properties;
+	}
+
+	TopicAdmin topics() {
+		return new TopicAdmin(this.requests);
+	}
+
+	GroupAdmin groups() {
+		return new GroupAdmin(this.requests);
+	}
+
+	void disconnect() {
+		this.requests.connection().disconnect();
+	}
+
+	void close() {
+		this.isClosed = true;
+		disconnect();
+	}
+
+}

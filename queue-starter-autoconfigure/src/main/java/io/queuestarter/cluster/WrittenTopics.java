@@ -1,0 +1,171 @@
+package io.queuestarter.cluster;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.PolicyViolationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Describes and creates topics that queues write to. If the consumers' user lacks a
+ * permission for that, the producers' user is tried. <em>Thread-safe.</em>
+ */
+public final class WrittenTopics {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(WrittenTopics.class);
+
+	private static final String REPLICAS = "replication.factor";
+
+	/** What is left out if the cluster refuses a topic, the least important first. */
+	private static final List<Set<String>> OPTIONAL = List.of(
+			Set.of(TopicConfig.RETENTION_BYTES_CONFIG, TopicConfig.COMPRESSION_TYPE_CONFIG,
+					TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG),
+			Set.of(TopicConfig.MAX_MESSAGE_BYTES_CONFIG), Set.of(TopicConfig.RETENTION_MS_CONFIG),
+			Set.of(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG), Set.of(REPLICAS));
+
+	/** Time in which brokers learn what the controller has created. */
+	private static final Duration PROPAGATION = Duration.ofSeconds(5);
+
+	private final Users users;
+
+	private final Function<User, TopicAdmin> admin;
+
+	WrittenTopics(Users users, Function<User, TopicAdmin> admin) {
+		this.users = users;
+		this.admin = admin;
+	}
+
+	/**
+	 * For background checks, which must not repeat denied requests all the time.
+	 * @return a view that may answer with a recent denial
+	 */
+	public WrittenTopics quietly() {
+		return new WrittenTopics(this.users, (user) -> user.topics().quietly());
+	}
+
+	/**
+	 * Describes a topic.
+	 * @param topic its name
+	 * @return its state; it allows writing if either user may write
+	 */
+	public TopicState state(String topic) {
+		return Objects.requireNonNull(states(List.of(topic)).get(topic));
+	}
+
+	/**
+	 * Describes topics.
+	 * @param topics their names
+	 * @return the state of each; it allows writing if either user may write
+	 */
+	public Map<String, TopicState> states(Collection<String> topics) {
+		Map<String, TopicState> states = this.admin.apply(this.users.consumer()).states(topics);
+		List<String> closed = states.values()
+			.stream()
+			.filter((topic) -> topic.isDenied() || (topic.exists() && !topic.allows(AclOperation.WRITE)))
+			.map(TopicState::name)
+			.toList();
+		if (!closed.isEmpty()) {
+			try {
+				this.users.producer()
+					.ifPresent((other) -> this.admin.apply(other)
+						.states(closed)
+						.forEach((name, seen) -> states.merge(name, seen, TopicState::with)));
+			}
+			catch (ClusterException ex) {
+				// The caller reports what the consumers' user may not do.
+				LOGGER.debug("Permissions of the application's producers are unknown", ex);
+			}
+		}
+		return states;
+	}
+
+	/**
+	 * Creates a topic. Settings that the cluster refuses are left out.
+	 * @param topic its name
+	 * @param partitions number of partitions
+	 * @param safety its replicas and settings
+	 * @return its state afterwards
+	 */
+	public TopicState create(String topic, int partitions, TopicSafety safety) {
+		ClusterException refusal = null;
+		// A policy may refuse one setting and require another, so each subset is tried.
+		for (int subset = 0; subset < 1 << OPTIONAL.size(); subset++) {
+			Map<String, String> settings = safety.settings();
+			Set<String> omitted = omitted(subset);
+			settings.keySet().removeAll(omitted);
+			Optional<Short> replicas = (omitted.contains(REPLICAS) || safety.replicas() == 0) ? Optional.empty()
+					: Optional.of((short) safety.replicas());
+			try {
+				if (create(new NewTopic(topic, Optional.of(partitions), replicas).configs(settings))) {
+					LOGGER.info("Created topic '{}' with {} partitions, {} replicas and {}", topic, partitions,
+							replicas.map(String::valueOf).orElse("the default number of"), settings);
+					if (refusal != null) {
+						LOGGER.warn("Topic '{}' has the broker's defaults for {}: {}", topic, omitted,
+								String.valueOf(refusal.getCause()));
+					}
+				}
+				return awaitVisible(topic);
+			}
+			catch (ClusterException ex) {
+				if (!(ex.getCause() instanceof PolicyViolationException
+						|| ex.getCause() instanceof InvalidConfigurationException)) {
+					throw ex;
+				}
+				refusal = (refusal != null) ? refusal : ex;
+			}
+		}
+		throw Objects.requireNonNull(refusal);
+	}
+
+	private static Set<String> omitted(int subset) {
+		return IntStream.range(0, OPTIONAL.size())
+			.filter((bit) -> ((subset >> bit) & 1) == 1)
+			.mapToObj(OPTIONAL::get)
+			.flatMap(Set::stream)
+			.collect(Collectors.toCollection(TreeSet::new));
+	}
+
+	private boolean create(NewTopic topic) {
+		try {
+			return this.admin.apply(this.users.consumer()).create(topic);
+		}
+		catch (ClusterException ex) {
+			if (!ex.isDenied()) {
+				throw ex;
+			}
+			return this.admin.apply(this.users.producer().orElseThrow(() -> ex)).create(topic);
+		}
+	}
+
+	private TopicState awaitVisible(String topic) {
+		long limit = System.nanoTime() + PROPAGATION.toNanos();
+		TopicState state = state(topic);
+		while (!state.exists()) {
+			if (System.nanoTime() - limit > 0) {
+				throw new ClusterException("describe the new topic '" + topic + "'",
+						new UnknownTopicOrPartitionException("The brokers do not know it yet"));
+			}
+			LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+			state = state(topic);
+		}
+		return state;
+	}
+
+}

@@ -1,0 +1,86 @@
+package io.queuestarter.jobs;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.cluster.ClusterException;
+import io.queuestarter.queue.Chores;
+import io.queuestarter.queue.Queue;
+
+/**
+ * Keeps everything that queues store in commits from expiring: their offsets, the
+ * commands of operators, and the resolved dead letters. <em>Thread-safe.</em>
+ */
+public final class CommitRenewal implements AutoCloseable {
+
+	/**
+	 * A third of the shortest {@code offsets.retention.minutes}. Reading the actual value
+	 * would need a permission for the whole cluster.
+	 */
+	private static final Duration INTERVAL = Duration.ofSeconds(20);
+
+	private static final String CHECK = "renewal";
+
+	private final Map<Queue, ResolvedKeeper> keepers = new ConcurrentHashMap<>();
+
+	private final String instance;
+
+	/**
+	 * Creates the renewal.
+	 * @param instance name of this instance
+	 */
+	public CommitRenewal(String instance) {
+		this.instance = instance;
+	}
+
+	/**
+	 * Renews the commits of a queue from now on.
+	 * @param queue the queue
+	 * @param chores runs the renewal
+	 */
+	public void add(Queue queue, Chores chores) {
+		ResolvedKeeper keeper = new ResolvedKeeper(queue, this.instance);
+		if (this.keepers.putIfAbsent(queue, keeper) == null) {
+			chores.repeat(INTERVAL, () -> renew(queue, keeper));
+		}
+	}
+
+	private static void renew(Queue queue, ResolvedKeeper keeper) {
+		RuntimeException commands = failureOf(queue::renewCommits);
+		RuntimeException letters = queue.writesDeadLetters() ? failureOf(keeper::keep) : null;
+		RuntimeException failure = (commands != null) ? commands : letters;
+		if (failure != null) {
+			queue.troubles()
+				.unknown(CHECK,
+						"pauses or resolved dead letters could not be renewed, and Kafka forgets them after offsets.retention.minutes",
+						failure);
+		}
+		else {
+			queue.troubles().report(CHECK, List.of());
+		}
+	}
+
+	private static @Nullable RuntimeException failureOf(Runnable renewal) {
+		try {
+			renewal.run();
+			return null;
+		}
+		catch (QueueException | KafkaException ex) {
+			// Missing permissions have a finding of their own.
+			return (ex instanceof ClusterException cause && cause.isDenied()) ? null : ex;
+		}
+	}
+
+	@Override
+	public void close() {
+		this.keepers.values().forEach(ResolvedKeeper::close);
+		this.keepers.values().forEach(ResolvedKeeper::awaitClosed);
+	}
+
+}

@@ -1,0 +1,219 @@
+package io.queuestarter.queue;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.browse.Resolved;
+import io.queuestarter.cluster.ClusterException;
+import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.cluster.TopicSafety;
+import io.queuestarter.cluster.TopicState;
+import io.queuestarter.deadletter.Destination;
+import io.queuestarter.deadletter.TargetTopic;
+
+/**
+ * One check of a queue's topics and permissions. It creates missing topics, and finds the
+ * side and schedule topics that hold records. <em>Not thread-safe.</em>
+ */
+final class TopicSurvey {
+
+	private static final String NOT_BROWSED = "dead letters cannot be counted, browsed, merged or purged";
+
+	private static final String NOT_CHECKED = "the retention and other settings of topics are not checked";
+
+	private final KafkaCluster cluster;
+
+	private final QueueTopics topics;
+
+	private final String group;
+
+	private final List<TargetTopic> targets;
+
+	private final Map<String, TopicState> states = new HashMap<>();
+
+	private final MissingGrants grants = new MissingGrants();
+
+	private final List<Trouble> troubles = new ArrayList<>();
+
+	TopicSurvey(KafkaCluster cluster, QueueTopics topics, String group) {
+		this.cluster = cluster;
+		this.topics = topics;
+		this.group = group;
+		this.targets = topics.targets();
+	}
+
+	/**
+	 * Runs the check.
+	 * @throws ClusterException if the cluster does not answer
+	 */
+	void run() {
+		Set<String> sources = new TreeSet<>(this.topics.sources());
+		this.targets.forEach((target) -> sources.addAll(target.sources()));
+		this.states.putAll(this.cluster.writtenTopics()
+			.quietly()
+			.states(Stream.concat(sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
+		this.targets.forEach(this::prepare);
+		if (mayUse(this.group, "no record is processed")) {
+			findWaitingRecords();
+		}
+		mayUse(CommandStore.groupOf(this.group),
+				"operators cannot pause the queue or act on records, and a stored pause is not seen");
+		if (hasDeadLetters()) {
+			mayUse(Resolved.group(this.group), NOT_BROWSED);
+		}
+		sources.forEach((source) -> checkSource(state(source)));
+		this.targets.forEach(this::checkPermissions);
+		compareWithSources();
+	}
+
+	List<Trouble> troubles() {
+		return this.troubles;
+	}
+
+	MissingGrants grants() {
+		return this.grants;
+	}
+
+	private TopicState state(String topic) {
+		return Objects.requireNonNull(this.states.get(topic));
+	}
+
+	private boolean hasDeadLetters() {
+		return this.targets.stream().anyMatch((target) -> target.kind() == Destination.Kind.DEAD_LETTER);
+	}
+
+	private List<TopicState> visibleSources(TargetTopic target) {
+		return target.sources().stream().map(this::state).filter((source) -> source.description() != null).toList();
+	}
+
+	private void prepare(TargetTopic target) {
+		TopicState state = state(target.name());
+		try {
+			target.requireLegalName();
+			if (!state.isDenied()
+					&& (state.exists() || (this.topics.isAwaited(target) && !visibleSources(target).isEmpty()))) {
+				state = target.ensure(state, this.cluster,
+						this.topics.creates() ? this.cluster.writtenTopics().quietly() : null);
+				this.states.put(target.name(), state);
+			}
+		}
+		catch (QueueException ex) {
+			if (ex.getCause() instanceof ClusterException cause && cause.isDenied()) {
+				this.grants.needed(state, AclOperation.CREATE, target.consequence());
+			}
+			else {
+				this.troubles.add(new Trouble(Trouble.Kind.TOPIC_UNUSABLE, target.name(),
+						target.consequence() + ": " + ex.getMessage()));
+			}
+		}
+		this.topics.found(target, state);
+	}
+
+	/**
+	 * Subscribes to side and schedule topics that hold records, because the instance that
+	 * wrote them may have stopped. Also to those with commits, which only their reader
+	 * renews.
+	 */
+	private void findWaitingRecords() {
+		List<TopicPartition> partitions = this.targets.stream()
+			.filter((target) -> target.kind().isRead() && !this.topics.sideTopics().isRead(target.name()))
+			.map((target) -> state(target.name()))
+			.filter((topic) -> topic.allows(AclOperation.READ))
+			.flatMap((topic) -> topic.partitions().stream())
+			.toList();
+		if (partitions.isEmpty()) {
+			return;
+		}
+		Set<TopicPartition> committed = this.cluster.groups().commits(this.group).keySet();
+		Map<TopicPartition, Long> starts = this.cluster.topics()
+			.knownOffsets(partitions, OffsetSpec.earliest(), IsolationLevel.READ_UNCOMMITTED);
+		Map<TopicPartition, Long> ends = this.cluster.topics()
+			.knownOffsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
+		Set<String> unknown = new TreeSet<>();
+		for (TopicPartition partition : partitions) {
+			Long end = ends.get(partition);
+			if (committed.contains(partition) || (end != null && end > starts.getOrDefault(partition, 0L))) {
+				this.topics.sideTopics().read(partition.topic());
+			}
+			else if (end == null) {
+				unknown.add(partition.topic());
+			}
+		}
+		unknown.forEach((topic) -> this.troubles.add(new Trouble(Trouble.Kind.STATE_UNKNOWN, topic,
+				"records may wait in this topic, but its leader does not answer; the queue keeps trying")));
+	}
+
+	private boolean mayUse(String name, String consequence) {
+		try {
+			this.cluster.groups().quietly().commits(name);
+			return true;
+		}
+		catch (ClusterException ex) {
+			if (!ex.isDenied()) {
+				throw ex;
+			}
+			this.grants.needed(ResourceType.GROUP, name, AclOperation.READ, consequence);
+			return false;
+		}
+	}
+
+	private void checkSource(TopicState source) {
+		if (source.isDenied() || source.exists()) {
+			this.grants.needed(source, AclOperation.READ, "no record is processed");
+			this.grants.optional(source, AclOperation.DESCRIBE_CONFIGS, NOT_CHECKED);
+			if (hasDeadLetters()) {
+				this.grants.optional(source, AclOperation.WRITE, "dead letters cannot be merged to their source topic");
+			}
+		}
+	}
+
+	private void checkPermissions(TargetTopic target) {
+		TopicState topic = state(target.name());
+		if (!topic.isDenied() && !topic.exists()) {
+			return;
+		}
+		if (this.topics.isWritten(target)) {
+			this.grants.needed(topic, AclOperation.WRITE, target.consequence());
+			if (topic.isDenied() && this.topics.creates()) {
+				this.grants.needed(topic, AclOperation.CREATE, target.consequence());
+			}
+		}
+		if (target.kind().isRead()) {
+			this.grants.needed(topic, AclOperation.READ,
+					"records that already wait in a side or schedule topic are not processed");
+		}
+		if (target.kind() == Destination.Kind.DEAD_LETTER) {
+			this.grants.needed(topic, AclOperation.READ, NOT_BROWSED);
+			this.grants.optional(topic, AclOperation.DELETE, "dead letters can be purged only with a filter");
+		}
+		this.grants.optional(topic, AclOperation.DESCRIBE_CONFIGS, NOT_CHECKED);
+	}
+
+	private void compareWithSources() {
+		Map<String, Config> configs = this.cluster.topics().configs(this.states.values());
+		for (TargetTopic target : this.targets) {
+			TopicState topic = state(target.name());
+			String weakness = (topic.description() != null) ? new TopicSafety(visibleSources(target), configs)
+				.weakness(topic, configs.get(target.name()), this.cluster.scripts()) : null;
+			if (weakness != null) {
+				this.troubles.add(new Trouble(Trouble.Kind.TOPIC_WEAK, target.name(),
+						target + " can lose or refuse records: " + weakness));
+			}
+		}
+	}
+
+}

@@ -1,0 +1,119 @@
+package io.queuestarter.queue;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Consumer;
+
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.cluster.KafkaCluster;
+
+/**
+ * The background work of one queue: it follows operators' commands, and checks topics and
+ * permissions. Neither waits for the other, or for health checks. <em>Thread-safe.</em>
+ */
+final class Upkeep {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Upkeep.class);
+
+	private static final Duration COMMANDS = Duration.ofSeconds(2);
+
+	private static final Duration SURVEY = Duration.ofSeconds(30);
+
+	/** Time between two surveys while something is wrong. */
+	private static final Duration SURVEY_SOON = Duration.ofSeconds(10);
+
+	private static final Duration SECOND_TRY = Duration.ofSeconds(1);
+
+	private final Queue queue;
+
+	private final QueueTopics topics;
+
+	/** Empty in a simulation. */
+	private final List<Runnable> chores;
+
+	/** Confined to the survey; the last message about optional permissions. */
+	private String hint = "";
+
+	/** Confined to the survey. */
+	private boolean hasFailed;
+
+	Upkeep(Queue queue, QueueTopics topics, QueueRuntime runtime) {
+		this.queue = queue;
+		this.topics = topics;
+		this.chores = runtime.hasBroker()
+				? List.of(runtime.chores("commands").add(this::readCommands),
+						runtime.chores("pauses").add(this::endPauses), runtime.chores("survey").add(this::survey))
+				: List.of();
+	}
+
+	/** Does all work now, and from then on at intervals. Never blocks. */
+	void starting() {
+		wake(Commands::starting);
+	}
+
+	/** Does all work now, because there may be new topics. Never blocks. */
+	void assigned(Collection<TopicPartition> partitions) {
+		wake((commands) -> commands.assigned(partitions));
+	}
+
+	private void wake(Consumer<Commands> first) {
+		if (!this.chores.isEmpty()) {
+			first.accept(this.queue.commands());
+			this.chores.forEach(Runnable::run);
+		}
+	}
+
+	private Duration readCommands() {
+		this.queue.commands().look();
+		return COMMANDS;
+	}
+
+	/** Apart from reading, so that a pause also ends in time without a broker. */
+	private Duration endPauses() {
+		this.queue.commands().applyPauses();
+		return COMMANDS;
+	}
+
+	private Duration survey() {
+		KafkaCluster cluster = this.queue.cluster();
+		TopicSurvey survey = new TopicSurvey(cluster, this.topics, this.queue.group());
+		try {
+			survey.run();
+		}
+		catch (QueueException ex) {
+			return failed(ex);
+		}
+		this.hasFailed = false;
+		List<Trouble> found = new ArrayList<>(survey.troubles());
+		String missing = survey.grants().text(cluster.scripts());
+		if (survey.grants().isSerious()) {
+			found.add(new Trouble(Trouble.Kind.PERMISSION_MISSING, null, missing));
+		}
+		else if (!missing.isEmpty() && !missing.equals(this.hint)) {
+			LOGGER.info("Queue '{}': optional {}", this.queue.id(), missing);
+		}
+		this.hint = missing;
+		this.queue.troubles().report("survey", List.of());
+		this.queue.troubles().report("topics", found);
+		return found.isEmpty() ? SURVEY : SURVEY_SOON;
+	}
+
+	/** One failure is normal: a broker may not know yet what another has described. */
+	private Duration failed(QueueException error) {
+		if (!this.hasFailed) {
+			this.hasFailed = true;
+			LOGGER.debug("Queue '{}' could not check its topics", this.queue.id(), error);
+			return SECOND_TRY;
+		}
+		this.queue.troubles()
+			.unknown("survey", "the queue's topics could not be checked, so records may wait in them unnoticed", error);
+		return SURVEY_SOON;
+	}
+
+}

@@ -1,0 +1,214 @@
+package io.queuestarter.cluster;
+
+import java.time.Instant;
+import java.util.Map;
+import java.util.Set;
+
+import org.apache.kafka.common.acl.AclOperation;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.listener.MessageListenerContainer;
+
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.jobs.JobAction;
+import io.queuestarter.jobs.JobTarget;
+import io.queuestarter.observe.DeadLetterWatch;
+import io.queuestarter.queue.QueueState;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.CompanyRig;
+import io.queuestarter.testkit.DeadLetter;
+import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Http;
+import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.RigService;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * The main job on the company rig, and the ways in which applications connect to it.
+ */
+@Tag("slow")
+class CompanyClusterTests {
+
+	private final CompanyRig rig = CompanyRig.standard();
+
+	private final RigService service = RigService.on(this.rig);
+
+	@ParameterizedTest
+	@ValueSource(strings = { "classic", "consumer" })
+	void twoInstancesDoTheMainJobWithThePermissionsOfTheGuide(String protocol) {
+		this.service.grantAll();
+		int good = Effort.of(200, 20_000);
+		try (QueueApp first = operated(protocol); QueueApp second = operated(protocol)) {
+			RigService.patiently().until(() -> second.queue(Charges.ID).partitions().size() == 1);
+			this.service.send("good", good);
+			this.service.send("flaky", 4);
+			this.service.send("bad", 3);
+			this.service.send("later", 10, (record) -> QueueSchedule.at(Instant.now().plusSeconds(8), record));
+			Charges.awaitHandled(good + 14, first, second);
+			this.service.awaitCommitted(good + 17);
+			assertThat(Http.actuator(second).get("queuedlq/charges").json().get("records")).hasSize(3);
+
+			assertThat(
+					Http.actuator(first).post("queues/charges", Map.of("action", "pause", "reason", "INC-7")).status())
+				.isLessThan(300);
+			RigService.patiently().until(() -> second.queue(Charges.ID).state() == QueueState.PAUSED);
+			this.service.send("paused", 6);
+			RigService.patiently()
+				.until(() -> first.queue(Charges.ID).buffered() + second.queue(Charges.ID).buffered() == 6);
+			Http.actuator(second).post("queues/charges", Map.of("action", "resume"));
+			Charges.awaitHandled(good + 20, first, second);
+
+			assertThat(Charges.runJob(first, JobAction.MERGE, JobTarget.SOURCE)).isEqualTo(3);
+			this.service.awaitCommitted(good + 26);
+			Charges.repair(first, second);
+			assertThat(Charges.runJob(second, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(3);
+			Charges.runJob(first, JobAction.PURGE, JobTarget.HANDLER);
+
+			assertThat(this.rig.records(this.service.deadLetters())).isZero();
+			assertThat(Charges.handled(first, second)).hasSize(good + 23).doesNotHaveDuplicates();
+			assertThat(Charges.findings(first)).isEmpty();
+			assertThat(this.rig.denials(this.service.name())).isEmpty();
+		}
+	}
+
+	private QueueApp operated(String protocol) {
+		return this.service.app()
+			.web()
+			.with("spring.kafka.consumer.properties.group.protocol", protocol)
+			.with("management.endpoints.web.exposure.include", "queues,queuedlq")
+			.with("management.endpoint.queues.access", "unrestricted")
+			.start();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "localhost", "127.0.0.1" })
+	void userOfTheProducerWritesWhatThatOfTheConsumerMayNot(String host) {
+		String writer = this.service.name() + "-writer";
+		String login = this.service.login(writer, "other");
+		Set<AclOperation> writing = Set.of(AclOperation.WRITE, AclOperation.CREATE);
+		this.service.grant((resource, operation) -> !writing.contains(operation))
+			.grant(writer, (resource, operation) -> writing.contains(operation));
+		this.service.send("bad", 3);
+		try (QueueApp app = this.service.app()
+			.with("spring.kafka.producer.properties.sasl.jaas.config", login)
+			.with("spring.kafka.producer.bootstrap-servers", this.rig.bootstrap().replace("localhost", host))
+			.start()) {
+			this.service.awaitCommitted(3);
+			assertThat(this.rig.records(this.service.deadLetters())).isEqualTo(3);
+
+			Charges.repair(app);
+			Charges.runJob(app, JobAction.MERGE, JobTarget.SOURCE);
+
+			Charges.awaitHandled(3, app);
+			assertThat(Charges.findings(app)).isEmpty();
+		}
+	}
+
+	@Test
+	void userOfTheConsumerWritesIfThatOfTheProducerMayNot() {
+		String login = this.service.login(this.service.name() + "-writer", "other");
+		this.service.grantAll().send("bad", 3);
+		try (QueueApp app = this.service.app()
+			.with("spring.kafka.producer.properties.sasl.jaas.config", login)
+			.start()) {
+			this.service.awaitCommitted(3);
+
+			assertThat(this.rig.records(this.service.deadLetters())).isEqualTo(3);
+			assertThat(Charges.findings(app)).isEmpty();
+		}
+	}
+
+	@Test
+	void copiesNeverGoToTheClusterOfTheProducer() {
+		Broker.createTopic(this.service.deadLetters(), 1, Map.of());
+		this.service.grant((resource, operation) -> operation != AclOperation.WRITE).send("bad", 3);
+		try (QueueApp app = this.service.app()
+			.with("spring.kafka.producer.bootstrap-servers", Broker.bootstrap())
+			.with("spring.kafka.producer.properties.security.protocol", "PLAINTEXT")
+			.with("spring.kafka.producer.security.protocol", "PLAINTEXT")
+			.start()) {
+			RigService.patiently().until(() -> app.queue(Charges.ID).deadLetters().failures() > 3);
+			this.service.grantAll().awaitCommitted(3);
+
+			assertThat(this.rig.records(this.service.deadLetters())).isEqualTo(3);
+			assertThat(Broker.records(this.service.deadLetters())).isEmpty();
+		}
+	}
+
+	@Test
+	void queueWithItsOwnClusterDoesEverythingThere() {
+		this.service.grantAll();
+		try (QueueApp app = this.service.app()
+			.with("spring.kafka.bootstrap-servers", Broker.bootstrap())
+			.with("spring.kafka.security.protocol", "PLAINTEXT")
+			.with("listener-properties", "bootstrap.servers=" + this.rig.bootstrap() + "\nsecurity.protocol=SASL_SSL")
+			.with("kafka-queue.defaults.dispatch.tenant-header", "tenant")
+			.with("kafka-queue.defaults.dispatch.max-in-flight", 8)
+			.with("kafka-queue.doctor.interval", "1s")
+			.with("kafka-queue.metrics.dlq-depth-interval", "1s")
+			.start()) {
+			this.service.send("bad", 3);
+			RigService.patiently()
+				.untilAsserted(
+						() -> assertThat(app.bean(DeadLetterWatch.class).depth(app.queue(Charges.ID))).isEqualTo(3));
+			this.service.send("good", 500);
+			Charges.awaitHandled(500, app);
+			Charges.repair(app);
+			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.SOURCE)).isEqualTo(3);
+			Charges.awaitHandled(503, app);
+			assertThat(Charges.findings(app)).isEmpty();
+			Charges.pause(app, "");
+
+			assertThat(this.rig.records(this.service.side())).isPositive();
+			assertThat(this.rig.commits(this.service.name() + ".control")).isNotEmpty();
+			assertThat(Broker.groups(this.service.name())).isEmpty();
+			assertThat(Broker.await(Broker.admin().listTopics().names()))
+				.noneMatch((topic) -> topic.startsWith(this.service.name()));
+		}
+	}
+
+	@Test
+	void newPasswordOfTheApplicationIsUsed() {
+		this.service.grantAll().send("good", 2);
+		try (QueueApp app = this.service.app().start()) {
+			this.service.awaitCommitted(2);
+			ConsumerFactory<?, ?> consumers = app.bean(ConsumerFactory.class);
+
+			consumers.updateConfigs(Map.of("sasl.jaas.config", this.service.login(this.service.name(), "rotated")));
+			this.service.send("bad", 3);
+
+			this.service.awaitCommitted(5);
+			Charges.repair(app);
+			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(3);
+		}
+	}
+
+	@Test
+	void copiesFollowTheConsumersWhenTheApplicationSwitchesClusters() {
+		Broker.createTopic(this.service.name(), 1, Map.of());
+		this.service.grantAll().send("good", 2);
+		try (QueueApp app = this.service.app().start()) {
+			this.service.awaitCommitted(2);
+			ConsumerFactory<?, ?> consumers = app.bean(ConsumerFactory.class);
+			consumers.updateConfigs(Map.of("bootstrap.servers", Broker.bootstrap(), "security.protocol", "PLAINTEXT"));
+			this.service.send("bad", 3);
+			this.service.awaitCommitted(5);
+
+			MessageListenerContainer container = app.bean(KafkaListenerEndpointRegistry.class)
+				.getListenerContainer(Charges.ID);
+			container.stop();
+			container.start();
+			Broker.send(this.service.name(), null, "bad elsewhere");
+
+			assertThat(DeadLetter.awaitOne(this.service.name()).value()).isEqualTo("bad elsewhere");
+			assertThat(this.rig.records(this.service.deadLetters())).isEqualTo(3);
+		}
+	}
+
+}
