@@ -132,11 +132,13 @@ public final class KafkaQueueAutoConfiguration {
 			QueueDefinitions definitions, QueueSettingsSource settings, QueueRuntime runtime, Queues queues,
 			KafkaListenerAnnotationBeanPostProcessor<?, ?> listeners, ObjectProvider<RecordMessageConverter> converters,
 			ObjectProvider<JsonPayloads> json, KafkaQueueProperties properties,
-			ObjectProvider<AttemptObserver> observers, ObjectProvider<Inbox> inboxes) {
+			ObjectProvider<AttemptObserver> observers, ObjectProvider<Inbox> inboxes, Environment environment) {
 		QueueListenerContainerFactory factory = new QueueListenerContainerFactory(unique(consumerFactories),
 				definitions, settings, runtime, queues, listeners.getMessageHandlerMethodFactory());
 		factory
 			.setRecordMessageConverter(converters.getIfUnique(() -> new OnDemandMessageConverter(json.getIfUnique())));
+		factory
+			.setIsolationLevel(QueueIsolation.of(unique(consumerFactories).getConfigurationProperties(), environment));
 		factory.setMdc(properties.mdc().enabled());
 		observers.ifUnique(factory::setAttemptObserver);
 		factory.setInbox(inboxes::getIfAvailable);

@@ -128,7 +128,7 @@ public final class ConsumerGate implements InvocationHandler {
 			throw ex;
 		}
 		catch (RuntimeException ex) {
-			this.queue.queue().pollFailed(ex);
+			this.queue.pollFailed(ex);
 			throw ex;
 		}
 	}

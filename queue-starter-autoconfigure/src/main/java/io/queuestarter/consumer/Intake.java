@@ -30,8 +30,8 @@ import io.queuestarter.ledger.AckedSetCodec;
  * and decides which partitions are paused. <em>Consumer thread only.</em>
  * <p>
  * Polled records beyond the limits stay pending. A partition with pending records is
- * paused, so there is at most one poll's worth per partition. Partitions with pending
- * records share free capacity evenly.
+ * paused, and all are paused while these records take too much memory. Partitions with
+ * pending records share free capacity evenly.
  */
 public final class Intake {
 
@@ -81,6 +81,9 @@ public final class Intake {
 	 * half the limit.
 	 */
 	private boolean full;
+
+	/** Bytes of the pending records of all partitions. */
+	private long pendingBytes;
 
 	/**
 	 * Creates the intake of one consumer.
@@ -214,7 +217,9 @@ public final class Intake {
 		}
 		int waiting = this.lanes.waiting();
 		this.full = this.full ? waiting > this.limits.records() / 2 : waiting >= this.limits.records();
+		this.pendingBytes = 0;
 		for (OwnedPartition partition : this.busy) {
+			this.pendingBytes += partition.pending().bytes();
 			partition.setPaused(partition.isPaused() ? !hasRoom(partition) : isFull(partition));
 		}
 		this.busy.removeIf(OwnedPartition::isIdle);
@@ -302,14 +307,39 @@ public final class Intake {
 
 	private boolean isFull(OwnedPartition partition) {
 		Assignment assignment = partition.assignment();
-		return partition.hasPending() || assignment.isFull() || assignment.isOverBytes()
+		return isWaiting(partition) || assignment.isFull() || assignment.isOverBytes()
 				|| waiting(assignment) >= this.limits.partitionRecords();
 	}
 
 	private boolean hasRoom(OwnedPartition partition) {
 		Assignment assignment = partition.assignment();
-		return !partition.hasPending() && !assignment.isFull() && !assignment.isOverBytes()
+		return !isWaiting(partition) && !assignment.isFull() && !assignment.isOverBytes()
 				&& waiting(assignment) <= this.limits.partitionRecords() / 2;
+	}
+
+	/** Records that were dropped are not polled again before they can be dispatched. */
+	private boolean isWaiting(OwnedPartition partition) {
+		return partition.hasPending() || (partition.nextPending() != null && (partition.nanosUntilDue(this.time) > 0
+				|| (partition.assignment().stage().rank() < 0 && this.lowRoom <= 0)));
+	}
+
+	/** Whether no partition must be fetched now. */
+	private boolean isClosed() {
+		return this.full || this.pendingBytes > this.limits.pendingBytes();
+	}
+
+	/** Whether a partition waits only because of the pending records of others. */
+	boolean isOverflowing() {
+		return isClosed() && !this.full && !this.isHeld && !partitions().stream().allMatch(OwnedPartition::isPaused);
+	}
+
+	/** Whether unsettled records leave a good part of the buffer free. */
+	boolean hasSpareBytes() {
+		return this.common.held() < this.limits.bytes() / 4 * 3;
+	}
+
+	IntakeLimits limits() {
+		return this.limits;
 	}
 
 	/**
@@ -317,7 +347,7 @@ public final class Intake {
 	 * @return the partitions
 	 */
 	List<TopicPartition> paused() {
-		if (this.full) {
+		if (isClosed()) {
 			return List.copyOf(this.partitions.keySet());
 		}
 		List<TopicPartition> paused = new ArrayList<>();
@@ -335,7 +365,7 @@ public final class Intake {
 	 * @return {@code true} if it is paused by a limit
 	 */
 	boolean isPaused(OwnedPartition partition) {
-		return this.full || partition.isPaused();
+		return isClosed() || partition.isPaused();
 	}
 
 	/**
@@ -376,11 +406,11 @@ public final class Intake {
 	 * @return {@code true} if there is one
 	 */
 	boolean isShortOfRoom() {
-		if (this.full && this.busy.size() < this.partitions.size()) {
+		if (isClosed() && this.busy.size() < this.partitions.size()) {
 			return true;
 		}
 		for (OwnedPartition partition : this.busy) {
-			if (this.full || (partition.isPaused() && partition.nanosUntilDue(this.time) == 0)) {
+			if (isClosed() || (partition.isPaused() && partition.nanosUntilDue(this.time) == 0)) {
 				return true;
 			}
 		}
@@ -418,7 +448,7 @@ public final class Intake {
 	 * @return {@code true} if a fetch would return nothing
 	 */
 	boolean isAllPaused() {
-		if (this.partitions.isEmpty() || this.full) {
+		if (this.partitions.isEmpty() || isClosed()) {
 			return !this.partitions.isEmpty();
 		}
 		return this.busy.size() == this.partitions.size() && this.busy.stream().allMatch(OwnedPartition::isPaused);

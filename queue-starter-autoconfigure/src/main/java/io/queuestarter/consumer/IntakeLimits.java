@@ -11,4 +11,11 @@ package io.queuestarter.consumer;
  */
 public record IntakeLimits(int capacity, int records, long bytes, int partitionRecords, long partitionBytes) {
 
+	/**
+	 * Bytes of pending records, over all partitions, at which a consumer stops polling.
+	 */
+	long pendingBytes() {
+		return (long) (2.0 * this.bytes);
+	}
+
 }

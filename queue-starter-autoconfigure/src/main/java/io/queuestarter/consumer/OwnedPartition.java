@@ -1,12 +1,10 @@
 package io.queuestarter.consumer;
 
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -35,15 +33,10 @@ final class OwnedPartition {
 
 	private final IntakeCounts counts;
 
-	private final ArrayDeque<ConsumerRecord<byte[], byte[]>> pending = new ArrayDeque<>();
+	private final PendingRecords pending = new PendingRecords();
 
 	/** Offset after the last polled record, including offsets without records. */
 	private long reached = -1;
-
-	/** Time of the last poll with records, on both clocks. */
-	private long polledMillis;
-
-	private long polledNanos;
 
 	private boolean paused;
 
@@ -97,39 +90,36 @@ final class OwnedPartition {
 	}
 
 	void add(List<ConsumerRecord<byte[], byte[]>> records, TimeSource time) {
-		this.polledMillis = time.now().toEpochMilli();
-		this.polledNanos = time.nanoTime();
 		if (ledger().next() < 0 && !records.isEmpty()) {
 			// Commits the position, even if the records must wait for a long time.
 			ledger().follow(records.get(0).offset());
 		}
-		this.pending.addAll(records);
+		this.pending.add(records, time);
 	}
 
 	/** Next record that has no place in the ledger yet, or null. */
 	@Nullable ConsumerRecord<byte[], byte[]> nextPending() {
-		return this.pending.peek();
+		return this.pending.next();
 	}
 
-	/**
-	 * Time until the next pending record may run, because its topic is delayed. Not
-	 * affected if the system clock is changed meanwhile. A timestamp in the future counts
-	 * as the time of the poll, or it could hold the partition for years.
-	 * @return the time, or 0 if nothing waits for its time
-	 */
+	/** Time until the next record of a delayed topic may run, or 0. */
 	long nanosUntilDue(TimeSource time) {
-		ConsumerRecord<byte[], byte[]> next = this.pending.peek();
-		long delay = this.assignment.stage().delay().toMillis();
-		if (next == null || delay == 0) {
-			return 0;
-		}
-		long left = Math.min(next.timestamp(), this.polledMillis) + delay - this.polledMillis;
-		return Math.max(0, this.polledNanos + TimeUnit.MILLISECONDS.toNanos(left) - time.nanoTime());
+		return this.pending.nanosUntilDue(this.assignment.stage().delay(), time);
+	}
+
+	PendingRecords pending() {
+		return this.pending;
+	}
+
+	/** The consumer was set back to a pending record, and polls it again. */
+	void setBack(ConsumerRecord<byte[], byte[]> record) {
+		this.pending.dropFrom(record);
+		this.reached = record.offset();
 	}
 
 	/** Lowest offset of the next poll, unless the log went back. */
 	long next() {
-		ConsumerRecord<byte[], byte[]> last = this.pending.peekLast();
+		ConsumerRecord<byte[], byte[]> last = this.pending.last();
 		return (last != null) ? last.offset() + 1 : ledger().next();
 	}
 
@@ -152,13 +142,14 @@ final class OwnedPartition {
 				records.add(record);
 			}
 		});
-		records.addAll(this.pending);
+		records.addAll(this.pending.all());
 		records.removeIf((record) -> record.offset() >= below);
 		return records;
 	}
 
 	void reached(long position) {
 		this.reached = position;
+		this.pending.reached(position);
 	}
 
 	boolean hasPending() {
@@ -205,7 +196,7 @@ final class OwnedPartition {
 		List<Delivery> admitted = new ArrayList<>(Math.min(most, this.pending.size()));
 		while (admitted.size() < most && !this.pending.isEmpty() && !this.assignment.isFull()
 				&& !this.assignment.isOverBytes() && nanosUntilDue(time) == 0) {
-			ConsumerRecord<byte[], byte[]> record = this.pending.element();
+			ConsumerRecord<byte[], byte[]> record = this.pending.first();
 			if (this.assignment.isSettledBefore(record)) {
 				ledger.appendSettled(record.offset());
 			}
@@ -229,7 +220,7 @@ final class OwnedPartition {
 					admitted.add(this.assignment.admit(record, context, nowNanos));
 				}
 			}
-			this.pending.remove();
+			this.pending.removeFirst();
 		}
 		this.counts.admitted(redelivered, skipped, otherZone);
 		// Skips restored records, so that the first unsettled record is the head and its

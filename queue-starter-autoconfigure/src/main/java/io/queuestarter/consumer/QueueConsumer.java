@@ -5,21 +5,15 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
-import org.apache.kafka.common.errors.RebalanceInProgressException;
-import org.apache.kafka.common.errors.UnknownTopicIdException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,7 +51,7 @@ public final class QueueConsumer {
 
 	private final Intake intake;
 
-	private final Commits commits;
+	private final Committer committer;
 
 	private final Pauses pauses;
 
@@ -75,8 +69,9 @@ public final class QueueConsumer {
 
 	private final Relief relief;
 
-	/** Set by any thread. */
-	private final AtomicBoolean isRenewalDue = new AtomicBoolean();
+	private final Overflow overflow;
+
+	private final DeniedTopics denied;
 
 	/** Polled, but not yet passed to the listener. */
 	private @Nullable ConsumerRecords<byte[], byte[]> handedOver;
@@ -99,12 +94,14 @@ public final class QueueConsumer {
 		this.signal = signal;
 		this.intake = intake;
 		this.relief = relief;
-		this.commits = new Commits(queue.commitInterval().toNanos(), time.nanoTime());
+		this.denied = new DeniedTopics(consumer);
+		this.overflow = new Overflow(consumer, intake, time.nanoTime());
+		this.topics = new TopicWatch(queue.topicLives());
+		this.committer = new Committer(queue, consumer, time, intake, this.topics);
 		this.pauses = new Pauses(queue.id(), consumer);
-		this.views = new PartitionViews(consumer, intake, this.commits, queue, time);
+		this.views = new PartitionViews(consumer, intake, this.committer.commits(), queue, time);
 		this.positions = new Positions(consumer);
 		this.retentionLoss = new RetentionLoss(queue, consumer, this.positions, intake, time.nanoTime());
-		this.topics = new TopicWatch(queue.topicLives());
 		this.takeover = new Takeover(queue, consumer, time, intake, this.topics, latest);
 		this.handover = new Handover(queue, consumer, time, signal, this.topics);
 	}
@@ -137,7 +134,7 @@ public final class QueueConsumer {
 	 * Makes the next commit include all partitions, also unchanged ones. Thread-safe.
 	 */
 	public void renewCommits() {
-		this.isRenewalDue.set(true);
+		this.committer.renew();
 	}
 
 	ConsumerHost queue() {
@@ -171,6 +168,13 @@ public final class QueueConsumer {
 		return records;
 	}
 
+	void pollFailed(RuntimeException error) {
+		this.queue.pollFailed(error);
+		if (error instanceof TopicAuthorizationException denial) {
+			this.denied.add(denial.unauthorizedTopics(), this.time.nanoTime());
+		}
+	}
+
 	private void setBackDropped() {
 		ConsumerRecords<byte[], byte[]> dropped = this.handedOver;
 		if (dropped == null) {
@@ -195,15 +199,15 @@ public final class QueueConsumer {
 		if (this.takeover.askAgainIfDue()) {
 			this.views.take();
 		}
+		this.denied.askIfDue(now);
 		this.retentionLoss.lookIfDue(now);
 		this.takeover.notePositions(this.positions);
 		awaitPauses();
 		this.intake.highFirst(this.queue.isRanked() && isHighestBehind());
 		this.intake.proceed();
+		this.overflow.look(now);
 		this.relief.lookIfDue(this.intake.assignments(), now);
-		if (this.commits.nanosUntilDue(now) <= 0) {
-			commit(now);
-		}
+		this.committer.commitIfDue(now);
 		this.views.takeIfDue();
 	}
 
@@ -253,8 +257,8 @@ public final class QueueConsumer {
 	private long pollNanos(long timeoutNanos) {
 		long slice = this.takeover.waiting().isEmpty() ? timeoutNanos
 				: Math.min(timeoutNanos, Takeover.ASK_AGAIN_NANOS);
-		if (hasUncommitted()) {
-			long due = this.commits.nanosUntilDue(this.time.nanoTime());
+		if (this.committer.hasUncommitted()) {
+			long due = this.committer.commits().nanosUntilDue(this.time.nanoTime());
 			long interval = this.queue.commitInterval().toNanos();
 			slice = Math.min(slice, Math.max(Math.min(due, interval), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
@@ -263,20 +267,11 @@ public final class QueueConsumer {
 			// Kafka would not wait for less than a millisecond, and operators watch.
 			slice = Math.min(slice, Math.max(Math.min(due, ALL_PAUSED_NANOS), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
-		if (this.intake.isAllPaused() && !this.intake.isCrowded()) {
+		if (this.intake.isAllPaused() && !this.intake.isCrowded() && !this.intake.isOverflowing()) {
 			// No signal tells that there is room for lower priorities.
 			return Math.min(slice, this.intake.hasLower() ? PAUSED_POLL_NANOS : ALL_PAUSED_NANOS);
 		}
 		return this.intake.isShortOfRoom() ? Math.min(slice, PAUSED_POLL_NANOS) : slice;
-	}
-
-	private boolean hasUncommitted() {
-		for (OwnedPartition partition : this.intake.partitions()) {
-			if (partition.ledger().tracked() > 0 || partition.ledger().watermark() > partition.committedOffset()) {
-				return true;
-			}
-		}
-		return false;
 	}
 
 	/** Partitions that must not be fetched now. */
@@ -319,53 +314,6 @@ public final class QueueConsumer {
 		this.handedOver = null;
 		awaitPauses();
 		this.intake.proceed();
-	}
-
-	private void commit(long now) {
-		if (this.isRenewalDue.getAndSet(false)) {
-			this.intake.partitions().forEach(OwnedPartition::renew);
-		}
-		Map<OwnedPartition, OffsetAndMetadata> changes = Commits.changes(this.intake.partitions());
-		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
-		this.commits.begin(now, changes);
-		if (changes.isEmpty()) {
-			return;
-		}
-		try {
-			this.consumer.commitAsync(Commits.toSend(changes), (offsets, error) -> {
-				if (error == null) {
-					this.commits.succeeded();
-					this.queue.committed(null);
-				}
-				else {
-					commitFailed(error);
-				}
-			});
-		}
-		catch (RuntimeException ex) {
-			commitFailed(ex);
-		}
-	}
-
-	private void commitFailed(Exception error) {
-		this.commits.failed(this.time.now());
-		this.queue.committed(error.toString());
-		if (isUnknownTopic(error) || isUnknownTopic(error.getCause())) {
-			this.topics.doubt();
-		}
-		if (error instanceof OffsetMetadataTooLarge) {
-			this.intake.shortenCommits();
-		}
-		boolean rebalances = error instanceof RebalanceInProgressException
-				|| error.getCause() instanceof RebalanceInProgressException;
-		if (!rebalances && Integer.bitCount(this.commits.failures()) == 1) {
-			LOGGER.warn("Commit of queue '{}' failed ({} in a row) and will be retried: {}", this.queue.id(),
-					this.commits.failures(), error.toString());
-		}
-	}
-
-	private static boolean isUnknownTopic(@Nullable Throwable error) {
-		return error instanceof UnknownTopicOrPartitionException || error instanceof UnknownTopicIdException;
 	}
 
 	void assigned(Collection<TopicPartition> partitions) {

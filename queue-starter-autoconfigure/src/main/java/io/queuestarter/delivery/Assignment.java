@@ -243,12 +243,12 @@ public final class Assignment {
 
 	/**
 	 * Whether the byte limit of this partition or of the listener is reached. A partition
-	 * without unsettled records always returns {@code false}. So it can process a record
-	 * larger than the limit, and never waits for other partitions.
+	 * without unsettled records may use a reserve. So it can process a record larger than
+	 * the limit, and does not wait for other partitions.
 	 * @return {@code true} if no more records should be added
 	 */
 	public boolean isOverBytes() {
-		return isSpent() && outstanding() > 0;
+		return isSpent() && (outstanding() > 0 || this.common.isReserveSpent());
 	}
 
 	private boolean isSpent() {
@@ -364,7 +364,12 @@ public final class Assignment {
 		return this.closed;
 	}
 
-	private static int sizeOf(ConsumerRecord<byte[], byte[]> record) {
+	/**
+	 * Memory that a record takes.
+	 * @param record the record
+	 * @return the bytes of its key, value and headers
+	 */
+	public static int sizeOf(ConsumerRecord<byte[], byte[]> record) {
 		long size = Math.max(record.serializedKeySize(), 0) + (long) Math.max(record.serializedValueSize(), 0);
 		// toArray() is cheap for records without headers.
 		for (Header header : record.headers().toArray()) {

@@ -8,6 +8,9 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class ByteBudget {
 
+	/** For partitions without a record in memory, however many there are. */
+	private static final long RESERVE = 32L * 1024 * 1024;
+
 	private final long limit;
 
 	private final Runnable roomListener;
@@ -36,6 +39,10 @@ public final class ByteBudget {
 	/** Whether a share of the limit is reached. */
 	boolean isSpent(double share) {
 		return this.held.get() >= this.limit * share;
+	}
+
+	boolean isReserveSpent() {
+		return this.held.get() - this.limit >= RESERVE;
 	}
 
 	/**

@@ -16,14 +16,20 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.delivery.Assignment;
+
 /**
  * Supplies the dead letters of all partitions, oldest first, up to given end offsets.
- * <em>Job thread only.</em>
+ * While its memory is full, it supplies the oldest of those that it has polled. <em>Job
+ * thread only.</em>
  */
 final class LetterFeed {
 
 	/** Polled records to buffer, over all partitions. */
 	private static final int AHEAD = 5_000;
+
+	/** The same in bytes. */
+	private static final long AHEAD_BYTES = 32L * 1024 * 1024;
 
 	private final Consumer<byte[], byte[]> consumer;
 
@@ -35,6 +41,9 @@ final class LetterFeed {
 	private final Map<TopicPartition, Long> positions;
 
 	private final Map<TopicPartition, ArrayDeque<ConsumerRecord<byte[], byte[]>>> polled = new HashMap<>();
+
+	/** Bytes of all polled records. */
+	private long bytes;
 
 	/** Partitions with nothing left to poll. */
 	private final Set<TopicPartition> exhausted = new HashSet<>();
@@ -72,7 +81,7 @@ final class LetterFeed {
 	void poll(Duration timeout, boolean consumes) {
 		Set<TopicPartition> assigned = this.consumer.assignment();
 		List<TopicPartition> wanted = new ArrayList<>();
-		if (consumes) {
+		if (consumes && this.bytes < AHEAD_BYTES) {
 			this.polled.forEach((partition, waiting) -> {
 				if (waiting.size() < this.ahead && !this.exhausted.contains(partition)
 						&& assigned.contains(partition)) {
@@ -90,6 +99,7 @@ final class LetterFeed {
 			ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = this.polled.get(partition);
 			if (waiting != null && record.offset() < this.ends.getOrDefault(partition, 0L)) {
 				waiting.add(record);
+				this.bytes += Assignment.sizeOf(record);
 			}
 		}
 		for (TopicPartition partition : wanted) {
@@ -107,7 +117,7 @@ final class LetterFeed {
 		for (Map.Entry<TopicPartition, ArrayDeque<ConsumerRecord<byte[], byte[]>>> entry : this.polled.entrySet()) {
 			ConsumerRecord<byte[], byte[]> first = entry.getValue().peek();
 			if (first == null) {
-				if (!this.exhausted.contains(entry.getKey())) {
+				if (!this.exhausted.contains(entry.getKey()) && this.bytes < AHEAD_BYTES) {
 					return null;
 				}
 			}
@@ -125,6 +135,7 @@ final class LetterFeed {
 	long take(ConsumerRecord<byte[], byte[]> record) {
 		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
 		this.polled.getOrDefault(partition, new ArrayDeque<>()).remove();
+		this.bytes -= Assignment.sizeOf(record);
 		Long expected = this.positions.put(partition, record.offset() + 1);
 		return (expected != null) ? expected : record.offset();
 	}

@@ -85,7 +85,7 @@ final class Redelivery implements AutoCloseable {
 				return false;
 			}
 		}
-		return assignments().allMatch(Redelivery::hasRoom);
+		return !this.queue.bytes().isSpent() && assignments().allMatch(Redelivery::hasRoom);
 	}
 
 	/**

@@ -19,6 +19,7 @@ import io.queuestarter.cluster.Compression;
 import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.deadletter.Refusals;
+import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.History;
 import io.queuestarter.delivery.Origin;
 
@@ -44,6 +45,9 @@ final class TopicMover implements Mover {
 	 */
 	private static final int MOST_TIMES = 5;
 
+	/** Maximum bytes of the dead letters in flight. */
+	private static final long MOST_BYTES = 16L * 1024 * 1024;
+
 	private final CopyProducers producers;
 
 	private final JobTarget target;
@@ -58,6 +62,8 @@ final class TopicMover implements Mover {
 	private final Map<String, Integer> partitions = new HashMap<>();
 
 	private int inFlight;
+
+	private long bytes;
 
 	/** Repeated writes in flight. */
 	private int repeats;
@@ -83,7 +89,7 @@ final class TopicMover implements Mover {
 	@Override
 	public boolean hasRoom() {
 		// Repeated records need their own batch, or they might be refused again.
-		return this.repeats == 0 && this.inFlight < this.limit.getLimit();
+		return this.repeats == 0 && this.bytes < MOST_BYTES && this.inFlight < this.limit.getLimit();
 	}
 
 	@Override
@@ -101,6 +107,7 @@ final class TopicMover implements Mover {
 
 	private void send(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression, int time) {
 		int before = this.inFlight++;
+		this.bytes += Assignment.sizeOf(letter.record());
 		this.repeats += (time > 1) ? 1 : 0;
 		long start = System.nanoTime();
 		try {
@@ -134,6 +141,7 @@ final class TopicMover implements Mover {
 		Ended next = this.ended.poll();
 		while (next != null) {
 			this.inFlight--;
+			this.bytes -= Assignment.sizeOf(next.letter().record());
 			this.repeats -= (next.time() > 1) ? 1 : 0;
 			this.limit.onSample(next.startNanos(), Math.max(1, next.latencyNanos()), next.before() + 1,
 					next.error() != null);

@@ -36,7 +36,10 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	private final Queue queue;
 
-	QueueConsumerFactory(ConsumerFactory<?, ?> application, Queue queue) {
+	private final String isolationLevel;
+
+	QueueConsumerFactory(ConsumerFactory<?, ?> application, Queue queue, String isolationLevel) {
+		this.isolationLevel = isolationLevel;
 		this.application = application;
 		this.queue = queue;
 	}
@@ -93,6 +96,14 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 				&& !"consumer".equalsIgnoreCase(String.valueOf(settings.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG)))) {
 			properties.setProperty(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG,
 					CooperativeStickyAssignor.class.getName());
+		}
+		properties.putIfAbsent(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.isolationLevel);
+		if (settings.get(ConsumerConfig.FETCH_MAX_BYTES_CONFIG) == null) {
+			// Kafka's client keeps each response until all its partitions are polled.
+			long bytes = Math.max(this.queue.settings().limits().bytes(),
+					ConsumerConfig.DEFAULT_MAX_PARTITION_FETCH_BYTES);
+			properties.setProperty(ConsumerConfig.FETCH_MAX_BYTES_CONFIG,
+					Long.toString(Math.min(bytes, ConsumerConfig.DEFAULT_FETCH_MAX_BYTES)));
 		}
 		String zone = this.queue.settings().lanes().zone().own();
 		if (zone != null && settings.get(ConsumerConfig.CLIENT_RACK_CONFIG) == null) {

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.IsolationLevel;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerEndpoint;
@@ -65,6 +66,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	private boolean mdc = true;
 
+	private String isolationLevel = IsolationLevel.READ_COMMITTED.toString();
+
 	private @Nullable AttemptObserver observer;
 
 	private Supplier<@Nullable Inbox> inbox = () -> null;
@@ -113,6 +116,14 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	 */
 	public void setMdc(boolean enabled) {
 		this.mdc = enabled;
+	}
+
+	/**
+	 * Sets the {@code isolation.level} of queues whose annotation has none.
+	 * @param level the level; default {@code read_committed}
+	 */
+	public void setIsolationLevel(String level) {
+		this.isolationLevel = level;
 	}
 
 	/**
@@ -257,7 +268,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	private void bind(Queue queue, ConcurrentMessageListenerContainer<byte[], byte[]> container,
 			@Nullable Properties properties) {
 		Object adapter = adapterOf(container);
-		QueueConsumerFactory factory = new QueueConsumerFactory(this.consumerFactory, queue);
+		QueueConsumerFactory factory = new QueueConsumerFactory(this.consumerFactory, queue, this.isolationLevel);
 		Bound binding = new Bound(queue, () -> factory.decoder(properties));
 		this.bound.put(queue.id(), binding);
 		queue.engines().forEach((engine) -> bind(engine, adapter, binding.decoders().get(), queue));
@@ -309,8 +320,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		ContainerProperties properties = (topics != null && !topics.isEmpty())
 				? new ContainerProperties(queue.subscription().toArray(new String[0]))
 				: new ContainerProperties(queue.sourcesOf(Objects.requireNonNull(endpoint.getTopicPattern())));
-		return new QueueMessageListenerContainer(new QueueConsumerFactory(this.consumerFactory, queue), properties,
-				queue);
+		return new QueueMessageListenerContainer(
+				new QueueConsumerFactory(this.consumerFactory, queue, this.isolationLevel), properties, queue);
 	}
 
 	@Override

@@ -147,15 +147,18 @@ class MissingPermissionTests {
 	/*
 	 * Kafka leaves out the commits of a topic that may not be described, with no error.
 	 */
-	@Test
-	void pauseHoldsAlthoughItsTopicWasDeniedAtStartup() {
+	@ParameterizedTest
+	@ValueSource(strings = { "classic", "consumer" })
+	void pauseHoldsAlthoughItsTopicWasDeniedAtStartup(String protocol) {
 		this.service.grantAll();
 		try (QueueApp app = this.service.app().start()) {
 			Charges.pause(app, "");
 		}
 		this.service.send("good", 100);
 		this.service.revoke((resource, operation) -> resource.equals(this.service.name()));
-		try (QueueApp app = this.service.app().start()) {
+		try (QueueApp app = this.service.app()
+			.with("spring.kafka.consumer.properties.group.protocol", protocol)
+			.start()) {
 			RigService.patiently().until(() -> app.queue(Charges.ID).pollProblem() != null);
 
 			this.service.grantAll();

@@ -19,6 +19,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.deadletter.Destination;
+import io.queuestarter.deadletter.TargetTopic;
 import io.queuestarter.jobs.JobAction;
 import io.queuestarter.jobs.JobTarget;
 import io.queuestarter.queue.QueueState;
@@ -78,6 +80,25 @@ class ReplicatedClusterTests {
 		RigService.patiently()
 			.ignoreExceptions()
 			.until(() -> this.rig.ask((admin) -> admin.describeCluster().nodes()).size() == count);
+	}
+
+	@Test
+	void sharedTopicGetsTheSafestSettingsThatThePolicyAllows() {
+		this.rig.createTopic("small", 1, 1, Map.of("retention.ms", "-1"));
+		this.rig.createTopic("large", 2, 3, Map.of("min.insync.replicas", "2"));
+		try (Clusters clusters = new Clusters(this.rig::administrator, Map::of)) {
+			KafkaCluster cluster = clusters.of(Map.of());
+
+			new TargetTopic("restricted", Destination.Kind.DEAD_LETTER, List.of("small", "large"))
+				.ensure(TopicState.absent("restricted"), cluster, cluster.writtenTopics());
+
+			RigService.patiently().ignoreExceptions().untilAsserted(() -> {
+				assertThat(this.rig.partitions("restricted")).hasSize(2)
+					.allSatisfy((partition) -> assertThat(partition.replicas()).hasSize(3));
+				assertThat(this.rig.config("restricted", "min.insync.replicas")).isEqualTo("2");
+				assertThat(this.rig.config("restricted", "retention.ms")).isEqualTo("-1");
+			});
+		}
 	}
 
 	@Test

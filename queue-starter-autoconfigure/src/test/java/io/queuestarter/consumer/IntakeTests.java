@@ -157,7 +157,9 @@ class IntakeTests {
 		poll(intake, Records.range(P0, 0, 30));
 
 		assertThat(fixture.common.held()).isEqualTo(100);
-		assertThat(intake.paused()).containsExactly(P0);
+		assertThat(intake.partitions()).filteredOn(OwnedPartition::isPaused)
+			.extracting(OwnedPartition::id)
+			.containsExactly(P0);
 		fixture.handle(5);
 		intake.proceed();
 		assertThat(fixture.common.held()).isEqualTo(100);

@@ -158,6 +158,13 @@ final class Ownership {
 		return this;
 	}
 
+	/** The queue drops records. They count as not handed over. */
+	void drops(long first) {
+		assertThat(this.delivered.keySet()).as("%s has run", this.log.partition).allMatch((offset) -> offset < first);
+		this.open.tailSet(first).clear();
+		this.next = first;
+	}
+
 	private Ownership wentBackTo(long first) {
 		this.ended = true;
 		OffsetRanges.Builder kept = new OffsetRanges.Builder();

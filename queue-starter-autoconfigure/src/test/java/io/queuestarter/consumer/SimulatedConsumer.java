@@ -31,6 +31,8 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.jspecify.annotations.Nullable;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 /**
  * The Kafka consumer of the simulation, with what may happen to one: rebalances and
  * wake-ups within its calls, positions that are set back, commits that fail, or are
@@ -110,7 +112,7 @@ final class SimulatedConsumer implements InvocationHandler {
 				checkOwned((Collection<TopicPartition>) Objects.requireNonNull(first));
 				this.paused.removeAll((Collection<TopicPartition>) first);
 			}
-			case "seek" -> seek((TopicPartition) Objects.requireNonNull(first), (long) Objects.requireNonNull(second));
+			case "seek" -> seek((TopicPartition) Objects.requireNonNull(first), second);
 			case "position" -> {
 				Long position = this.positions.get((TopicPartition) Objects.requireNonNull(first));
 				if (position == null) {
@@ -152,9 +154,18 @@ final class SimulatedConsumer implements InvocationHandler {
 		}
 	}
 
-	private void seek(TopicPartition partition, long position) {
+	/** Operators seek to an offset, the queue to a record that it drops. */
+	private void seek(TopicPartition partition, Object to) {
 		checkOwned(List.of(partition));
-		this.positions.put(partition, position);
+		if (to instanceof OffsetAndMetadata record) {
+			assertThat(record.offset()).as("%s is set back", partition).isLessThan(this.positions.get(partition));
+			this.simulation.note("%s fetches %s again from %s", this.name, partition, record.offset());
+			this.owned.get(partition).drops(record.offset());
+			this.positions.put(partition, record.offset());
+		}
+		else {
+			this.positions.put(partition, (long) to);
+		}
 	}
 
 	private void wakeUp() {

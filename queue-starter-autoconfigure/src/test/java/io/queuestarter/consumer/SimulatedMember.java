@@ -290,7 +290,9 @@ final class SimulatedMember {
 				member.simulation.pass(Duration.ofNanos(1 + member.simulation.upTo((int) nanos)));
 				member.simulation.elsewhere();
 			}
-			member.waited = !before && !member.raised && member.queue.intake().isAllPaused();
+			// An overflow ends after a time, not by a signal.
+			member.waited = !before && !member.raised && member.queue.intake().isAllPaused()
+					&& !member.queue.intake().isOverflowing();
 			member.raised = false;
 		}
 

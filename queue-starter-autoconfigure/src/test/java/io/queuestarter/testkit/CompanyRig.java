@@ -136,6 +136,7 @@ public final class CompanyRig {
 		properties.put("ssl.keystore.password", STORE_PASSWORD);
 		properties.put("offsets.topic.replication.factor", Integer.toString(count));
 		properties.put("log.retention.hours", "1");
+		properties.put("create.topic.policy.class.name", RigPolicy.class.getName());
 		properties.put("log.cleaner.dedupe.buffer.size", "2000000");
 		properties.put("group.coordinator.rebalance.protocols", "classic,consumer");
 		properties.put("group.consumer.heartbeat.interval.ms", "500");

@@ -143,7 +143,7 @@ function ask(title, button, fields = {}) {
 function problems(queue) {
   const found = queue.findings.map((finding) => [
     finding.topic && `${finding.topic}${finding.partition === null ? '' : '-' + finding.partition}`,
-    finding.offset === null ? null : 'offset ' + finding.offset, finding.text, 'since ' + time(finding.since)].filter(Boolean).join(', '));
+    finding.offset === null ? null : 'offset ' + finding.offset, 'since ' + time(finding.since)].filter(Boolean).join(', ') + ': ' + finding.text);
   const errors = [['The queue stopped', queue.failure], ['Polling fails', queue.pollProblem], ['Commits fail', queue.commitProblem], ['Dead letters cannot be written', queue.deadLetterProblem]]
     .filter((error) => error[1]).map((error) => error.join(': '));
   return [...found, ...errors].map((text) => h('li', {}, h('a', { href: link('queue', queue.summary.id) }, queue.summary.id), ': ', text));

@@ -1,0 +1,96 @@
+package io.queuestarter.consumer;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Drops pending records that keep other partitions from being fetched. The consumer is
+ * set back, and polls them again when their partition has room. <em>Consumer thread
+ * only.</em>
+ */
+/*
+ * A poll is limited in records, not in bytes, and returns them decompressed. So the
+ * intake stops polling while its pending records exceed a limit. Those of a slow, delayed
+ * or paused partition would then stop all others. Fetching twice has a price, so while
+ * the handlers have enough to do, they first get some time to make room.
+ */
+final class Overflow {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Overflow.class);
+
+	private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+	private final Consumer<?, ?> consumer;
+
+	private final Intake intake;
+
+	/** Last time at which no partition waited for the pending records of others. */
+	private long clearNanos;
+
+	Overflow(Consumer<?, ?> consumer, Intake intake, long nowNanos) {
+		this.consumer = consumer;
+		this.intake = intake;
+		this.clearNanos = nowNanos;
+	}
+
+	/** Call it between polls, after the intake has accepted the last one. */
+	void look(long nowNanos) {
+		if (!this.intake.isOverflowing()) {
+			this.clearNanos = nowNanos;
+		}
+		else if (this.intake.hasSpareBytes() || this.intake.hasLower()
+				|| nowNanos - this.clearNanos >= PATIENCE_NANOS) {
+			drop();
+			this.clearNanos = nowNanos;
+			this.intake.proceed();
+		}
+	}
+
+	/**
+	 * Cuts the largest down to an even share, until three quarters of the limit are left.
+	 */
+	private void drop() {
+		List<OwnedPartition> holders = this.intake.partitions()
+			.stream()
+			.filter(OwnedPartition::hasPending)
+			.sorted(Comparator.comparingLong((partition) -> -partition.pending().bytes()))
+			.toList();
+		long allowed = this.intake.limits().pendingBytes() / 4 * 3;
+		long excess = holders.stream().mapToLong((partition) -> partition.pending().bytes()).sum() - allowed;
+		for (OwnedPartition partition : holders) {
+			long before = partition.pending().bytes();
+			ConsumerRecord<byte[], byte[]> first = (excess > 0)
+					? partition.pending().firstBeyond(allowed / holders.size()) : null;
+			if (first != null && !wentBack(partition)) {
+				setBack(partition, first);
+				excess -= before - partition.pending().bytes();
+			}
+		}
+	}
+
+	/** The log was truncated. A seek would hide that, and could skip its new records. */
+	private boolean wentBack(OwnedPartition partition) {
+		long position = new Positions(this.consumer).of(partition.id());
+		return position >= 0 && position < partition.next();
+	}
+
+	/** Seeks first: if that fails, the records must stay. */
+	private void setBack(OwnedPartition partition, ConsumerRecord<byte[], byte[]> first) {
+		try {
+			this.consumer.seek(partition.id(), new OffsetAndMetadata(first.offset(), first.leaderEpoch(), ""));
+		}
+		catch (IllegalStateException ex) {
+			LOGGER.debug("Could not seek in '{}', which is being revoked", partition.id(), ex);
+			return;
+		}
+		partition.setBack(first);
+	}
+
+}

@@ -1,0 +1,140 @@
+package io.queuestarter.consumer;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.delivery.Assignment;
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * Polled records of one partition that have no place in the ledger yet. <em>Consumer
+ * thread only.</em>
+ */
+final class PendingRecords {
+
+	/** Heap that a record takes in addition to its content. */
+	private static final int RECORD_BYTES = 200;
+
+	private final ArrayDeque<ConsumerRecord<byte[], byte[]>> records = new ArrayDeque<>();
+
+	private long bytes;
+
+	/** The last poll with records. */
+	private Poll polled = new Poll(0, 0);
+
+	/** The first dropped record without its content, until it is polled again. */
+	private @Nullable ConsumerRecord<byte[], byte[]> dropped;
+
+	/** Offset after the dropped records, which keep the time of their first poll. */
+	private long droppedEnd;
+
+	private Poll firstPolled = this.polled;
+
+	void add(List<ConsumerRecord<byte[], byte[]>> added, TimeSource time) {
+		this.polled = new Poll(time.now().toEpochMilli(), time.nanoTime());
+		this.dropped = null;
+		for (ConsumerRecord<byte[], byte[]> record : added) {
+			this.records.add(record);
+			this.bytes += sizeOf(record);
+		}
+	}
+
+	boolean isEmpty() {
+		return this.records.isEmpty();
+	}
+
+	int size() {
+		return this.records.size();
+	}
+
+	long bytes() {
+		return this.bytes;
+	}
+
+	Collection<ConsumerRecord<byte[], byte[]>> all() {
+		return this.records;
+	}
+
+	ConsumerRecord<byte[], byte[]> first() {
+		return this.records.element();
+	}
+
+	@Nullable ConsumerRecord<byte[], byte[]> last() {
+		return this.records.peekLast();
+	}
+
+	void removeFirst() {
+		this.bytes -= sizeOf(this.records.remove());
+	}
+
+	/** The next record, for its times only: it has no content if it was dropped. */
+	@Nullable ConsumerRecord<byte[], byte[]> next() {
+		return isEmpty() ? this.dropped : first();
+	}
+
+	/**
+	 * Time until the next record has a minimum age. Not affected if the system clock is
+	 * changed meanwhile. A timestamp in the future counts as the time of the poll, or it
+	 * could hold the partition for years.
+	 * @return the time, or 0 if nothing waits for its time
+	 */
+	long nanosUntilDue(Duration delay, TimeSource time) {
+		ConsumerRecord<byte[], byte[]> next = next();
+		if (next == null || delay.isZero()) {
+			return 0;
+		}
+		Poll poll = (next.offset() < this.droppedEnd) ? this.firstPolled : this.polled;
+		long left = Math.min(next.timestamp(), poll.millis()) + delay.toMillis() - poll.millis();
+		return Math.max(0, poll.nanos() + TimeUnit.MILLISECONDS.toNanos(left) - time.nanoTime());
+	}
+
+	/** The first record that does not fit into a number of bytes, or null. */
+	@Nullable ConsumerRecord<byte[], byte[]> firstBeyond(long most) {
+		long sum = 0;
+		for (ConsumerRecord<byte[], byte[]> record : this.records) {
+			sum += sizeOf(record);
+			if (sum > most) {
+				return record;
+			}
+		}
+		return null;
+	}
+
+	/** Drops a record and all behind it. They must be polled again. */
+	void dropFrom(ConsumerRecord<byte[], byte[]> record) {
+		if (first().offset() >= this.droppedEnd) {
+			this.droppedEnd = this.records.getLast().offset() + 1;
+			this.firstPolled = this.polled;
+		}
+		while (!isEmpty() && this.records.getLast().offset() >= record.offset()) {
+			this.bytes -= sizeOf(this.records.removeLast());
+		}
+		byte[] none = {};
+		this.dropped = new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
+				record.timestampType(), 0, 0, none, none,
+				new RecordHeaders(record.headers().headers(QueueSchedule.HEADER)), record.leaderEpoch());
+	}
+
+	/** The consumer has reached a position; a dropped record below it is gone. */
+	void reached(long position) {
+		if (this.dropped != null && this.dropped.offset() < position) {
+			this.dropped = null;
+		}
+	}
+
+	private static long sizeOf(ConsumerRecord<byte[], byte[]> record) {
+		return RECORD_BYTES + (long) Assignment.sizeOf(record);
+	}
+
+	private record Poll(long millis, long nanos) {
+	}
+
+}
