@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -127,7 +128,9 @@ class DeadLetterSizeTests {
 
 	private static byte[] value(int size) {
 		byte[] value = new byte[size];
-		Arrays.fill(value, (byte) 'h');
+		// Compression must not make it fit.
+		new Random(1).nextBytes(value);
+		Arrays.fill(value, 0, Math.min(size / 400, 9_000), (byte) 'h');
 		return value;
 	}
 

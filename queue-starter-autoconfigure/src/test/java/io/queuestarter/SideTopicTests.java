@@ -1,8 +1,10 @@
 package io.queuestarter;
 
 import java.net.ConnectException;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -115,10 +117,9 @@ class SideTopicTests {
 		Broker.sendNumbers(topic, 1, 500);
 
 		try (QueueApp app = app(topic).with("kafka-queue.defaults.dlq.create", "false").start()) {
-			QueueApp.eventually().until(() -> output.getAll().contains("Queue 'side': records that would block"));
-			assertThat(output)
-				.contains("Queue 'side': records that would block a partition stay in memory: Side topic '" + topic
-						+ "-side-retry' does not exist. Create it (", "CREATE on the topic");
+			QueueApp.eventually().until(() -> output.getAll().contains("records that would block"));
+			assertThat(output).contains("records that would block a partition stay in memory: Side topic '" + topic
+					+ "-side-retry' does not exist", "--create --topic " + topic + "-side-retry");
 			Handler handler = app.bean(Handler.class);
 			QueueApp.eventually().until(() -> handler.handled.size() >= 99);
 			handler.repair();
@@ -181,7 +182,9 @@ class SideTopicTests {
 	void recordTooLargeForItBecomesADeadLetter() {
 		String topic = Broker.newTopic("side-large", 1);
 		Broker.createTopic(topic + "-side-retry", 1, Map.of(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, "1000"));
-		Broker.send(topic, null, "down" + "x".repeat(5000));
+		byte[] incompressible = new byte[3750];
+		new Random(1).nextBytes(incompressible);
+		Broker.send(topic, null, "down" + Base64.getEncoder().encodeToString(incompressible));
 		Broker.sendNumbers(topic, 1, 500);
 
 		try (QueueApp app = app(topic).start()) {

@@ -25,6 +25,9 @@ final class ClusterProducers implements CopyProducers {
 
 	private final String client;
 
+	/** Whether all topics exist already, so that requests may overlap. */
+	private final boolean overlaps;
+
 	/** By topic. */
 	private final Map<String, User> writers = new ConcurrentHashMap<>();
 
@@ -33,7 +36,8 @@ final class ClusterProducers implements CopyProducers {
 
 	private final Map<Variant, Producer<byte[], byte[]>> producers = new ConcurrentHashMap<>();
 
-	ClusterProducers(Users users, String client) {
+	ClusterProducers(Users users, String client, boolean overlaps) {
+		this.overlaps = overlaps;
 		this.users = users;
 		this.client = client;
 	}
@@ -67,6 +71,10 @@ final class ClusterProducers implements CopyProducers {
 		if (variant.compression() != Compression.CONFIGURED) {
 			properties.put(ProducerConfig.COMPRESSION_TYPE_CONFIG,
 					variant.compression().name().toLowerCase(Locale.ROOT));
+		}
+		if (this.overlaps
+				&& Boolean.parseBoolean(String.valueOf(properties.get(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG)))) {
+			properties.remove(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION);
 		}
 		return new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer());
 	}

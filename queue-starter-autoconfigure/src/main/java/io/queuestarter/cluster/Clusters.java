@@ -5,6 +5,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
+import org.apache.kafka.clients.CommonClientConfigs;
+
 /**
  * The clusters of an application. Queues that connect in the same way share one
  * {@link KafkaCluster}. <em>Thread-safe.</em>
@@ -41,8 +43,8 @@ public final class Clusters implements AutoCloseable {
 			return properties;
 		};
 		User user = new User(current.get(), current);
-		return this.clusters.computeIfAbsent(new Key(user.address(), own),
-				(key) -> new KafkaCluster(new Users(user, this.producer)));
+		return this.clusters.computeIfAbsent(new Key(user.address(), own), (key) -> new KafkaCluster(
+				new Users(user, this.producer, own.containsKey(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG))));
 	}
 
 	@Override

@@ -18,7 +18,7 @@ public final class KafkaCluster {
 
 	KafkaCluster(Users users) {
 		this.users = users;
-		this.producers = new ClusterProducers(users, "queue-dead-letters");
+		this.producers = new ClusterProducers(users, "queue-dead-letters", false);
 	}
 
 	/**
@@ -62,12 +62,12 @@ public final class KafkaCluster {
 	}
 
 	/**
-	 * Creates producers whose writes do not delay those of the queues.
-	 * @param client start of their client ids
+	 * Creates producers for existing topics, whose writes do not delay those of the
+	 * queues.
 	 * @return the producers; the caller must reset them when it is done
 	 */
-	public CopyProducers newProducers(String client) {
-		return new ClusterProducers(this.users, client);
+	public CopyProducers newJobProducers() {
+		return new ClusterProducers(this.users, "queue-jobs", true);
 	}
 
 	/**

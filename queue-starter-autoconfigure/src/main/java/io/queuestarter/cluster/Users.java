@@ -28,7 +28,11 @@ final class Users {
 	/** Whether bootstrap servers lead to the consumers' cluster. */
 	private final Map<String, Boolean> sameCluster = new ConcurrentHashMap<>();
 
-	Users(User consumer, Supplier<Map<String, Object>> producerProperties) {
+	/** Whether a listener chose the cluster. The application's own may not even exist. */
+	private final boolean isOfListener;
+
+	Users(User consumer, Supplier<Map<String, Object>> producerProperties, boolean isOfListener) {
+		this.isOfListener = isOfListener;
 		this.consumer = consumer;
 		this.producerProperties = producerProperties;
 		this.sameCluster.put(consumer.address(), true);
@@ -49,7 +53,7 @@ final class Users {
 	Optional<User> producer() {
 		Map<String, Object> properties = producerProperties();
 		String address = ClientProperties.address(properties);
-		if (address.isEmpty()
+		if (address.isEmpty() || (this.isOfListener && !address.equals(this.consumer.address()))
 				|| ClientProperties.login(properties).equals(ClientProperties.login(this.consumer.properties()))) {
 			return Optional.empty();
 		}

@@ -12,6 +12,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.queue.Chores;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.Trouble;
 
 /**
  * Keeps everything that queues store in commits from expiring: their offsets, the
@@ -52,8 +53,8 @@ public final class CommitRenewal implements AutoCloseable {
 	}
 
 	private static void renew(Queue queue, ResolvedKeeper keeper) {
-		RuntimeException commands = failureOf(queue::renewCommits);
-		RuntimeException letters = queue.writesDeadLetters() ? failureOf(keeper::keep) : null;
+		RuntimeException commands = failureOf(queue, queue::renewCommits);
+		RuntimeException letters = queue.writesDeadLetters() ? failureOf(queue, keeper::keep) : null;
 		RuntimeException failure = (commands != null) ? commands : letters;
 		if (failure != null) {
 			queue.troubles()
@@ -66,14 +67,19 @@ public final class CommitRenewal implements AutoCloseable {
 		}
 	}
 
-	private static @Nullable RuntimeException failureOf(Runnable renewal) {
+	private static @Nullable RuntimeException failureOf(Queue queue, Runnable renewal) {
 		try {
 			renewal.run();
 			return null;
 		}
 		catch (QueueException | KafkaException ex) {
-			// Missing permissions have a finding of their own.
-			return (ex instanceof ClusterException cause && cause.isDenied()) ? null : ex;
+			boolean isReported = ex instanceof ClusterException cause && cause.isDenied()
+					&& queue.troubles()
+						.all()
+						.keySet()
+						.stream()
+						.anyMatch((trouble) -> trouble.kind() == Trouble.Kind.PERMISSION_MISSING);
+			return (isReported || !queue.isStarted()) ? null : ex;
 		}
 	}
 

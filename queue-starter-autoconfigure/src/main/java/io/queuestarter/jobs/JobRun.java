@@ -177,7 +177,7 @@ final class JobRun implements Runnable {
 		}
 		return (request.target().kind() == JobTarget.Kind.HANDLER)
 				? new HandlerMover(new Redelivery(this.queue), request.edit())
-				: new TopicMover(this.cluster.newProducers("queue-jobs"), request.target(), request.edit(), batch());
+				: new TopicMover(this.cluster.newJobProducers(), request.target(), request.edit(), batch());
 	}
 
 	private int batch() {

@@ -22,6 +22,7 @@ import io.queuestarter.queue.Command;
 import io.queuestarter.queue.LogWatch;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.Queues;
+import io.queuestarter.queue.Trouble;
 
 /**
  * Checks queues for missing topics, stuck partitions, failing commits, records close to
@@ -163,10 +164,14 @@ public final class Doctor implements AutoCloseable {
 			findings.add(new Finding(Kind.PAUSED, null, null, null, pause.since(), pause.toString()));
 		}
 		findings.addAll(unloggedFindings(queue));
-		queue.troubles()
-			.all()
-			.forEach((trouble, since) -> findings.add(new Finding(Kind.valueOf(trouble.kind().name()), trouble.topic(),
-					null, null, since, trouble.text())));
+		// Without a broker, all state is unknown.
+		boolean hasBroker = findings.stream().noneMatch((finding) -> finding.kind() == Kind.BROKER);
+		queue.troubles().all().forEach((trouble, since) -> {
+			if (hasBroker || trouble.kind() != Trouble.Kind.STATE_UNKNOWN) {
+				findings.add(new Finding(Kind.valueOf(trouble.kind().name()), trouble.topic(), null, null, since,
+						trouble.text()));
+			}
+		});
 		return findings;
 	}
 

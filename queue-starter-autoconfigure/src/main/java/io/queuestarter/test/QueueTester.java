@@ -52,7 +52,7 @@ public final class QueueTester implements AutoCloseable {
 		this.queues = queues;
 		this.payloads = payloads;
 		KafkaCluster cluster = runtime.clusters().of(Map.of());
-		this.producers = cluster.newProducers("queue-tester");
+		this.producers = cluster.producers();
 		this.consumer = cluster.newConsumer(Map.of());
 		this.bed = new BrokerBed(journal);
 	}
@@ -109,7 +109,6 @@ public final class QueueTester implements AutoCloseable {
 
 	@Override
 	public void close() {
-		this.producers.reset();
 		this.consumer.close();
 	}
 

@@ -190,7 +190,9 @@ class CompanySettingsTests {
 	void withoutABrokerTheQueueLogsNoMoreThanItsConsumer(CapturedOutput output) {
 		try (Relay relay = new Relay()) {
 			relay.refuse();
-			try (QueueApp app = app().with("spring.kafka.bootstrap-servers", relay.bootstrap()).start()) {
+			try (QueueApp app = app().with("spring.kafka.bootstrap-servers", relay.bootstrap())
+				.with("kafka-queue.doctor.interval", "1h")
+				.start()) {
 				Charges.awaitFinding(app, "STATE_UNKNOWN", "an operator may have paused the queue");
 				Charges.awaitFinding(app, "STATE_UNKNOWN", "topics could not be checked");
 

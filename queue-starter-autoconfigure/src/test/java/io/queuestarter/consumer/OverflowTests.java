@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.LongStream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -50,6 +51,11 @@ class OverflowTests {
 			});
 
 	private final Overflow overflow = new Overflow(new MockConsumer<byte[], byte[]>("earliest") {
+
+		@Override
+		public OptionalLong currentLag(TopicPartition partition) {
+			return OptionalLong.empty();
+		}
 
 		@Override
 		public void seek(TopicPartition partition, OffsetAndMetadata position) {

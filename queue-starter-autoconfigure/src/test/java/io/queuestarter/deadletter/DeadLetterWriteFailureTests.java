@@ -176,7 +176,7 @@ class DeadLetterWriteFailureTests {
 			assertThat(publisher.problem())
 				.isEqualTo("1 record is too large for 'orders-dlq'; raise max.message.bytes of the topic");
 			assertThat(output).contains("orders-0@0 is too large for 'orders-dlq'",
-					"raise the topic's max.message.bytes");
+					"raise max.message.bytes of the topic");
 
 			awaitSettled(large);
 			assertThat(headers(this.sent.get(3))).contains(KafkaHeaders.DLT_EXCEPTION_STACKTRACE);
@@ -448,7 +448,13 @@ class DeadLetterWriteFailureTests {
 	}
 
 	private DeadLetterPublisher publisher(Producer<byte[], byte[]> producer, DeadLetterTopics topics) {
-		return new DeadLetterPublisher(settings(), (name, compression) -> producer, topics, System::nanoTime);
+		// Compression does not help: the library of one is missing, the other saves
+		// nothing.
+		return new DeadLetterPublisher(settings(), (name, compression) -> switch (compression) {
+			case CONFIGURED -> producer;
+			case ZSTD -> throw new KafkaException(new UnsatisfiedLinkError("zstd"));
+			case GZIP -> throw new RecordTooLargeException("Still too large");
+		}, topics, System::nanoTime);
 	}
 
 	private DeadLetterSettings settings() {

@@ -32,7 +32,7 @@ class ResolvedKeeperTests {
 			ResolvedKeeper second = new ResolvedKeeper(app.queue(Charges.ID), "second");
 			second.keep();
 			DeadLetter.awaitOne(topic);
-			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isZero();
+			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isOne();
 			QueueApp.eventually().until(() -> members.get().isEmpty());
 
 			first.keep();

@@ -178,7 +178,7 @@ class DoctorTests {
 			QueueApp.eventually()
 				.until(() -> doctor.findings(queue).stream().map(Finding::kind).toList(), List.of(Kind.BROKER)::equals);
 
-			assertThat(doctor.findings(queue).get(0).text()).contains("Topic 'trips' could not be read");
+			assertThat(doctor.findings(queue).get(0).text()).contains("Could not describe topic 'trips'");
 		}
 	}
 
