@@ -1,7 +1,6 @@
 package io.queuestarter;
 
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,7 +32,7 @@ class DeadLetterSizeTests {
 	@Test
 	void recordLargerThanABrokersDefaultIsDeadLetteredWithItsStory() {
 		String topic = Broker.newTopic("size-large", 2, Map.of(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, "4000000"));
-		byte[] value = value(3_999_000);
+		byte[] value = Broker.bytes("h".repeat(3_999_000));
 		send(topic, value);
 
 		try (QueueApp app = app(topic).start()) {
@@ -64,7 +63,7 @@ class DeadLetterSizeTests {
 	void storyIsCutIfTheRecordIsTooLargeWithIt() {
 		String topic = Broker.newTopic("size-close", 1);
 		Broker.createTopic(topic + "-dlq", 1, Map.of());
-		byte[] value = value(1_045_000);
+		byte[] value = value(1_047_000);
 		send(topic, value);
 
 		try (QueueApp app = app(topic).start()) {
@@ -130,7 +129,6 @@ class DeadLetterSizeTests {
 		byte[] value = new byte[size];
 		// Compression must not make it fit.
 		new Random(1).nextBytes(value);
-		Arrays.fill(value, 0, Math.min(size / 400, 9_000), (byte) 'h');
 		return value;
 	}
 
