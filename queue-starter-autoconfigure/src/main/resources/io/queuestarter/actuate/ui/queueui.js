@@ -146,7 +146,16 @@ function problems(queue) {
     finding.offset === null ? null : 'offset ' + finding.offset, 'since ' + time(finding.since)].filter(Boolean).join(', ') + ': ' + finding.text);
   const errors = [['The queue stopped', queue.failure], ['Polling fails', queue.pollProblem], ['Commits fail', queue.commitProblem], ['Dead letters cannot be written', queue.deadLetterProblem]]
     .filter((error) => error[1]).map((error) => error.join(': '));
-  return [...found, ...errors].map((text) => h('li', {}, h('a', { href: link('queue', queue.summary.id) }, queue.summary.id), ': ', text));
+  return [...found, ...errors].map((text) => h('li', {}, h('a', { href: link('queue', queue.summary.id) }, queue.summary.id), ': ', ...withCommands(text)));
+}
+
+/**
+ * A text, with its shell commands in a block of their own.
+ * @param {string} text
+ */
+function withCommands(text) {
+  const start = text.search(/\n(kafka-|echo )/);
+  return start < 0 ? [text] : [text.slice(0, start), h('pre', { tabIndex: 0 }, text.slice(start + 1))];
 }
 
 const link = (...parts) => '#/' + parts.map(encodeURIComponent).join('/');
