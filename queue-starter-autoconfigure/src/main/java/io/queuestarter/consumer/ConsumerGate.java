@@ -128,8 +128,10 @@ public final class ConsumerGate implements InvocationHandler {
 			throw ex;
 		}
 		catch (RuntimeException ex) {
-			this.queue.pollFailed(ex);
-			throw ex;
+			if (this.queue.pollFailed(ex)) {
+				throw ex;
+			}
+			return ConsumerRecords.empty();
 		}
 	}
 

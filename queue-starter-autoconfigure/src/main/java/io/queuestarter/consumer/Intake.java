@@ -307,13 +307,13 @@ public final class Intake {
 
 	private boolean isFull(OwnedPartition partition) {
 		Assignment assignment = partition.assignment();
-		return isWaiting(partition) || assignment.isFull() || assignment.isOverBytes()
+		return isWaiting(partition) || assignment.isFull() || partition.isOverBytes()
 				|| waiting(assignment) >= this.limits.partitionRecords();
 	}
 
 	private boolean hasRoom(OwnedPartition partition) {
 		Assignment assignment = partition.assignment();
-		return !isWaiting(partition) && !assignment.isFull() && !assignment.isOverBytes()
+		return !isWaiting(partition) && !assignment.isFull() && !partition.isOverBytes()
 				&& waiting(assignment) <= this.limits.partitionRecords() / 2;
 	}
 
@@ -340,6 +340,10 @@ public final class Intake {
 
 	IntakeLimits limits() {
 		return this.limits;
+	}
+
+	long pendingBytes() {
+		return this.pendingBytes;
 	}
 
 	/**

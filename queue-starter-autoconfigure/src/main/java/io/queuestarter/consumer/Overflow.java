@@ -27,12 +27,20 @@ final class Overflow {
 
 	private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+	/** Time without a dispatched record after which the patience ends early. */
+	private static final long STANDSTILL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
 	private final Consumer<?, ?> consumer;
 
 	private final Intake intake;
 
 	/** Last time at which no partition waited for the pending records of others. */
 	private long clearNanos;
+
+	private long bytes;
+
+	/** Last time at which the pending bytes changed. */
+	private long changedNanos;
 
 	Overflow(Consumer<?, ?> consumer, Intake intake, long nowNanos) {
 		this.consumer = consumer;
@@ -42,11 +50,15 @@ final class Overflow {
 
 	/** Call it between polls, after the intake has accepted the last one. */
 	void look(long nowNanos) {
+		if (this.bytes != this.intake.pendingBytes()) {
+			this.bytes = this.intake.pendingBytes();
+			this.changedNanos = nowNanos;
+		}
 		if (!this.intake.isOverflowing()) {
 			this.clearNanos = nowNanos;
 		}
-		else if (this.intake.hasSpareBytes() || this.intake.hasLower()
-				|| nowNanos - this.clearNanos >= PATIENCE_NANOS) {
+		else if (this.intake.hasSpareBytes() || this.intake.hasLower() || nowNanos - this.clearNanos >= PATIENCE_NANOS
+				|| nowNanos - this.changedNanos >= STANDSTILL_NANOS) {
 			drop();
 			this.clearNanos = nowNanos;
 			this.intake.proceed();
@@ -63,7 +75,7 @@ final class Overflow {
 			.sorted(Comparator.comparingLong((partition) -> -partition.pending().bytes()))
 			.toList();
 		long allowed = this.intake.limits().pendingBytes() / 4 * 3;
-		long excess = holders.stream().mapToLong((partition) -> partition.pending().bytes()).sum() - allowed;
+		long excess = this.bytes - allowed;
 		for (OwnedPartition partition : holders) {
 			long before = partition.pending().bytes();
 			ConsumerRecord<byte[], byte[]> first = (excess > 0)

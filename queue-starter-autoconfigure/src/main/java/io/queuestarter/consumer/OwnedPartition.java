@@ -111,6 +111,12 @@ final class OwnedPartition {
 		return this.pending;
 	}
 
+	/** Whether the next record has to wait for memory. */
+	boolean isOverBytes() {
+		ConsumerRecord<byte[], byte[]> next = this.pending.next();
+		return this.assignment.isOverBytes() || (next != null && this.assignment.isOverReserve(next));
+	}
+
 	/** The consumer was set back to a pending record, and polls it again. */
 	void setBack(ConsumerRecord<byte[], byte[]> record) {
 		this.pending.dropFrom(record);
@@ -194,8 +200,8 @@ final class OwnedPartition {
 		int skipped = 0;
 		int otherZone = 0;
 		List<Delivery> admitted = new ArrayList<>(Math.min(most, this.pending.size()));
-		while (admitted.size() < most && !this.pending.isEmpty() && !this.assignment.isFull()
-				&& !this.assignment.isOverBytes() && nanosUntilDue(time) == 0) {
+		while (admitted.size() < most && !this.pending.isEmpty() && !this.assignment.isFull() && !isOverBytes()
+				&& nanosUntilDue(time) == 0) {
 			ConsumerRecord<byte[], byte[]> record = this.pending.first();
 			if (this.assignment.isSettledBefore(record)) {
 				ledger.appendSettled(record.offset());

@@ -75,7 +75,9 @@ final class PendingRecords {
 		this.bytes -= sizeOf(this.records.remove());
 	}
 
-	/** The next record, for its times only: it has no content if it was dropped. */
+	/**
+	 * The next record, for its times and size only: it has no content if it was dropped.
+	 */
 	@Nullable ConsumerRecord<byte[], byte[]> next() {
 		return isEmpty() ? this.dropped : first();
 	}
@@ -119,7 +121,7 @@ final class PendingRecords {
 		}
 		byte[] none = {};
 		this.dropped = new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
-				record.timestampType(), 0, 0, none, none,
+				record.timestampType(), 0, Assignment.sizeOf(record), none, none,
 				new RecordHeaders(record.headers().headers(QueueSchedule.HEADER)), record.leaderEpoch());
 	}
 

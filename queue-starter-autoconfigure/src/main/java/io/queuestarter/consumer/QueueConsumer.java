@@ -168,11 +168,21 @@ public final class QueueConsumer {
 		return records;
 	}
 
-	void pollFailed(RuntimeException error) {
+	/**
+	 * Notes a failed poll. A denied side or schedule topic leaves the subscription.
+	 * @return whether the container must know; it stops polling for a while then
+	 */
+	boolean pollFailed(RuntimeException error) {
 		this.queue.pollFailed(error);
-		if (error instanceof TopicAuthorizationException denial) {
-			this.denied.add(denial.unauthorizedTopics(), this.time.nanoTime());
+		Set<String> names = (error instanceof TopicAuthorizationException denial) ? denial.unauthorizedTopics()
+				: Set.of();
+		this.denied.add(names, this.time.nanoTime());
+		if (names.isEmpty() || !names.stream().allMatch(this.queue.sideTopics()::isRead)) {
+			return true;
 		}
+		names.forEach((topic) -> this.queue.sideTopics().deny(topic, true));
+		this.signal.await(ALL_PAUSED_NANOS);
+		return false;
 	}
 
 	private void setBackDropped() {

@@ -24,6 +24,9 @@ public final class Assignment {
 
 	private static final double NEARLY = 0.9;
 
+	/** Size of a record that each partition may always hold. */
+	private static final int SMALL_BYTES = 16 * 1024;
+
 	/**
 	 * Heap that a header takes in addition to its key and value: objects and references.
 	 */
@@ -243,12 +246,23 @@ public final class Assignment {
 
 	/**
 	 * Whether the byte limit of this partition or of the listener is reached. A partition
-	 * without unsettled records may use a reserve. So it can process a record larger than
-	 * the limit, and does not wait for other partitions.
+	 * without unsettled records always returns {@code false}, so it can process a record
+	 * larger than the limit.
 	 * @return {@code true} if no more records should be added
 	 */
 	public boolean isOverBytes() {
-		return isSpent() && (outstanding() > 0 || this.common.isReserveSpent());
+		return isSpent() && outstanding() > 0;
+	}
+
+	/**
+	 * Whether a record has to wait although its partition may hold none. Beyond the
+	 * listener's limit, large records of all running partitions share one reserve.
+	 * @param record the next record
+	 * @return {@code true} if it should not be added
+	 */
+	public boolean isOverReserve(ConsumerRecord<byte[], byte[]> record) {
+		return this.common.isSpent() && (this.common.isReserveSpent() || this.queues.isPaused())
+				&& sizeOf(record) > SMALL_BYTES;
 	}
 
 	private boolean isSpent() {

@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.ToIntFunction;
 import java.util.stream.LongStream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -66,6 +67,8 @@ class OverflowTests {
 
 	private int polls;
 
+	private ToIntFunction<TopicPartition> sizes = (partition) -> 10_000;
+
 	@Test
 	void stuckPartitionsNeitherFillTheMemoryNorStopOthers() {
 		assign();
@@ -96,6 +99,20 @@ class OverflowTests {
 			.allSatisfy((partition) -> assertThat(partition.assignment().outstanding()).isPositive());
 	}
 
+	@Test
+	void largeRecordsShareOneReserveThatStopsNoSmallRecord() {
+		this.sizes = (partition) -> (partition.partition() < 49) ? 2_000_000 : 100;
+		assign();
+
+		run(200, 0);
+
+		assertThat(
+				this.intake.partitions().stream().mapToLong((partition) -> partition.assignment().bytes().held()).sum())
+			.isBetween(32_000_000L, 36_000_000L);
+		assertThat(this.intake.present(Records.partition(49)).assignment().outstanding()).isOne();
+		assertThat(this.polls).isEqualTo(50);
+	}
+
 	private void assign() {
 		for (int number = 0; number < 50; number++) {
 			this.positions.put(Records.partition(number), 0L);
@@ -114,7 +131,7 @@ class OverflowTests {
 				.findFirst()
 				.ifPresent((partition) -> poll(partition.id(), timestamp));
 			assertThat(this.intake.partitions().stream().mapToLong((partition) -> partition.pending().bytes()).sum())
-				.isLessThan(2 * BUFFER + RECORDS * 11_000);
+				.isLessThan(2 * BUFFER + RECORDS * (this.sizes.applyAsInt(Records.partition(0)) + 1_000L));
 			this.clock.advance(Duration.ofSeconds(1));
 		}
 	}
@@ -124,8 +141,8 @@ class OverflowTests {
 		long first = this.positions.get(partition);
 		this.intake.accept(Records.polled(LongStream.range(first, first + RECORDS)
 			.mapToObj((offset) -> new ConsumerRecord<byte[], byte[]>(partition.topic(), partition.partition(), offset,
-					timestamp, TimestampType.CREATE_TIME, 0, 10_000, null, new byte[0], new RecordHeaders(),
-					Optional.empty()))
+					timestamp, TimestampType.CREATE_TIME, 0, this.sizes.applyAsInt(partition), null, new byte[0],
+					new RecordHeaders(), Optional.empty()))
 			.toList()));
 		this.positions.put(partition, first + RECORDS);
 		this.intake.reached(Map.of(partition, new OffsetAndMetadata(first + RECORDS)));
