@@ -3,7 +3,9 @@ package io.queuestarter.cluster;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
@@ -64,6 +66,19 @@ final class ClientProperties {
 				&& (AdminClientConfig.configNames().contains(name) || TUNING.contains(name));
 	}
 
+	/** Properties of the application's producers, with the limits of a listener. */
+	static Map<String, Object> tuned(Map<String, Object> producer, Map<String, String> listener) {
+		Map<String, Object> properties = new HashMap<>(producer);
+		TUNING.stream().filter(listener::containsKey).forEach((name) -> properties.put(name, listener.get(name)));
+		return properties;
+	}
+
+	/** The {@code security.protocol}; empty if it is not set. */
+	static String protocol(Map<String, Object> properties) {
+		return Objects.toString(properties.get(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG), "")
+			.toUpperCase(Locale.ROOT);
+	}
+
 	private static Map<String, Object> connection(Map<String, Object> user, String client) {
 		Map<String, Object> properties = new HashMap<>(user);
 		properties.keySet()
@@ -76,10 +91,12 @@ final class ClientProperties {
 
 	static Map<String, Object> admin(Map<String, Object> user) {
 		Map<String, Object> properties = connection(user, "queue-topics");
+		// Each request has its own timeout, and the client refuses a short default.
+		properties.remove(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG);
 		// Without a broker, the client would bootstrap and log a thousand times a second.
 		// AdminConnection replaces it instead.
 		properties.put("metadata.recovery.strategy", "none");
-		properties.putIfAbsent(CommonClientConfigs.RECONNECT_BACKOFF_MAX_MS_CONFIG, 3_000);
+		properties.putIfAbsent(CommonClientConfigs.RECONNECT_BACKOFF_MAX_MS_CONFIG, 8_000);
 		return properties;
 	}
 

@@ -1,9 +1,14 @@
 package io.queuestarter.cluster;
 
+import java.util.Objects;
+
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -19,7 +24,16 @@ public final class ClusterException extends QueueException {
 	private static final long serialVersionUID = 1L;
 
 	ClusterException(String request, Throwable cause) {
-		super("Could not " + request + ": " + cause, cause);
+		super("Could not " + request + ": " + describe(cause), cause);
+	}
+
+	/** For these errors, Kafka's messages describe the inside of its client. */
+	private static String describe(Throwable cause) {
+		if (cause instanceof TimeoutException) {
+			return "no broker answered in time";
+		}
+		return (cause instanceof GroupAuthorizationException)
+				? "GroupAuthorizationException: Grant this application READ on the group" : cause.toString();
 	}
 
 	/**
@@ -44,6 +58,13 @@ public final class ClusterException extends QueueException {
 	 */
 	public boolean isUnsupported() {
 		return getCause() instanceof UnsupportedVersionException || getCause() instanceof InvalidRequestException;
+	}
+
+	/** Whether the cluster does not allow a topic with these settings. */
+	boolean isRefused() {
+		Throwable cause = Objects.requireNonNull(getCause());
+		// In newer clients, denials and other errors extend the second class.
+		return cause instanceof PolicyViolationException || cause.getClass() == InvalidConfigurationException.class;
 	}
 
 	boolean isAbsent() {

@@ -11,12 +11,16 @@ import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Producers for one cluster, created on first use. A topic is written as the consumers'
  * user, unless only the producers' user may write it. <em>Thread-safe.</em>
  */
 final class ClusterProducers implements CopyProducers {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(ClusterProducers.class);
 
 	/** Longer than the default delivery timeout. */
 	private static final Duration CLOSE = Duration.ofSeconds(20);
@@ -55,14 +59,23 @@ final class ClusterProducers implements CopyProducers {
 	private User choose(String topic) {
 		User consumer = this.users.consumer();
 		TopicState own = consumer.topics().quietly().state(topic);
-		if (own.allows(AclOperation.WRITE) && !consumer.equals(this.denied.get(topic))) {
+		if (own.allows(AclOperation.WRITE) && !consumer.equals(this.denied.remove(topic))) {
 			return consumer;
 		}
-		return this.users.producer().filter((other) -> {
-			TopicState seen = other.topics().state(topic);
+		return this.users.producer().filter((other) -> mayWrite(other, own)).orElse(consumer);
+	}
+
+	private static boolean mayWrite(User other, TopicState topic) {
+		try {
+			TopicState seen = other.topics().state(topic.name());
 			// Clusters that were set up from one template may have the same cluster id.
-			return seen.allows(AclOperation.WRITE) && (own.isDenied() || Objects.equals(own.id(), seen.id()));
-		}).orElse(consumer);
+			return seen.allows(AclOperation.WRITE) && (topic.isDenied() || Objects.equals(topic.id(), seen.id()));
+		}
+		catch (ClusterException ex) {
+			LOGGER.warn("The user of the application's producers cannot write copies; trying that of its consumers. {}",
+					ex.getMessage());
+			return false;
+		}
 	}
 
 	private Producer<byte[], byte[]> create(Variant variant) {

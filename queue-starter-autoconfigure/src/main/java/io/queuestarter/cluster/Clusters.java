@@ -43,8 +43,9 @@ public final class Clusters implements AutoCloseable {
 			return properties;
 		};
 		User user = new User(current.get(), current);
-		return this.clusters.computeIfAbsent(new Key(user.address(), own), (key) -> new KafkaCluster(
-				new Users(user, this.producer, own.containsKey(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG))));
+		return this.clusters.computeIfAbsent(new Key(user.address(), own),
+				(key) -> new KafkaCluster(new Users(user, () -> ClientProperties.tuned(this.producer.get(), own),
+						own.containsKey(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG))));
 	}
 
 	@Override

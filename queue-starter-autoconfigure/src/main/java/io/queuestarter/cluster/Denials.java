@@ -63,7 +63,7 @@ final class Denials {
 		return last.names();
 	}
 
-	/** Sends a request, and notes whether it was denied. */
+	/** Sends a request, and notes whether it was denied or refused. */
 	<T> T note(String name, Supplier<T> request) {
 		try {
 			T answer = request.get();
@@ -71,7 +71,7 @@ final class Denials {
 			return answer;
 		}
 		catch (ClusterException ex) {
-			if (ex.isDenied()) {
+			if (ex.isDenied() || ex.isRefused()) {
 				long now = this.nanoTime.getAsLong();
 				this.denials.merge(name, new Denial(ex, now, now),
 						(first, next) -> new Denial(ex, first.firstNanos(), now));

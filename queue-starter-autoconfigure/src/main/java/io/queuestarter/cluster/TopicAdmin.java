@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
@@ -229,21 +230,25 @@ public final class TopicAdmin {
 
 	/** Returns false if somebody else has created the topic. */
 	boolean create(NewTopic topic) {
-		return this.requests.unlessDenied("create", topic.name(), Set::of, () -> {
-			try {
-				this.requests.ask("create topic '" + topic.name() + "'",
-						(admin) -> admin
-							.createTopics(List.of(topic), new CreateTopicsOptions().timeoutMs(this.requests.millis()))
-							.all());
-				return true;
+
+		try {
+			this.requests.ask("create topic '" + topic.name() + "'",
+					(admin) -> admin
+						.createTopics(List.of(topic), new CreateTopicsOptions().timeoutMs(this.requests.millis()))
+						.all());
+			return true;
+		}
+		catch (ClusterException ex) {
+			if (ex.getCause() instanceof TopicExistsException) {
+				return false;
 			}
-			catch (ClusterException ex) {
-				if (ex.getCause() instanceof TopicExistsException) {
-					return false;
-				}
-				throw ex;
-			}
-		});
+			throw ex;
+		}
+	}
+
+	/** Runs the attempts to create a topic, unless a recent refusal answers them. */
+	TopicState unlessRefused(String topic, Supplier<TopicState> attempts) {
+		return this.requests.unlessDenied("create", topic, Set::of, attempts);
 	}
 
 	/**

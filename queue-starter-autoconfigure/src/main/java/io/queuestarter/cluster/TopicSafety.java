@@ -26,7 +26,7 @@ public final class TopicSafety {
 	private static final long HEADERS_BYTES = 64 * 1024;
 
 	/** Gives people time to merge records, even if their source deletes them sooner. */
-	private static final long LEAST_RETENTION_MS = TimeUnit.DAYS.toMillis(7);
+	static final long LEAST_RETENTION_MS = TimeUnit.DAYS.toMillis(7);
 
 	/** Reported even if somebody chose it: a scheduled record may wait half as long. */
 	private static final long SHORT_RETENTION_MS = TimeUnit.DAYS.toMillis(1);
@@ -61,8 +61,10 @@ public final class TopicSafety {
 				text(isKnown ? Math.max(LEAST_RETENTION_MS, highest(TopicConfig.RETENTION_MS_CONFIG)) : UNLIMITED));
 		// One partition may receive the records of all partitions of the source.
 		settings.put(TopicConfig.RETENTION_BYTES_CONFIG, text(UNLIMITED));
-		settings.put(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
-				text(Math.max(inSync(), (!isKnown && replicas() > 2) ? 2 : 1)));
+		long inSync = Math.max(inSync(), (!isKnown && replicas() > 2) ? replicas() / 2 + 1 : 0);
+		if (inSync > 0 || replicas() == 1) {
+			settings.put(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, text(Math.max(inSync, 1)));
+		}
 		long size = highest(TopicConfig.MAX_MESSAGE_BYTES_CONFIG);
 		if (size > 0) {
 			settings.put(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, text(Math.min(size + HEADERS_BYTES, Integer.MAX_VALUE)));

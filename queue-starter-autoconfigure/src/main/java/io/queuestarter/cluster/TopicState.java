@@ -53,7 +53,7 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	 */
 	public boolean exists() {
 		if (this.isDenied) {
-			throw denial(AclOperation.DESCRIBE);
+			throw denial("READ or WRITE");
 		}
 		return this.description != null;
 	}
@@ -74,11 +74,11 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	 */
 	public void require(AclOperation operation) {
 		if (this.isDenied || (this.description != null && !allows(operation))) {
-			throw denial(operation);
+			throw denial(operation.name());
 		}
 	}
 
-	private ClusterException denial(AclOperation operation) {
+	private ClusterException denial(String operation) {
 		return new ClusterException("use topic '" + this.name + "'",
 				new TopicAuthorizationException("Grant this application " + operation + " on the topic"));
 	}

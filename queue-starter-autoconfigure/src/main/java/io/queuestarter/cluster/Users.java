@@ -53,13 +53,24 @@ final class Users {
 	Optional<User> producer() {
 		Map<String, Object> properties = producerProperties();
 		String address = ClientProperties.address(properties);
-		if (address.isEmpty() || (this.isOfListener && !address.equals(this.consumer.address()))
-				|| ClientProperties.login(properties).equals(ClientProperties.login(this.consumer.properties()))) {
+		if (address.isEmpty() || !isSecondUser(properties)) {
 			return Optional.empty();
 		}
 		return Optional
 			.of(this.producers.computeIfAbsent(address, (key) -> new User(properties, this.producerProperties)))
 			.filter(this::isOnSameCluster);
+	}
+
+	/**
+	 * Spring Boot also configures producers that nobody uses. One that speaks plain text
+	 * to a TLS port takes the answer for a length, and runs out of memory.
+	 */
+	private boolean isSecondUser(Map<String, Object> producer) {
+		Map<String, Object> own = this.consumer.properties();
+		String protocol = ClientProperties.protocol(producer);
+		boolean fits = ClientProperties.address(producer).equals(this.consumer.address())
+				? protocol.equals(ClientProperties.protocol(own)) : !this.isOfListener;
+		return fits && !protocol.isEmpty() && !ClientProperties.login(producer).equals(ClientProperties.login(own));
 	}
 
 	private boolean isOnSameCluster(User user) {

@@ -17,8 +17,6 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.TopicConfig;
-import org.apache.kafka.common.errors.InvalidConfigurationException;
-import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,12 +31,14 @@ public final class WrittenTopics {
 
 	private static final String REPLICAS = "replication.factor";
 
+	private static final String LONG_RETENTION = "retention.ms above 7 days";
+
 	/** What is left out if the cluster refuses a topic, the least important first. */
 	private static final List<Set<String>> OPTIONAL = List.of(
 			Set.of(TopicConfig.RETENTION_BYTES_CONFIG, TopicConfig.COMPRESSION_TYPE_CONFIG,
 					TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG),
-			Set.of(TopicConfig.MAX_MESSAGE_BYTES_CONFIG), Set.of(TopicConfig.RETENTION_MS_CONFIG),
-			Set.of(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG), Set.of(REPLICAS));
+			Set.of(TopicConfig.MAX_MESSAGE_BYTES_CONFIG), Set.of(LONG_RETENTION),
+			Set.of(TopicConfig.RETENTION_MS_CONFIG), Set.of(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG), Set.of(REPLICAS));
 
 	/** Time in which brokers learn what the controller has created. */
 	private static final Duration PROPAGATION = Duration.ofSeconds(5);
@@ -104,11 +104,19 @@ public final class WrittenTopics {
 	 * @return its state afterwards
 	 */
 	public TopicState create(String topic, int partitions, TopicSafety safety) {
+		return this.admin.apply(this.users.consumer())
+			.unlessRefused(topic, () -> createAsAllowed(topic, partitions, safety));
+	}
+
+	private TopicState createAsAllowed(String topic, int partitions, TopicSafety safety) {
 		ClusterException refusal = null;
 		// A policy may refuse one setting and require another, so each subset is tried.
 		for (int subset = 0; subset < 1 << OPTIONAL.size(); subset++) {
 			Map<String, String> settings = safety.settings();
 			Set<String> omitted = omitted(subset);
+			if (omitted.contains(LONG_RETENTION)) {
+				settings.put(TopicConfig.RETENTION_MS_CONFIG, Long.toString(TopicSafety.LEAST_RETENTION_MS));
+			}
 			settings.keySet().removeAll(omitted);
 			Optional<Short> replicas = (omitted.contains(REPLICAS) || safety.replicas() == 0) ? Optional.empty()
 					: Optional.of((short) safety.replicas());
@@ -117,15 +125,14 @@ public final class WrittenTopics {
 					LOGGER.info("Created topic '{}' with {} partitions, {} replicas and {}", topic, partitions,
 							replicas.map(String::valueOf).orElse("the default number of"), settings);
 					if (refusal != null) {
-						LOGGER.warn("Topic '{}' has the broker's defaults for {}: {}", topic, omitted,
+						LOGGER.warn("Topic '{}' was created without {}: {}", topic, omitted,
 								String.valueOf(refusal.getCause()));
 					}
 				}
 				return awaitVisible(topic);
 			}
 			catch (ClusterException ex) {
-				if (!(ex.getCause() instanceof PolicyViolationException
-						|| ex.getCause() instanceof InvalidConfigurationException)) {
+				if (!ex.isRefused()) {
 					throw ex;
 				}
 				refusal = (refusal != null) ? refusal : ex;

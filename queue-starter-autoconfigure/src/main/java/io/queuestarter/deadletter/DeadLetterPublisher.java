@@ -236,9 +236,12 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			}
 			Duration pause = pause(backlog);
 			// Log last, because the error's getMessage() may throw.
+			boolean isExplained = error instanceof QueueException || error instanceof AuthorizationException;
 			letter.log()
-				.run(() -> LOGGER.error("{} could not be written to '{}'; {} records wait in memory, next write in {}",
-						letter.delivery(), topic, waiting(), pause, error));
+				.run(() -> LOGGER.error(
+						"{} could not be written to '{}'; {} records wait in memory, next write in {}{}",
+						letter.delivery(), topic, waiting(), pause, isExplained ? ": " + error.getMessage() : "",
+						isExplained ? null : error));
 		}
 	}
 
@@ -366,7 +369,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 		String problems = Stream
 			.concat(last.filter(Objects::nonNull).limit(1), Stream.of(this.oversized.problem(), this.refused.problem()))
 			.filter(Objects::nonNull)
-			.collect(Collectors.joining("; "));
+			.collect(Collectors.joining("\n"));
 		return problems.isEmpty() ? null : problems;
 	}
 

@@ -84,8 +84,10 @@ public record TargetTopic(String name, Destination.Kind kind, List<String> sourc
 			return creator.create(this.name, partitions, safety);
 		}
 		catch (ClusterException ex) {
-			throw new QueueException(
-					this + " does not exist and could not be created: " + ex.getCause() + ". " + advice, ex);
+			throw new QueueException(this + " does not exist and could not be created: "
+					+ (ex.isDenied() ? "grant this application CREATE on the topic"
+							: StringUtils.trimTrailingCharacter(String.valueOf(ex.getCause()), '.'))
+					+ ". " + advice, ex);
 		}
 	}
 

@@ -27,7 +27,7 @@ public final class OldestJobAssignor implements ConsumerPartitionAssignor, Confi
 	/** Consumer property with the start time and id of the job. */
 	static final String JOB = "kafka-queue.job";
 
-	/** Its value for a member that wants no partitions. It sorts after all jobs. */
+	/** Its value for a member that yields to every job. It sorts after all jobs. */
 	static final String NO_JOB = "none";
 
 	private String job = "";
@@ -51,7 +51,8 @@ public final class OldestJobAssignor implements ConsumerPartitionAssignor, Confi
 
 	@Override
 	public List<RebalanceProtocol> supportedProtocols() {
-		return List.of(RebalanceProtocol.COOPERATIVE);
+		// An eager member releases its partitions before each rebalance, so any job wins.
+		return List.of(this.job.equals(NO_JOB) ? RebalanceProtocol.EAGER : RebalanceProtocol.COOPERATIVE);
 	}
 
 	@Override
@@ -61,10 +62,9 @@ public final class OldestJobAssignor implements ConsumerPartitionAssignor, Confi
 
 	@Override
 	public GroupAssignment assign(Cluster metadata, GroupSubscription groupSubscription) {
-		Map<String, Subscription> members = new HashMap<>(groupSubscription.groupSubscription());
+		Map<String, Subscription> members = groupSubscription.groupSubscription();
 		Map<String, List<TopicPartition>> given = new HashMap<>();
 		members.keySet().forEach((member) -> given.put(member, new ArrayList<>()));
-		members.values().removeIf((member) -> text(member.userData()).equals(NO_JOB));
 		members.values().stream().flatMap((member) -> member.topics().stream()).distinct().forEach((topic) -> {
 			String owner = ownerOf(topic, members);
 			List<PartitionInfo> partitions = metadata.partitionsForTopic(topic);

@@ -109,7 +109,7 @@ final class PrefixPurge {
 				return "the topic no longer exists";
 			}
 			return topic.allows(AclOperation.DELETE) ? null
-					: "no permission to delete records; grant DELETE on the topic" + otherwise;
+					: "no permission to delete records; grant DELETE on the topic to the consumers' user" + otherwise;
 		}
 		catch (ClusterException ex) {
 			return ex.getMessage();

@@ -1,12 +1,16 @@
 package io.queuestarter.jobs;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.browse.Resolved;
@@ -14,8 +18,8 @@ import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.queue.Queue;
 
 /**
- * A member of the group that stores a queue's resolved dead letters. It gets no
- * partitions and is no obstacle to jobs. <em>Thread-safe.</em>
+ * A member of the group that stores a queue's resolved dead letters. It reads nothing,
+ * and yields its partitions to every job. <em>Thread-safe.</em>
  * <p>
  * Committing again would not keep these offsets. Once a job has joined the group, Kafka
  * counts their retention from when its last member left. While a member subscribes to
@@ -49,11 +53,23 @@ final class ResolvedKeeper {
 	void keep() {
 		KafkaCluster cluster = this.queue.cluster();
 		String group = Resolved.group(this.queue.group());
-		Set<String> topics = cluster.groups().quietly().commits(group).isEmpty() ? Set.of()
+		Set<String> topics = cluster.groups().quietly().commits(group).isEmpty() || isAnyDenied(cluster) ? Set.of()
 				: JobLock.subscription(cluster, group, Set.of());
 		if (!isMember(cluster, topics) && !topics.isEmpty() && cluster.groups().members(group).isEmpty()) {
 			join(new Member(cluster, group, topics));
 		}
+	}
+
+	/**
+	 * With a member in the group, old offsets of a topic that it lacks expire at once.
+	 */
+	private boolean isAnyDenied(KafkaCluster cluster) {
+		return cluster.topics()
+			.quietly()
+			.states(this.queue.deadLetterTopics())
+			.values()
+			.stream()
+			.anyMatch((topic) -> topic.isDenied() || (topic.exists() && !topic.allows(AclOperation.READ)));
 	}
 
 	/** Ends a member that has failed or is out of date. */
@@ -96,6 +112,20 @@ final class ResolvedKeeper {
 		}
 	}
 
+	private record Idle(Consumer<?, ?> consumer) implements ConsumerRebalanceListener {
+
+		@Override
+		public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+			this.consumer.pause(partitions);
+		}
+
+		@Override
+		public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+			// Nothing was read.
+		}
+
+	}
+
 	private final class Member {
 
 		private final KafkaCluster cluster;
@@ -123,11 +153,9 @@ final class ResolvedKeeper {
 					ResolvedKeeper.this.instance + "/" + ResolvedKeeper.this.queue.id(), 0);
 			settings.put(OldestJobAssignor.JOB, OldestJobAssignor.NO_JOB);
 			try (Consumer<byte[], byte[]> consumer = this.cluster.newConsumer(settings)) {
-				consumer.subscribe(this.topics);
+				consumer.subscribe(this.topics, new Idle(consumer));
 				while (this.isWanted) {
 					consumer.poll(POLL);
-					// A group leader of another version may assign partitions.
-					consumer.pause(consumer.assignment());
 				}
 			}
 			catch (KafkaException ex) {

@@ -14,6 +14,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.util.StringUtils;
@@ -46,9 +47,17 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	/** Not kept, because the application may change the properties of its factory. */
 	@SuppressWarnings("unchecked")
-	private ConsumerFactory<byte[], byte[]> bytes() {
+	private ConsumerFactory<byte[], byte[]> bytes(Properties listener) {
 		ConsumerFactory<byte[], byte[]> factory = (ConsumerFactory<byte[], byte[]>) this.application;
-		return hasInstances(factory) ? copy(factory) : factory;
+		boolean hasOwnServers = listener.containsKey(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
+		return (hasInstances(factory) || (hasOwnServers && suppliesServers(factory))) ? copy(factory) : factory;
+	}
+
+	/** Spring Kafka has no public getter for the supplier. */
+	private static boolean suppliesServers(ConsumerFactory<?, ?> factory) {
+		String name = "bootstrapServersSupplier";
+		DirectFieldAccessor fields = new DirectFieldAccessor(factory);
+		return fields.isReadableProperty(name) && fields.getPropertyValue(name) != null;
 	}
 
 	private static boolean hasInstances(ConsumerFactory<?, ?> factory) {
@@ -56,8 +65,8 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	}
 
 	/**
-	 * Deserializer instances of a factory override properties, so they need another
-	 * factory.
+	 * Deserializer instances and supplied bootstrap servers of a factory override
+	 * properties, so they need another factory.
 	 */
 	private static ConsumerFactory<byte[], byte[]> copy(ConsumerFactory<byte[], byte[]> factory) {
 		DefaultKafkaConsumerFactory<byte[], byte[]> copy = new DefaultKafkaConsumerFactory<>(
@@ -111,11 +120,13 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		}
 		String instanceId = instanceId(settings, clientIdSuffix);
 		if (instanceId == null) {
-			return this.queue.gate(bytes().createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties), latest);
+			return this.queue
+				.gate(bytes(properties).createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties), latest);
 		}
 		properties.setProperty(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, instanceId);
 		return this.queue.gate(this.queue.staticMembers()
-			.member(instanceId, () -> bytes().createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties)),
+			.member(instanceId,
+					() -> bytes(properties).createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties)),
 				latest);
 	}
 

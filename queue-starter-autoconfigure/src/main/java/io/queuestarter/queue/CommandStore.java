@@ -106,7 +106,7 @@ final class CommandStore {
 	void repair() {
 		Map<TopicPartition, OffsetAndMetadata> lost = new HashMap<>(this.known);
 		lost.keySet().retainAll(this.unsaved);
-		write(lost);
+		writeExisting(lost);
 	}
 
 	/** Commits the commands in force again, so that they do not expire. */
@@ -114,7 +114,7 @@ final class CommandStore {
 		read();
 		Map<TopicPartition, OffsetAndMetadata> needed = new HashMap<>(this.known);
 		needed.values().removeIf((commit) -> inForce(commit).isEmpty());
-		write(needed);
+		writeExisting(needed);
 	}
 
 	/** Replaces the commands for a target. */
@@ -133,7 +133,12 @@ final class CommandStore {
 					null);
 		}
 		changes.put(place, own);
-		write(changes);
+		if (added.isEmpty()) {
+			writeExisting(changes);
+		}
+		else {
+			write(changes);
+		}
 	}
 
 	/** Revisions follow the clock, so that they also rise after a commit has expired. */
@@ -149,6 +154,16 @@ final class CommandStore {
 			throw new QueueException("The queue has no topic yet", null);
 		}
 		return place;
+	}
+
+	/** A pause of a deleted partition stays in memory, in case that is created again. */
+	private void writeExisting(Map<TopicPartition, OffsetAndMetadata> commits) {
+		Map<TopicPartition, OffsetAndMetadata> existing = new HashMap<>(commits);
+		existing.keySet()
+			.removeIf((place) -> this.unsaved.contains(place)
+					&& !this.cluster.get().topics().quietly().state(place.topic()).partitions().contains(place));
+		write(existing);
+		this.known.putAll(commits);
 	}
 
 	private void write(Map<TopicPartition, OffsetAndMetadata> commits) {

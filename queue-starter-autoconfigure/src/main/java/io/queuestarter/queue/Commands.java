@@ -157,7 +157,7 @@ public final class Commands {
 			catch (QueueException ex) {
 				if (!(ex instanceof ClusterException cause && (cause.isDenied() || cause.isUnsupported()))) {
 					this.troubles.unknown("commands", areKnown() ? "commands of operators do not reach this instance"
-							: "no new record starts, because an operator may have paused the queue", ex);
+							: "no new record starts until the stored commands of operators are read", ex);
 					return;
 				}
 				// A queue must run with the permissions of a plain listener. TopicSurvey

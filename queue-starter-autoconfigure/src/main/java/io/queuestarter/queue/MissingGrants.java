@@ -69,6 +69,7 @@ final class MissingGrants {
 			.collect(Collectors.joining("\n"));
 		int more = this.grants.size() - MOST_COMMANDS;
 		return "permissions are missing, so\n- " + String.join("\n- ", this.consequences)
+				+ "\nA grant needs no restart. For a topic or group that does not exist yet, it can take ten minutes."
 				+ "\nTo grant them, set PRINCIPAL to this application's user, such as User:billing, and run:\n"
 				+ commands + ((more > 0) ? "\n# and the same for " + more + " more topics" : "");
 	}

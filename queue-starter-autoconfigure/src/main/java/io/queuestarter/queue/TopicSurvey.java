@@ -67,6 +67,7 @@ final class TopicSurvey {
 			.quietly()
 			.states(Stream.concat(sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
 		this.targets.forEach(this::prepare);
+		this.targets.forEach(this::checkPermissions);
 		if (mayUse(this.group, "no record is processed")) {
 			findWaitingRecords();
 		}
@@ -76,7 +77,6 @@ final class TopicSurvey {
 			mayUse(Resolved.group(this.group), NOT_BROWSED);
 		}
 		sources.forEach((source) -> checkSource(state(source)));
-		this.targets.forEach(this::checkPermissions);
 		compareWithSources();
 	}
 
@@ -198,7 +198,7 @@ final class TopicSurvey {
 		}
 		if (target.kind() == Destination.Kind.DEAD_LETTER) {
 			this.grants.needed(topic, AclOperation.READ, NOT_BROWSED);
-			this.grants.optional(topic, AclOperation.DELETE, "dead letters can be purged only with a filter");
+			this.grants.optional(topic, AclOperation.DELETE, "a purge cannot delete all dead letters at once");
 		}
 		this.grants.optional(topic, AclOperation.DESCRIBE_CONFIGS, NOT_CHECKED);
 	}

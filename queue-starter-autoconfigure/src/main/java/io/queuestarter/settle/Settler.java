@@ -350,7 +350,7 @@ public final class Settler implements Answers {
 			return;
 		}
 		if (delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING)) {
-			tell(attempt, what, cause, "dead-lettered to '" + destination.topic() + "'");
+			tell(attempt, what, cause, "it will be dead-lettered to '" + destination.topic() + "'");
 			this.deadLetters.publish(delivery, new Failure(reason, attempt.attempt(), cause), destination);
 		}
 		attempt.concluded(AttemptOutcome.NACKED, cause);

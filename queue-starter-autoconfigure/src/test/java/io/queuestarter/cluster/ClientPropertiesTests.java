@@ -1,5 +1,6 @@
 package io.queuestarter.cluster;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -64,6 +65,24 @@ class ClientPropertiesTests {
 			assertThat(clusters.of(Map.of("sasl.jaas.config", "other"))).isNotSameAs(common);
 			assertThat(clusters.of(Map.of("bootstrap.servers", "a:1, b:1")).address()).isEqualTo(common.address());
 		}
+	}
+
+	@Test
+	void limitOfAListenerOverridesThatOfTheProducers() {
+		assertThat(producer(ClientProperties.tuned(Map.of("max.request.size", "1"), Map.of("max.request.size", "2"))))
+			.containsEntry("max.request.size", "2");
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "a:1, , false", "a:1, SASL_PLAINTEXT, false", "b:1, , false", "a:1, SASL_SSL, true" })
+	void producerIsASecondUserOnlyIfItsProtocolFits(String address, String protocol, boolean expected) {
+		Map<String, Object> consumer = Map.of("bootstrap.servers", "a:1", "security.protocol", "SASL_SSL",
+				"sasl.jaas.config", "reader");
+		Map<String, Object> producer = new HashMap<>(Map.of("bootstrap.servers", address));
+		producer.computeIfAbsent("security.protocol", (name) -> protocol);
+
+		assertThat(new Users(new User(consumer, () -> consumer), () -> producer, false).producer().isPresent())
+			.isEqualTo(expected);
 	}
 
 	private static Map<String, Object> producer(Map<String, Object> application) {

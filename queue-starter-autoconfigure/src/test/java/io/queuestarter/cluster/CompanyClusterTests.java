@@ -125,6 +125,25 @@ class CompanyClusterTests {
 	}
 
 	@Test
+	void wrongPasswordOfTheProducerDoesNotOutlastADeniedWrite() {
+		String login = this.service.login(this.service.name() + "-writer", "other").replace("other", "wrong");
+		this.service.grantAll().send("bad", 1);
+		try (QueueApp app = this.service.app()
+			.with("spring.kafka.producer.properties.sasl.jaas.config", login)
+			.start()) {
+			this.service.awaitCommitted(1);
+			this.service.revoke((resource, operation) -> operation == AclOperation.WRITE
+					&& resource.equals(this.service.deadLetters()));
+			this.service.send("bad", 1);
+			RigService.patiently().until(() -> app.queue(Charges.ID).deadLetters().failures() > 0);
+
+			this.service.grantAll().awaitCommitted(2);
+
+			assertThat(this.rig.records(this.service.deadLetters())).isEqualTo(2);
+		}
+	}
+
+	@Test
 	void copiesNeverGoToTheClusterOfTheProducer() {
 		Broker.createTopic(this.service.deadLetters(), 1, Map.of());
 		this.service.grant((resource, operation) -> operation != AclOperation.WRITE).send("bad", 3);

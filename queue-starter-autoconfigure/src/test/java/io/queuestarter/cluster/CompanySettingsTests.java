@@ -193,7 +193,7 @@ class CompanySettingsTests {
 			try (QueueApp app = app().with("spring.kafka.bootstrap-servers", relay.bootstrap())
 				.with("kafka-queue.doctor.interval", "1h")
 				.start()) {
-				Charges.awaitFinding(app, "STATE_UNKNOWN", "an operator may have paused the queue");
+				Charges.awaitFinding(app, "STATE_UNKNOWN", "no new record starts");
 				Charges.awaitFinding(app, "STATE_UNKNOWN", "topics could not be checked");
 
 				long consumer = output.toString()
@@ -202,6 +202,30 @@ class CompanySettingsTests {
 					.count();
 				assertThat(output.toString().lines().filter((line) -> line.contains("clientId=queue-")).count())
 					.isBetween(1L, consumer);
+			}
+		}
+	}
+
+	@Test
+	void shortTimeoutOfTheConsumerStopsNoOtherClient() {
+		Broker.send(this.topic, null, "bad");
+		try (QueueApp app = app().with("spring.kafka.consumer.properties.default.api.timeout.ms", 10_000).start()) {
+			assertThat(DeadLetter.awaitOne(this.topic).value()).isEqualTo("bad");
+		}
+	}
+
+	@Test
+	void serversOfTheListenerOverrideSuppliedOnes() {
+		Broker.send(this.topic, null, "bad");
+		DefaultKafkaConsumerFactory<String, String> factory = new DefaultKafkaConsumerFactory<>(
+				Map.of("key.deserializer", StringDeserializer.class, "value.deserializer", StringDeserializer.class));
+		try (Relay other = new Relay()) {
+			other.refuse();
+			factory.setBootstrapServersSupplier(other::bootstrap);
+			try (QueueApp app = app().with("listener-properties", "bootstrap.servers=" + Broker.bootstrap())
+				.prepare((context) -> context.registerBean(ConsumerFactory.class, () -> factory))
+				.start()) {
+				assertThat(DeadLetter.awaitOne(this.topic).value()).isEqualTo("bad");
 			}
 		}
 	}

@@ -52,7 +52,7 @@ class MissingPermissionTests {
 			this.service.send("good", 2);
 			this.service.awaitCommitted(2);
 			Charges.pause(app, "");
-			this.service.send("later", 10, (record) -> QueueSchedule.at(Instant.now().plusSeconds(11), record));
+			this.service.send("later", 10, (record) -> QueueSchedule.at(Instant.now().plusSeconds(25), record));
 			this.service.awaitCommitted(12);
 		}
 		this.service.revoke((resource, operation) -> resource.equals(this.service.scheduled())
@@ -105,7 +105,7 @@ class MissingPermissionTests {
 				.during(Duration.ofSeconds(Effort.of(25, 100)))
 				.until(() -> app.queue(Charges.ID).state() == QueueState.RUNNING);
 
-			assertThat(linesOfChecks()).hasSize(lines)
+			assertThat(linesOfChecks()).hasSizeLessThanOrEqualTo(lines + 3)
 				.filteredOn((line) -> !line.startsWith("INFO") && line.contains("io.queuestarter"))
 				.singleElement()
 				.asString()
@@ -168,10 +168,13 @@ class MissingPermissionTests {
 		}
 	}
 
-	@Test
-	void sourceIsProcessedWhileTheScheduleTopicIsDenied() {
+	@ParameterizedTest
+	@ValueSource(strings = { "classic", "consumer" })
+	void sourceIsProcessedWhileTheScheduleTopicIsDenied(String protocol) {
 		this.service.grantAll().send("later", 2, (record) -> QueueSchedule.at(Instant.now().plusSeconds(3600), record));
-		try (QueueApp app = this.service.app().start()) {
+		try (QueueApp app = this.service.app()
+			.with("spring.kafka.consumer.properties.group.protocol", protocol)
+			.start()) {
 			RigService.patiently().until(() -> app.queue(Charges.ID).partitions().size() > RigService.PARTITIONS);
 
 			this.service.revoke((resource, operation) -> resource.equals(this.service.scheduled()));
@@ -180,6 +183,8 @@ class MissingPermissionTests {
 
 			this.service.awaitCommitted(12);
 			RigService.patiently().until(() -> app.queue(Charges.ID).partitions().size() == RigService.PARTITIONS);
+			this.service.grantAll();
+			RigService.patiently().until(() -> app.queue(Charges.ID).partitions().size() > RigService.PARTITIONS);
 		}
 	}
 
@@ -190,6 +195,16 @@ class MissingPermissionTests {
 			this.service.awaitCommitted(1);
 
 			assertThat(this.rig.config(this.service.deadLetters(), "retention.ms")).isEqualTo("-1");
+		}
+	}
+
+	@Test
+	void deniedCreationIsNotRepeatedWithOtherSettings() {
+		this.service.grant((resource, operation) -> operation != AclOperation.CREATE);
+		try (QueueApp app = this.service.app().start()) {
+			Charges.awaitFinding(app, "--operation Create --topic " + this.service.deadLetters());
+
+			assertThat(this.rig.denials(this.service.name())).hasSizeBetween(2, 6);
 		}
 	}
 

@@ -54,7 +54,7 @@ class ReplicatedClusterTests {
 				assertThat(this.rig.config(topic, "retention.ms")).isEqualTo("604800000");
 			}
 			Charges.pause(app, "");
-			service.send("later", 10, (record) -> QueueSchedule.at(Instant.now().plusSeconds(11), record));
+			service.send("later", 10, (record) -> QueueSchedule.at(Instant.now().plusSeconds(30), record));
 			service.awaitCommitted(42);
 		}
 

@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
@@ -221,8 +222,8 @@ class MergeFaultTests {
 	@Test
 	void mergedLetterThatDoesNotFitAnyMoreKeepsItsValueAndIsNotResolved() {
 		String topic = Broker.newTopic("fault-large", 1);
-		Broker.createTopic(topic + "-dlq", 1, Map.of("max.message.bytes", "2000"));
-		letters(topic, 1, "bad-" + "x".repeat(1_800));
+		Broker.createTopic(topic + "-dlq", 1, Map.of("max.message.bytes", "1000"));
+		letters(topic, 1, "bad-" + noise(850));
 
 		try (QueueApp app = app(topic).with("kafka-queue.listeners.fault.dlq.on-too-large", "stub").start()) {
 			JobView job = start(app.bean(DeadLetterJobs.class), app, JobTarget.HANDLER, 0);
@@ -241,7 +242,7 @@ class MergeFaultTests {
 	void lettersThatTheTargetDoesNotTakeAreListedAndHoldUpNoOthers() {
 		String topic = topic("fault-unfit", 1);
 		String target = Broker.newTopic("fault-narrow", 1, Map.of("max.message.bytes", "2000"));
-		letters(topic, 40, "large-" + "x".repeat(3_000));
+		letters(topic, 40, "large-" + noise(3_000));
 		letters(topic, 5, "small-");
 
 		try (QueueApp app = app(topic).start()) {
@@ -443,6 +444,11 @@ class MergeFaultTests {
 				producer.send(letter(topic, number % partitions, "key-" + number, prefix + number));
 			}
 		}
+	}
+
+	/** Text that compression shortens by an eighth at most. */
+	private static String noise(int length) {
+		return new Random(1).ints(length, 0, 128).mapToObj(Character::toString).collect(Collectors.joining());
 	}
 
 	private static ProducerRecord<byte[], byte[]> letter(String topic, int partition, String key, String value) {

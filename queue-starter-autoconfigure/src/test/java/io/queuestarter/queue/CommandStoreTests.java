@@ -9,6 +9,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -50,6 +51,20 @@ class CommandStoreTests {
 		assertThat(stored().metadata()).isEqualTo(pause);
 		commit(new OffsetAndMetadata(0, ""));
 		this.store.renew();
+
+		assertThat(this.store.commands()).isEmpty();
+	}
+
+	@Test
+	void pauseOfADeletedTopicFailsNoRequestAndCanBeEnded() {
+		this.store.change("", List.of(PAUSE));
+		Broker.deleteTopic(this.topic);
+		QueueApp.eventually().until(() -> stored() == null);
+
+		this.store.renew();
+		this.store.repair();
+		assertThat(this.store.commands()).containsExactly(PAUSE);
+		this.store.change("", List.of());
 
 		assertThat(this.store.commands()).isEmpty();
 	}
