@@ -53,7 +53,7 @@ final class ResolvedKeeper {
 	void keep() {
 		KafkaCluster cluster = this.queue.cluster();
 		String group = Resolved.group(this.queue.group());
-		Set<String> topics = cluster.groups().quietly().commits(group).isEmpty() || isAnyDenied(cluster) ? Set.of()
+		Set<String> topics = (cluster.groups().quietly().commits(group).isEmpty() || isAnyDenied(cluster)) ? Set.of()
 				: JobLock.subscription(cluster, group, Set.of());
 		if (!isMember(cluster, topics) && !topics.isEmpty() && cluster.groups().members(group).isEmpty()) {
 			join(new Member(cluster, group, topics));
