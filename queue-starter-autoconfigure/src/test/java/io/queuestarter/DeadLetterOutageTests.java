@@ -57,8 +57,10 @@ class DeadLetterOutageTests {
 			QueueApp.eventually().until(() -> errors(output, topic) == 2);
 
 			assertThat(app.queue("outage").deadLetters().problem()).contains("'" + topic + "-dlq' does not exist");
-			assertThat(output).contains("Queue 'outage': dead letters stay in memory: Dead-letter topic '" + topic
-					+ "-dlq' does not exist. Create it (");
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(output).contains(
+						"dead letters stay in memory: Dead-letter topic '" + topic + "-dlq' does not exist",
+						"--create --topic " + topic + "-dlq"));
 			assertThat(Broker.committedOffset("outage", topic, 0)).isLessThanOrEqualTo(FIRST_BAD);
 			assertThat(app.queue("outage").deadLetters().failures()).isLessThanOrEqualTo(errors(output, topic));
 		}
@@ -148,8 +150,9 @@ class DeadLetterOutageTests {
 			awaitOutage(app, 100, FIRST_BAD);
 
 			assertThat(committed(admin, topic)).isLessThanOrEqualTo(FIRST_BAD);
-			assertThat(output)
-				.contains("Dead-letter topic '" + topic + "-dlq' is not writable; dead letters stay in memory");
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(output).contains("- dead letters stay in memory",
+						"--operation Write --topic " + topic + "-dlq"));
 
 			Broker.await(admin.deleteAcls(acls.stream().map(AclBinding::toFilter).toList()).all());
 			QueueApp.eventually().until(() -> committed(admin, topic) == 105);
