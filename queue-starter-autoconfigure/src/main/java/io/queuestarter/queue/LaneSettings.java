@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
@@ -56,11 +57,20 @@ public record LaneSettings(ContextRules rules, String defaultLane, Map<String, Q
 
 	/** Target topics for records of other lanes. */
 	List<String> forwardTopics(String source) {
+		return forwardTopics(source, Set.of());
+	}
+
+	/** The same without the lanes that this instance serves, and so never forwards. */
+	List<String> writtenForwardTopics(String source) {
+		return forwardTopics(source, this.served.keySet());
+	}
+
+	private List<String> forwardTopics(String source, Set<String> except) {
 		String topic = this.forwardTopic;
 		return (topic == null || this.foreign != Foreign.FORWARD) ? List.of()
 				: this.rules.lanes()
 					.stream()
-					.filter((lane) -> !this.served.containsKey(lane))
+					.filter((lane) -> !except.contains(lane))
 					.map((lane) -> topic.replace("{topic}", source).replace("{lane}", lane))
 					.distinct()
 					.toList();

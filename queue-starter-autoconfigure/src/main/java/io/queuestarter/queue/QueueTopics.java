@@ -154,7 +154,7 @@ final class QueueTopics {
 			case DEAD_LETTER -> this.lanes.deadLetterTopics(source);
 			case SIDE -> this.sideTopics.exist() ? Stream.of(this.sideTopics.nameFor(source)) : Stream.empty();
 			case SCHEDULED -> this.sideTopics.exist() ? Stream.of(this.sideTopics.scheduled(source)) : Stream.empty();
-			case FORWARD -> this.settings.lanes().forwardTopics(source).stream();
+			case FORWARD -> this.settings.lanes().writtenForwardTopics(source).stream();
 		};
 	}
 
