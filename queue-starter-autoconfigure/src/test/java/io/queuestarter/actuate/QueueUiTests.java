@@ -2,6 +2,7 @@ package io.queuestarter.actuate;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -397,13 +398,14 @@ class QueueUiTests {
 
 	static class Handler {
 
-		final Hold hold = new Hold();
+		/** The record must stay stuck however slow the browser is. */
+		final Hold hold = new Hold(Duration.ofMinutes(20));
 
 		final List<String> merged = new CopyOnWriteArrayList<>();
 
 		volatile boolean repaired;
 
-		@QueueListener(id = "billing", topics = "${topic}", groupId = "${topic}")
+		@QueueListener(id = "billing", topics = "${topic}", groupId = "${topic}", timeout = "20m")
 		void charge(String trip) throws InterruptedException {
 			if (trip.equals("stuck")) {
 				this.hold.await();

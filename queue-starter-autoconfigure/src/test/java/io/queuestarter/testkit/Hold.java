@@ -1,5 +1,6 @@
 package io.queuestarter.testkit;
 
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -9,16 +10,26 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class Hold {
 
-	private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
+	private final long limitNanos;
 
 	private final CountDownLatch latch = new CountDownLatch(1);
 
 	private final AtomicInteger arrived = new AtomicInteger();
 
+	/** Fails handlers that wait for a minute. */
+	public Hold() {
+		this(Duration.ofMinutes(1));
+	}
+
+	/** Fails handlers that wait for this long. */
+	public Hold(Duration limit) {
+		this.limitNanos = limit.toNanos();
+	}
+
 	/** Waits to be released. */
 	public void await() throws InterruptedException {
 		this.arrived.incrementAndGet();
-		if (!this.latch.await(LIMIT_NANOS, TimeUnit.NANOSECONDS)) {
+		if (!this.latch.await(this.limitNanos, TimeUnit.NANOSECONDS)) {
 			throw new IllegalStateException("Never released");
 		}
 	}
@@ -30,8 +41,8 @@ public final class Hold {
 		boolean released = false;
 		while (!released) {
 			try {
-				released = this.latch.await(LIMIT_NANOS, TimeUnit.NANOSECONDS);
-				if (System.nanoTime() - start > LIMIT_NANOS) {
+				released = this.latch.await(this.limitNanos, TimeUnit.NANOSECONDS);
+				if (System.nanoTime() - start > this.limitNanos) {
 					throw new IllegalStateException("Never released");
 				}
 			}
