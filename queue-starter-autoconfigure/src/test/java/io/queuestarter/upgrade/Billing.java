@@ -1,0 +1,103 @@
+package io.queuestarter.upgrade;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
+
+import io.queuestarter.QueueContext;
+import io.queuestarter.QueueListener;
+import io.queuestarter.QueueRejectException;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Hold;
+import io.queuestarter.testkit.Http;
+import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.RigService;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * A queue that runs on every release. The beginning of a value says how it fails until it
+ * is repaired.
+ */
+class Billing {
+
+	static final String ID = "billing";
+
+	/** Processed values, each with the id of its record if the release has ids. */
+	final Collection<Map.Entry<String, String>> processed = new ConcurrentLinkedQueue<>();
+
+	final Hold hold = new Hold(Duration.ofMinutes(10));
+
+	volatile boolean isRepaired;
+
+	Billing(Environment environment) {
+		this.isRepaired = environment.getProperty("repaired", Boolean.class, false);
+	}
+
+	@QueueListener(id = "${id:billing}", topics = "${topic}", groupId = "${topic}", timeout = "${timeout:10m}")
+	void charge(String value, QueueContext context) throws InterruptedException {
+		switch (this.isRepaired ? "" : value.split("-")[0]) {
+			case "bad" -> throw new QueueRejectException("Declined");
+			case "failing" -> throw new IllegalStateException("Not now");
+			case "stuck" -> this.hold.await();
+			default -> this.processed
+				.add(Map.entry(value, ClassUtils.hasMethod(QueueContext.class, "id") ? context.id() : ""));
+		}
+	}
+
+	static QueueApp.Builder app(String topic) {
+		return QueueApp.ofDefaults(Billing.class)
+			.with("topic", topic)
+			.with("kafka-queue.defaults.ledger.commit-interval", "50ms")
+			.with("kafka-queue.defaults.shutdown.drain-timeout", "0s");
+	}
+
+	/** The same with all endpoints open. */
+	static QueueApp.Builder web(String topic) {
+		return app(topic).web()
+			.with("management.endpoints.web.exposure.include", "health,prometheus,queues,queuedlq,queuejobs")
+			.with("management.endpoints.access.default", "unrestricted")
+			.with("management.endpoint.health.show-details", "always");
+	}
+
+	static List<String> values(QueueApp... apps) {
+		return Stream.of(apps)
+			.flatMap((app) -> app.bean(Billing.class).processed.stream())
+			.map(Map.Entry::getKey)
+			.toList();
+	}
+
+	/** Sends the values {@code prefix-0}, {@code prefix-1} and so on to partition 0. */
+	static void send(String topic, String prefix, int count, String... header) {
+		Broker.sendAll(IntStream.range(0, count).mapToObj((number) -> {
+			ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, 0, Broker.bytes("k" + number),
+					Broker.bytes(prefix + "-" + number));
+			if (header.length > 0) {
+				record.headers().add(header[0], Broker.bytes(header[1]));
+			}
+			return record;
+		}));
+	}
+
+	/** Merges or purges dead letters, and returns the ended job. */
+	static Http.Answer runJob(QueueApp app, String action, String offsets) {
+		Http http = Http.actuator(app);
+		String topic = app.context().getEnvironment().getProperty("topic");
+		Http.Answer started = http.post("queuedlq/" + ID, Map.of("action", action, "offsets", offsets, "dryRun",
+				"false", "rate", "0", "confirm", topic + "-dlq"));
+		assertThat(started.status()).as(started.body()).isEqualTo(202);
+		Http.Answer job = RigService.patiently()
+			.until(() -> http.get("queuejobs/" + started.at("/job/id")), (answer) -> !answer.at("/ended").isEmpty());
+		assertThat(job.at("/status")).as(job.body()).isEqualTo("COMPLETED");
+		return job;
+	}
+
+}

@@ -1,0 +1,140 @@
+package io.queuestarter.upgrade;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import tools.jackson.databind.json.JsonMapper;
+
+import io.queuestarter.testkit.Broker;
+
+/**
+ * The topics and commits of one queue, as lines of JSON. Each character of a text stands
+ * for one byte.
+ */
+record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
+
+	private static final String RECORDS = "records.jsonl";
+
+	private static final String COMMITS = "commits.jsonl";
+
+	/** Writes all that the broker holds under the name of a release's topic. */
+	static void save(Release release) throws IOException {
+		write(release.file(RECORDS),
+				Broker.await(Broker.admin().listTopics().names())
+					.stream()
+					.filter((topic) -> topic.startsWith(release.topic()))
+					.sorted()
+					.flatMap((topic) -> Broker.records(topic).stream())
+					.map(StoredRecord::of));
+		write(release.file(COMMITS), Broker.groups(release.topic()).stream().sorted().flatMap(StoredCommit::allOf));
+	}
+
+	private static void write(Path file, Stream<?> lines) throws IOException {
+		Files.write(file, lines.map(JsonMapper.shared()::writeValueAsString).toList());
+	}
+
+	/** The samples of a release, with another name for source topic and group. */
+	static StoredData of(Release release, String topic) {
+		return new StoredData(read(release, RECORDS, topic, StoredRecord.class),
+				read(release, COMMITS, topic, StoredCommit.class));
+	}
+
+	private static <T> List<T> read(Release release, String file, String topic, Class<T> type) {
+		return release.lines(file)
+			.stream()
+			.map((line) -> JsonMapper.shared().readValue(line.replace(release.topic(), topic), type))
+			.toList();
+	}
+
+	/** Keeps the records and commits of some topics. */
+	StoredData only(Predicate<String> topics) {
+		return new StoredData(this.records.stream().filter((record) -> topics.test(record.topic())).toList(),
+				this.commits.stream().filter((commit) -> topics.test(commit.topic())).toList());
+	}
+
+	StoredData withoutCommits() {
+		return new StoredData(this.records, List.of());
+	}
+
+	/** Creates the topics and commits on the shared broker. */
+	void restore() {
+		topics().forEach((topic, partitions) -> Broker.createTopic(topic, partitions, Map.of("retention.ms", "-1")));
+		Broker.sendAll(this.records.stream().map(StoredRecord::toSend));
+		this.commits.forEach((commit) -> Broker.await(commit.restore(Broker.admin())));
+	}
+
+	/** Number of partitions by topic. */
+	Map<String, Integer> topics() {
+		return Stream
+			.concat(this.records.stream().map(StoredRecord::topic), this.commits.stream().map(StoredCommit::topic))
+			.distinct()
+			.collect(Collectors.toMap(Function.identity(), (topic) -> topic.endsWith("-scheduled") ? 8 : 1));
+	}
+
+	private static String text(byte[] bytes) {
+		return new String(bytes, StandardCharsets.ISO_8859_1);
+	}
+
+	private static byte[] bytes(String text) {
+		return text.getBytes(StandardCharsets.ISO_8859_1);
+	}
+
+	record StoredRecord(String topic, int partition, long timestamp, String key, String value,
+			List<List<String>> headers) {
+
+		static StoredRecord of(ConsumerRecord<byte[], byte[]> record) {
+			return new StoredRecord(record.topic(), record.partition(), record.timestamp(), text(record.key()),
+					text(record.value()),
+					Stream.of(record.headers().toArray())
+						.map((header) -> List.of(header.key(), text(header.value())))
+						.toList());
+		}
+
+		ProducerRecord<byte[], byte[]> toSend() {
+			ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(this.topic, this.partition, this.timestamp,
+					bytes(this.key), bytes(this.value));
+			this.headers.forEach((header) -> record.headers().add(header.get(0), bytes(header.get(1))));
+			return record;
+		}
+
+	}
+
+	record StoredCommit(String group, String topic, int partition, long offset, Integer epoch, String metadata) {
+
+		static Stream<StoredCommit> allOf(String group) {
+			return Broker.await(Broker.admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
+				.entrySet()
+				.stream()
+				.map((commit) -> new StoredCommit(group, commit.getKey().topic(), commit.getKey().partition(),
+						commit.getValue().offset(), commit.getValue().leaderEpoch().orElse(null),
+						commit.getValue().metadata()))
+				.sorted(Comparator.comparing(StoredCommit::toString));
+		}
+
+		KafkaFuture<Void> restore(Admin admin) {
+			return admin
+				.alterConsumerGroupOffsets(this.group,
+						Map.of(new TopicPartition(this.topic, this.partition),
+								new OffsetAndMetadata(this.offset, Optional.ofNullable(this.epoch), this.metadata)))
+				.all();
+		}
+
+	}
+
+}
