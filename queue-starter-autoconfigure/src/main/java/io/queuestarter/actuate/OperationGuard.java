@@ -20,6 +20,7 @@ import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.browse.InvalidParameterException;
+import io.queuestarter.cluster.UnreadableException;
 
 /**
  * Rejects unknown parameters of the queue endpoints. Spring Boot would ignore them, so a
@@ -73,6 +74,12 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 			}
 			catch (InvalidParameterException ex) {
 				return Problem.invalidParameter(ex.getParameter(), ex.getValue(), ex.getAllowed()).response();
+			}
+			catch (UnreadableException ex) {
+				return Problem
+					.of("queue/unreadable-state", "Stored state cannot be read", 409, String.valueOf(ex.getMessage()),
+							null)
+					.response();
 			}
 			catch (QueueException ex) {
 				return Problem

@@ -90,7 +90,8 @@ record PlanId(String queue, Instant expires, Map<String, String> parameters, Pla
 			for (int left = in.readInt(); left > 0; left--) {
 				offsets.put(new TopicPartition(read(in), in.readInt()), in.readLong());
 			}
-			return new PlanId(queue, expires, parameters, new PlanEnds(offsets, topics));
+			// Further fields would be conditions of a later version.
+			return (in.available() > 0) ? null : new PlanId(queue, expires, parameters, new PlanEnds(offsets, topics));
 		}
 		catch (IOException | IllegalArgumentException ex) {
 			return null;

@@ -29,6 +29,7 @@ import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.cluster.TopicAdmin;
 import io.queuestarter.cluster.TopicState;
+import io.queuestarter.cluster.UnreadableException;
 
 /**
  * Searches dead letters. Read-only: it commits no offsets and joins no consumer group. At
@@ -181,7 +182,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 			}
 			return new SourceOverview(topics, null);
 		}
-		catch (BrowseException | ClusterException ex) {
+		catch (BrowseException | ClusterException | UnreadableException ex) {
 			return new SourceOverview(topics, ex.getMessage());
 		}
 	}
@@ -288,15 +289,18 @@ public final class DeadLetterBrowser implements AutoCloseable {
 
 	private Map<TopicPartition, LetterLog> logs(LetterScanner scanner, LetterSource source, Deadline deadline) {
 		// Asks the broker, because a consumer may have cached a deleted topic.
-		List<TopicPartition> partitions = source.cluster()
+		Collection<TopicState> topics = source.cluster()
 			.topics()
 			.within(deadline.remaining())
-			.partitions(source.topics());
+			.states(source.topics())
+			.values();
+		List<TopicPartition> partitions = topics.stream().flatMap((topic) -> topic.partitions().stream()).toList();
 		Map<TopicPartition, LogSpan> spans = scanner.spans(partitions, deadline.remaining());
 		// Read after the end offsets: records merged in between must not count as
 		// unresolved.
 		Map<TopicPartition, OffsetAndMetadata> commits = spans.isEmpty() ? Map.of()
 				: source.cluster().groups().within(deadline.remaining()).commits(Resolved.group(source.group()));
+		UnreadableCommits.refuse(source, topics, commits);
 		Map<TopicPartition, LogSpan> now = isAnyBeyond(commits, spans)
 				? scanner.spans(spans.keySet(), deadline.remaining()) : spans;
 		Map<TopicPartition, LetterLog> logs = new HashMap<>();

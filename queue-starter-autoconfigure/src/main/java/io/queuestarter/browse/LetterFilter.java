@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
 
@@ -232,11 +233,15 @@ public final class LetterFilter {
 
 		private void reason(String value) {
 			String tag = value.toLowerCase(Locale.ROOT).replace('-', '_');
-			List<String> tags = Arrays.stream(DeadLetterReason.values()).map(DeadLetterReason::tag).toList();
-			if (!tags.contains(tag)) {
-				throw new InvalidParameterException("reason", value, tags);
-			}
-			add("reason", tag, (letter) -> tag.equals(letter.reason()));
+			List<List<String>> reasons = Arrays.stream(DeadLetterReason.values())
+				.map(DeadLetterReason::storedTags)
+				.toList();
+			List<String> same = reasons.stream()
+				.filter((tags) -> tags.contains(tag))
+				.findAny()
+				.orElseThrow(() -> new InvalidParameterException("reason", value,
+						reasons.stream().flatMap(List::stream).toList()));
+			add("reason", tag, (letter) -> same.contains(Objects.toString(letter.reason(), "")));
 		}
 
 		private void header(String value) {

@@ -3,6 +3,7 @@ package io.queuestarter.browse;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.cluster.UnreadableException;
 import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.OffsetRanges;
 
@@ -30,9 +31,10 @@ public record Resolved(long watermark, OffsetRanges above) {
 	}
 
 	/**
-	 * Decodes a committed offset. Commits without valid metadata are ignored: they were
-	 * not written by a job. Commits beyond the end offset are ignored too: the topic was
-	 * created again. Their dead letters count as unresolved, so none is hidden.
+	 * Decodes a committed offset. Commits without metadata are ignored: they were not
+	 * written by a job. Commits beyond the end offset are ignored too: the topic was
+	 * created again. Their dead letters count as unresolved, so none is hidden. Check for
+	 * {@link UnreadableCommits} first.
 	 * @param commit the committed offset, or {@code null} if there is none
 	 * @param end end offset of the partition
 	 * @return the resolved dead letters
@@ -43,7 +45,8 @@ public record Resolved(long watermark, OffsetRanges above) {
 		}
 		return AckedSetCodec.decode(commit.offset(), commit.metadata())
 			.map((set) -> new Resolved(commit.offset(), set.below(end).settled()))
-			.orElse(NOTHING);
+			.orElseThrow(() -> new UnreadableException(
+					"The resolved dead letters at offset " + commit.offset() + " cannot be read"));
 	}
 
 	/**

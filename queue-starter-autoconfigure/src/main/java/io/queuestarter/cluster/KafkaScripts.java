@@ -66,6 +66,28 @@ public record KafkaScripts(String server) {
 		return script("topics") + " --alter --topic " + topic + " --partitions " + partitions;
 	}
 
+	/**
+	 * Command that deletes commits.
+	 * @param group their group
+	 * @param topic their topic
+	 * @param partitions their partitions
+	 * @return the command
+	 */
+	public String deleteOffsets(String group, String topic, Collection<Integer> partitions) {
+		return script("consumer-groups") + " --delete-offsets --group " + quoted(group) + " --topic " + topic + ":"
+				+ partitions.stream().map(String::valueOf).collect(Collectors.joining(","));
+	}
+
+	/**
+	 * Command that deletes a topic.
+	 * @param topic its name
+	 * @return the command
+	 */
+	public String delete(String topic) {
+		// The script takes a pattern.
+		return script("topics") + " --delete --topic " + quoted(topic.replace(".", "\\."));
+	}
+
 	String configure(String topic, Map<String, String> settings) {
 		return script("configs") + " --alter --entity-type topics --entity-name " + topic + " --add-config "
 				+ join(settings, ",");

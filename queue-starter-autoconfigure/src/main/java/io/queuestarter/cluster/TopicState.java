@@ -93,6 +93,23 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	}
 
 	/**
+	 * What tells a topic from its copies.
+	 * @param topic the topic
+	 * @return its id, or its name if the cluster has no ids
+	 */
+	public static String identity(TopicDescription topic) {
+		return Uuid.ZERO_UUID.equals(topic.topicId()) ? topic.name() : topic.topicId().toString();
+	}
+
+	/**
+	 * What tells this topic from its copies.
+	 * @return its id, or its name if it has none
+	 */
+	public String identity() {
+		return (this.description != null) ? identity(this.description) : this.name;
+	}
+
+	/**
 	 * Partitions of the topic.
 	 * @return the partitions; none if it does not exist
 	 * @throws ClusterException if the topic is denied

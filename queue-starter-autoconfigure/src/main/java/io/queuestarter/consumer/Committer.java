@@ -72,6 +72,7 @@ final class Committer {
 		if (this.isRenewalDue.getAndSet(false)) {
 			this.intake.partitions().forEach(OwnedPartition::renew);
 		}
+		this.topics.stamp(this.intake.partitions());
 		Map<OwnedPartition, OffsetAndMetadata> changes = Commits.changes(this.intake.partitions());
 		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
 		this.commits.begin(now, changes);

@@ -114,6 +114,7 @@ final class Handover {
 			partitions.forEach((partition) -> partition.ledger().forEachOutstanding(Delivery::letGo));
 		}
 		partitions.forEach((partition) -> partition.ledger().advance());
+		this.topics.stamp(partitions);
 		Map<OwnedPartition, OffsetAndMetadata> changes = Commits.changes(partitions);
 		this.topics.confirm(changes.keySet());
 		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));

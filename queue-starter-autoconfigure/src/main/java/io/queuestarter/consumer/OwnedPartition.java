@@ -15,6 +15,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.context.RecordContext;
 import io.queuestarter.delivery.Assignment;
+import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.TimeSource;
@@ -205,6 +206,11 @@ final class OwnedPartition {
 			ConsumerRecord<byte[], byte[]> record = this.pending.first();
 			if (this.assignment.isSettledBefore(record)) {
 				ledger.appendSettled(record.offset());
+			}
+			else if (this.assignment.stage().isOwn() && !CopyFormat.isReadable(record)) {
+				// Never dispatched: it holds the watermark until a later version reads
+				// it.
+				this.assignment.admit(record, RecordContext.UNREADABLE, nowNanos);
 			}
 			else if (lanes.isOfOthers(record, this.assignment.stage())) {
 				ledger.appendSettled(record.offset());

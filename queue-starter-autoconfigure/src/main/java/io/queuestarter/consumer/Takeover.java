@@ -196,10 +196,14 @@ final class Takeover {
 	 * @return progress by partition, or null without a response
 	 */
 	private @Nullable Map<TopicPartition, Progress> read(Map<TopicPartition, OffsetAndMetadata> committed) {
+		Set<TopicPartition> copied = answer(committed.keySet(), () -> this.topics.copied(committed));
+		if (copied == null) {
+			return null;
+		}
 		Map<TopicPartition, Progress> progress = new HashMap<>();
 		Set<TopicPartition> ahead = new HashSet<>();
 		committed.forEach((partition, offset) -> {
-			Progress told = (offset != null) ? read(partition, offset) : Progress.UNKNOWN;
+			Progress told = (offset != null) ? read(partition, offset, copied.contains(partition)) : Progress.UNKNOWN;
 			progress.put(partition, told);
 			if (!told.above().settled().isEmpty()) {
 				ahead.add(partition);
@@ -222,7 +226,12 @@ final class Takeover {
 		return progress;
 	}
 
-	private Progress read(TopicPartition partition, OffsetAndMetadata committed) {
+	private Progress read(TopicPartition partition, OffsetAndMetadata committed, boolean isCopied) {
+		if (isCopied) {
+			LOGGER.warn("Commit metadata of '{}' was copied from another topic, as MirrorMaker does, and is ignored; "
+					+ "all records from offset {} on are processed", partition, committed.offset());
+			return new Progress(committed.offset(), AckedSet.EMPTY, -1);
+		}
 		Progress known = this.queue.memory()
 			.recall(partition, committed, this.queue.topicLives().life(partition.topic()));
 		if (known != null) {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -15,6 +16,7 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,6 +24,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.TopicSightings;
+import io.queuestarter.cluster.TopicState;
 
 /**
  * Detects topics that were deleted and recreated, by their topic ids. Each time a topic
@@ -46,6 +49,12 @@ public final class TopicLives {
 
 	private final Map<String, Topic> topics = new ConcurrentHashMap<>();
 
+	/** From the last description of each topic. */
+	private final Map<String, String> identities = new ConcurrentHashMap<>();
+
+	/** How often each topic was described. */
+	private final Map<String, Long> descriptions = new ConcurrentHashMap<>();
+
 	private final AtomicInteger changes = new AtomicInteger();
 
 	/**
@@ -61,6 +70,24 @@ public final class TopicLives {
 	/** Requests the current topic ids without waiting for the response. */
 	void ask(Collection<String> names) {
 		query(names);
+	}
+
+	/**
+	 * Reads the current ids of topics. An earlier answer may be that of another cluster.
+	 * @throws TimeoutException if the broker does not describe them in time
+	 */
+	void identify(Collection<String> names, Duration limit) {
+		Map<String, Long> before = Map.copyOf(this.descriptions);
+		await(names, limit);
+		if (this.admin != null
+				&& names.stream().anyMatch((name) -> Objects.equals(before.get(name), this.descriptions.get(name)))) {
+			throw new TimeoutException("The broker did not describe " + names + " within " + limit);
+		}
+	}
+
+	/** Last known id of a topic, or its name if there is none. */
+	String identity(String name) {
+		return this.identities.getOrDefault(name, name);
 	}
 
 	/**
@@ -116,6 +143,10 @@ public final class TopicLives {
 		}
 		else {
 			LOGGER.debug("The broker did not describe '{}'", name, error);
+		}
+		if (description != null) {
+			this.identities.put(name, TopicState.identity(description));
+			this.descriptions.merge(name, 1L, Long::sum);
 		}
 	}
 

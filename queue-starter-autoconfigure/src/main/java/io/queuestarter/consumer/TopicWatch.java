@@ -3,14 +3,20 @@ package io.queuestarter.consumer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.ledger.AckedSetText;
+import io.queuestarter.ledger.PartitionStamp;
 
 /**
  * Finds partitions of one consumer whose topic was recreated. <em>Consumer thread
@@ -64,6 +70,31 @@ final class TopicWatch {
 	/** Number of the current life of a partition's topic. */
 	int lifeOf(TopicPartition partition) {
 		return this.topics.life(partition.topic());
+	}
+
+	/** Stamps the next commits of partitions with the last known ids of their topics. */
+	void stamp(Collection<OwnedPartition> partitions) {
+		for (OwnedPartition partition : partitions) {
+			TopicPartition id = partition.id();
+			partition.assignment().stamp(PartitionStamp.of(this.topics.identity(id.topic()), id.partition()));
+		}
+	}
+
+	/**
+	 * Finds commits whose metadata was written for another partition.
+	 * @throws KafkaException if the ids of their topics cannot be read
+	 */
+	Set<TopicPartition> copied(Map<TopicPartition, OffsetAndMetadata> committed) {
+		Map<TopicPartition, PartitionStamp> stamps = new HashMap<>();
+		committed.forEach((partition, commit) -> Optional.ofNullable(commit)
+			.flatMap((present) -> AckedSetText.read(present.offset(), present.metadata()))
+			.filter((text) -> !text.stamp().fits(partition.topic(), partition.partition()))
+			.ifPresent((text) -> stamps.put(partition, text.stamp())));
+		this.topics.identify(stamps.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet()), LIMIT);
+		stamps.entrySet()
+			.removeIf((stamp) -> stamp.getValue()
+				.fits(this.topics.identity(stamp.getKey().topic()), stamp.getKey().partition()));
+		return stamps.keySet();
 	}
 
 	/** Requests the topic ids if due, without waiting. */

@@ -28,6 +28,12 @@ public record RecordContext(String lane, int index, @Nullable String zone, boole
 	public static final RecordContext DEFAULT = new RecordContext(DEFAULT_LANE, 0, null, false, List.of());
 
 	/**
+	 * Context of a record whose format cannot be read. No lane serves it.
+	 */
+	public static final RecordContext UNREADABLE = new RecordContext(ContextRules.UNKNOWN_LANE, -1, null, false,
+			List.of());
+
+	/**
 	 * Whether this instance serves the lane.
 	 * @return {@code false} if no handler here may process the record
 	 */

@@ -16,6 +16,7 @@ import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.deadletter.Letter.Form;
+import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.delivery.History;
 import io.queuestarter.delivery.Origin;
 import io.queuestarter.log.Errors;
@@ -53,12 +54,23 @@ public final class DeadLetterHeaders {
 	 */
 	public static final String DROPPED_BYTES = "kafka_queue-dropped-bytes";
 
+	/**
+	 * Number of writes to retry topics; only in format version 1.
+	 */
+	public static final String RETRIES = "kafka_queue-retries";
+
+	/**
+	 * Number of attempts that timed out; only in format version 1.
+	 */
+	public static final String TIMEOUTS = "kafka_queue-timeouts";
+
 	/** All headers that a queue may add, in the order of a dead letter. */
 	private static final List<String> OURS = List.of(KafkaHeaders.DLT_ORIGINAL_TOPIC,
 			KafkaHeaders.DLT_ORIGINAL_PARTITION, KafkaHeaders.DLT_ORIGINAL_OFFSET, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP,
 			KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, MERGES, LISTENER,
 			REASON, ATTEMPTS, KafkaHeaders.DLT_EXCEPTION_FQCN, KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN,
-			KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.DLT_EXCEPTION_STACKTRACE, DROPPED_BYTES);
+			KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.DLT_EXCEPTION_STACKTRACE, DROPPED_BYTES, RETRIES, TIMEOUTS,
+			CopyFormat.HEADER);
 
 	private static final byte[] NOTHING = {};
 
@@ -107,6 +119,7 @@ public final class DeadLetterHeaders {
 			ours.putAll(before);
 		}
 		ours.put(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, text(group));
+		ours.put(CopyFormat.HEADER, text(Integer.toString(CopyFormat.VERSION)));
 		if (passage.merges() > 0) {
 			ours.put(MERGES, text(Integer.toString(passage.merges())));
 		}

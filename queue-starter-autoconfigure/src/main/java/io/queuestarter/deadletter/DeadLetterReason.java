@@ -1,5 +1,6 @@
 package io.queuestarter.deadletter;
 
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -49,6 +50,14 @@ public enum DeadLetterReason {
 	 */
 	public String tag() {
 		return name().toLowerCase(Locale.ROOT);
+	}
+
+	/**
+	 * The values that stand for this reason in stored dead letters.
+	 * @return its tag, and the one of format version 1 if that differs
+	 */
+	public List<String> storedTags() {
+		return (this == BLOCKING) ? List.of(tag(), "hol_cancel") : List.of(tag());
 	}
 
 }

@@ -13,6 +13,7 @@ import io.queuestarter.context.RecordContext;
 import io.queuestarter.ledger.AckedSet;
 import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.PartitionLedger;
+import io.queuestarter.ledger.PartitionStamp;
 
 /**
  * A partition during one assignment to a consumer: its ledger, waiting records and memory
@@ -47,6 +48,12 @@ public final class Assignment {
 
 	/** Consumer thread only; highest leader epoch of all records polled so far. */
 	private int leaderEpoch;
+
+	/** Consumer thread only. */
+	private PartitionStamp stamp = PartitionStamp.NONE;
+
+	/** Consumer thread only. */
+	private boolean isTruncated;
 
 	/** Volatile; the offset that the broker holds, or -1. */
 	private volatile long committed = -1;
@@ -157,7 +164,25 @@ public final class Assignment {
 			return null;
 		}
 		Optional<Integer> epoch = (this.leaderEpoch >= 0) ? Optional.of(this.leaderEpoch) : Optional.empty();
-		return new OffsetAndMetadata(watermark, epoch, this.codec.encode(this.ledger, begun()).text());
+		AckedSetCodec.Encoded metadata = this.codec.encode(this.ledger, begun(), this.stamp);
+		this.isTruncated = metadata.truncated();
+		return new OffsetAndMetadata(watermark, epoch, metadata.text());
+	}
+
+	/**
+	 * Sets the stamp of later commits. Consumer thread only.
+	 * @param current the stamp of the partition
+	 */
+	public void stamp(PartitionStamp current) {
+		this.stamp = current;
+	}
+
+	/**
+	 * Whether the last commit had no room for all settled offsets. Consumer thread only.
+	 * @return {@code true} if so
+	 */
+	public boolean isTruncated() {
+		return this.isTruncated;
 	}
 
 	/**

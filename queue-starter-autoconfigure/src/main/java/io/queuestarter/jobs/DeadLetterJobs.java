@@ -16,7 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
+import io.queuestarter.browse.LetterSource;
 import io.queuestarter.browse.Resolved;
+import io.queuestarter.browse.UnreadableCommits;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.queue.Queue;
 
 /**
@@ -131,6 +134,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 			if (owner != null) {
 				throw new JobRunningException(owner.job(), owner.instance(), owner.host());
 			}
+			refuseUnreadable(queue);
 			begin(job, queue);
 		}
 		catch (RuntimeException ex) {
@@ -140,6 +144,13 @@ public final class DeadLetterJobs implements SmartLifecycle {
 			throw ex;
 		}
 		return job.view(Instant.now());
+	}
+
+	private static void refuseUnreadable(Queue queue) {
+		KafkaCluster cluster = queue.cluster();
+		LetterSource source = new LetterSource(cluster, queue.deadLetterTopics(), queue.group());
+		UnreadableCommits.refuse(source, cluster.topics().states(source.topics()).values(),
+				cluster.groups().commits(Resolved.group(queue.group())));
 	}
 
 	private void begin(Job job, Queue queue) {

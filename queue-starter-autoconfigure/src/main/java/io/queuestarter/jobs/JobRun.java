@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
@@ -12,6 +13,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.browse.LetterFilter;
+import io.queuestarter.browse.LetterSource;
 import io.queuestarter.browse.Resolved;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.queue.Queue;
@@ -85,7 +87,9 @@ final class JobRun implements Runnable {
 			}
 			ownership.checkAll();
 			Map<TopicPartition, Long> begins = consumer.beginningOffsets(ownership.partitions());
-			ResolvedLog resolved = new ResolvedLog(consumer, begins, ownership::checkAll);
+			ResolvedLog resolved = new ResolvedLog(
+					new LetterSource(this.cluster, Set.copyOf(topics), this.queue.group()), consumer, begins,
+					ownership::checkAll);
 			if (this.job.request().isPurgeOfAll()) {
 				new PrefixPurge(this.cluster.topics()).run(this.job, consumer, begins, resolved);
 			}

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.browse.DeadLetter;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.deadletter.DeadLetterHeaders;
+import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.queue.Queue;
 
 /**
@@ -40,6 +41,9 @@ final class LetterJudge {
 	 * @return why it must be skipped, or {@code null}
 	 */
 	@Nullable SkipReason reasonToStay(DeadLetter letter) {
+		if (!CopyFormat.isReadable(letter.record()) && !this.request.isPurgeOfAll()) {
+			return SkipReason.UNREADABLE;
+		}
 		if (this.request.action() == JobAction.PURGE) {
 			return null;
 		}

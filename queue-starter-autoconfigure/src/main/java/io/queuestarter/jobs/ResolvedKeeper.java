@@ -8,13 +8,16 @@ import java.util.Set;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.browse.Resolved;
+import io.queuestarter.browse.UnreadableCommits;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.cluster.TopicState;
 import io.queuestarter.queue.Queue;
 
 /**
@@ -53,7 +56,8 @@ final class ResolvedKeeper {
 	void keep() {
 		KafkaCluster cluster = this.queue.cluster();
 		String group = Resolved.group(this.queue.group());
-		Set<String> topics = (cluster.groups().quietly().commits(group).isEmpty() || isAnyDenied(cluster)) ? Set.of()
+		Map<TopicPartition, OffsetAndMetadata> commits = cluster.groups().quietly().commits(group);
+		Set<String> topics = (commits.isEmpty() || mustStayOut(cluster, commits)) ? Set.of()
 				: JobLock.subscription(cluster, group, Set.of());
 		if (!isMember(cluster, topics) && !topics.isEmpty() && cluster.groups().members(group).isEmpty()) {
 			join(new Member(cluster, group, topics));
@@ -61,15 +65,14 @@ final class ResolvedKeeper {
 	}
 
 	/**
-	 * With a member in the group, old offsets of a topic that it lacks expire at once.
+	 * With a member in the group, old offsets of a topic that it lacks expire at once,
+	 * and operators cannot delete damaged ones.
 	 */
-	private boolean isAnyDenied(KafkaCluster cluster) {
-		return cluster.topics()
-			.quietly()
-			.states(this.queue.deadLetterTopics())
-			.values()
-			.stream()
-			.anyMatch((topic) -> topic.isDenied() || (topic.exists() && !topic.allows(AclOperation.READ)));
+	private boolean mustStayOut(KafkaCluster cluster, Map<TopicPartition, OffsetAndMetadata> commits) {
+		Collection<TopicState> topics = cluster.topics().quietly().states(this.queue.deadLetterTopics()).values();
+		return topics.stream()
+			.anyMatch((topic) -> topic.isDenied() || (topic.exists() && !topic.allows(AclOperation.READ)))
+				|| !UnreadableCommits.find(topics, commits).stream().allMatch(UnreadableCommits::isNewer);
 	}
 
 	/** Ends a member that has failed or is out of date. */

@@ -15,8 +15,12 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.browse.LetterSource;
 import io.queuestarter.browse.Resolved;
+import io.queuestarter.browse.UnreadableCommits;
+import io.queuestarter.cluster.TopicState;
 import io.queuestarter.ledger.AckedSetCodec;
+import io.queuestarter.ledger.PartitionStamp;
 
 /**
  * Tracks and commits the resolved offsets of a job. <em>Job thread only.</em>
@@ -59,17 +63,23 @@ final class ResolvedLog {
 
 	/**
 	 * Reads the offsets that earlier jobs resolved.
+	 * @param source the dead letters
 	 * @param consumer reads and commits offsets
 	 * @param starts start offsets by partition
 	 * @param check throws if this job must no longer commit
 	 */
-	ResolvedLog(Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> starts, Runnable check) {
+	ResolvedLog(LetterSource source, Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> starts,
+			Runnable check) {
 		this.consumer = consumer;
 		this.check = check;
 		Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(starts.keySet(), TIMEOUT);
 		Map<TopicPartition, Long> ends = consumer.endOffsets(starts.keySet(), TIMEOUT);
+		Map<String, TopicState> topics = source.cluster().topics().states(source.topics());
+		UnreadableCommits.refuse(source, topics.values(), committed);
 		starts.forEach((partition, start) -> this.partitions.put(partition,
-				new ResolvedOffsets(Resolved.of(committed.get(partition), ends.getOrDefault(partition, 0L)), start)));
+				new ResolvedOffsets(Resolved.of(committed.get(partition), ends.getOrDefault(partition, 0L)), start,
+						PartitionStamp.of(Objects.requireNonNull(topics.get(partition.topic())).identity(),
+								partition.partition()))));
 	}
 
 	ResolvedOffsets of(TopicPartition partition) {

@@ -11,6 +11,7 @@ import io.queuestarter.ledger.AckedSet;
 import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.AckedSetCodec.Encoded;
 import io.queuestarter.ledger.OffsetRanges;
+import io.queuestarter.ledger.PartitionStamp;
 
 /**
  * Resolved offsets of one partition, updated by a job. <em>Job thread only.</em>
@@ -24,6 +25,8 @@ final class ResolvedOffsets {
 	private static final int RUN_BYTES = 3_000;
 
 	private static final int BITS_OF_A_BYTE = 7;
+
+	private final PartitionStamp stamp;
 
 	private long watermark;
 
@@ -44,8 +47,10 @@ final class ResolvedOffsets {
 	 * Continues from the offsets that earlier jobs resolved.
 	 * @param before the committed state
 	 * @param start start offset of the partition
+	 * @param stamp stamp of the partition
 	 */
-	ResolvedOffsets(Resolved before, long start) {
+	ResolvedOffsets(Resolved before, long start, PartitionStamp stamp) {
+		this.stamp = stamp;
 		this.watermark = before.watermark();
 		OffsetRanges above = before.above();
 		for (int range = 0; range < above.size(); range++) {
@@ -178,7 +183,7 @@ final class ResolvedOffsets {
 		OffsetRanges.Builder builder = new OffsetRanges.Builder();
 		this.ranges.forEach(builder::add);
 		// The explicit end makes the metadata non-empty, even without ranges.
-		Encoded metadata = codec.encode(this.watermark, new AckedSet(builder.build(), this.watermark + 1));
+		Encoded metadata = codec.encode(this.watermark, new AckedSet(builder.build(), this.watermark + 1), this.stamp);
 		if (metadata.truncated()) {
 			throw new ResolvedSetFullException();
 		}

@@ -23,7 +23,10 @@ public enum SkipReason {
 	VANISHED_ORIGIN,
 
 	/** It has no value, because the value was too large for the dead-letter topic. */
-	NO_VALUE;
+	NO_VALUE,
+
+	/** A later version wrote it, in a format that this one cannot read. */
+	UNREADABLE;
 
 	/**
 	 * The reason as shown in responses.

@@ -3,7 +3,6 @@ package io.queuestarter.ledger;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
@@ -17,7 +16,8 @@ import java.util.zip.CRC32C;
  * <p>
  * The checksum includes the watermark, because all offsets are relative to it. Tools that
  * translate offsets between clusters may copy the text next to another offset; the
- * checksum then fails.
+ * checksum then fails. If the offset stays the same, the {@link PartitionStamp} reveals
+ * the copy.
  * <p>
  * There are two encodings, and the shorter one is used:
  * <ul>
@@ -43,16 +43,16 @@ public final class AckedSetCodec {
 	 */
 	public static final int MAX_LENGTH = 4096;
 
-	private static final String MARK = "qs2";
+	static final String MARK = "qs2";
 
-	private static final char RUNS = 'r';
+	static final char RUNS = 'r';
 
-	private static final char BITMAP = 'b';
+	static final char BITMAP = 'b';
 
 	private static final byte[] BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 		.getBytes(StandardCharsets.ISO_8859_1);
 
-	private static final int CHECKSUM_BYTES = Integer.BYTES;
+	static final int CHECKSUM_BYTES = Integer.BYTES;
 
 	private static final int MAX_BYTES = (MAX_LENGTH - MARK.length() - 1) / 4 * 3;
 
@@ -130,9 +130,20 @@ public final class AckedSetCodec {
 	 * @return the encoded offsets, with an empty text if there are none
 	 */
 	public Encoded encode(PartitionLedger<?> ledger, long begun) {
+		return encode(ledger, begun, PartitionStamp.NONE);
+	}
+
+	/**
+	 * The same with a stamp, which is left out if no offset is settled.
+	 * @param ledger the ledger
+	 * @param begun end of the started offsets
+	 * @param stamp stamp of its partition
+	 * @return the text
+	 */
+	public Encoded encode(PartitionLedger<?> ledger, long begun, PartitionStamp stamp) {
 		this.ranges.clear();
 		ledger.collectSettled(this.ranges);
-		return encodeRanges(ledger.watermark(), begun);
+		return encodeRanges(ledger.watermark(), begun, (this.ranges.size() > 0) ? stamp : PartitionStamp.NONE);
 	}
 
 	/**
@@ -142,12 +153,23 @@ public final class AckedSetCodec {
 	 * @return the encoded offsets, with an empty text if there are none
 	 */
 	public Encoded encode(long watermark, AckedSet set) {
-		this.ranges.clear();
-		this.ranges.addAllFrom(set.settled(), watermark);
-		return encodeRanges(watermark, set.begun());
+		return encode(watermark, set, PartitionStamp.NONE);
 	}
 
-	private Encoded encodeRanges(long watermark, long begun) {
+	/**
+	 * The same with a stamp.
+	 * @param watermark the committed offset
+	 * @param set progress above it
+	 * @param stamp stamp of the partition
+	 * @return the text
+	 */
+	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp) {
+		this.ranges.clear();
+		this.ranges.addAllFrom(set.settled(), watermark);
+		return encodeRanges(watermark, set.begun(), stamp);
+	}
+
+	private Encoded encodeRanges(long watermark, long begun, PartitionStamp stamp) {
 		int count = this.ranges.size();
 		if (count == 0 && begun <= watermark) {
 			return Encoded.NOTHING;
@@ -155,7 +177,7 @@ public final class AckedSetCodec {
 		if (this.maxBytes < CHECKSUM_BYTES + NUMBER_BYTES) {
 			return new Encoded("", count > 0);
 		}
-		Encoding best = choose(watermark, Math.max(begun - watermark, 0));
+		Encoding best = choose(watermark, stamp.with(Math.max(begun - watermark, 0)));
 		char letter = (best == this.bitmap) ? BITMAP : RUNS;
 		int sum = this.checksum.of(watermark, letter, best.content, CHECKSUM_BYTES, best.length);
 		for (int i = 0; i < CHECKSUM_BYTES; i++) {
@@ -249,54 +271,7 @@ public final class AckedSetCodec {
 	 * to another watermark
 	 */
 	public static Optional<AckedSet> decode(long watermark, String metadata) {
-		if (metadata.isEmpty()) {
-			return Optional.of(AckedSet.EMPTY);
-		}
-		if (!metadata.startsWith(MARK) || metadata.length() <= MARK.length() + 1) {
-			return Optional.empty();
-		}
-		try {
-			char letter = metadata.charAt(MARK.length());
-			byte[] body = Base64.getUrlDecoder().decode(metadata.substring(MARK.length() + 1));
-			if (body.length <= CHECKSUM_BYTES || ByteBuffer.wrap(body).getInt() != new Checksum().of(watermark, letter,
-					body, CHECKSUM_BYTES, body.length)) {
-				return Optional.empty();
-			}
-			Reader reader = new Reader(body, CHECKSUM_BYTES);
-			long begun = Math.addExact(watermark, reader.number());
-			return switch (letter) {
-				case RUNS -> Optional.of(new AckedSet(readRuns(watermark, reader), begun));
-				case BITMAP -> Optional.of(new AckedSet(readBitmap(watermark, reader), begun));
-				default -> Optional.empty();
-			};
-		}
-		catch (IllegalArgumentException | ArithmeticException ex) {
-			return Optional.empty();
-		}
-	}
-
-	private static OffsetRanges readRuns(long watermark, Reader reader) {
-		OffsetRanges.Builder ranges = new OffsetRanges.Builder();
-		long position = watermark;
-		while (reader.hasMore()) {
-			long first = Math.addExact(position, reader.number());
-			position = Math.addExact(first, reader.number());
-			ranges.add(first, position - 1);
-		}
-		return ranges.build();
-	}
-
-	private static OffsetRanges readBitmap(long watermark, Reader reader) {
-		OffsetRanges.Builder ranges = new OffsetRanges.Builder();
-		for (long offset = watermark; reader.hasMore(); offset = Math.addExact(offset, 8L)) {
-			byte bits = reader.next();
-			for (int bit = 0; bit < 8; bit++) {
-				if ((bits & (1 << bit)) != 0) {
-					ranges.add(offset + bit, offset + bit);
-				}
-			}
-		}
-		return ranges.build();
+		return AckedSetText.read(watermark, metadata).map(AckedSetText::set);
 	}
 
 	/**
@@ -341,7 +316,7 @@ public final class AckedSetCodec {
 
 	}
 
-	private static final class Checksum {
+	static final class Checksum {
 
 		private final CRC32C crc = new CRC32C();
 
@@ -353,39 +328,6 @@ public final class AckedSetCodec {
 			this.crc.update(this.context, 0, this.context.length);
 			this.crc.update(content, from, to - from);
 			return (int) this.crc.getValue();
-		}
-
-	}
-
-	private static final class Reader {
-
-		private final byte[] content;
-
-		private int index;
-
-		Reader(byte[] content, int index) {
-			this.content = content;
-			this.index = index;
-		}
-
-		boolean hasMore() {
-			return this.index < this.content.length;
-		}
-
-		byte next() {
-			return this.content[this.index++];
-		}
-
-		long number() {
-			long number = 0;
-			for (int shift = 0; shift < Long.SIZE && hasMore(); shift += 7) {
-				byte part = next();
-				number |= (long) (part & 0x7F) << shift;
-				if (part >= 0 && number >= 0) {
-					return number;
-				}
-			}
-			throw new IllegalArgumentException("Not a number at byte " + this.index);
 		}
 
 	}

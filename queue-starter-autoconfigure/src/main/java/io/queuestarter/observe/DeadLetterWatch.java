@@ -18,6 +18,7 @@ import io.queuestarter.browse.DeadLetterBrowser;
 import io.queuestarter.browse.LetterDepth;
 import io.queuestarter.browse.LetterSource;
 import io.queuestarter.cluster.ClusterException;
+import io.queuestarter.cluster.UnreadableException;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.Queues;
 
@@ -89,8 +90,8 @@ public final class DeadLetterWatch implements AutoCloseable {
 		catch (RuntimeException ex) {
 			// An exception would end the schedule.
 			this.depths.remove(queue.id());
-			if (ex instanceof ClusterException cause && cause.isDenied()) {
-				// Missing permissions have a finding of their own.
+			if (ex instanceof UnreadableException || (ex instanceof ClusterException cause && cause.isDenied())) {
+				// These have a finding of their own.
 				return true;
 			}
 			if (this.failing || this.thread.isShutdown()) {

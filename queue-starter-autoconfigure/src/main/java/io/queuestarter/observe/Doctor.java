@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.observe.Finding.Kind;
 import io.queuestarter.outage.CircuitState;
 import io.queuestarter.queue.Command;
@@ -182,6 +183,13 @@ public final class Doctor implements AutoCloseable {
 		Instant now = Instant.now();
 		for (PartitionView view : queue.partitions()) {
 			examine(view, this.settings, now, findings);
+			OpenRecord head = view.head();
+			if (head != null && !queue.consumes(view.partition().topic()) && !CopyFormat.isReadable(head.record())) {
+				findings.add(finding(Kind.STATE_UNREADABLE, view, head.offset(), view.unmovedSince(),
+						"the record is kept and not processed, because its header '" + CopyFormat.HEADER
+								+ "' is not a version from 1 to " + CopyFormat.VERSION
+								+ ". Use the version of Queue Starter that wrote it."));
+			}
 			Duration retention = view.log().retention();
 			Duration delay = queue.settings().delay();
 			if (retention != null && delay.compareTo(scaled(retention, this.settings)) > 0) {

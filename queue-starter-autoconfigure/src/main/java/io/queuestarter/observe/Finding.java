@@ -68,7 +68,13 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		TOPIC_WEAK,
 
 		/** State that the queue keeps in the cluster could not be read or renewed. */
-		STATE_UNKNOWN;
+		STATE_UNKNOWN,
+
+		/** Stored state is damaged, or has the format of a later version. */
+		STATE_UNREADABLE,
+
+		/** A topic that the queue no longer writes to can be deleted. */
+		TOPIC_DRAINED;
 
 		/**
 		 * Value of the meter tag {@code kind}.

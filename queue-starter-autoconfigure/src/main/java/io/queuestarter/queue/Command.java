@@ -1,21 +1,11 @@
 package io.queuestarter.queue;
 
-import java.net.URLDecoder;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Command of an operator to a queue.
@@ -29,13 +19,6 @@ import org.slf4j.LoggerFactory;
  * @param reason why
  */
 public record Command(Action action, String target, Instant since, @Nullable Instant until, String by, String reason) {
-
-	private static final Logger LOGGER = LoggerFactory.getLogger(Command.class);
-
-	private static final int PARTS = 6;
-
-	/** Last command that could not be read; may be written by any thread. */
-	private static volatile String unreadable = "";
 
 	boolean isOver(Instant now) {
 		return this.until != null && !this.until.isAfter(now);
@@ -59,40 +42,6 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 	 */
 	public long offset() {
 		return Long.parseLong(this.target.substring(this.target.lastIndexOf('@') + 1));
-	}
-
-	static String write(List<Command> commands) {
-		return commands.stream().map(Command::write).collect(Collectors.joining("\n"));
-	}
-
-	private String write() {
-		return Stream
-			.of(this.action.name(), this.target, this.since.toString(), Objects.toString(this.until, ""), this.by,
-					this.reason)
-			.map((part) -> URLEncoder.encode(part, StandardCharsets.UTF_8))
-			.collect(Collectors.joining(" "));
-	}
-
-	static List<Command> read(String text) {
-		return text.lines().map(Command::readOne).filter(Objects::nonNull).toList();
-	}
-
-	private static @Nullable Command readOne(String line) {
-		try {
-			List<String> parts = Stream.of(line.split(" ", PARTS))
-				.map((part) -> URLDecoder.decode(part, StandardCharsets.UTF_8))
-				.toList();
-			return new Command(Action.valueOf(parts.get(0)), parts.get(1), Instant.parse(parts.get(2)),
-					parts.get(3).isEmpty() ? null : Instant.parse(parts.get(3)), parts.get(4), parts.get(5));
-		}
-		catch (DateTimeException | IllegalArgumentException | IndexOutOfBoundsException ex) {
-			// It is read again every two seconds.
-			if (!line.equals(unreadable)) {
-				unreadable = line;
-				LOGGER.warn("Cannot read the command '{}', which another version may have written; ignoring it", line);
-			}
-			return null;
-		}
 	}
 
 	@Override

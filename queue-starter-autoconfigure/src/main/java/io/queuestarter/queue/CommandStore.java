@@ -1,23 +1,28 @@
 package io.queuestarter.queue;
 
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.cluster.GroupAdmin;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.cluster.UnreadableException;
 import io.queuestarter.ledger.AckedSetCodec;
 
 /**
@@ -26,33 +31,43 @@ import io.queuestarter.ledger.AckedSetCodec;
  * thread-safe.</em>
  */
 /*
- * A command for a partition or record is stored as the commit of that partition. So
- * instances that receive commands for several partitions at the same time do not
- * overwrite each other. If the topic is deleted, Kafka deletes the commit, and the
- * command does not reach a record of the next topic with that name.
+ * A command for a partition or record is stored as the commit of that partition. If the
+ * topic is deleted, Kafka deletes the commit, and the command does not reach a record of
+ * the next topic with that name.
  *
- * The offset of a commit is its revision. A change raises it, a renewal does not. If a
- * renewal by one instance overwrites a change by another, the revision falls, and whoever
- * has seen the change writes it again. Offset 0 means that the writer has no revisions.
+ * Kafka has no conditional commit, so one instance can overwrite what another has just
+ * written. Two rules repair that. The offset of a commit is its revision, which a change
+ * raises and a renewal does not; whoever sees it fall writes the later commit again. And
+ * a commit lists the changes that it follows; an instance that misses its own applies it
+ * again. Format version 2 has neither: its offset is 0.
  */
 final class CommandStore {
+
+	/** Longer than another instance can take from its read to its write. */
+	private static final long WATCH_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	private final String group;
 
 	private final Supplier<KafkaCluster> cluster;
 
-	/** The partition whose commit holds the commands for a target, or null if unknown. */
-	private final Function<String, @Nullable TopicPartition> places;
+	private final Owner owner;
+
+	private final String writer = Integer.toUnsignedString(UUID.randomUUID().hashCode(), Character.MAX_RADIX);
 
 	private Map<TopicPartition, OffsetAndMetadata> known = new HashMap<>();
 
 	/** Known commits that the cluster does not hold. */
 	private final Set<TopicPartition> unsaved = new HashSet<>();
 
-	CommandStore(String group, Supplier<KafkaCluster> cluster, Function<String, @Nullable TopicPartition> places) {
+	/** Recent changes by this instance, oldest first. */
+	private final List<Change> watched = new ArrayList<>();
+
+	private long revision;
+
+	CommandStore(String group, Supplier<KafkaCluster> cluster, Owner owner) {
 		this.group = groupOf(group);
 		this.cluster = cluster;
-		this.places = places;
+		this.owner = owner;
 	}
 
 	/** The group that stores the commands for a queue's group. */
@@ -62,14 +77,29 @@ final class CommandStore {
 
 	/** Commands in force after the last request. */
 	List<Command> commands() {
-		return this.known.values().stream().flatMap((commit) -> inForce(commit).stream()).toList();
+		return this.known.values().stream().flatMap((commit) -> CommandSheet.of(commit).inForce().stream()).toList();
 	}
 
-	private static List<Command> inForce(@Nullable OffsetAndMetadata commit) {
-		Instant now = Instant.now();
-		return (commit != null)
-				? Command.read(commit.metadata()).stream().filter((command) -> !command.isOver(now)).toList()
-				: List.of();
+	/** Whether the queue may be paused by a command that cannot be read. */
+	boolean mayHidePause() {
+		return this.known.values().stream().map(CommandSheet::of).anyMatch(CommandSheet::mayHidePause);
+	}
+
+	/** Describes the commands that cannot be read, with the fix. */
+	Optional<String> unreadable() {
+		String places = this.known.entrySet()
+			.stream()
+			.filter((commit) -> !CommandSheet.of(commit.getValue()).unreadable().isEmpty())
+			.map((commit) -> this.cluster.get()
+				.scripts()
+				.deleteOffsets(this.group, commit.getKey().topic(), List.of(commit.getKey().partition())))
+			.sorted()
+			.collect(Collectors.joining("\n"));
+		return places.isEmpty() ? Optional.empty()
+				: Optional.of("group '" + this.group + "' stores a command that this version cannot read. "
+						+ (mayHidePause() ? "It may be a pause, so no record starts and no command is accepted. "
+								: "It is kept, but not carried out. ")
+						+ "Use the version of Queue Starter that wrote it, or delete it:\n" + places);
 	}
 
 	/** Reads the commands, in a background check. */
@@ -79,50 +109,67 @@ final class CommandStore {
 
 	private void read(GroupAdmin groups) {
 		Map<TopicPartition, OffsetAndMetadata> stored = groups.commits(this.group);
+		stored.entrySet().removeIf((commit) -> !this.owner.owns(commit.getKey(), CommandSheet.of(commit.getValue())));
 		this.unsaved.clear();
+		this.watched.removeIf((change) -> System.nanoTime() - change.nanos() > WATCH_NANOS
+				|| CommandSheet.of(stored.get(change.place())).queue() == null);
 		List<Command> forgotten = new ArrayList<>();
 		this.known.forEach((place, mine) -> {
 			OffsetAndMetadata theirs = stored.get(place);
 			if (theirs == null) {
-				inForce(mine).stream()
+				CommandSheet.of(mine)
+					.inForce()
+					.stream()
 					.filter((command) -> command.action() == Command.Action.PAUSE)
 					.forEach(forgotten::add);
 			}
-			else if (theirs.offset() > 0 && theirs.offset() < mine.offset()) {
+			else if (theirs.offset() > 0 && theirs.offset() < mine.offset()
+					&& CommandSheet.of(mine).covers(CommandSheet.of(theirs))) {
 				stored.put(place, mine);
 				this.unsaved.add(place);
 			}
 		});
+		this.watched.stream()
+			.filter((change) -> !CommandSheet.of(stored.get(change.place())).follows(this.writer, change.revision()))
+			.toList()
+			.forEach((lost) -> redo(stored, lost.place(), lost.target(), lost.added()));
 		// A pause outlives the topic that held it.
-		for (Command pause : forgotten) {
-			TopicPartition place = place(pause.target());
-			stored.put(place, changed(stored.get(place), pause.target(), List.of(pause)));
-			this.unsaved.add(place);
-		}
+		forgotten.forEach((pause) -> redo(stored, place(pause.target()), pause.target(), List.of(pause)));
 		this.known = stored;
 	}
 
-	/** Writes again what the last read found lost. */
-	void repair() {
-		Map<TopicPartition, OffsetAndMetadata> lost = new HashMap<>(this.known);
-		lost.keySet().retainAll(this.unsaved);
-		writeExisting(lost);
+	private void redo(Map<TopicPartition, OffsetAndMetadata> stored, TopicPartition place, String target,
+			List<Command> added) {
+		if (!CommandSheet.of(stored.get(place)).mayHidePause()) {
+			stored.put(place, changed(stored.get(place), target, added));
+			this.unsaved.add(place);
+		}
 	}
 
-	/** Commits the commands in force again, so that they do not expire. */
+	/** Writes again what the last read found lost. Returns whether there was any. */
+	boolean repair() {
+		Map<TopicPartition, OffsetAndMetadata> lost = new HashMap<>(this.known);
+		lost.keySet().retainAll(this.unsaved);
+		return writeExisting(lost);
+	}
+
+	/** Commits the commands again, also unreadable ones, so that they do not expire. */
 	void renew() {
 		read();
 		Map<TopicPartition, OffsetAndMetadata> needed = new HashMap<>(this.known);
-		needed.values().removeIf((commit) -> inForce(commit).isEmpty());
+		needed.values().removeIf((commit) -> CommandSheet.of(commit).isEmpty());
 		writeExisting(needed);
 	}
 
 	/** Replaces the commands for a target. */
 	void change(String target, List<Command> added) {
 		read(this.cluster.get().groups());
+		if (mayHidePause()) {
+			throw new UnreadableException(StringUtils.capitalize(unreadable().orElseThrow()));
+		}
 		Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();
 		this.known.forEach((place, commit) -> {
-			if (inForce(commit).stream().anyMatch((command) -> command.target().equals(target))) {
+			if (CommandSheet.of(commit).inForce().stream().anyMatch((command) -> command.target().equals(target))) {
 				changes.put(place, changed(commit, target, List.of()));
 			}
 		});
@@ -139,17 +186,20 @@ final class CommandStore {
 		else {
 			write(changes);
 		}
+		changes.forEach((changed, commit) -> this.watched.add(new Change(changed, target,
+				changed.equals(place) ? added : List.of(), commit.offset(), System.nanoTime())));
 	}
 
 	/** Revisions follow the clock, so that they also rise after a commit has expired. */
-	private static OffsetAndMetadata changed(@Nullable OffsetAndMetadata commit, String target, List<Command> added) {
-		Stream<Command> others = inForce(commit).stream().filter((other) -> !other.target().equals(target));
-		long revision = Math.max(System.currentTimeMillis(), (commit != null) ? commit.offset() + 1 : 0);
-		return new OffsetAndMetadata(revision, Command.write(Stream.concat(others, added.stream()).toList()));
+	private OffsetAndMetadata changed(@Nullable OffsetAndMetadata commit, String target, List<Command> added) {
+		this.revision = Math.max(System.currentTimeMillis(),
+				Math.max(this.revision, (commit != null) ? commit.offset() : 0) + 1);
+		return new OffsetAndMetadata(this.revision,
+				CommandSheet.of(commit).with(target, added).signed(this.owner.id(), this.writer, this.revision).text());
 	}
 
 	private TopicPartition place(String target) {
-		TopicPartition place = this.places.apply(target);
+		TopicPartition place = this.owner.places().apply(target);
 		if (place == null) {
 			throw new QueueException("The queue has no topic yet", null);
 		}
@@ -157,13 +207,14 @@ final class CommandStore {
 	}
 
 	/** A pause of a deleted partition stays in memory, in case that is created again. */
-	private void writeExisting(Map<TopicPartition, OffsetAndMetadata> commits) {
+	private boolean writeExisting(Map<TopicPartition, OffsetAndMetadata> commits) {
 		Map<TopicPartition, OffsetAndMetadata> existing = new HashMap<>(commits);
 		existing.keySet()
 			.removeIf((place) -> this.unsaved.contains(place)
 					&& !this.cluster.get().topics().quietly().state(place.topic()).partitions().contains(place));
 		write(existing);
 		this.known.putAll(commits);
+		return !existing.isEmpty();
 	}
 
 	private void write(Map<TopicPartition, OffsetAndMetadata> commits) {
@@ -171,6 +222,29 @@ final class CommandStore {
 			this.cluster.get().groups().commit(this.group, commits);
 			this.known.putAll(commits);
 		}
+	}
+
+	/**
+	 * The queue that the commands are for.
+	 *
+	 * @param id its id
+	 * @param reads whether it reads a topic
+	 * @param places the partition whose commit holds the commands for a target, or null
+	 * if unknown
+	 */
+	record Owner(String id, Predicate<String> reads, Function<String, @Nullable TopicPartition> places) {
+
+		/**
+		 * Queues of one group share no topic. A queue keeps its commands if either its id
+		 * or its topics change.
+		 */
+		boolean owns(TopicPartition place, CommandSheet sheet) {
+			return this.reads.test(place.topic()) || this.id.equals(sheet.queue());
+		}
+
+	}
+
+	private record Change(TopicPartition place, String target, List<Command> added, long revision, long nanos) {
 	}
 
 }

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
@@ -30,6 +31,11 @@ public final class Commands {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Commands.class);
 
+	/** Usual time in which another instance completes a write that it has begun. */
+	private static final long CONFIRM_MILLIS = 150;
+
+	private static final int MOST_CONFIRMATIONS = 10;
+
 	private final String queue;
 
 	private final QueueLanes lanes;
@@ -45,6 +51,9 @@ public final class Commands {
 
 	/** Volatile; the last known commands. Some may be over. */
 	private volatile List<Command> known = List.of();
+
+	/** Volatile; whether a command that cannot be read may be a pause. */
+	private volatile boolean mayHidePause;
 
 	/** Topics that were assigned since the start. */
 	private final Set<String> assigned = ConcurrentHashMap.newKeySet();
@@ -63,13 +72,14 @@ public final class Commands {
 	@GuardedBy("this")
 	private final Set<Command> done = new HashSet<>();
 
-	Commands(Queue queue, QueueLanes lanes, Supplier<@Nullable String> topic) {
+	Commands(Queue queue, QueueLanes lanes, QueueTopics topics) {
 		this.queue = queue.id();
 		this.lanes = lanes;
 		this.partitions = queue::records;
-		this.topic = topic;
+		this.topic = topics::any;
 		this.troubles = queue.troubles();
-		this.store = new CommandStore(queue.group(), queue::cluster, this::place);
+		this.store = new CommandStore(queue.group(), queue::cluster,
+				new CommandStore.Owner(queue.id(), topics::reads, this::place));
 	}
 
 	/** The queue starts; no record may run before the next read. */
@@ -113,13 +123,14 @@ public final class Commands {
 	 * whole queue. Never blocks.
 	 */
 	boolean isPaused(String target) {
-		return pauses().stream().anyMatch((command) -> command.target().equals(target));
+		return (target.isEmpty() && this.mayHidePause)
+				|| pauses().stream().anyMatch((command) -> command.target().equals(target));
 	}
 
 	/**
 	 * Gives a command to all instances. It replaces an earlier one with the same target.
 	 * @param command the command
-	 * @throws QueueException if the broker did not accept it; nothing changes then
+	 * @throws QueueException if the broker did not accept or confirm it
 	 */
 	public void give(Command command) {
 		change(command.target(), List.of(command));
@@ -128,18 +139,58 @@ public final class Commands {
 	/**
 	 * Ends a pause on all instances.
 	 * @param target what was paused
-	 * @throws QueueException if the broker did not accept the change; nothing changes
-	 * then
+	 * @throws QueueException if the broker did not accept or confirm the change
 	 */
 	public void resume(String target) {
 		change(target, List.of());
 	}
 
+	/**
+	 * Returns once the change has stood for a moment. If a slower instance overwrites it
+	 * later, the next look repairs that.
+	 */
 	private void change(String target, List<Command> added) {
 		synchronized (this.store) {
 			this.store.change(target, added);
-			follow(this.store.commands());
+			followStore();
 		}
+		for (int round = 0; round < MOST_CONFIRMATIONS; round++) {
+			if (isConfirmed()) {
+				return;
+			}
+		}
+		throw new QueueException(
+				"Other instances keep changing the commands of queue '" + this.queue + "'; this one may not hold",
+				null);
+	}
+
+	private boolean isConfirmed() {
+		try {
+			// At random, so that two instances do not repair at the same time.
+			Thread.sleep(ThreadLocalRandom.current().nextLong(CONFIRM_MILLIS, 2 * CONFIRM_MILLIS));
+			synchronized (this.store) {
+				this.store.read();
+				followStore();
+				return !this.store.repair();
+			}
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new QueueException("The command was stored, but the wait for other instances was interrupted", ex);
+		}
+		catch (ClusterException ex) {
+			throw new QueueException("The command was stored, but may not hold. " + ex.getMessage(), ex);
+		}
+	}
+
+	private void followStore() {
+		this.mayHidePause = this.store.mayHidePause();
+		follow(this.store.commands());
+		this.troubles.report("unreadable commands",
+				this.store.unreadable()
+					.map((text) -> new Trouble(Trouble.Kind.STATE_UNREADABLE, null, text))
+					.stream()
+					.toList());
 	}
 
 	/**
@@ -150,7 +201,7 @@ public final class Commands {
 			int asked = this.doubts.get();
 			try {
 				this.store.read();
-				follow(this.store.commands());
+				followStore();
 				this.answered = asked;
 				this.store.repair();
 			}

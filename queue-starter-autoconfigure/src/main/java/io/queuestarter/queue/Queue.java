@@ -94,7 +94,7 @@ public final class Queue {
 		this.lanes = new QueueLanes(settings, group, sideTopics, runtime, publisher, this::raise, this::share,
 				this.life::fail);
 		this.topics = new QueueTopics(settings, sources, sideTopics, this.lanes, this.life::fail);
-		this.commands = new Commands(this, this.lanes, this.topics::any);
+		this.commands = new Commands(this, this.lanes, this.topics);
 		this.upkeep = new Upkeep(this, this.topics, runtime);
 		this.consumers = new Consumers(this, this.lanes, this.topics, runtime, this.upkeep);
 		this.servedLanes = settings.lanes().served().isEmpty() ? List.of()

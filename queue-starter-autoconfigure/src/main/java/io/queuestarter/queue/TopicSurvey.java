@@ -5,12 +5,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
@@ -18,6 +20,7 @@ import org.apache.kafka.common.resource.ResourceType;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.browse.Resolved;
+import io.queuestarter.browse.UnreadableCommits;
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.cluster.TopicSafety;
@@ -68,13 +71,11 @@ final class TopicSurvey {
 			.states(Stream.concat(sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
 		this.targets.forEach(this::prepare);
 		this.targets.forEach(this::checkPermissions);
-		if (mayUse(this.group, "no record is processed")) {
-			findWaitingRecords();
-		}
-		mayUse(CommandStore.groupOf(this.group),
+		commitsOf(this.group, "no record is processed").map(Map::keySet).ifPresent(this::findWaitingRecords);
+		commitsOf(CommandStore.groupOf(this.group),
 				"operators cannot pause the queue or act on records, and a stored pause is not seen");
 		if (hasDeadLetters()) {
-			mayUse(Resolved.group(this.group), NOT_BROWSED);
+			commitsOf(Resolved.group(this.group), NOT_BROWSED).ifPresent(this::checkResolved);
 		}
 		sources.forEach((source) -> checkSource(state(source)));
 		compareWithSources();
@@ -128,7 +129,7 @@ final class TopicSurvey {
 	 * wrote them may have stopped. Also to those with commits, which only their reader
 	 * renews.
 	 */
-	private void findWaitingRecords() {
+	private void findWaitingRecords(Set<TopicPartition> committed) {
 		List<TopicPartition> partitions = this.targets.stream()
 			.filter((target) -> target.kind().isRead() && !this.topics.sideTopics().isRead(target.name()))
 			.map((target) -> state(target.name()))
@@ -138,7 +139,6 @@ final class TopicSurvey {
 		if (partitions.isEmpty()) {
 			return;
 		}
-		Set<TopicPartition> committed = this.cluster.groups().commits(this.group).keySet();
 		Map<TopicPartition, Long> starts = this.cluster.topics()
 			.knownOffsets(partitions, OffsetSpec.earliest(), IsolationLevel.READ_UNCOMMITTED);
 		Map<TopicPartition, Long> ends = this.cluster.topics()
@@ -157,17 +157,27 @@ final class TopicSurvey {
 				"records may wait in this topic, but its leader does not answer; the queue keeps trying")));
 	}
 
-	private boolean mayUse(String name, String consequence) {
+	private void checkResolved(Map<TopicPartition, OffsetAndMetadata> commits) {
+		List<TopicState> letters = this.targets.stream()
+			.filter((target) -> target.kind() == Destination.Kind.DEAD_LETTER)
+			.map((target) -> state(target.name()))
+			.toList();
+		UnreadableCommits.find(letters, commits)
+			.forEach((found) -> this.troubles.add(new Trouble(Trouble.Kind.STATE_UNREADABLE, found.topic(),
+					found.text(this.group, this.cluster.scripts()))));
+	}
+
+	/** Returns nothing if the group is denied. */
+	private Optional<Map<TopicPartition, OffsetAndMetadata>> commitsOf(String name, String consequence) {
 		try {
-			this.cluster.groups().quietly().commits(name);
-			return true;
+			return Optional.of(this.cluster.groups().quietly().commits(name));
 		}
 		catch (ClusterException ex) {
 			if (!ex.isDenied()) {
 				throw ex;
 			}
 			this.grants.needed(ResourceType.GROUP, name, AclOperation.READ, consequence);
-			return false;
+			return Optional.empty();
 		}
 	}
 

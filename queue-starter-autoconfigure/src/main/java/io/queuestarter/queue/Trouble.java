@@ -27,7 +27,13 @@ public record Trouble(Kind kind, @Nullable String topic, String text) {
 		TOPIC_WEAK,
 
 		/** State that the queue keeps in the cluster could not be read or renewed. */
-		STATE_UNKNOWN
+		STATE_UNKNOWN,
+
+		/** Stored state is damaged, or has the format of a later version. */
+		STATE_UNREADABLE,
+
+		/** A topic that the queue no longer writes to can be deleted. */
+		TOPIC_DRAINED
 
 	}
 

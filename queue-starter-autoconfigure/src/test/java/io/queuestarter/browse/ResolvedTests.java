@@ -3,11 +3,13 @@ package io.queuestarter.browse;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.junit.jupiter.api.Test;
 
+import io.queuestarter.cluster.UnreadableException;
 import io.queuestarter.ledger.AckedSet;
 import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.OffsetRanges;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 class ResolvedTests {
 
@@ -48,8 +50,9 @@ class ResolvedTests {
 	}
 
 	@Test
-	void damagedMetadataCountsAsNone() {
-		assertThat(Resolved.of(new OffsetAndMetadata(10, "qs2rAAAA"), 50)).isEqualTo(Resolved.NOTHING);
+	void damagedMetadataIsNotTakenForNone() {
+		assertThatExceptionOfType(UnreadableException.class)
+			.isThrownBy(() -> Resolved.of(new OffsetAndMetadata(10, "qs2rAAAA"), 50));
 	}
 
 	@Test

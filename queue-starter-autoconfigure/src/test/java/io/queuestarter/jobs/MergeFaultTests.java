@@ -38,11 +38,13 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.QueueException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.browse.LetterFilter;
+import io.queuestarter.browse.LetterSource;
 import io.queuestarter.browse.Resolved;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.OffsetRanges;
+import io.queuestarter.ledger.PartitionStamp;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Hold;
@@ -262,7 +264,7 @@ class MergeFaultTests {
 	void whatThereIsRoomForCanBeCommittedWhicheverOfItIsResolved() {
 		for (int seed = 0; seed < 60; seed++) {
 			Random random = new Random(seed);
-			ResolvedOffsets offsets = new ResolvedOffsets(Resolved.NOTHING, 0);
+			ResolvedOffsets offsets = new ResolvedOffsets(Resolved.NOTHING, 0, PartitionStamp.NONE);
 			List<Long> pending = new ArrayList<>();
 			long offset = 1;
 			int spread = 1 << random.nextInt(16);
@@ -294,8 +296,10 @@ class MergeFaultTests {
 		TopicPartition partition = new TopicPartition("orders-dlq", 0);
 		FailingCommits consumer = new FailingCommits();
 		consumer.updateEndOffsets(Map.of(partition, 2L));
-		ResolvedLog log = new ResolvedLog(consumer, Map.of(partition, 0L), () -> {
-		});
+		ResolvedLog log = new ResolvedLog(
+				new LetterSource(Broker.cluster(Map.of()), Set.of(partition.topic()), "billing"), consumer,
+				Map.of(partition, 0L), () -> {
+				});
 		for (int number = 0; number < 15; number++) {
 			consumer.errors.add(new RetriableCommitFailedException("moves"));
 			consumer.errors.add(new RebalanceInProgressException());
@@ -322,12 +326,14 @@ class MergeFaultTests {
 		FailingCommits consumer = new FailingCommits();
 		consumer.updateEndOffsets(Map.of(partition, 2L));
 		Queue<RuntimeException> answers = new ConcurrentLinkedQueue<>();
-		ResolvedLog log = new ResolvedLog(consumer, Map.of(partition, 0L), () -> {
-			RuntimeException error = answers.poll();
-			if (error != null) {
-				throw error;
-			}
-		});
+		ResolvedLog log = new ResolvedLog(
+				new LetterSource(Broker.cluster(Map.of()), Set.of(partition.topic()), "billing"), consumer,
+				Map.of(partition, 0L), () -> {
+					RuntimeException error = answers.poll();
+					if (error != null) {
+						throw error;
+					}
+				});
 		log.resolved(partition, 0);
 		answers.add(new QueueException("no answer", null));
 

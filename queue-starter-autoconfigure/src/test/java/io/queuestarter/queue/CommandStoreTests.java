@@ -7,11 +7,15 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.cluster.UnreadableException;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
  * Instances change and renew the same commit.
@@ -22,8 +26,7 @@ class CommandStoreTests {
 
 	private final String topic = Broker.newTopic("commands", 1);
 
-	private final CommandStore store = new CommandStore(this.topic, () -> Broker.cluster(Map.of()),
-			(target) -> new TopicPartition(this.topic, 0));
+	private final CommandStore store = store("billing", this.topic);
 
 	@Test
 	void lateRenewalDoesNotBringAnEndedPauseBack() {
@@ -36,7 +39,7 @@ class CommandStoreTests {
 		this.store.repair();
 
 		assertThat(this.store.commands()).isEmpty();
-		assertThat(stored().metadata()).isEmpty();
+		assertThat(CommandSheet.of(stored()).commands()).isEmpty();
 	}
 
 	@Test
@@ -48,11 +51,81 @@ class CommandStoreTests {
 		assertThat(this.store.commands()).containsExactly(PAUSE);
 
 		this.store.change("", List.of(PAUSE));
-		assertThat(stored().metadata()).isEqualTo(pause);
+		assertThat(stored().metadata()).endsWith("\n" + pause);
 		commit(new OffsetAndMetadata(0, ""));
 		this.store.renew();
 
 		assertThat(this.store.commands()).isEmpty();
+	}
+
+	@ParameterizedTest
+	@ValueSource(longs = { 1, Long.MAX_VALUE / 4 })
+	void changeThatAnotherInstanceOverwroteIsAppliedAgain(long theirRevision) {
+		Command theirs = new Command(Command.Action.SKIP, this.topic + "-0@7", Instant.EPOCH, null, "dev", "INC-8");
+		this.store.change("", List.of(PAUSE));
+		commit(new OffsetAndMetadata(theirRevision,
+				CommandSheet.of(null)
+					.with(theirs.target(), List.of(theirs))
+					.signed("billing", "other", theirRevision)
+					.text()));
+
+		this.store.read();
+
+		assertThat(this.store.repair()).isTrue();
+		assertThat(CommandSheet.of(stored()).commands()).containsExactlyInAnyOrder(PAUSE, theirs);
+	}
+
+	@Test
+	void pauseThatOtherInstancesEndedStaysEnded() {
+		this.store.change("", List.of(PAUSE));
+		for (int others = 0; others < 20; others++) {
+			store("billing", this.topic).change("", List.of());
+			this.store.read();
+
+			assertThat(this.store.commands()).isEmpty();
+		}
+	}
+
+	@Test
+	void commandBelongsToTheQueueWithItsTopicOrItsId() {
+		this.store.change("", List.of(PAUSE));
+		CommandStore other = store("mail", Broker.newTopic("mails", 1));
+		other.change("", List.of());
+		List<CommandStore> same = List.of(store("renamed", this.topic), store("billing", "moved"));
+		same.forEach(CommandStore::read);
+
+		assertThat(other.commands()).isEmpty();
+		assertThat(same).allSatisfy((store) -> assertThat(store.commands()).containsExactly(PAUSE));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "LIMIT 50 1970-01-01T00%3A00%3A00Z  ops INC-7",
+			"SKIP trips-0 1970-01-01T00%3A00%3A00Z  ops INC-7", "100%" })
+	void unreadableCommandIsKeptBesideOthers(String line) {
+		commit(new OffsetAndMetadata(0, line));
+
+		this.store.change("", List.of(PAUSE));
+		assertThat(this.store.commands()).containsExactly(PAUSE);
+		this.store.change("", List.of());
+		this.store.renew();
+
+		assertThat(stored().metadata().lines()).contains(line);
+		assertThat(this.store.unreadable().orElseThrow()).contains("It is kept", "--topic " + this.topic + ":0");
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = {
+			"PAUSE qc4 1970-01-01T00%3A00%3A00Z 1970-01-01T00%3A00%3A00Z billing \nSKIP t-0@1 1970-01-01T00%3A00%3A00Z  ops x",
+			"PAUSE  tomorrow  ops INC-7", "PAUSE  1970-01-01T00%3A00%3A00Z  ops INC-7 seventh" })
+	void commitThatMayBeAPauseIsNeverOverwritten(String text) {
+		this.store.change("", List.of(PAUSE));
+		commit(new OffsetAndMetadata(1, text));
+
+		this.store.renew();
+
+		assertThatExceptionOfType(UnreadableException.class).isThrownBy(() -> this.store.change("", List.of()));
+		assertThat(this.store.commands()).isEmpty();
+		assertThat(stored().metadata()).isEqualTo(text);
 	}
 
 	@Test
@@ -67,6 +140,11 @@ class CommandStoreTests {
 		this.store.change("", List.of());
 
 		assertThat(this.store.commands()).isEmpty();
+	}
+
+	private CommandStore store(String id, String source) {
+		return new CommandStore(this.topic, () -> Broker.cluster(Map.of()),
+				new CommandStore.Owner(id, source::equals, (target) -> new TopicPartition(source, 0)));
 	}
 
 	private OffsetAndMetadata stored() {

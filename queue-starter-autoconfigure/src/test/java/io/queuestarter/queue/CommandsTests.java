@@ -165,17 +165,18 @@ class CommandsTests {
 		String topic = Broker.newTopic("paused", 2);
 		try (QueueApp first = app(topic).start(); QueueApp second = app(topic).start()) {
 			for (int time = 0; time < 5; time++) {
+				// Both are stored with the same partition.
 				Command one = command(Action.PAUSE, topic + "-0");
-				Command other = command(Action.PAUSE, topic + "-1");
+				Command other = command(Action.PAUSE, "");
 				CompletableFuture
 					.allOf(CompletableFuture.runAsync(() -> first.queue("charges").commands().give(one)),
 							CompletableFuture.runAsync(() -> second.queue("charges").commands().give(other)))
 					.join();
 
-				for (QueueApp app : List.of(first, second)) {
+				QueueApp.eventually().untilAsserted(() -> assertThat(List.of(first, second)).allSatisfy((app) -> {
 					app.queue("charges").commands().look();
 					assertThat(app.queue("charges").commands().pauses()).containsExactlyInAnyOrder(one, other);
-				}
+				}));
 			}
 		}
 	}

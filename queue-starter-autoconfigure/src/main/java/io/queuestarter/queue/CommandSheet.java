@@ -1,0 +1,169 @@
+package io.queuestarter.queue;
+
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The commands that one commit stores, and their format.
+ *
+ * @param queue id of the queue that wrote the commit, or {@code null} in format version 2
+ * @param writers for each instance that changed the commit lately, the revision of its
+ * last change
+ * @param commands the commands, also those that are over
+ * @param unreadable other lines, which are written again as they are
+ */
+/*
+ * Each line has six URL-encoded fields: action, target, start, end, author and reason.
+ * The first line is a heading, with the format version as its target, the queue as its
+ * author and the writers as its reason. It has the shape of a command that ended in 1970,
+ * so readers of version 2 skip it and follow the others.
+ */
+record CommandSheet(@Nullable String queue, Map<String, Long> writers, List<Command> commands,
+		List<String> unreadable) {
+
+	private static final String VERSION = "qc3";
+
+	private static final Pattern HEADING = Pattern.compile("PAUSE qc[0-9]+ 1970-");
+
+	private static final Pattern WRITER = Pattern.compile("([0-9a-z]+)-([0-9a-z]{1,12})");
+
+	private static final int FIELDS = 6;
+
+	/** Bounds the heading. */
+	private static final int MOST_WRITERS = 12;
+
+	static CommandSheet of(@Nullable OffsetAndMetadata commit) {
+		List<String> lines = (commit != null) ? commit.metadata().lines().filter((line) -> !line.isBlank()).toList()
+				: List.of();
+		String queue = null;
+		Map<String, Long> writers = new HashMap<>();
+		List<Command> commands = new ArrayList<>();
+		List<String> unreadable = new ArrayList<>();
+		for (String line : lines) {
+			Command command = read(line);
+			if (HEADING.matcher(line).lookingAt()) {
+				if (command == null || !command.target().equals(VERSION)) {
+					return new CommandSheet(null, Map.of(), List.of(), lines);
+				}
+				queue = command.by();
+				WRITER.matcher(command.reason())
+					.results()
+					.forEach((writer) -> writers.put(writer.group(1),
+							Long.parseLong(writer.group(2), Character.MAX_RADIX)));
+			}
+			else if (command != null) {
+				commands.add(command);
+			}
+			else {
+				unreadable.add(line);
+			}
+		}
+		return new CommandSheet(queue, writers, commands, unreadable);
+	}
+
+	/** Returns null if the line is no command. */
+	private static @Nullable Command read(String line) {
+		try {
+			List<String> fields = Stream.of(line.split(" ", -1))
+				.map((field) -> URLDecoder.decode(field, StandardCharsets.UTF_8))
+				.toList();
+			if (fields.size() != FIELDS) {
+				return null;
+			}
+			Command command = new Command(Command.Action.valueOf(fields.get(0)), fields.get(1),
+					Instant.parse(fields.get(2)), fields.get(3).isEmpty() ? null : Instant.parse(fields.get(3)),
+					fields.get(4), fields.get(5));
+			return (command.action() == Command.Action.PAUSE || command.target().matches(".+@[0-9]{1,18}")) ? command
+					: null;
+		}
+		catch (DateTimeException | IllegalArgumentException ex) {
+			return null;
+		}
+	}
+
+	String text() {
+		String changes = this.writers.entrySet()
+			.stream()
+			.map((writer) -> writer.getKey() + "-" + Long.toString(writer.getValue(), Character.MAX_RADIX))
+			.collect(Collectors.joining("."));
+		Command heading = new Command(Command.Action.PAUSE, VERSION, Instant.EPOCH, Instant.EPOCH,
+				Objects.requireNonNull(this.queue), changes);
+		return Stream
+			.concat(Stream.concat(Stream.of(heading), this.commands.stream()).map(CommandSheet::write),
+					this.unreadable.stream())
+			.collect(Collectors.joining("\n"));
+	}
+
+	private static String write(Command command) {
+		return Stream
+			.of(command.action().name(), command.target(), command.since().toString(),
+					Objects.toString(command.until(), ""), command.by(), command.reason())
+			.map((field) -> URLEncoder.encode(field, StandardCharsets.UTF_8))
+			.collect(Collectors.joining(" "));
+	}
+
+	List<Command> inForce() {
+		Instant now = Instant.now();
+		return this.commands.stream().filter((command) -> !command.isOver(now)).toList();
+	}
+
+	boolean isEmpty() {
+		return inForce().isEmpty() && this.unreadable.isEmpty();
+	}
+
+	/**
+	 * Whether an unreadable line may be a pause. The heading of a later version is such a
+	 * line.
+	 */
+	boolean mayHidePause() {
+		return this.unreadable.stream()
+			.anyMatch((line) -> line.toUpperCase(Locale.ROOT).contains(Command.Action.PAUSE.name()));
+	}
+
+	/** Replaces the commands for a target, and drops those that are over. */
+	CommandSheet with(String target, List<Command> added) {
+		Stream<Command> others = inForce().stream().filter((other) -> !other.target().equals(target));
+		return new CommandSheet(this.queue, this.writers, Stream.concat(others, added.stream()).toList(),
+				this.unreadable);
+	}
+
+	/** Sets the queue, and notes a change. */
+	CommandSheet signed(String owner, String writer, long revision) {
+		Map<String, Long> all = new HashMap<>(this.writers);
+		all.put(writer, revision);
+		while (all.size() > MOST_WRITERS) {
+			all.values().remove(Collections.min(all.values()));
+		}
+		return new CommandSheet(owner, all, this.commands, this.unreadable);
+	}
+
+	/** Whether the commit was written with knowledge of a change. */
+	boolean follows(String writer, long revision) {
+		Long last = this.writers.get(writer);
+		return (last != null) ? last >= revision
+				: this.writers.size() >= MOST_WRITERS && revision <= Collections.min(this.writers.values());
+	}
+
+	/** Whether another commit has nothing that this one does not know. */
+	boolean covers(CommandSheet other) {
+		return this.unreadable.containsAll(other.unreadable)
+				&& other.writers.entrySet().stream().allMatch((writer) -> follows(writer.getKey(), writer.getValue()));
+	}
+
+}
