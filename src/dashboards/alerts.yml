@@ -83,7 +83,7 @@ groups:
           summary: "A consumer of {{ $labels.queue }} has so many partitions that it can stall the brokers"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#overloaded-brokers
       - alert: QueueFinding
-        expr: sum by (queue, kind) (kafka_queue_findings{kind!~"paused|commits_failing|fetch_too_wide"}) > 0
+        expr: sum by (queue, kind) (kafka_queue_findings{kind!~"paused|commits_failing|fetch_too_wide|topic_drained"}) > 0
         for: 10m
         labels:
           severity: ticket

@@ -101,6 +101,7 @@ public final class Queue {
 				: IntStream.range(0, this.lanes.engines().size())
 					.mapToObj((index) -> new QueueLane(this, this.lanes.engines().get(index), index))
 					.toList();
+		runtime.catalog().add(this);
 	}
 
 	/**

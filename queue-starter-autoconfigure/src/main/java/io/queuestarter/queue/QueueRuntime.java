@@ -47,6 +47,8 @@ public final class QueueRuntime implements AutoCloseable {
 	/** By purpose. */
 	private final Map<String, Chores> chores = new ConcurrentHashMap<>();
 
+	private final TopicCatalog catalog = new TopicCatalog();
+
 	private final CircuitBreakerRegistry breakers;
 
 	private final @Nullable QueueCircuitKey circuitKey;
@@ -97,6 +99,10 @@ public final class QueueRuntime implements AutoCloseable {
 
 	ScheduledExecutorService timer() {
 		return this.timer;
+	}
+
+	TopicCatalog catalog() {
+		return this.catalog;
 	}
 
 	/**

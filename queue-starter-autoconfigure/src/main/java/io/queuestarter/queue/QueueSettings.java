@@ -1,6 +1,7 @@
 package io.queuestarter.queue;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,28 @@ public record QueueSettings(String id, @Nullable String group, @Nullable String 
 	}
 
 	/**
+	 * The same settings with other rules for failures.
+	 * @param otherOutage the circuit breaker
+	 * @param otherRetry the retries
+	 * @return the settings
+	 */
+	public QueueSettings with(OutageSettings otherOutage, Retry otherRetry) {
+		return new QueueSettings(this.id, this.group, this.inbox, this.ordering, this.workers, this.limits, this.delay,
+				this.priorities, this.timeout, otherOutage, otherRetry, this.commitInterval, this.deadLetters,
+				this.drainTimeout, this.lanes, this.origins);
+	}
+
+	/**
+	 * Puts the id of a queue into the name of a topic.
+	 * @param name the name, with <code>{id}</code>
+	 * @param id id of the queue
+	 * @return the name, with '_' for characters of the id that Kafka does not allow
+	 */
+	public static String topicName(String name, String id) {
+		return name.replace("{id}", id.replaceAll("[^a-zA-Z0-9._-]", "_"));
+	}
+
+	/**
 	 * Threads and slots.
 	 *
 	 * @param virtual whether to use virtual threads
@@ -95,8 +118,20 @@ public record QueueSettings(String id, @Nullable String group, @Nullable String 
 	 * @param backoff delay between attempts
 	 * @param sideTopic name of the topic for records that would block a partition, or
 	 * {@code null} to dead-letter them; {@code {topic}} is replaced by the source topic
+	 * @param formerTopics names of topics in which records may still wait, in the same
+	 * form
 	 */
-	public record Retry(FailureRule rule, Backoff backoff, @Nullable String sideTopic) {
+	public record Retry(FailureRule rule, Backoff backoff, @Nullable String sideTopic, List<String> formerTopics) {
+
+		/**
+		 * Creates settings that name no former topics.
+		 * @param rule decides which records are dead-lettered
+		 * @param backoff delay between attempts
+		 * @param sideTopic name of the side topic, or {@code null}
+		 */
+		public Retry(FailureRule rule, Backoff backoff, @Nullable String sideTopic) {
+			this(rule, backoff, sideTopic, List.of());
+		}
 
 	}
 

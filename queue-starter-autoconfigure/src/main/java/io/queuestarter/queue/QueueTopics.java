@@ -93,9 +93,11 @@ final class QueueTopics {
 					this.sideTopics.allFor(SOURCE))
 			.flatMap(Function.identity())
 			.map((topic) -> Pattern.quote(topic).replace(SOURCE, "\\E" + source + "\\Q"))
-			.collect(Collectors.joining("|"));
-		return written.isEmpty() ? topics
-				: Pattern.compile("(?=(?:" + topics + ")$)(?!(?:" + written + ")$).+", topics.flags());
+			.map((topic) -> topic + "|")
+			.collect(Collectors.joining());
+		// Also those of an earlier id, whose records must keep their origin.
+		String schedules = source + "-.+-retry" + SideTopics.SCHEDULED;
+		return Pattern.compile("(?=(?:" + topics + ")$)(?!(?:" + written + schedules + ")$).+", topics.flags());
 	}
 
 	/** Sets the topic pattern of the container, if it has one. */

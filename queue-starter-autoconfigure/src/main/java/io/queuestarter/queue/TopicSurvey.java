@@ -42,6 +42,8 @@ final class TopicSurvey {
 
 	private final QueueTopics topics;
 
+	private final FormerTopics former;
+
 	private final String group;
 
 	private final List<TargetTopic> targets;
@@ -52,9 +54,10 @@ final class TopicSurvey {
 
 	private final List<Trouble> troubles = new ArrayList<>();
 
-	TopicSurvey(KafkaCluster cluster, QueueTopics topics, String group) {
+	TopicSurvey(KafkaCluster cluster, QueueTopics topics, FormerTopics former, String group) {
 		this.cluster = cluster;
 		this.topics = topics;
+		this.former = former;
 		this.group = group;
 		this.targets = topics.targets();
 	}
@@ -71,7 +74,10 @@ final class TopicSurvey {
 			.states(Stream.concat(sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
 		this.targets.forEach(this::prepare);
 		this.targets.forEach(this::checkPermissions);
-		commitsOf(this.group, "no record is processed").map(Map::keySet).ifPresent(this::findWaitingRecords);
+		commitsOf(this.group, "no record is processed").ifPresent((commits) -> {
+			findWaitingRecords(commits.keySet());
+			this.troubles.addAll(this.former.look(commits, this.grants));
+		});
 		commitsOf(CommandStore.groupOf(this.group),
 				"operators cannot pause the queue or act on records, and a stored pause is not seen");
 		if (hasDeadLetters()) {

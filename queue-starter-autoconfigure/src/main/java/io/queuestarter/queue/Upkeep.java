@@ -34,6 +34,8 @@ final class Upkeep {
 
 	private final QueueTopics topics;
 
+	private final FormerTopics former;
+
 	/** Empty in a simulation. */
 	private final List<Runnable> chores;
 
@@ -46,6 +48,7 @@ final class Upkeep {
 	Upkeep(Queue queue, QueueTopics topics, QueueRuntime runtime) {
 		this.queue = queue;
 		this.topics = topics;
+		this.former = new FormerTopics(queue, topics, runtime.catalog());
 		this.chores = runtime.hasBroker()
 				? List.of(runtime.chores("commands").add(this::readCommands),
 						runtime.chores("pauses").add(this::endPauses), runtime.chores("survey").add(this::survey))
@@ -64,6 +67,7 @@ final class Upkeep {
 
 	private void wake(Consumer<Commands> first) {
 		if (!this.chores.isEmpty()) {
+			this.former.searchSoon();
 			first.accept(this.queue.commands());
 			this.chores.forEach(Runnable::run);
 		}
@@ -82,7 +86,7 @@ final class Upkeep {
 
 	private Duration survey() {
 		KafkaCluster cluster = this.queue.cluster();
-		TopicSurvey survey = new TopicSurvey(cluster, this.topics, this.queue.group());
+		TopicSurvey survey = new TopicSurvey(cluster, this.topics, this.former, this.queue.group());
 		try {
 			survey.run();
 		}
@@ -101,7 +105,9 @@ final class Upkeep {
 		this.hint = missing;
 		this.queue.troubles().report("survey", List.of());
 		this.queue.troubles().report("topics", found);
-		return found.isEmpty() ? SURVEY : SURVEY_SOON;
+		boolean isCalm = !this.former.isDraining()
+				&& found.stream().allMatch((trouble) -> trouble.kind() == Trouble.Kind.TOPIC_DRAINED);
+		return isCalm ? SURVEY : SURVEY_SOON;
 	}
 
 	/** One failure is normal: a broker may not know yet what another has described. */

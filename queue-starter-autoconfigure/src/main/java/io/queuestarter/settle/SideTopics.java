@@ -1,6 +1,7 @@
 package io.queuestarter.settle;
 
 import java.util.Collection;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,9 +25,12 @@ import io.queuestarter.delivery.Stage;
  */
 public final class SideTopics {
 
-	private static final String SOURCE = "{topic}";
+	/**
+	 * End of the name of each schedule topic.
+	 */
+	public static final String SCHEDULED = "-scheduled";
 
-	private static final String SCHEDULED = "-scheduled";
+	private static final String SOURCE = "{topic}";
 
 	private final @Nullable String name;
 
@@ -40,6 +44,9 @@ public final class SideTopics {
 
 	/** Topics that may not be read. A subscription to one would fail every poll. */
 	private final Set<String> denied = ConcurrentHashMap.newKeySet();
+
+	/** Topics that the queue wrote under other names or settings, and only reads now. */
+	private final Map<String, Stage> former = new ConcurrentHashMap<>();
 
 	private final AtomicInteger changes = new AtomicInteger();
 
@@ -108,6 +115,19 @@ public final class SideTopics {
 	}
 
 	/**
+	 * Sets the role of a topic that the queue no longer writes to.
+	 * @param topic its name
+	 * @param stage its role
+	 * @param isRead whether to subscribe to it
+	 */
+	public void former(String topic, Stage stage, boolean isRead) {
+		this.former.put(topic, stage);
+		if (isRead ? this.read.add(topic) : this.read.remove(topic)) {
+			this.changes.incrementAndGet();
+		}
+	}
+
+	/**
 	 * Whether a topic is known to hold records.
 	 * @param topic name of a side or schedule topic
 	 * @return {@code true} after {@link #read}
@@ -155,7 +175,8 @@ public final class SideTopics {
 			return new Stage(scheduled, Stage.Kind.SCHEDULED);
 		}
 		String aside = sourceOf(topic, "");
-		return (aside != null) ? new Stage(aside, Stage.Kind.SIDE) : Stage.source(topic);
+		return (aside != null) ? new Stage(aside, Stage.Kind.SIDE)
+				: this.former.getOrDefault(topic, Stage.source(topic));
 	}
 
 	private @Nullable String sourceOf(String topic, String end) {

@@ -1,0 +1,126 @@
+package io.queuestarter.queue;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.cluster.TopicState;
+import io.queuestarter.delivery.Stage;
+
+/**
+ * One search for {@link FormerTopics}. Names and commits suggest topics; their records
+ * decide. <em>Not thread-safe.</em>
+ */
+final class FormerTopicSearch {
+
+	/**
+	 * What follows the source's name in the default names of all versions, with any queue
+	 * id.
+	 */
+	private static final Pattern USUAL = Pattern.compile("-(.+)-(retry|retry-scheduled|retry-[0-9]+|park)");
+
+	private final Queue queue;
+
+	private final KafkaCluster cluster;
+
+	private final TopicCatalog catalog;
+
+	/** Topics in which the group has offsets. */
+	private final Set<String> committed;
+
+	/** Topics with a default or configured name. */
+	private final Set<String> named = new HashSet<>();
+
+	/**
+	 * Those of them that no current version writes for this queue id, with their source.
+	 */
+	private final Map<String, String> retired = new HashMap<>();
+
+	FormerTopicSearch(Queue queue, TopicCatalog catalog, Set<TopicPartition> committed) {
+		this.queue = queue;
+		this.cluster = queue.cluster();
+		this.catalog = catalog;
+		this.committed = committed.stream().map(TopicPartition::topic).collect(Collectors.toSet());
+	}
+
+	/** Topics that are worth a look. */
+	Set<String> candidates(Collection<String> sources) {
+		Set<String> candidates = new HashSet<>(this.committed);
+		NavigableSet<String> names = this.catalog.names(this.cluster);
+		for (String source : sources) {
+			for (String start : List.of(source + "-", source + ".", source + "_")) {
+				for (String name : names.subSet(start, start + Character.MAX_VALUE)) {
+					candidates.add(name);
+					note(source, name);
+				}
+			}
+			this.queue.settings()
+				.retry()
+				.formerTopics()
+				.forEach((name) -> this.retired.put(name.replace("{topic}", source), source));
+		}
+		this.named.addAll(this.retired.keySet());
+		candidates.addAll(this.named);
+		candidates.removeIf(this.catalog.usedBy(this.cluster, this.queue.group()));
+		if (!this.named.containsAll(candidates)) {
+			// Another listener of the group must keep its topic, whatever that holds.
+			this.cluster.groups()
+				.members(this.queue.group())
+				.stream()
+				.flatMap((member) -> member.assignment().topicPartitions().stream())
+				.map(TopicPartition::topic)
+				.filter((topic) -> !this.named.contains(topic))
+				.forEach(candidates::remove);
+		}
+		return candidates;
+	}
+
+	private void note(String source, String name) {
+		Matcher usual = USUAL.matcher(name.substring(source.length()));
+		if (usual.matches()) {
+			this.named.add(name);
+			if (usual.group(1).equals(QueueSettings.topicName("{id}", this.queue.id()))
+					&& usual.group(2).matches("retry-[0-9]+|park")) {
+				this.retired.put(name, source);
+			}
+		}
+	}
+
+	/** Whether a candidate is probably the queue's, although it cannot be read. */
+	boolean isLikely(String topic) {
+		return this.retired.containsKey(topic) || (this.named.contains(topic) && this.committed.contains(topic));
+	}
+
+	/** The role of a candidate, or nothing if it is not the queue's. Blocks. */
+	Optional<Stage> stageOf(TopicState topic) {
+		TopicSample sample = this.catalog.sample(this.cluster, topic).orElse(null);
+		if (sample == null) {
+			return Optional.ofNullable(this.retired.get(topic.name()))
+				.map((source) -> new Stage(source, Stage.Kind.SIDE));
+		}
+		boolean isNamed = this.named.contains(topic.name());
+		boolean isCommitted = this.committed.contains(topic.name());
+		if (!isNamed && !sample.isOnlyWaiting(isCommitted)) {
+			return Optional.empty();
+		}
+		// Groups may share a topic, and the sample may have missed this one's records.
+		return sample.copies()
+			.stream()
+			.filter((copy) -> this.queue.consumes(copy.source())
+					&& (copy.group().equals(this.queue.group()) || (isNamed && isCommitted)))
+			.map(TopicSample.Copy::stage)
+			.findAny();
+	}
+
+}

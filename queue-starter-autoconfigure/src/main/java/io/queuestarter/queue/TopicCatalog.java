@@ -1,0 +1,85 @@
+package io.queuestarter.queue;
+
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.cluster.TopicState;
+import io.queuestarter.deadletter.TargetTopic;
+
+/**
+ * What the queues of an instance know about other topics than their own. They share it,
+ * so that a hundred queues ask no more than one. <em>Thread-safe.</em>
+ */
+final class TopicCatalog {
+
+	private static final long LISTING_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+	private final List<Queue> queues = new CopyOnWriteArrayList<>();
+
+	private final Map<KafkaCluster, Listing> listings = new ConcurrentHashMap<>();
+
+	/** By the identity of the topic. Who writes a topic does not change. */
+	private final Map<String, TopicSample> samples = new ConcurrentHashMap<>();
+
+	void add(Queue queue) {
+		this.queues.add(queue);
+	}
+
+	/** Tells the sources and targets of this instance's queues in a group. */
+	Predicate<String> usedBy(KafkaCluster cluster, String group) {
+		List<Queue> own = this.queues.stream()
+			.filter((queue) -> queue.group().equals(group) && queue.cluster().address().equals(cluster.address()))
+			.toList();
+		Set<String> targets = own.stream()
+			.flatMap((queue) -> queue.targets().stream())
+			.map(TargetTopic::name)
+			.collect(Collectors.toSet());
+		return (topic) -> targets.contains(topic) || own.stream().anyMatch((queue) -> queue.consumes(topic));
+	}
+
+	/** Topics that the application may see. May block. */
+	NavigableSet<String> names(KafkaCluster cluster) {
+		Listing last = this.listings.get(cluster);
+		if (last == null || System.nanoTime() - last.nanos() > LISTING_NANOS) {
+			last = new Listing(new TreeSet<>(cluster.topics().names()), System.nanoTime());
+			this.listings.put(cluster, last);
+		}
+		return last.names();
+	}
+
+	/** Returns nothing if the topic is empty. May block. */
+	Optional<TopicSample> sample(KafkaCluster cluster, TopicState topic) {
+		TopicSample sample = this.samples.get(topic.identity());
+		List<TopicPartition> filled = (sample != null) ? List.of() : List.copyOf(ends(cluster, topic).keySet());
+		if (!filled.isEmpty()) {
+			sample = TopicSample.read(cluster, filled);
+			this.samples.put(topic.identity(), sample);
+		}
+		return Optional.ofNullable(sample);
+	}
+
+	/** End offsets of the partitions that hold records. Blocks. */
+	static Map<TopicPartition, Long> ends(KafkaCluster cluster, TopicState topic) {
+		Map<TopicPartition, Long> starts = cluster.topics().offsets(topic.partitions(), OffsetSpec.earliest());
+		Map<TopicPartition, Long> ends = cluster.topics().offsets(topic.partitions(), OffsetSpec.latest());
+		ends.entrySet().removeAll(starts.entrySet());
+		return ends;
+	}
+
+	private record Listing(NavigableSet<String> names, long nanos) {
+	}
+
+}
