@@ -25,8 +25,12 @@ public interface QueueContext {
 	 * <p>
 	 * Send it as the idempotency key of a request that must have its effect only once.
 	 * @return a UUID as text
+	 * @throws UnsupportedOperationException in your own implementation, unless it
+	 * overrides this method
 	 */
-	String id();
+	default String id() {
+		throw new UnsupportedOperationException(getClass().getName() + " does not implement QueueContext.id()");
+	}
 
 	/**
 	 * Number of this attempt. Attempts before a move to the side topic are included. The

@@ -72,14 +72,15 @@ class ArchitectureTests {
 		Map.entry("jobs", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "browse", "queue")),
 		Map.entry("observe", Set.of("", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue")),
 		Map.entry("actuate", Set.of("", "cluster", "context", "dispatch", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue", "observe")),
-		Map.entry("autoconfigure", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
-				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "push", "observe", "actuate")),
+		Map.entry("compat", Set.of("", "deadletter", "settle", "outage", "consumer", "queue", "listener")),
+			Map.entry("autoconfigure", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
+				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "push", "observe", "actuate", "compat")),
 		Map.entry("test", Set.of("", "cluster", "delivery", "handler", "inbox", "deadletter", "consumer", "queue", "listener"))
 	// @formatter:on
 	);
 
 	private static final String[] OUTER_PACKAGES = { ROOT + ".push..", ROOT + ".observe..", ROOT + ".actuate..",
-			ROOT + ".autoconfigure..", ROOT + ".test.." };
+			ROOT + ".autoconfigure..", ROOT + ".compat..", ROOT + ".test.." };
 
 	@ArchTest
 	static final ArchRule packagesUseOnlyWhatTheTableAllows = classes().should(useOnlyAllowedPackages());

@@ -187,11 +187,6 @@ class HandlerSignatureTests {
 	}
 
 	@Test
-	void payloadAfterTheContextFailsStartup() {
-		assertStartFails(ContextFirst.class, "ContextFirst.handle takes its payload after a QueueContext");
-	}
-
-	@Test
 	void recordThatFitsNoHandlerIsLoggedWithBothTypes() {
 		String topic = Broker.newTopic("signature-mismatch", 1);
 		Broker.send(topic, null, "{\"id\":7}");
@@ -351,14 +346,6 @@ class HandlerSignatureTests {
 				case "retry" -> context.retryAfter(Duration.ofMillis(5));
 				default -> throw new QueueRejectException("no such city");
 			}
-		}
-
-	}
-
-	static class ContextFirst {
-
-		@QueueListener(id = "context-first", topics = "${topic}", groupId = "signature-refused")
-		void handle(QueueContext context, Trip trip) {
 		}
 
 	}

@@ -39,11 +39,11 @@ final class ExceptionResolver {
 		List<String> names = this.lookup.find(key, QueueSettingsResolver.in(QueueProperties::retry, getter),
 				new Attribute<>(attribute, text, (list) -> List.of(list.split(",")), "a list of exceptions"),
 				List.of());
-		names.forEach((name) -> check(key, name));
-		return names;
+		return names.stream().map((name) -> binaryName(key, name)).toList();
 	}
 
-	private void check(String key, String name) {
+	/** A nested class may be written with a dot. */
+	private String binaryName(String key, String name) {
 		Class<?> type;
 		try {
 			type = ClassUtils.forName(name, this.classLoader);
@@ -53,6 +53,7 @@ final class ExceptionResolver {
 		}
 		this.lookup.require(Throwable.class.isAssignableFrom(type), key,
 				"a list of exception classes, but '" + name + "' is not a Throwable");
+		return type.getName();
 	}
 
 }

@@ -17,16 +17,21 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProp
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.Ordered;
+import org.springframework.core.convert.ConversionService;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
+import org.springframework.format.support.FormattingConversionService;
 import org.springframework.kafka.annotation.EnableKafka;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.QueueConfigurationException;
@@ -36,6 +41,10 @@ import io.queuestarter.browse.DeadLetterBrowser;
 import io.queuestarter.browse.LetterScanner;
 import io.queuestarter.cluster.Clusters;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.compat.DeprecatedAttributes;
+import io.queuestarter.compat.DeprecatedKeys;
+import io.queuestarter.compat.DeprecatedSettings;
+import io.queuestarter.compat.Deprecations;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.handler.AttemptObserver;
 import io.queuestarter.handler.JsonPayloads;
@@ -77,8 +86,20 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 	@ConditionalOnMissingBean
-	static QueueDefinitions queueDefinitions(ConfigurableListableBeanFactory beanFactory) {
-		return new QueueDefinitions(resolver(beanFactory));
+	static QueueDefinitions queueDefinitions(ConfigurableListableBeanFactory beanFactory, Deprecations deprecations) {
+		return new QueueDefinitions(resolver(beanFactory), new DeprecatedAttributes(deprecations)::laneOf);
+	}
+
+	@Bean
+	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+	static Deprecations queueDeprecations() {
+		return new Deprecations();
+	}
+
+	@Bean
+	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+	static DeprecatedKeys queueDeprecatedKeys(ConfigurableEnvironment environment, Deprecations deprecations) {
+		return new DeprecatedKeys(environment, deprecations);
 	}
 
 	@Bean
@@ -108,9 +129,12 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	QueueSettingsSource queueSettingsSource(KafkaQueueProperties properties, Environment environment,
-			ConfigurableListableBeanFactory beanFactory, ObjectProvider<ConnectionPool> pools) {
-		return new QueueSettingsResolver(properties, environment, resolver(beanFactory),
-				beanFactory.getBeanClassLoader(), pools.getIfAvailable(() -> () -> Integer.MAX_VALUE));
+			ConfigurableListableBeanFactory beanFactory, ObjectProvider<ConnectionPool> pools,
+			DeprecatedKeys deprecated) {
+		return new DeprecatedSettings(
+				new QueueSettingsResolver(properties, environment, resolver(beanFactory),
+						beanFactory.getBeanClassLoader(), pools.getIfAvailable(() -> () -> Integer.MAX_VALUE)),
+				deprecated);
 	}
 
 	@Bean
@@ -132,11 +156,12 @@ public final class KafkaQueueAutoConfiguration {
 			QueueDefinitions definitions, QueueSettingsSource settings, QueueRuntime runtime, Queues queues,
 			KafkaListenerAnnotationBeanPostProcessor<?, ?> listeners, ObjectProvider<RecordMessageConverter> converters,
 			ObjectProvider<JsonPayloads> json, KafkaQueueProperties properties,
-			ObjectProvider<AttemptObserver> observers, ObjectProvider<Inbox> inboxes, Environment environment) {
+			ObjectProvider<AttemptObserver> observers, ObjectProvider<Inbox> inboxes, Environment environment,
+			ListableBeanFactory beans) {
 		QueueListenerContainerFactory factory = new QueueListenerContainerFactory(unique(consumerFactories),
 				definitions, settings, runtime, queues, listeners.getMessageHandlerMethodFactory());
-		factory
-			.setRecordMessageConverter(converters.getIfUnique(() -> new OnDemandMessageConverter(json.getIfUnique())));
+		factory.setRecordMessageConverter(converters.getIfUnique(() -> new OnDemandMessageConverter(json.getIfUnique(),
+				SingletonSupplier.of(() -> converters(beans))::obtain)));
 		factory
 			.setIsolationLevel(QueueIsolation.of(unique(consumerFactories).getConfigurationProperties(), environment));
 		factory.setMdc(properties.mdc().enabled());
@@ -196,6 +221,13 @@ public final class KafkaQueueAutoConfiguration {
 	QueuePropertiesCheck queuePropertiesCheck(QueueDefinitions definitions, KafkaQueueProperties properties,
 			Environment environment, ListableBeanFactory beans) {
 		return new QueuePropertiesCheck(definitions, properties, environment, beans);
+	}
+
+	/** The application's own converters, which Spring Kafka applies to payloads. */
+	private static ConversionService converters(ListableBeanFactory beans) {
+		FormattingConversionService converters = new FormattingConversionService();
+		ApplicationConversionService.addBeans(converters, beans);
+		return converters;
 	}
 
 	private static ConsumerFactory<?, ?> unique(ObjectProvider<ConsumerFactory<?, ?>> factories) {

@@ -27,7 +27,7 @@ import io.queuestarter.observe.DoctorSettings;
  * @param doctor Health checks of queues.
  * @param dlq Access to dead letters, and limits for searching and merging them.
  * @param inbox Table of processed records, for queues with an inbox.
- * @param metrics Sampling of meters.
+ * @param metrics Sampling and names of meters.
  * @param mdc Logging context of handlers.
  * @param propagation Headers of records sent by handlers.
  */
@@ -190,11 +190,14 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled,
 	}
 
 	/**
-	 * Sampling of meters.
+	 * Sampling and names of meters.
 	 *
 	 * @param dlqDepthInterval Time between two counts of unresolved dead letters.
+	 * @param legacyNames Whether to also publish meters under their deprecated names,
+	 * such as 'kafka_queue_lag_records', and to use the deprecated tags 'parked' and
+	 * 'hol_cancel'.
 	 */
-	public record Metrics(@DefaultValue("30s") Duration dlqDepthInterval) {
+	public record Metrics(@DefaultValue("30s") Duration dlqDepthInterval, @DefaultValue("false") boolean legacyNames) {
 
 		Duration validDlqDepthInterval() {
 			require(!this.dlqDepthInterval.isNegative() && !this.dlqDepthInterval.isZero(),

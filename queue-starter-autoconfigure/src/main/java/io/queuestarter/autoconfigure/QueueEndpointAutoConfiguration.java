@@ -23,10 +23,12 @@ import io.queuestarter.actuate.QueueJobsEndpoint;
 import io.queuestarter.actuate.QueueUiEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.browse.DeadLetterBrowser;
+import io.queuestarter.compat.HealthDetails;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.Planner;
 import io.queuestarter.observe.DeadLetterWatch;
 import io.queuestarter.observe.Doctor;
+import io.queuestarter.observe.QueuesHealth;
 import io.queuestarter.queue.Queues;
 
 /**
@@ -94,6 +96,12 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnMissingBean
 	OperationGuard queueOperationGuard() {
 		return new OperationGuard();
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
+	HealthDetails queueHealthDetails(ObjectProvider<QueuesHealth> health) {
+		return new HealthDetails(() -> health.getObject().components());
 	}
 
 }

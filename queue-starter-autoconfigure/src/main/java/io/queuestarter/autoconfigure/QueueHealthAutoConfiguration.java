@@ -1,16 +1,22 @@
 package io.queuestarter.autoconfigure;
 
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.health.contributor.CompositeHealthContributor;
 import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthContributor;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
 
+import io.queuestarter.observe.QueueHealth;
 import io.queuestarter.observe.QueuesHealth;
 
 /**
@@ -29,10 +35,36 @@ public final class QueueHealthAutoConfiguration {
 	QueueHealthAutoConfiguration() {
 	}
 
-	@Bean
-	@ConditionalOnMissingBean(name = "queuesHealthIndicator")
-	HealthIndicator queuesHealthIndicator(QueuesHealth queues) {
-		return () -> Health.status(queues.status()).withDetails(queues.byQueue()).build();
+	@Bean({ "queuesHealthIndicator", "queuesHealthContributor" })
+	@ConditionalOnMissingBean(name = { "queuesHealthIndicator", "queuesHealthContributor" })
+	CompositeHealthContributor queuesHealthIndicator(QueuesHealth queues) {
+		return new Components(queues);
+	}
+
+	/** Queues are added after this bean is created. */
+	private record Components(QueuesHealth queues) implements CompositeHealthContributor {
+
+		@Override
+		public @Nullable HealthContributor getContributor(String name) {
+			return current().getContributor(name);
+		}
+
+		@Override
+		public Stream<Entry> stream() {
+			return current().stream();
+		}
+
+		private CompositeHealthContributor current() {
+			return CompositeHealthContributor.fromMap(this.queues.components(), this::indicator);
+		}
+
+		private HealthIndicator indicator(String id) {
+			return () -> {
+				QueueHealth health = this.queues.of(id);
+				return Health.status(health.status()).withDetails(health.details()).build();
+			};
+		}
+
 	}
 
 }

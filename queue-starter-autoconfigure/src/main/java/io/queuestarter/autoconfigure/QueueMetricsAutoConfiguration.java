@@ -1,14 +1,18 @@
 package io.queuestarter.autoconfigure;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.config.MeterFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
 
+import io.queuestarter.compat.DeprecatedMeters;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.observe.DeadLetterWatch;
 import io.queuestarter.observe.Doctor;
@@ -30,9 +34,22 @@ public final class QueueMetricsAutoConfiguration {
 	}
 
 	@Bean
+	@Order(0)
 	@ConditionalOnMissingBean
 	QueueMeters queueMeters(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs) {
 		return new QueueMeters(queues, doctor, deadLetters, jobs);
+	}
+
+	@Bean
+	@Order(1)
+	DeprecatedMeters queueDeprecatedMeters(Queues queues, KafkaQueueProperties properties) {
+		return new DeprecatedMeters(queues, properties.metrics().legacyNames());
+	}
+
+	@Bean
+	@ConditionalOnBooleanProperty("kafka-queue.metrics.legacy-names")
+	MeterFilter queueDeprecatedTags() {
+		return DeprecatedMeters.oldTags();
 	}
 
 }

@@ -298,7 +298,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		if (name.equalsIgnoreCase("none")) {
 			return null;
 		}
-		String resolved = name.replace("{id}", id.replaceAll("[^a-zA-Z0-9._-]", "_"));
+		String resolved = QueueSettings.topicName(name, id);
 		lookup.require(
 				resolved.replace("{topic}", "t").matches("[a-zA-Z0-9._-]+") && resolved.contains("{topic}")
 						&& !resolved.equals("{topic}"),

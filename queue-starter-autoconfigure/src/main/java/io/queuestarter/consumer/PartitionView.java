@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * work; otherwise the time of the snapshot
  * @param next offset after the last record in the ledger
  * @param log last known start and end of the log
- * @param fill fill level of the window, from 0 to 1
+ * @param window number of records that can be tracked
  * @param tracked number of records tracked from the watermark on
  * @param settled number of tracked records that are settled
  * @param outstanding number of tracked records that are not settled
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param delayedUntil when the next record may run, or {@code null} if it need not wait
  */
 public record PartitionView(TopicPartition partition, boolean scheduled, boolean paused, Commit commit, long watermark,
-		Instant unmovedSince, long next, LogBounds log, double fill, int tracked, int settled, int outstanding,
+		Instant unmovedSince, long next, LogBounds log, int window, int tracked, int settled, int outstanding,
 		List<Integer> outstandingByLane, @Nullable OpenRecord head, @Nullable Instant waitsSince,
 		@Nullable Instant delayedUntil) {
 
@@ -48,6 +48,14 @@ public record PartitionView(TopicPartition partition, boolean scheduled, boolean
 	 */
 	public long end() {
 		return this.log.end();
+	}
+
+	/**
+	 * Fill level of the window.
+	 * @return a number from 0 to 1
+	 */
+	public double fill() {
+		return (double) this.tracked / this.window;
 	}
 
 	/**
@@ -88,10 +96,11 @@ public record PartitionView(TopicPartition partition, boolean scheduled, boolean
 	 *
 	 * @param offset last committed offset, or -1 if unknown
 	 * @param metadataLength length of the commit metadata, in characters
+	 * @param truncated whether the metadata had no room for all settled offsets
 	 * @param failingSince time of the first failed commit since the last success, or
 	 * {@code null} if the last commit succeeded
 	 */
-	public record Commit(long offset, int metadataLength, @Nullable Instant failingSince) {
+	public record Commit(long offset, int metadataLength, boolean truncated, @Nullable Instant failingSince) {
 
 	}
 

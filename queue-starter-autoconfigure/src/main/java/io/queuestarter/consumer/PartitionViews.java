@@ -98,13 +98,13 @@ final class PartitionViews {
 		long next = (ledger.watermark() >= 0) ? ledger.watermark() : position(partition.id());
 		long delay = partition.nanosUntilDue(this.time);
 		boolean isBehind = ledger.tracked() > 0 || (log.end() > next && delay == 0);
-		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(),
+		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), assignment.isTruncated(),
 				this.commits.failingSince());
 		return new PartitionView(partition.id(), assignment.stage().kind() == Stage.Kind.SCHEDULED,
 				this.intake.isPaused(partition), commit, ledger.watermark(),
-				partition.standsSince(isBehind, this.time.now()), ledger.next(), log,
-				(double) ledger.tracked() / assignment.window(), ledger.tracked(), ledger.settled(),
-				assignment.outstanding(), outstandingByLane(assignment), headOf(assignment),
+				partition.standsSince(isBehind, this.time.now()), ledger.next(), log, assignment.window(),
+				ledger.tracked(), ledger.settled(), assignment.outstanding(), outstandingByLane(assignment),
+				headOf(assignment),
 				assignment.queues().isPaused() ? null : waitsSince(partition, isBehind && delay == 0),
 				delayedUntil(partition, delay));
 	}

@@ -5,12 +5,16 @@ import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.convert.ConversionService;
+import org.springframework.core.convert.support.GenericConversionService;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.kafka.support.KafkaNull;
 import org.springframework.kafka.support.KafkaUtils;
@@ -41,12 +45,24 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter {
 
 	private final @Nullable JsonPayloads json;
 
+	private final Supplier<ConversionService> converters;
+
 	/**
 	 * Creates a converter.
 	 * @param json reads JSON; {@code null} if the application has no JSON mapper
 	 */
 	public OnDemandMessageConverter(@Nullable JsonPayloads json) {
+		this(json, GenericConversionService::new);
+	}
+
+	/**
+	 * Creates a converter that leaves values to other converters if they are not JSON.
+	 * @param json reads JSON, or {@code null}
+	 * @param converters the application's converters
+	 */
+	public OnDemandMessageConverter(@Nullable JsonPayloads json, Supplier<ConversionService> converters) {
 		this.json = json;
+		this.converters = converters;
 	}
 
 	@Override
@@ -95,6 +111,10 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter {
 			return (payload != null) ? payload : KafkaNull.INSTANCE;
 		}
 		catch (Exception ex) {
+			if (value != null
+					&& this.converters.get().canConvert(value.getClass(), ResolvableType.forType(type).toClass())) {
+				return value;
+			}
 			throw new ConversionException("The value is not valid JSON for " + type.getTypeName(), record, ex);
 		}
 	}

@@ -8,12 +8,15 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.BeanUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.kafka.annotation.DltHandler;
 import org.springframework.kafka.annotation.KafkaListener;
@@ -21,7 +24,6 @@ import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProce
 import org.springframework.kafka.annotation.RetryableTopic;
 import org.springframework.kafka.listener.ConsumerSeekAware;
 import org.springframework.kafka.support.KafkaHeaders;
-import org.springframework.messaging.MessageHeaders;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.SendTo;
 import org.springframework.messaging.handler.annotation.ValueConstants;
@@ -40,17 +42,23 @@ import io.queuestarter.handler.AnsweringHandlerMethodFactory;
  */
 public final class QueueDefinitions implements AnnotationEnhancer {
 
+	private static final Logger LOGGER = LoggerFactory.getLogger(QueueDefinitions.class);
+
 	private final Map<String, QueueDefinition> definitions = new ConcurrentHashMap<>();
 
 	private final Map<String, LaneHandler> laneHandlers = new ConcurrentHashMap<>();
 
 	private final UnaryOperator<String> resolver;
 
+	private final Function<Method, Optional<QueueLaneListener>> otherLanes;
+
 	/**
 	 * Creates an empty collection.
 	 * @param resolver resolves placeholders and expressions
+	 * @param otherLanes finds the lane of a method that names it in another way
 	 */
-	public QueueDefinitions(UnaryOperator<String> resolver) {
+	public QueueDefinitions(UnaryOperator<String> resolver, Function<Method, Optional<QueueLaneListener>> otherLanes) {
+		this.otherLanes = otherLanes;
 		this.resolver = resolver;
 	}
 
@@ -63,6 +71,11 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		}
 		QueueListener annotation = AnnotatedElementUtils.findMergedAnnotation(element, QueueListener.class);
 		if (annotation == null || !(element instanceof Method method)) {
+			return attributes;
+		}
+		Optional<QueueLaneListener> other = this.otherLanes.apply(method);
+		if (other.isPresent()) {
+			attributes.put("id", addLaneHandler(other.get(), method));
 			return attributes;
 		}
 		String id = idOf(annotation, method);
@@ -116,7 +129,7 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 			throw new QueueConfigurationException(name + " has @QueueListener and @RetryableTopic.",
 					"Remove @RetryableTopic and use 'maxAttempts' and 'dlq' of @QueueListener.");
 		}
-		refuseUnsupported(name, method);
+		reportUnsupported(name, method);
 		if (!takesBatch && Arrays.stream(method.getParameterTypes()).anyMatch(QueueDefinitions::isMany)) {
 			throw new QueueConfigurationException("Queue method " + name + " takes a batch that is not a List.",
 					"Take a List of payloads, Messages or ConsumerRecords, or a single record.");
@@ -127,7 +140,6 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 							+ " takes a List and a QueueContext, which is only available for single records.",
 					"Remove the QueueContext. Throw a QueueBatchException to fail, reject or retry individual records.");
 		}
-		refusePayloadBehindContext(name, method);
 		if (takesBatch) {
 			Arrays.stream(method.getParameters()).forEach((parameter) -> checkHeader(name, parameter));
 		}
@@ -147,16 +159,19 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 	}
 
 	/**
-	 * Refuses what Spring Kafka would do for a {@code @KafkaListener} method only. Other
+	 * Reports what Spring Kafka would do for a {@code @KafkaListener} method only. Other
 	 * methods of the class may need the interface or the {@code @DltHandler}.
 	 */
-	private static void refuseUnsupported(String name, Method method) {
+	private static void reportUnsupported(String name, Method method) {
 		Class<?> type = method.getDeclaringClass();
 		if (AnnotatedElementUtils.hasAnnotation(method, SendTo.class)
 				|| AnnotatedElementUtils.hasAnnotation(type, SendTo.class)) {
-			throw new QueueConfigurationException(
-					"Queue method " + name + " has @SendTo, but queues do not send what a method returns.",
-					"Remove it, and send the result with a KafkaTemplate.");
+			if (method.getReturnType() != void.class) {
+				throw new QueueConfigurationException(
+						"Queue method " + name + " has @SendTo, but queues do not send what a method returns.",
+						"Remove it, and send the result with a KafkaTemplate.");
+			}
+			LOGGER.warn("Queue method {} has @SendTo, which queues ignore. Remove it.", name);
 		}
 		List<Method> methods = List.of(type.getDeclaredMethods());
 		// Our annotations contain @KafkaListener.
@@ -167,15 +182,15 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 			return;
 		}
 		if (ConsumerSeekAware.class.isAssignableFrom(type)) {
-			throw new QueueConfigurationException(
-					"The class of queue method " + name + " is a ConsumerSeekAware, but queues do not seek.",
-					"Remove the interface. To process records again, merge their dead letters, or stop the queue and reset the "
-							+ "group's offsets with kafka-consumer-groups.sh.");
+			LOGGER.warn("The class of queue method {} is a ConsumerSeekAware, but queues do not seek. Remove the "
+					+ "interface. To process records again, merge their dead letters, or stop the queue and reset "
+					+ "the group's offsets with kafka-consumer-groups.sh.", name);
 		}
 		if (methods.stream().anyMatch((other) -> AnnotatedElementUtils.hasAnnotation(other, DltHandler.class))) {
-			throw new QueueConfigurationException(
-					"The class of queue method " + name + " has a @DltHandler, which queues do not call.",
-					"Remove it. To process dead letters, add a @KafkaListener for the dead-letter topic.");
+			LOGGER.warn(
+					"The class of queue method {} has a @DltHandler, which queues do not call. "
+							+ "Remove it. To process dead letters, add a @KafkaListener for the dead-letter topic.",
+					name);
 		}
 	}
 
@@ -189,26 +204,6 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 							+ "', which is only available for single records.",
 					"Take a List of Messages or ConsumerRecords, which include their headers.");
 		}
-	}
-
-	/**
-	 * Spring Kafka takes the first parameter for the payload and converts to its type.
-	 */
-	private static void refusePayloadBehindContext(String name, Method method) {
-		Class<?>[] types = method.getParameterTypes();
-		if (types.length > 1 && (types[0] == QueueContext.class || types[0] == MessageHeaders.class)
-				&& Arrays.stream(method.getParameters()).skip(1).anyMatch(QueueDefinitions::isObject)) {
-			throw new QueueConfigurationException(
-					"Queue method " + name + " takes its payload after a " + types[0].getSimpleName() + ".",
-					"Make the payload the first parameter.");
-		}
-	}
-
-	private static boolean isObject(Parameter parameter) {
-		Class<?> type = parameter.getType();
-		return parameter.getAnnotations().length == 0 && !BeanUtils.isSimpleValueType(type)
-				&& !type.getName().startsWith("org.") && !type.getName().startsWith("kotlin.")
-				&& type != QueueContext.class && type != byte[].class;
 	}
 
 	private static boolean isMany(Class<?> type) {

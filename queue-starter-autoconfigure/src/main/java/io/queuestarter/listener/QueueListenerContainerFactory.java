@@ -1,5 +1,6 @@
 package io.queuestarter.listener;
 
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Collection;
 import java.util.HashMap;
@@ -64,6 +65,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	private final MessageHandlerMethodFactory handlerMethods;
 
+	private RecordMessageConverter converter = new OnDemandMessageConverter(null);
+
 	private boolean mdc = true;
 
 	private String isolationLevel = IsolationLevel.READ_COMMITTED.toString();
@@ -101,12 +104,12 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		this.runtime = runtime;
 		this.queues = queues;
 		this.handlerMethods = handlerMethods;
-		setRecordMessageConverter(new OnDemandMessageConverter(null));
+		setRecordMessageConverter(this.converter);
 	}
 
 	@Override
 	public void setRecordMessageConverter(RecordMessageConverter recordMessageConverter) {
-		super.setRecordMessageConverter(recordMessageConverter);
+		this.converter = recordMessageConverter;
 		setBatchMessageConverter(new StrictBatchConverter(recordMessageConverter));
 	}
 
@@ -169,8 +172,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		checks.sharing(queue, this.queues.all());
 		methodEndpoint.setGroupId(group);
 		methodEndpoint.setBatchListener(queueSettings.workers().batch() != null);
-		methodEndpoint.setAckDiscarded(true);
-		methodEndpoint.setMessageHandlerMethodFactory(new AnsweringHandlerMethodFactory(this.handlerMethods));
+		prepare(methodEndpoint, definition.method());
 		this.current = queue;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
@@ -189,8 +191,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		refuseLate(handler);
 		endpoint.setGroupId(handler.id());
 		endpoint.setBatchListener(QueueDefinition.takesBatch(handler.method()));
-		endpoint.setAckDiscarded(true);
-		endpoint.setMessageHandlerMethodFactory(new AnsweringHandlerMethodFactory(this.handlerMethods));
+		prepare(endpoint, handler.method());
 		this.currentLane = handler;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
@@ -213,6 +214,12 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 							+ "', which already started without it and processes these records itself.",
 					"Register its bean before the application starts.");
 		}
+	}
+
+	private void prepare(MethodKafkaListenerEndpoint<?, ?> endpoint, Method method) {
+		endpoint.setAckDiscarded(true);
+		endpoint.setMessageHandlerMethodFactory(new AnsweringHandlerMethodFactory(this.handlerMethods));
+		super.setRecordMessageConverter(LaterPayloadConverter.of(this.converter, method));
 	}
 
 	/**

@@ -32,11 +32,23 @@ public final class QueuesHealth {
 	}
 
 	/**
-	 * Overall status.
-	 * @return {@code DOWN} if any queue is down, else {@code UP}
+	 * Names of the queues in the path of the health endpoint, where a slash separates
+	 * components.
+	 * @return the id for each name
 	 */
-	public String status() {
-		return this.queues.all().stream().anyMatch(QueuesHealth::isDown) ? QueueHealth.DOWN : QueueHealth.UP;
+	public Map<String, String> components() {
+		Map<String, String> ids = new TreeMap<>();
+		this.queues.all().forEach((queue) -> ids.put(queue.id().replace('/', '_'), queue.id()));
+		return ids;
+	}
+
+	/**
+	 * Health of one queue.
+	 * @param id id of an existing queue
+	 * @return its health
+	 */
+	public QueueHealth of(String id) {
+		return health(this.queues.find(id).orElseThrow());
 	}
 
 	private static boolean isDown(Queue queue) {

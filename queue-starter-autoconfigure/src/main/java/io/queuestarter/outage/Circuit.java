@@ -258,7 +258,7 @@ public final class Circuit {
 	 */
 	public CircuitState state() {
 		isPaused();
-		return this.seen.state;
+		return this.seen.state.in(this.breaker.getState().name());
 	}
 
 	/** Last known state, its start, and the total duration of earlier pauses. */

@@ -107,6 +107,12 @@ public final class Circuits {
 
 	private Circuit create(@Nullable String key) {
 		String name = (key != null) ? this.settings.name() + "." + key : this.settings.name();
+		if (!this.settings.pauses()) {
+			// Not from the registry, where the application may use the same name.
+			CircuitBreaker disabled = CircuitBreaker.of(name, DEFAULT);
+			disabled.transitionToDisabledState();
+			return new Circuit(disabled, this.nanoTime, this.pauses, this.outcomeFaults);
+		}
 		CircuitBreaker breaker = this.registry.find(name).orElseGet(() -> {
 			this.created.add(name);
 			return this.registry.circuitBreaker(name, config());

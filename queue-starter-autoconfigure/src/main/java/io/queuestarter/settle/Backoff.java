@@ -2,6 +2,7 @@ package io.queuestarter.settle;
 
 import java.time.Duration;
 import java.util.function.DoubleSupplier;
+import java.util.function.IntFunction;
 
 /**
  * Exponential backoff with full jitter. The delay before attempt {@code n + 1} is random,
@@ -12,13 +13,8 @@ import java.util.function.DoubleSupplier;
  */
 public final class Backoff {
 
-	private final double initialNanos;
-
-	private final double multiplier;
-
-	private final double maxNanos;
-
-	private final DoubleSupplier random;
+	/** By the number of failed attempts. */
+	private final IntFunction<Duration> delays;
 
 	/**
 	 * Creates a backoff.
@@ -28,10 +24,17 @@ public final class Backoff {
 	 * @param random random numbers, uniform from 0 to 1
 	 */
 	public Backoff(Duration initial, double multiplier, Duration max, DoubleSupplier random) {
-		this.initialNanos = initial.toNanos();
-		this.multiplier = multiplier;
-		this.maxNanos = max.toNanos();
-		this.random = random;
+		this((failed) -> Duration
+			.ofNanos((long) (Math.min((double) max.toNanos(), initial.toNanos() * Math.pow(multiplier, failed - 1))
+					* random.getAsDouble())));
+	}
+
+	/**
+	 * Creates a back-off with other delays.
+	 * @param delays the delay after a number of failed attempts
+	 */
+	public Backoff(IntFunction<Duration> delays) {
+		this.delays = delays;
 	}
 
 	/**
@@ -40,8 +43,7 @@ public final class Backoff {
 	 * @return the delay, zero or more
 	 */
 	public Duration after(int failedAttempts) {
-		double ceiling = Math.min(this.maxNanos, this.initialNanos * Math.pow(this.multiplier, failedAttempts - 1));
-		return Duration.ofNanos((long) (ceiling * this.random.getAsDouble()));
+		return this.delays.apply(failedAttempts);
 	}
 
 }

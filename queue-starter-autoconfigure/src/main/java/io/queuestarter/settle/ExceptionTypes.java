@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
@@ -74,6 +75,11 @@ public final class ExceptionTypes {
 
 	private final Map<String, DeadLetterReason> types = new HashMap<>();
 
+	private final Set<String> dlqFor;
+
+	/** If there are any, no other exception of a handler is retried. */
+	private final Set<String> retryFor;
+
 	/**
 	 * Creates a table.
 	 * @param outageFor names of additional types that mean an outage
@@ -85,6 +91,47 @@ public final class ExceptionTypes {
 		AT_FAULT.forEach((type) -> this.types.put(type, DeadLetterReason.NOT_RETRYABLE));
 		outageFor.forEach((type) -> this.types.put(type, DeadLetterReason.OUTAGE));
 		dlqFor.forEach((type) -> this.types.put(type, DeadLetterReason.NOT_RETRYABLE));
+		this.dlqFor = Set.copyOf(dlqFor);
+		this.retryFor = Set.of();
+	}
+
+	private ExceptionTypes(ExceptionTypes table, Set<String> retryFor) {
+		this.types.putAll(table.types);
+		this.dlqFor = table.dlqFor;
+		this.retryFor = retryFor;
+	}
+
+	/**
+	 * Limits retries to some types.
+	 * @param retried names of the types; none for no limit
+	 * @return the new table
+	 */
+	public ExceptionTypes retryingOnly(Collection<String> retried) {
+		return new ExceptionTypes(this, Set.copyOf(retried));
+	}
+
+	/** The reason for an exception of a handler, after the limit on retried types. */
+	DeadLetterReason limited(DeadLetterReason reason, Throwable error) {
+		if (this.retryFor.isEmpty()) {
+			return reason;
+		}
+		if (distance(error, this.retryFor) >= distance(error, this.dlqFor)) {
+			return DeadLetterReason.NOT_RETRYABLE;
+		}
+		return (reason == DeadLetterReason.NOT_RETRYABLE) ? DeadLetterReason.RETRIES_EXHAUSTED : reason;
+	}
+
+	/** Steps from the exception or one of its causes up to the closest of some types. */
+	private static int distance(Throwable error, Set<String> types) {
+		int least = Integer.MAX_VALUE;
+		for (Throwable current : Failures.chain(error)) {
+			int steps = 0;
+			for (Class<?> type = current.getClass(); type != null && steps < least; type = type.getSuperclass()) {
+				least = types.contains(type.getName()) ? steps : least;
+				steps++;
+			}
+		}
+		return least;
 	}
 
 	private static Pattern grpc() {

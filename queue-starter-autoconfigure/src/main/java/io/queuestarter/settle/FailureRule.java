@@ -34,7 +34,8 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 			// The schema registry may be down.
 			return (byType == DeadLetterReason.OUTAGE) ? byType : DeadLetterReason.UNDECODABLE;
 		}
-		return (!isCalled && Failures.isUnprocessable(error)) ? DeadLetterReason.UNPROCESSABLE : byType;
+		return (!isCalled && Failures.isUnprocessable(error)) ? DeadLetterReason.UNPROCESSABLE
+				: this.exceptions.limited(byType, error);
 	}
 
 	/**

@@ -26,6 +26,16 @@ class PlanIdTests {
 	}
 
 	@Test
+	void planOfFormatVersion2IsRead() {
+		PlanId released = new PlanId("billing", Instant.ofEpochMilli(4711), Map.of("action", "merge"),
+				new PlanEnds(Map.of(new TopicPartition("trips-dlq", 3), 88L), Map.of("trips-dlq", new Uuid(1, 2))));
+
+		assertThat(
+				PlanId.parse("eJxjYGBgT8rMycnMS2cAAyEQzQjEbInJJZn5eUAWa25qUXoqVJizpCizoFg3JacQoh4sCAJM2BQwQyUjAH3mD64"))
+			.isEqualTo(released);
+	}
+
+	@Test
 	void incompletePlanIsNone() {
 		String text = this.plan.text();
 

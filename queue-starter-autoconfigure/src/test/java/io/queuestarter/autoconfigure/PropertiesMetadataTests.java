@@ -98,7 +98,7 @@ class PropertiesMetadataTests {
 
 	private static String table() throws IOException {
 		return list("properties").stream()
-			.filter((property) -> nameOf(property).startsWith("kafka-queue."))
+			.filter((property) -> nameOf(property).startsWith("kafka-queue.") && !property.containsKey("deprecation"))
 			.map((property) -> "| `%s` | %s | %s |%n".formatted(nameOf(property).replace(OF_QUEUE, ""),
 					(property.get("defaultValue") != null) ? "`" + property.get("defaultValue") + "`" : "",
 					property.get("description")))

@@ -619,12 +619,23 @@ class QueueConfigurationTests {
 	}
 
 	@Test
-	void whatOnlyPlainListenersDoIsRefused() {
-		Map.of(Replying.class, "Replying.handle has @SendTo", Seeking.class,
+	void whatOnlyPlainListenersDoIsReported() {
+		Map.of(Silent.class, "Silent.handle has @SendTo", Seeking.class,
 				"Seeking.handle is a ConsumerSeekAware, but queues do not seek", Recovering.class,
 				"Recovering.handle has a @DltHandler, which queues do not call")
-			.forEach((bean, problem) -> this.runner.withBean(bean)
-				.run((context) -> refused(context.getStartupFailure()).hasMessageContaining(problem)));
+			.forEach((bean, problem) -> {
+				try (LogLines lines = LogLines.of("io.queuestarter", Level.WARN)) {
+					this.runner.withBean(bean).run((context) -> assertThat(context).hasNotFailed());
+
+					assertThat(lines.texts(Level.WARN)).filteredOn((line) -> line.contains(problem)).hasSize(1);
+				}
+			});
+	}
+
+	@Test
+	void replyThatWouldBeLostIsRefused() {
+		this.runner.withBean(Replying.class)
+			.run((context) -> refused(context.getStartupFailure()).hasMessageContaining("Replying.handle has @SendTo"));
 	}
 
 	@Test
@@ -876,6 +887,15 @@ class QueueConfigurationTests {
 		@SendTo("receipts")
 		String handle(String value) {
 			return value;
+		}
+
+	}
+
+	static class Silent {
+
+		@QueueListener(topics = "trips", groupId = "g", autoStartup = "false")
+		@SendTo("receipts")
+		void handle(String value) {
 		}
 
 	}

@@ -28,6 +28,18 @@ class IdentityRuleTests {
 			.isEqualTo(BILLING.of(original, SOURCE));
 	}
 
+	/** Inboxes and other services store them. */
+	@Test
+	void identitiesAreThoseOfFormatVersion2() {
+		ConsumerRecord<byte[], byte[]> record = record(1042, 5, "card-7", null, null);
+		record.headers().add("payment", Broker.bytes("4711"));
+
+		assertThat(Stream.of("record", "key", "header:payment"))
+			.map((part) -> new IdentityRule("billing", part).of(record, SOURCE))
+			.containsExactly("66bec8d9-76a7-832a-aa7c-c73376a519ac", "eb1ade93-0f85-8324-8eeb-fce22e5a5e36",
+					"d79bc11e-e26d-81c4-8bc6-3afcd4a663b1");
+	}
+
 	@Test
 	void forgedOriginTakesNobodysIdentity() {
 		ConsumerRecord<byte[], byte[]> victim = record(1042, 5, "card-7", "trip", null);

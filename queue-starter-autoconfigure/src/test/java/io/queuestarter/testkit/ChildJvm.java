@@ -39,7 +39,7 @@ public final class ChildJvm implements AutoCloseable {
 	}
 
 	/** The same with another class path. */
-	static ChildJvm start(String classPath, Class<?> main, Path output, List<String> arguments) {
+	public static ChildJvm start(String classPath, Class<?> main, Path output, List<String> arguments) {
 		List<String> command = new ArrayList<>();
 		command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
 		command.addAll(
@@ -62,7 +62,7 @@ public final class ChildJvm implements AutoCloseable {
 	 * Called first by main classes: ends this JVM when the one that started it is gone,
 	 * even if that was killed.
 	 */
-	static void endWithParent() {
+	public static void endWithParent() {
 		Thread watch = new Thread(() -> {
 			try {
 				while (System.in.read() >= 0) {

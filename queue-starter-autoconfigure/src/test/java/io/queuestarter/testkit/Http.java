@@ -34,7 +34,11 @@ public final class Http {
 
 	/** Talks to the actuator of an application. */
 	public static Http actuator(QueueApp app) {
-		String port = Objects.requireNonNull(app.context().getEnvironment().getProperty("local.server.port"));
+		return actuator(Objects.requireNonNull(app.context().getEnvironment().getProperty("local.server.port")));
+	}
+
+	/** The same for another process. */
+	public static Http actuator(String port) {
 		return new Http("http://localhost:" + port + "/actuator/", null);
 	}
 
