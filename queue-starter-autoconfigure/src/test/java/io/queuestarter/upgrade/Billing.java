@@ -15,6 +15,8 @@ import org.springframework.util.ClassUtils;
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
+import io.queuestarter.observe.Doctor;
+import io.queuestarter.queue.Queues;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Http;
@@ -73,6 +75,22 @@ class Billing {
 			.flatMap((app) -> app.bean(Billing.class).processed.stream())
 			.map(Map.Entry::getKey)
 			.toList();
+	}
+
+	/** Current findings, each with its kind in front. */
+	static List<String> findings(QueueApp app) {
+		return app.bean(Queues.class)
+			.all()
+			.stream()
+			.flatMap((queue) -> app.bean(Doctor.class).findings(queue).stream())
+			.map((finding) -> finding.kind() + " " + finding)
+			.toList();
+	}
+
+	static void awaitFinding(QueueApp app, String... texts) {
+		RigService.patiently()
+			.untilAsserted(
+					() -> assertThat(findings(app)).anySatisfy((finding) -> assertThat(finding).contains(texts)));
 	}
 
 	/** Sends the values {@code prefix-0}, {@code prefix-1} and so on to partition 0. */

@@ -3,10 +3,17 @@ package io.queuestarter.upgrade;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+
+import javax.tools.ToolProvider;
+
+import org.junit.jupiter.api.Assumptions;
+
+import io.queuestarter.QueueListener;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -50,6 +57,38 @@ record Release(String name) {
 	/** Source topic and group of its samples. */
 	String topic() {
 		return "trips." + this.name;
+	}
+
+	/**
+	 * Compiles it from the git history, and returns the class path of the tests with it
+	 * instead of this version.
+	 */
+	String build(Path folder) throws IOException, InterruptedException, URISyntaxException {
+		String archive = folder.resolve("main.tar").toString();
+		Assumptions.assumeTrue(run("git", "cat-file", "-e", this.name) == 0, "The git history lacks " + this.name);
+		assertThat(
+				run("git", "-C", "..", "archive", "-o", archive, this.name + ":queue-starter-autoconfigure/src/main"))
+			.isZero();
+		assertThat(run("tar", "-xf", archive, "-C", folder.toString())).isZero();
+		String classes = folder.resolve("resources").toString();
+		String current = Path.of(QueueListener.class.getProtectionDomain().getCodeSource().getLocation().toURI())
+			.toString();
+		String path = System.getProperty("java.class.path").replace(current, classes);
+		assertThat(path).contains(classes);
+		try (Stream<Path> files = Files.walk(folder)) {
+			String[] arguments = Stream
+				.concat(Stream.of("-proc:none", "-parameters", "-nowarn", "-cp", path, "-d", classes),
+						files.map(Path::toString).filter((file) -> file.endsWith(".java")))
+				.toArray(String[]::new);
+			assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
+		}
+		return path;
+	}
+
+	private static int run(String... command) throws IOException, InterruptedException {
+		Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+		process.getInputStream().transferTo(System.out);
+		return process.waitFor();
 	}
 
 }

@@ -1,0 +1,74 @@
+package io.queuestarter.upgrade;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Programs, scripts and dashboards that were written for a release keep working.
+ */
+class ReleasedApiTests {
+
+	private static final String RELEASES = "io.queuestarter.upgrade.Release#all";
+
+	private static Set<String> current;
+
+	private static Set<String> withLegacyNames;
+
+	@BeforeAll
+	static void readCurrentApi() throws IOException {
+		current = CompiledApi.lines();
+		current.addAll(RunningApi.lines(Map.of()));
+		withLegacyNames = RunningApi.lines(Map.of("kafka-queue.metrics.legacy-names", "true"));
+	}
+
+	@ParameterizedTest
+	@MethodSource(RELEASES)
+	void nothingIsRemoved(Release release) {
+		boolean needsSwitch = release.equals(Release.FIRST);
+
+		assertThat(release.lines("api.txt"))
+			.filteredOn((line) -> !line.startsWith("required ")
+					&& !((needsSwitch && line.startsWith("prometheus ")) ? withLegacyNames : current).contains(line))
+			.as("removed since %s; deprecate it instead", release.name())
+			.isEmpty();
+	}
+
+	@ParameterizedTest
+	@MethodSource(RELEASES)
+	void implementationsAndAnnotationsNeedNothingNew(Release release) {
+		List<String> released = release.lines("api.txt");
+
+		assertThat(current)
+			.filteredOn((line) -> line.startsWith("required ") && released.contains("type " + line.split(" ")[1])
+					&& !released.contains(line))
+			.as("new since %s; give it a default", release.name())
+			.isEmpty();
+	}
+
+	/** With -Ddocs.update=true the list is written, not checked. */
+	@Test
+	void additionsAreListed() throws IOException {
+		Path file = Release.FOLDER.resolve("unreleased-api.txt");
+		Set<String> added = new TreeSet<>(current);
+		Release.all().forEach((release) -> release.lines("api.txt").forEach(added::remove));
+		if (Boolean.getBoolean("docs.update")) {
+			Files.write(file, added);
+		}
+
+		assertThat(added).as("mvn ... -Ddocs.update=true writes %s", file.getFileName())
+			.containsExactlyElementsOf(Files.readAllLines(file));
+	}
+
+}

@@ -1,0 +1,213 @@
+package io.queuestarter.upgrade;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.ChildJvm;
+import io.queuestarter.testkit.DeadLetter;
+import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Http;
+import io.queuestarter.testkit.RigService;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * An instance of the last release and one of this version share a group under traffic.
+ * <p>
+ * One record of each partition fails until the end, so every handover depends on the
+ * commit metadata. Each version ends a pause and continues a job of the other. The
+ * upgrade is then rolled back, and repeated with a kill.
+ */
+@Tag("slow")
+class RollingUpgradeTests {
+
+	private static final int PARTITIONS = 12;
+
+	private static final Pattern PROCESSED = Pattern.compile("PROCESSED (\\S+) (\\d+) \\.");
+
+	private final String topic = Broker.newTopic("rolling", PARTITIONS);
+
+	/** Each value that was sent, with the earliest time at which it may run. */
+	private final Map<String, Long> sent = new ConcurrentHashMap<>();
+
+	private final AtomicInteger numbers = new AtomicInteger();
+
+	private final List<ChildJvm> workers = new ArrayList<>();
+
+	private final ScheduledExecutorService traffic = Executors.newSingleThreadScheduledExecutor();
+
+	@TempDir
+	private Path folder;
+
+	@AfterEach
+	void stop() {
+		this.traffic.shutdownNow();
+		this.workers.forEach(ChildJvm::close);
+		this.workers.forEach((worker) -> worker.output()
+			.lines()
+			.filter(PROCESSED.asPredicate().negate())
+			.forEach(System.out::println));
+	}
+
+	@ParameterizedTest
+	@MethodSource("protocols")
+	void nothingIsLostOrEarly(String protocol) throws Exception {
+		String released = Release.SECOND.build(this.folder);
+		String current = System.getProperty("java.class.path");
+		send("down", PARTITIONS);
+		ChildJvm old = start(released, protocol);
+		Future<?> sending = this.traffic.scheduleWithFixedDelay(this::sendSome, 0, Effort.of(500, 50),
+				TimeUnit.MILLISECONDS);
+		awaitWork(old);
+		ChildJvm upgraded = start(current, protocol);
+		awaitWork(upgraded);
+
+		pause(old, upgraded);
+		pause(upgraded, old);
+		send("bad", 30);
+		DeadLetter.await(this.topic, 30);
+		assertThat(List.of(merge(old, 10), merge(upgraded, 10), merge(old, 5), merge(upgraded, 99), merge(old, 99)))
+			.containsExactly(10, 10, 5, 5, 0);
+
+		upgraded.terminate();
+		upgraded.awaitEnd();
+		awaitWork(old);
+		awaitWork(start(current, protocol));
+		assertThat(runs().map(Map.Entry::getKey)).as("before the kill").doesNotHaveDuplicates();
+		old.kill();
+		assertThat(sending).isNotDone();
+		this.traffic.shutdown();
+		assertThat(this.traffic.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
+		Files.createFile(this.folder.resolve("repaired"));
+
+		RigService.patiently().pollInterval(Duration.ofSeconds(1)).untilAsserted(() -> {
+			Set<String> missing = new TreeSet<>(this.sent.keySet());
+			runs().map(Map.Entry::getKey).forEach(missing::remove);
+			assertThat(missing).isEmpty();
+		});
+		assertThat(runs().filter((run) -> run.getValue() < this.sent.get(run.getKey()))).as("early").isEmpty();
+		assertThat(this.workers.stream().flatMap((worker) -> worker.output().lines()))
+			.noneMatch(Pattern.compile("Cannot read the command|Commit metadata of|STATE_UNREADABLE").asPredicate());
+		System.out.println(this.sent.size() + " records, " + runs().count() + " runs");
+	}
+
+	static List<String> protocols() {
+		return Effort.IS_LONG ? List.of("classic", "consumer") : List.of("classic");
+	}
+
+	private ChildJvm start(String classPath, String protocol) {
+		List<String> properties = new ArrayList<>(List.of("topic=" + this.topic,
+				"repaired=" + this.folder.resolve("repaired"), "spring.kafka.bootstrap-servers=" + Broker.bootstrap(),
+				"spring.kafka.consumer.properties.group.protocol=" + protocol,
+				"kafka-queue.defaults.retry.max-interval=2s",
+				"management.endpoints.web.exposure.include=queues,queuedlq,queuejobs",
+				"management.endpoints.access.default=unrestricted"));
+		if (protocol.equals("classic")) {
+			properties.add("spring.kafka.consumer.properties.session.timeout.ms=20000");
+		}
+		ChildJvm worker = ChildJvm.start(classPath, UpgradeWorker.class,
+				this.folder.resolve(this.workers.size() + ".log"), properties);
+		this.workers.add(worker);
+		RigService.patiently().atMost(Duration.ofMinutes(5)).until(() -> worker.output().contains("PORT "));
+		return worker;
+	}
+
+	private static Http http(ChildJvm worker) {
+		return Http.actuator(
+				Pattern.compile("PORT (\\d+)").matcher(worker.output()).results().findFirst().orElseThrow().group(1));
+	}
+
+	private static void awaitWork(ChildJvm worker) {
+		long before = runs(worker).count();
+		RigService.patiently().until(() -> runs(worker).count() >= before + 50);
+	}
+
+	private void sendSome() {
+		send("ok", 13);
+		send("flaky", 2);
+		send("scheduled", 4);
+	}
+
+	private List<String> send(String kind, int count) {
+		List<String> values = new ArrayList<>();
+		Broker.sendAll(IntStream.generate(this.numbers::getAndIncrement).limit(count).mapToObj((number) -> {
+			String value = kind + "-" + number;
+			ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(this.topic, number % PARTITIONS, null,
+					Broker.bytes(value));
+			long due = kind.equals("scheduled") ? System.currentTimeMillis() + 2_000 + 1_000L * (number % 17) : 0;
+			if (due > 0) {
+				record.headers().add(QueueSchedule.HEADER, Broker.bytes(Long.toString(due)));
+			}
+			this.sent.put(value, due);
+			values.add(value);
+			return record;
+		}));
+		return values;
+	}
+
+	/** Records that are sent during the pause must not run before it ends. */
+	private void pause(ChildJvm pausing, ChildJvm resuming) {
+		assertThat(http(pausing).post("queues/billing", Map.of("action", "pause", "reason", "INC-7")).status())
+			.isEqualTo(200);
+		RigService.patiently().until(() -> http(resuming).get("queues/billing").at("/pauses/0/reason").equals("INC-7"));
+		List<String> held = send("held", 2 * PARTITIONS);
+		RigService.patiently()
+			.during(Duration.ofSeconds(3))
+			.until(() -> Stream.of(pausing, resuming)
+				.allMatch((worker) -> http(worker).get("queues/billing").at("/summary/state").equals("PAUSED")));
+		held.forEach((value) -> this.sent.put(value, System.currentTimeMillis()));
+		assertThat(http(resuming).post("queues/billing", Map.of("action", "resume")).status()).isEqualTo(200);
+		awaitWork(pausing);
+	}
+
+	/** Returns the number of merged dead letters. */
+	private int merge(ChildJvm worker, int most) {
+		Http http = http(worker);
+		// The last job may still be leaving its group.
+		String id = RigService.patiently()
+			.until(() -> http.post("queuedlq/billing",
+					Map.of("action", "merge", "max", Integer.toString(most), "dryRun", "false", "confirm",
+							this.topic + "-dlq")),
+					(answer) -> answer.status() == 202)
+			.at("/job/id");
+		Http.Answer job = RigService.patiently()
+			.until(() -> http.get("queuejobs/" + id), (answer) -> !answer.at("/ended").isEmpty());
+		assertThat(job.at("/status")).as(job.body()).isEqualTo("COMPLETED");
+		return Integer.parseInt(job.at("/moved"));
+	}
+
+	private Stream<Map.Entry<String, Long>> runs() {
+		return this.workers.stream().flatMap(RollingUpgradeTests::runs);
+	}
+
+	private static Stream<Map.Entry<String, Long>> runs(ChildJvm worker) {
+		return PROCESSED.matcher(worker.output())
+			.results()
+			.map((line) -> Map.entry(line.group(1), Long.parseLong(line.group(2))));
+	}
+
+}
