@@ -17,6 +17,7 @@ import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.MockConsumer;
+import org.apache.kafka.clients.consumer.OffsetResetStrategy;
 import org.apache.kafka.clients.producer.MockProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -208,7 +209,9 @@ public final class QueueSimulator implements AutoCloseable {
 
 		private final TopicPartition partition;
 
-		private final MockConsumer<byte[], byte[]> kafka = new MockConsumer<>("earliest");
+		/** The other constructor requires Kafka 4. */
+		@SuppressWarnings("deprecation")
+		private final MockConsumer<byte[], byte[]> kafka = new MockConsumer<>(OffsetResetStrategy.EARLIEST);
 
 		private final Consumer<byte[], byte[]> consumer;
 

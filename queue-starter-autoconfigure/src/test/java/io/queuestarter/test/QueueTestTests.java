@@ -1,5 +1,6 @@
 package io.queuestarter.test;
 
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -18,6 +19,12 @@ class QueueTestTests {
 
 	@Autowired
 	private QueueTester queues;
+
+	/** Otherwise later tests in this JVM would connect to this broker. */
+	@AfterAll
+	static void forgetTheBroker() {
+		System.clearProperty("spring.kafka.bootstrap-servers");
+	}
 
 	@Test
 	void recordIsProcessed() {
