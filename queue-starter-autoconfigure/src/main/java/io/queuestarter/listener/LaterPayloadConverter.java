@@ -4,14 +4,19 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.Type;
 import java.util.Arrays;
+import java.util.Objects;
 
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
+import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageHeaders;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueContext;
 
@@ -49,6 +54,15 @@ record LaterPayloadConverter(RecordMessageConverter converter, Type payload) imp
 	public Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Object acknowledgment, @Nullable Object consumer,
 			@Nullable Type first) {
 		return this.converter.toMessage(record, acknowledgment, consumer, this.payload);
+	}
+
+	// The same method as Spring Kafka 3 declares it.
+	public Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Acknowledgment acknowledgment,
+			@Nullable Consumer<?, ?> consumer, @Nullable Type first) {
+		Method same = ClassUtils.getMethod(RecordMessageConverter.class, "toMessage", ConsumerRecord.class,
+				Acknowledgment.class, Consumer.class, Type.class);
+		return (Message<?>) Objects.requireNonNull(
+				ReflectionUtils.invokeMethod(same, this.converter, record, acknowledgment, consumer, this.payload));
 	}
 
 	@Override

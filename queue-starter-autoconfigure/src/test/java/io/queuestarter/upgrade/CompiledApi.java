@@ -9,6 +9,8 @@ import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Parameter;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -116,8 +118,9 @@ final class CompiledApi {
 	}
 
 	private void addKeys() throws IOException {
-		try (InputStream metadata = QueueListener.class
-			.getResourceAsStream("/META-INF/spring-configuration-metadata.json")) {
+		try (URLClassLoader own = new URLClassLoader(
+				new URL[] { QueueListener.class.getProtectionDomain().getCodeSource().getLocation() }, null);
+				InputStream metadata = own.getResourceAsStream("META-INF/spring-configuration-metadata.json")) {
 			JsonMapper.shared()
 				.readTree(metadata)
 				.get("properties")

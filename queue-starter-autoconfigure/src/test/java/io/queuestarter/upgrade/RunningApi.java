@@ -41,6 +41,7 @@ final class RunningApi {
 		String topic = Broker.newTopic("api", 1);
 		QueueApp.Builder builder = Billing.web(topic)
 			.with("kafka-queue.defaults.lanes.header", "tenancy")
+			.with("management.endpoint.health.probes.enabled", true)
 			.with("kafka-queue.dlq.show-payloads", "always")
 			.with("kafka-queue.doctor.watermark-stuck", "0s");
 		properties.forEach(builder::with);
