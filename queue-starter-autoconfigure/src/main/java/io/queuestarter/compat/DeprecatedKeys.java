@@ -15,6 +15,7 @@ import org.springframework.boot.context.properties.ConfigurationPropertiesBindHa
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.BindResult;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
@@ -140,7 +141,9 @@ public final class DeprecatedKeys implements ConfigurationPropertiesBindHandlerA
 	}
 
 	<T> Optional<T> value(List<String> scopes, String key, Bindable<T> type) {
-		return find(scopes, key).map((full) -> Binder.get(this.environment).bind(name(full), type).orElse(null));
+		return find(scopes, key).map((full) -> Binder.get(this.environment).bind(name(full), type))
+			.filter(BindResult::isBound)
+			.map(BindResult::get);
 	}
 
 	/** A key that {@link #find} returned, with the place where it is set. */
