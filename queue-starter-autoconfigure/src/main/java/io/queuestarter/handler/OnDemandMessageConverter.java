@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.function.Supplier;
 
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeaders;
@@ -15,6 +16,8 @@ import org.springframework.beans.BeanUtils;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.convert.ConversionService;
 import org.springframework.core.convert.support.GenericConversionService;
+import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.kafka.support.KafkaHeaderMapper;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.kafka.support.KafkaNull;
 import org.springframework.kafka.support.KafkaUtils;
@@ -38,10 +41,12 @@ import io.queuestarter.QueueContext;
  * </ul>
  * <em>Thread-safe.</em>
  */
-public final class OnDemandMessageConverter extends MessagingMessageConverter {
+public final class OnDemandMessageConverter extends MessagingMessageConverter implements PortableConverter {
 
 	/** Header with the Java types of other headers, as JSON. */
 	private static final String HEADER_TYPES = "spring_json_header_types";
+
+	private final MessagingMessageConverter headerMapping = new MessagingMessageConverter();
 
 	private final @Nullable JsonPayloads json;
 
@@ -66,14 +71,29 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter {
 	}
 
 	@Override
+	public void setHeaderMapper(KafkaHeaderMapper mapper) {
+		super.setHeaderMapper(mapper);
+		this.headerMapping.setHeaderMapper(mapper);
+	}
+
+	@Override
 	public Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Object acknowledgment, @Nullable Object consumer,
 			@Nullable Type type) {
 		// Read both now: the group is known only on this thread, and a handler may change
 		// the record's headers.
 		String group = KafkaUtils.getConsumerGroupId();
 		Header[] headers = record.headers().toArray();
-		return MessageBuilder.createMessage(extractAndConvertValue(record, type), new OnDemandHeaders(() -> of(group,
-				super.toMessage(with(mappable(headers), record), acknowledgment, consumer, type).getHeaders())));
+		return MessageBuilder.createMessage(extractAndConvertValue(record, type),
+				new OnDemandHeaders(() -> of(group,
+						PortableConverter
+							.call(this.headerMapping, with(mappable(headers), record), acknowledgment, consumer, type)
+							.getHeaders())));
+	}
+
+	@Override
+	public Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Acknowledgment acknowledgment,
+			@Nullable Consumer<?, ?> consumer, @Nullable Type type) {
+		return toMessage(record, (Object) acknowledgment, (Object) consumer, type);
 	}
 
 	/**

@@ -4,7 +4,6 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.Type;
 import java.util.Arrays;
-import java.util.Objects;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -15,10 +14,9 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageHeaders;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueContext;
+import io.queuestarter.handler.PortableConverter;
 
 /**
  * Converts records for a method whose payload follows a {@link QueueContext} or the
@@ -27,7 +25,7 @@ import io.queuestarter.QueueContext;
  * @param converter converts the records
  * @param payload type of the payload
  */
-record LaterPayloadConverter(RecordMessageConverter converter, Type payload) implements RecordMessageConverter {
+record LaterPayloadConverter(RecordMessageConverter converter, Type payload) implements PortableConverter {
 
 	/** Returns the converter itself if the method needs no other. */
 	static RecordMessageConverter of(RecordMessageConverter converter, Method method) {
@@ -56,13 +54,10 @@ record LaterPayloadConverter(RecordMessageConverter converter, Type payload) imp
 		return this.converter.toMessage(record, acknowledgment, consumer, this.payload);
 	}
 
-	// The same method as Spring Kafka 3 declares it.
+	@Override
 	public Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Acknowledgment acknowledgment,
 			@Nullable Consumer<?, ?> consumer, @Nullable Type first) {
-		Method same = ClassUtils.getMethod(RecordMessageConverter.class, "toMessage", ConsumerRecord.class,
-				Acknowledgment.class, Consumer.class, Type.class);
-		return (Message<?>) Objects.requireNonNull(
-				ReflectionUtils.invokeMethod(same, this.converter, record, acknowledgment, consumer, this.payload));
+		return PortableConverter.call(this.converter, record, acknowledgment, consumer, this.payload);
 	}
 
 	@Override
