@@ -114,9 +114,9 @@ final class Handover {
 			partitions.forEach((partition) -> partition.ledger().forEachOutstanding(Delivery::letGo));
 		}
 		partitions.forEach((partition) -> partition.ledger().advance());
+		this.topics.confirm(Commits.changes(partitions).keySet());
 		this.topics.stamp(partitions);
 		Map<OwnedPartition, OffsetAndMetadata> changes = Commits.changes(partitions);
-		this.topics.confirm(changes.keySet());
 		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
 		Map<TopicPartition, OffsetAndMetadata> commit = Commits.toSend(changes);
 		// Before the commit, since some partitions may be assigned again meanwhile.

@@ -207,11 +207,6 @@ final class OwnedPartition {
 			if (this.assignment.isSettledBefore(record)) {
 				ledger.appendSettled(record.offset());
 			}
-			else if (this.assignment.stage().isOwn() && !CopyFormat.isReadable(record)) {
-				// Never dispatched: it holds the watermark until a later version reads
-				// it.
-				this.assignment.admit(record, RecordContext.UNREADABLE, nowNanos);
-			}
 			else if (lanes.isOfOthers(record, this.assignment.stage())) {
 				ledger.appendSettled(record.offset());
 				skipped++;
@@ -219,6 +214,10 @@ final class OwnedPartition {
 					this.isShared = true;
 					LOGGER.info("'{}' contains records of other consumer groups, which are skipped", id());
 				}
+			}
+			else if (this.assignment.stage().isOwn() && !CopyFormat.isReadable(record)) {
+				// Never dispatched: it holds the watermark for a later version.
+				this.assignment.admit(record, RecordContext.UNREADABLE, nowNanos);
 			}
 			else {
 				RecordContext context = lanes.contextOf(record);

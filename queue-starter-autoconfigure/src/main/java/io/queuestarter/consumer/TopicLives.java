@@ -85,9 +85,12 @@ public final class TopicLives {
 		}
 	}
 
-	/** Last known id of a topic, or its name if there is none. */
+	/**
+	 * Last known id of a topic, or its name if the broker has no ids. Until the topic is
+	 * described, it is the id of no topic.
+	 */
 	String identity(String name) {
-		return this.identities.getOrDefault(name, name);
+		return this.identities.getOrDefault(name, (this.admin != null) ? "" : name);
 	}
 
 	/**

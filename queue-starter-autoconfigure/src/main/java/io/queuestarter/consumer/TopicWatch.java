@@ -88,7 +88,7 @@ final class TopicWatch {
 		Map<TopicPartition, PartitionStamp> stamps = new HashMap<>();
 		committed.forEach((partition, commit) -> Optional.ofNullable(commit)
 			.flatMap((present) -> AckedSetText.read(present.offset(), present.metadata()))
-			.filter((text) -> !text.stamp().fits(partition.topic(), partition.partition()))
+			.filter((text) -> !text.stamp().equals(PartitionStamp.NONE))
 			.ifPresent((text) -> stamps.put(partition, text.stamp())));
 		this.topics.identify(stamps.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet()), LIMIT);
 		stamps.entrySet()

@@ -31,7 +31,7 @@ public record PartitionStamp(int value) {
 
 	/**
 	 * The stamp of a partition.
-	 * @param topic id of the topic, or its name if the id is unknown
+	 * @param topic id of the topic, or its name if the broker has no ids
 	 * @param partition number of the partition
 	 * @return the stamp
 	 */

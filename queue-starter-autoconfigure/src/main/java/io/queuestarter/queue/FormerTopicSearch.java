@@ -8,10 +8,12 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.cluster.KafkaCluster;
@@ -36,6 +38,8 @@ final class FormerTopicSearch {
 
 	private final TopicCatalog catalog;
 
+	private final Map<TopicPartition, OffsetAndMetadata> commits;
+
 	/** Topics in which the group has offsets. */
 	private final Set<String> committed;
 
@@ -47,11 +51,12 @@ final class FormerTopicSearch {
 	 */
 	private final Map<String, String> retired = new HashMap<>();
 
-	FormerTopicSearch(Queue queue, TopicCatalog catalog, Set<TopicPartition> committed) {
+	FormerTopicSearch(Queue queue, TopicCatalog catalog, Map<TopicPartition, OffsetAndMetadata> commits) {
 		this.queue = queue;
 		this.cluster = queue.cluster();
 		this.catalog = catalog;
-		this.committed = committed.stream().map(TopicPartition::topic).collect(Collectors.toSet());
+		this.commits = commits;
+		this.committed = commits.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
 	}
 
 	/** Topics that are worth a look. */
@@ -114,13 +119,15 @@ final class FormerTopicSearch {
 		if (!isNamed && !sample.isOnlyWaiting(isCommitted)) {
 			return Optional.empty();
 		}
+		Predicate<TopicSample.Copy> isOwn = (copy) -> this.queue.consumes(copy.source())
+				&& copy.group().equals(this.queue.group());
+		Optional<TopicSample.Copy> own = sample.copies().stream().filter(isOwn).findAny();
 		// Groups may share a topic, and the sample may have missed this one's records.
-		return sample.copies()
-			.stream()
-			.filter((copy) -> this.queue.consumes(copy.source())
-					&& (copy.group().equals(this.queue.group()) || (isNamed && isCommitted)))
-			.map(TopicSample.Copy::stage)
-			.findAny();
+		if (own.isEmpty() && isNamed && isCommitted
+				&& sample.copies().stream().anyMatch((copy) -> this.queue.consumes(copy.source()))) {
+			own = TopicSample.findUncommitted(this.cluster, topic, this.commits, isOwn);
+		}
+		return own.map(TopicSample.Copy::stage);
 	}
 
 }

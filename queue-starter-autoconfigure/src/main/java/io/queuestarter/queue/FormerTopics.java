@@ -82,7 +82,7 @@ final class FormerTopics {
 	 */
 	List<Trouble> look(Map<TopicPartition, OffsetAndMetadata> commits, MissingGrants grants) {
 		long now = System.nanoTime();
-		FormerTopicSearch search = new FormerTopicSearch(this.queue, this.catalog, commits.keySet());
+		FormerTopicSearch search = new FormerTopicSearch(this.queue, this.catalog, commits);
 		Set<String> names = new HashSet<>(this.found.keySet());
 		boolean searches = now - this.doubtedNanos < EAGER_NANOS || now - this.searchedNanos >= SEARCH_NANOS;
 		if (searches) {

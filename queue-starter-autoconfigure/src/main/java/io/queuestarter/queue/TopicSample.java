@@ -2,14 +2,17 @@ package io.queuestarter.queue;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.QueueException;
@@ -20,6 +23,7 @@ import io.queuestarter.browse.Scan;
 import io.queuestarter.browse.StoppedBy;
 import io.queuestarter.browse.Verdict;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.cluster.TopicState;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.deadletter.DeadLetterReason;
 import io.queuestarter.delivery.History;
@@ -64,6 +68,32 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 		}
 		return new TopicSample(found.stream().flatMap(Optional::stream).collect(Collectors.toSet()),
 				found.contains(Optional.<Copy>empty()));
+	}
+
+	/**
+	 * Searches the records behind the commits of a group.
+	 * @throws QueueException if they cannot be read in time
+	 */
+	static Optional<Copy> findUncommitted(KafkaCluster cluster, TopicState topic,
+			Map<TopicPartition, OffsetAndMetadata> commits, Predicate<Copy> isWanted) {
+		List<Copy> found = new ArrayList<>();
+		try (LetterScanner scanner = LetterScanner.open(cluster, System::nanoTime)) {
+			Map<TopicPartition, Long> starts = new HashMap<>();
+			Map<TopicPartition, Long> ends = new HashMap<>();
+			scanner.spans(topic.partitions(), TIMEOUT).forEach((partition, span) -> {
+				OffsetAndMetadata commit = commits.get(partition);
+				starts.put(partition, Math.max(span.start(), (commit != null) ? commit.offset() : 0));
+				ends.put(partition, span.end());
+			});
+			Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, TIMEOUT, (record) -> {
+				Copy.of(record).filter(isWanted).ifPresent(found::add);
+				return found.isEmpty() ? Verdict.NEXT : Verdict.STOP;
+			});
+			if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
+				throw new QueueException("'" + topic.name() + "' could not be read in time", null);
+			}
+		}
+		return found.stream().findAny();
 	}
 
 	/**

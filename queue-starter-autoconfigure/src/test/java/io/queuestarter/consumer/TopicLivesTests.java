@@ -25,6 +25,10 @@ import org.junit.jupiter.api.Test;
 import io.queuestarter.cluster.TopicSightings;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.dispatch.Dispatcher;
+import io.queuestarter.ledger.AckedSet;
+import io.queuestarter.ledger.AckedSetCodec;
+import io.queuestarter.ledger.OffsetRanges;
+import io.queuestarter.ledger.PartitionStamp;
 import io.queuestarter.testkit.Records;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -60,6 +64,18 @@ class TopicLivesTests {
 		given(this.cluster.clusterId()).willReturn(KafkaFuture.completedFuture("cluster"));
 		begin(0);
 		see(FIRST, 3);
+	}
+
+	@Test
+	void metadataOfATopicThatWasNotDescribedYetIsNotTrusted() {
+		OffsetRanges.Builder settled = new OffsetRanges.Builder();
+		settled.add(3, 5);
+		String identity = new TopicLives("queue", (names) -> null).identity(P0.topic());
+		String metadata = new AckedSetCodec()
+			.encode(0, new AckedSet(settled.build(), 6), PartitionStamp.of(identity, 0))
+			.text();
+
+		assertThat(this.watch.copied(Map.of(P0, new OffsetAndMetadata(0, metadata)))).containsExactly(P0);
 	}
 
 	@Test

@@ -98,8 +98,8 @@ class Billing {
 		Broker.sendAll(IntStream.range(0, count).mapToObj((number) -> {
 			ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, 0, Broker.bytes("k" + number),
 					Broker.bytes(prefix + "-" + number));
-			if (header.length > 0) {
-				record.headers().add(header[0], Broker.bytes(header[1]));
+			for (int name = 0; name < header.length; name += 2) {
+				record.headers().add(header[name], Broker.bytes(header[name + 1]));
 			}
 			return record;
 		}));

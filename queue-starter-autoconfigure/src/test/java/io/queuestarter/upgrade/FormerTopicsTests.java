@@ -18,6 +18,7 @@ import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.jobs.JobAction;
 import io.queuestarter.jobs.JobTarget;
 import io.queuestarter.testkit.Broker;
@@ -128,6 +129,7 @@ class FormerTopicsTests {
 		copy(".later", this.topic + "-mail-retry-1", Map.of(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, "mail"), false);
 		copy(".later", this.topic + "-eu-billing-retry-1", Map.of(KafkaHeaders.DLT_ORIGINAL_TOPIC, this.topic + "-eu"),
 				true);
+		copy(".later", this.topic + "-audited-retry", Map.of(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, "mail"), true);
 		copy("-dlq", this.topic + "-old-dlq", Map.of(), true);
 		copy("", this.topic + "-billing-retry-7", Map.of(), true);
 		copy(".later", this.topic + "-mixed", Map.of(), true);
@@ -142,6 +144,23 @@ class FormerTopicsTests {
 
 			assertThat(Billing.values(app)).hasSize(13);
 			assertThat(Billing.findings(app)).hasSize(2);
+		}
+	}
+
+	@Test
+	void recordsAmongThoseOfAnotherGroupAreFound() {
+		String shared = this.topic + "-earlier-retry";
+		Broker.createTopic(this.topic, 1, Map.of());
+		new StoredData(List.of(), List.of(new StoredData.StoredCommit(this.topic, shared, 0, 0, null, ""))).restore();
+		for (String group : List.of("mail", this.topic, "mail")) {
+			Billing.send(shared, "ok", 20, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, group,
+					KafkaHeaders.DLT_ORIGINAL_TOPIC, this.topic, DeadLetterHeaders.LISTENER, "earlier");
+		}
+
+		try (QueueApp app = Billing.app(this.topic).start()) {
+			Billing.awaitFinding(app, "TOPIC_DRAINED " + shared);
+
+			assertThat(Billing.values(app)).hasSize(20);
 		}
 	}
 

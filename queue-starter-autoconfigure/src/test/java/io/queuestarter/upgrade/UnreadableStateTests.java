@@ -9,6 +9,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.ledger.AckedSetCodec;
@@ -116,20 +117,24 @@ class UnreadableStateTests {
 		Broker.createTopic(this.topic, 1, Map.of());
 		for (String copies : List.of(side, this.letters)) {
 			Broker.createTopic(copies, 1, Map.of());
+			if (copies.equals(side)) {
+				Billing.send(side, "of-mail", 1, CopyFormat.HEADER, "4", KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP,
+						"mail");
+			}
 			Billing.send(copies, "later", 1, CopyFormat.HEADER, "4");
 		}
 		Billing.send(side, "current", 1, CopyFormat.HEADER, "3");
 		Billing.send(this.topic, "bad-forged", 1, CopyFormat.HEADER, "4");
 
 		try (QueueApp app = Billing.web(this.topic).start()) {
-			Billing.awaitFinding(app, "STATE_UNREADABLE " + side + "-0@0");
+			Billing.awaitFinding(app, "STATE_UNREADABLE " + side + "-0@1");
 			DeadLetter.await(this.topic, 2);
 			app.bean(Billing.class).isRepaired = true;
 
 			assertThat(Billing.runJob(app, "merge", "0@0-1").at("/skipped/unreadable")).isEqualTo("1");
 			assertThat(Billing.values(app)).containsExactlyInAnyOrder("current-0", "bad-forged-0");
 		}
-		assertThat(Broker.committedOffset(this.topic, side, 0)).isZero();
+		assertThat(Broker.committedOffset(this.topic, side, 0)).isOne();
 	}
 
 	private static void commit(String group, String name, OffsetAndMetadata commit) {
