@@ -26,10 +26,14 @@ public interface QueueInbox {
 	Set<String> add(Set<String> ids);
 
 	/**
-	 * Removes records that cannot be delivered again.
+	 * Removes records.
 	 * @param ids identities of the records
+	 * @deprecated never called, because records are removed by age only
 	 */
-	void remove(Collection<String> ids);
+	@Deprecated
+	default void remove(Collection<String> ids) {
+		throw new UnsupportedOperationException("This inbox removes records by age only");
+	}
 
 	/**
 	 * Removes some of the records that are older than a time. The queue calls it until

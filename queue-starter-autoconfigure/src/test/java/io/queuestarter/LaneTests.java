@@ -18,6 +18,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.deadletter.Destination;
 import io.queuestarter.delivery.Origin;
+import io.queuestarter.delivery.Provenance;
 import io.queuestarter.ledger.AckedSet;
 import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.testkit.Broker;
@@ -200,7 +201,8 @@ class LaneTests {
 			assertThat(forwarded.headers().toArray()).containsExactly(new RecordHeader("tenancy", Broker.bytes("test")),
 					new RecordHeader(KafkaHeaders.ORIGINAL_TIMESTAMP,
 							ByteBuffer.allocate(Long.BYTES).putLong(monthAgo).array()),
-					new RecordHeader(Origin.HEADER, Broker.bytes(topic + "/0/0/" + monthAgo)));
+					new RecordHeader(Origin.HEADER, Broker.bytes(topic + "/0/0/" + monthAgo)),
+					new RecordHeader(Provenance.SEAL, Broker.bytes(topic + "-test/" + forwarded.timestamp() + "/0")));
 			assertThat(forwarded.timestamp()).as("a topic deletes records by their age").isGreaterThan(monthAgo + 1000);
 			assertThat(app.bean(Handler.class).handled).containsExactly("order");
 		}

@@ -7,7 +7,9 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanWrapper;
 import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -22,6 +24,7 @@ import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
 import org.springframework.core.Ordered;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -30,6 +33,8 @@ import org.springframework.transaction.jta.JtaTransactionManager;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueInbox;
 import io.queuestarter.inbox.Inbox;
+import io.queuestarter.inbox.InboxTable;
+import io.queuestarter.inbox.IsolationGuard;
 import io.queuestarter.inbox.JdbcInbox;
 
 /**
@@ -54,6 +59,13 @@ public final class QueueInboxAutoConfiguration {
 			ObjectProvider<DataSource> databases, ObjectProvider<PlatformTransactionManager> managers) {
 		DataSource database = (store instanceof JdbcInbox) ? databases.getIfUnique() : null;
 		return new Inbox(store, managerOf(database, managers), properties.inbox().validRetention());
+	}
+
+	@Bean
+	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+	@ConditionalOnBean(QueueInbox.class)
+	static IsolationGuard queueIsolationGuard(BeanFactory beans) {
+		return new IsolationGuard(beans);
 	}
 
 	/**
@@ -113,10 +125,12 @@ public final class QueueInboxAutoConfiguration {
 				throw new QueueConfigurationException("An inbox needs one DataSource, but there are several.",
 						"Mark one as @Primary, or define a QueueInbox bean.");
 			}
-			DatabaseInitializationSettings settings = new DatabaseInitializationSettings();
-			settings.setSchemaLocations(List.of("classpath:" + JdbcInbox.SCHEMA));
-			settings.setMode(DatabaseInitializationMode.valueOf(properties.inbox().initializeSchema().name()));
-			new DataSourceScriptDatabaseInitializer(database, settings).initializeDatabase();
+			new InboxTable(database).prepare((script) -> {
+				DatabaseInitializationSettings settings = new DatabaseInitializationSettings();
+				settings.setSchemaLocations(List.of("classpath:" + script));
+				settings.setMode(DatabaseInitializationMode.valueOf(properties.inbox().initializeSchema().name()));
+				new DataSourceScriptDatabaseInitializer(database, settings).initializeDatabase();
+			});
 			return new JdbcInbox(database);
 		}
 

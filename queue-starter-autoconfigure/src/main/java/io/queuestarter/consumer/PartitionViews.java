@@ -93,7 +93,6 @@ final class PartitionViews {
 		Assignment assignment = partition.assignment();
 		PartitionLedger<Delivery> ledger = partition.ledger();
 		LogBounds log = logOf(partition.id());
-		assignment.update(partition.committedOffset(), fetchedEnd(partition.id()));
 		// Without a record so far, the ledger has no watermark.
 		long next = (ledger.watermark() >= 0) ? ledger.watermark() : position(partition.id());
 		long delay = partition.nanosUntilDue(this.time);

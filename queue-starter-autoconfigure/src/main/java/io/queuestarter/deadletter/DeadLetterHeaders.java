@@ -18,7 +18,6 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.deadletter.Letter.Form;
 import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.delivery.History;
-import io.queuestarter.delivery.Origin;
 import io.queuestarter.log.Errors;
 
 /**
@@ -156,17 +155,13 @@ public final class DeadLetterHeaders {
 	}
 
 	/**
-	 * Headers of a record forwarded to another lane: its own, origin and timestamp. The
-	 * new record gets a new timestamp, because Kafka deletes records by age.
+	 * Headers of a record forwarded to another lane: its own and its timestamp.
 	 */
 	static Headers forwarded(ConsumerRecord<?, ?> record) {
 		Headers headers = new RecordHeaders(record.headers());
 		if (headers.lastHeader(KafkaHeaders.ORIGINAL_TIMESTAMP) == null) {
 			headers.add(KafkaHeaders.ORIGINAL_TIMESTAMP,
 					ByteBuffer.allocate(Long.BYTES).putLong(record.timestamp()).array());
-		}
-		if (headers.lastHeader(Origin.HEADER) == null) {
-			headers.add(Origin.HEADER, text(Origin.of(record, false).text()));
 		}
 		return headers;
 	}

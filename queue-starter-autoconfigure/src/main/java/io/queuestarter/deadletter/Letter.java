@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
+import io.queuestarter.delivery.Origin;
+import io.queuestarter.delivery.Provenance;
 import io.queuestarter.delivery.Schedule;
 import io.queuestarter.log.LogContext;
 
@@ -102,12 +104,12 @@ record Letter(Delivery delivery, Failure failure, Destination destination, LogCo
 	 */
 	ProducerRecord<byte[], byte[]> write(ConsumerRecord<byte[], byte[]> record, Form form, DeadLetterSettings settings,
 			IntSupplier partitions) {
-		if (this.destination.kind() == Destination.Kind.FORWARD) {
-			return new ProducerRecord<>(this.destination.topic(), null, null, record.key(), record.value(),
-					DeadLetterHeaders.forwarded(record));
-		}
 		Passage passage = new Passage(record, this.delivery.assignment().stage().isOwn(), this.failure,
-				this.delivery.history().merges());
+				this.delivery.history().mergesOf(record));
+		if (this.destination.kind() == Destination.Kind.FORWARD) {
+			return new Provenance(Origin.of(record, passage.isFromOwnTopic()), passage.merges()).copy(record,
+					this.destination.topic(), null, DeadLetterHeaders.forwarded(record));
+		}
 		Integer partition = this.destination.partition();
 		if (partition != null) {
 			int spread = Schedule.spread(partition, this.delivery.offset(), partitions.getAsInt());

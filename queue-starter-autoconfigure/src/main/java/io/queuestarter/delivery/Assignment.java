@@ -55,15 +55,6 @@ public final class Assignment {
 	/** Consumer thread only. */
 	private boolean isTruncated;
 
-	/** Volatile; the offset that the broker holds, or -1. */
-	private volatile long committed = -1;
-
-	/** Volatile; no earlier owner of the partition has read records from here on. */
-	private volatile long unreadFrom = Long.MAX_VALUE;
-
-	/** Volatile; whether this assignment has ended. */
-	private volatile boolean closed;
-
 	private final ByteBudget common;
 
 	private final ByteBudget own;
@@ -356,51 +347,10 @@ public final class Assignment {
 	}
 
 	/**
-	 * Updates what the broker holds.
-	 * @param offset the committed offset, or -1
-	 * @param end offset after the last record of the log, or -1 if unknown
-	 */
-	public void update(long offset, long end) {
-		this.committed = offset;
-		if (this.unreadFrom == Long.MAX_VALUE && end >= 0) {
-			this.unreadFrom = end;
-		}
-	}
-
-	/**
-	 * Whether the broker holds that a record is settled.
-	 * @param offset offset of the record
-	 * @return {@code false} also if it is settled, but only committed as such above the
-	 * watermark
-	 */
-	public boolean isCommitted(long offset) {
-		return offset < this.committed;
-	}
-
-	/**
-	 * Whether an earlier owner of the partition may have read a record. It may then have
-	 * written a copy to another topic without committing that.
-	 * @param offset offset of the record
-	 * @return {@code false} if only this assignment has read it
-	 */
-	public boolean isReadBefore(long offset) {
-		return offset < this.unreadFrom;
-	}
-
-	/**
 	 * Drops the records that wait for a slot.
 	 */
 	public void close() {
-		this.closed = true;
 		this.queues.close();
-	}
-
-	/**
-	 * Whether the partition was revoked, or is read from another position.
-	 * @return {@code true} if nothing of this assignment is committed any more
-	 */
-	public boolean isClosed() {
-		return this.closed;
 	}
 
 	/**

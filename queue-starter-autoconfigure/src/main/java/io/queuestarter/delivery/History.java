@@ -1,7 +1,5 @@
 package io.queuestarter.delivery;
 
-import java.nio.charset.StandardCharsets;
-
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 
@@ -27,20 +25,25 @@ public record History(int attempts, int merges) {
 	static final History NONE = new History(0, 0);
 
 	/**
-	 * Records that have not run yet have no history, whatever their headers say. Merged
+	 * Records that have not run yet have no attempts, whatever their headers say. Merged
 	 * dead letters restart with 0 attempts.
 	 */
 	static History of(Stage stage, ConsumerRecord<?, ?> record) {
 		return switch (stage.kind()) {
-			case SOURCE, SCHEDULED -> NONE;
+			case SOURCE -> NONE;
+			case SCHEDULED -> new History(0, number(record, MERGES));
 			case SIDE -> new History(number(record, ATTEMPTS), number(record, MERGES));
 			case DEAD_LETTER -> new History(0, number(record, MERGES) + 1);
 		};
 	}
 
-	/** Read on demand, because most handlers never ask. */
-	int mergesOf(ConsumerRecord<?, ?> record) {
-		return (this == NONE) ? number(record, MERGES) : this.merges;
+	/**
+	 * How often a record was merged. Read on demand, because most handlers never ask.
+	 * @param record the record with this history
+	 * @return the count
+	 */
+	public int mergesOf(ConsumerRecord<?, ?> record) {
+		return (this == NONE) ? Provenance.of(record, false).merges() : this.merges;
 	}
 
 	/**
@@ -51,11 +54,17 @@ public record History(int attempts, int merges) {
 	 */
 	public static int number(ConsumerRecord<?, ?> record, String name) {
 		Header header = record.headers().lastHeader(name);
-		if (header == null || header.value() == null) {
+		if (header == null || header.value() == null || header.value().length > 9) {
 			return 0;
 		}
-		String text = new String(header.value(), StandardCharsets.UTF_8);
-		return text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : 0;
+		int number = 0;
+		for (byte digit : header.value()) {
+			if (digit < '0' || digit > '9') {
+				return 0;
+			}
+			number = 10 * number + digit - '0';
+		}
+		return number;
 	}
 
 }

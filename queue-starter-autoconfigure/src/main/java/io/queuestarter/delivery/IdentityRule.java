@@ -20,8 +20,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param group consumer group that processes the record
  * @param part {@link #RECORD}, {@link #KEY}, or {@link #HEADER} and the name of a header
+ * @param lane keeps named parts of a lane apart from the others; empty for the main lane
+ * of the group
  */
-public record IdentityRule(String group, String part) {
+public record IdentityRule(String group, String part, String lane) {
 
 	/**
 	 * The whole record.
@@ -39,6 +41,15 @@ public record IdentityRule(String group, String part) {
 	public static final String HEADER = "header:";
 
 	/**
+	 * Creates the rule of a group's main lane.
+	 * @param group the consumer group
+	 * @param part what identifies a record
+	 */
+	public IdentityRule(String group, String part) {
+		this(group, part, "");
+	}
+
+	/**
 	 * Identity of a record.
 	 * @param attempt an attempt to process it
 	 * @return a UUID
@@ -49,19 +60,9 @@ public record IdentityRule(String group, String part) {
 
 	String of(ConsumerRecord<byte[], byte[]> record, Stage stage) {
 		byte[] named = named(record);
-		return (named != null) ? hash(this.part + "\n" + stage.source(), named, null)
+		return (named != null)
+				? hash(this.part + "\n" + stage.source() + (this.lane.isEmpty() ? "" : "\n" + this.lane), named, null)
 				: hash(Origin.of(record, stage.isOwn()).text(), record.key(), record.value());
-	}
-
-	/**
-	 * Whether another record may have the same identity: because the application named
-	 * what identifies it, or because the record itself is a copy.
-	 * @param attempt an attempt to process it
-	 * @return {@code false} if only a redelivery can have this identity
-	 */
-	public boolean isLasting(Attempt attempt) {
-		return named(attempt.record()) != null || attempt.delivery().assignment().stage().isOwn()
-				|| Origin.isCopied(attempt.record());
 	}
 
 	private byte @Nullable [] named(ConsumerRecord<byte[], byte[]> record) {

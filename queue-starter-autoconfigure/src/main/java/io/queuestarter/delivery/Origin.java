@@ -37,22 +37,29 @@ public record Origin(String topic, int partition, long offset, long timestamp) {
 	 * @return its origin
 	 */
 	public static Origin of(ConsumerRecord<?, ?> record, boolean isOwn) {
+		return Provenance.of(record, isOwn).origin();
+	}
+
+	static Origin at(ConsumerRecord<?, ?> record) {
+		return new Origin(record.topic(), record.partition(), record.offset(), record.timestamp());
+	}
+
+	/**
+	 * Origin in {@link #HEADER}, whoever wrote it.
+	 */
+	static @Nullable Origin claimed(ConsumerRecord<?, ?> record) {
 		Matcher copied = TEXT.matcher(text(record, HEADER));
-		if (copied.matches()) {
-			return new Origin(copied.group(1), Integer.parseInt(copied.group(2)), Long.parseLong(copied.group(3)),
-					Long.parseLong(copied.group(4)));
-		}
-		return isOwn ? written(record)
-				: new Origin(record.topic(), record.partition(), record.offset(), record.timestamp());
+		return copied.matches() ? new Origin(copied.group(1), Integer.parseInt(copied.group(2)),
+				Long.parseLong(copied.group(3)), Long.parseLong(copied.group(4))) : null;
 	}
 
 	/** Origin in the headers that the queue wrote when it moved the record. */
-	private static Origin written(ConsumerRecord<?, ?> record) {
+	static Origin written(ConsumerRecord<?, ?> record) {
 		ByteBuffer partition = number(record, KafkaHeaders.DLT_ORIGINAL_PARTITION, Integer.BYTES);
 		ByteBuffer offset = number(record, KafkaHeaders.DLT_ORIGINAL_OFFSET, Long.BYTES);
 		ByteBuffer timestamp = number(record, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP, Long.BYTES);
 		if (partition == null || offset == null || timestamp == null) {
-			return new Origin(record.topic(), record.partition(), record.offset(), record.timestamp());
+			return at(record);
 		}
 		return new Origin(text(record, KafkaHeaders.DLT_ORIGINAL_TOPIC), partition.getInt(), offset.getLong(),
 				timestamp.getLong());
@@ -72,21 +79,12 @@ public record Origin(String topic, int partition, long offset, long timestamp) {
 				record.value(), record.headers(), record.leaderEpoch());
 	}
 
-	private static String text(ConsumerRecord<?, ?> record, String name) {
+	static String text(ConsumerRecord<?, ?> record, String name) {
 		byte[] value = value(record, name);
 		return (value != null) ? new String(value, StandardCharsets.UTF_8) : "";
 	}
 
-	/**
-	 * Whether a record is a copy that was merged to its source topic.
-	 * @param record a record of a source topic
-	 * @return {@code true} if its header names another origin
-	 */
-	static boolean isCopied(ConsumerRecord<?, ?> record) {
-		return record.headers().lastHeader(HEADER) != null;
-	}
-
-	private static @Nullable ByteBuffer number(ConsumerRecord<?, ?> record, String name, int bytes) {
+	static @Nullable ByteBuffer number(ConsumerRecord<?, ?> record, String name, int bytes) {
 		byte[] value = value(record, name);
 		return (value != null && value.length == bytes) ? ByteBuffer.wrap(value) : null;
 	}

@@ -1,7 +1,7 @@
 package io.queuestarter.delivery;
 
 /**
- * The handler acknowledged a record in a transaction that did not commit.
+ * The handler finished a record in a transaction that did not commit.
  */
 public final class RolledBackException extends RuntimeException {
 
@@ -9,7 +9,15 @@ public final class RolledBackException extends RuntimeException {
 	 * Creates an exception without a stack trace, which would not show the cause.
 	 */
 	public RolledBackException() {
-		super("The handler acknowledged the record, but its transaction was rolled back", null, false, false);
+		this("The handler acknowledged the record, but its transaction was rolled back");
+	}
+
+	/**
+	 * The same with another message.
+	 * @param message cause and fix
+	 */
+	public RolledBackException(String message) {
+		super(message, null, false, false);
 	}
 
 }

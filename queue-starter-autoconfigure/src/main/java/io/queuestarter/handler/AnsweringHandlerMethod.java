@@ -9,6 +9,7 @@ import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
 import io.queuestarter.delivery.HandlerCall;
+import io.queuestarter.delivery.RolledBackException;
 
 /**
  * Calls a handler method and settles the record when its result is complete, for example
@@ -37,7 +38,11 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		ResultKind given = this.kind.given(result);
 		switch (given) {
 			case RETURN -> {
-				// The caller settles the record.
+				// Otherwise the caller settles the record.
+				if (TransactionGuard.isRolledBack(getBean(), getMethod()) && !call.isRefused()) {
+					throw new RolledBackException("The handler returned, but its transaction was marked rollback-only. "
+							+ "To discard work on purpose, use a TransactionTemplate instead of @Transactional");
+				}
 			}
 			case ACKNOWLEDGMENT -> call.awaitAnswer();
 			case STAGE, MONO -> {

@@ -1,19 +1,24 @@
 package io.queuestarter.handler;
 
+import java.lang.reflect.Method;
 import java.util.concurrent.CancellationException;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.util.ClassUtils;
 
 import io.queuestarter.delivery.AfterCommit;
+import io.queuestarter.delivery.HiddenRollback;
 
 /**
  * Prevents commits after an attempt has timed out or was cancelled. Its record may run
- * again, and a commit would then duplicate the work. <em>Thread-safe.</em>
+ * again, and a commit would then duplicate the work. Also fails attempts whose
+ * transaction is rolled back without an exception. <em>Thread-safe.</em>
  */
 /*
  * Spring's rollback rules are not enough. A handler interrupted while it waits for a
@@ -23,6 +28,11 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 
 	private static final ThreadLocal<@Nullable Call> CURRENT = new ThreadLocal<>();
 
+	/**
+	 * Name of the call's last transaction, if that was rolled back.
+	 */
+	private static final ThreadLocal<@Nullable String> ROLLED_BACK = new ThreadLocal<>();
+
 	/** Whether the application has a transaction manager. */
 	private static volatile boolean needed;
 
@@ -30,7 +40,18 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	static void set(@Nullable Call call) {
 		if (needed) {
 			CURRENT.set(call);
+			ROLLED_BACK.set(null);
 		}
+	}
+
+	/**
+	 * Whether the transaction of a {@code @Transactional} method that has just returned
+	 * was rolled back.
+	 */
+	static boolean isRolledBack(Object bean, Method method) {
+		String name = needed ? ROLLED_BACK.get() : null;
+		return name != null
+				&& name.equals(ClassUtils.getQualifiedMethodName(method, AopProxyUtils.ultimateTargetClass(bean)));
 	}
 
 	@Override
@@ -56,6 +77,9 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		if (call != null && call.isCutOff()) {
 			throw new CancellationException("The attempt timed out or was cancelled; its transaction is rolled back");
 		}
+		if (call != null && !transaction.isReadOnly()) {
+			HiddenRollback.checkCurrent();
+		}
 	}
 
 	@Override
@@ -72,6 +96,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		AfterCommit.ended(transaction, committed);
 		Call call = CURRENT.get();
 		if (call != null) {
+			ROLLED_BACK.set(committed ? null : transaction.getTransactionName());
 			call.transactionEnded(committed);
 		}
 	}

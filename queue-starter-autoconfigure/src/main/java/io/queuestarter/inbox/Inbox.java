@@ -33,7 +33,7 @@ public final class Inbox implements AutoCloseable {
 
 	private final QueueInbox store;
 
-	private final TransactionTemplate transactions;
+	private final PlatformTransactionManager manager;
 
 	private final InboxCleaner cleaner;
 
@@ -41,23 +41,24 @@ public final class Inbox implements AutoCloseable {
 	 * Creates an inbox.
 	 * @param store remembers the records
 	 * @param manager manages the transactions of handlers and store
-	 * @param retention time after which records are removed in any case
+	 * @param retention age at which records are removed
 	 */
 	public Inbox(QueueInbox store, PlatformTransactionManager manager, Duration retention) {
 		this.store = store;
-		this.transactions = new TransactionTemplate(manager);
-		this.cleaner = new InboxCleaner(store, this.transactions, retention);
+		this.manager = manager;
+		this.cleaner = new InboxCleaner(store, new TransactionTemplate(manager), retention);
 	}
 
 	/**
 	 * Guards the handler of a queue.
 	 * @param handler processes single records
 	 * @param identities identifies them
+	 * @param isolation isolation level of its transactions
 	 * @return calls the handler once for each record
 	 */
 	public AcknowledgingConsumerAwareMessageListener<Object, Object> guard(
-			AcknowledgingConsumerAwareMessageListener<Object, Object> handler, IdentityRule identities) {
-		return (record, acknowledgment, consumer) -> run(callOf(acknowledgment), identities,
+			AcknowledgingConsumerAwareMessageListener<Object, Object> handler, IdentityRule identities, int isolation) {
+		return (record, acknowledgment, consumer) -> run(callOf(acknowledgment), identities, isolation,
 				() -> handler.onMessage(record, acknowledgment, consumer));
 	}
 
@@ -65,17 +66,19 @@ public final class Inbox implements AutoCloseable {
 	 * Guards the handler of a queue.
 	 * @param handler processes batches
 	 * @param identities identifies their records
+	 * @param isolation isolation level of its transactions
 	 * @return calls the handler once for each record
 	 */
 	public BatchAcknowledgingConsumerAwareMessageListener<Object, Object> guard(
-			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> handler, IdentityRule identities) {
+			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> handler, IdentityRule identities,
+			int isolation) {
 		return (records, acknowledgment, consumer) -> {
 			HandlerCall call = callOf(acknowledgment);
 			Map<Attempt, ConsumerRecord<Object, Object>> all = new HashMap<>();
 			for (int index = 0; index < records.size(); index++) {
 				all.put(call.attempts().get(index), records.get(index));
 			}
-			run(call, identities,
+			run(call, identities, isolation,
 					() -> handler.onMessage(call.attempts().stream().map(all::get).toList(), acknowledgment, consumer));
 		};
 	}
@@ -85,7 +88,7 @@ public final class Inbox implements AutoCloseable {
 		return (HandlerCall) Objects.requireNonNull(acknowledgment);
 	}
 
-	private void run(HandlerCall call, IdentityRule identities, Runnable handler) {
+	private void run(HandlerCall call, IdentityRule identities, int isolation, Runnable handler) {
 		Map<String, Attempt> attempts = new HashMap<>();
 		List<Attempt> repeated = new ArrayList<>();
 		for (Attempt attempt : call.attempts()) {
@@ -95,12 +98,7 @@ public final class Inbox implements AutoCloseable {
 			}
 		}
 		try {
-			this.transactions.executeWithoutResult((transaction) -> {
-				if (!run(call, attempts, handler)) {
-					transaction.setRollbackOnly();
-					attempts.clear();
-				}
-			});
+			new InboxTransaction(this.manager, this.store, isolation).run(() -> run(call, attempts, handler));
 		}
 		catch (Throwable ex) {
 			call.undone();
@@ -110,7 +108,6 @@ public final class Inbox implements AutoCloseable {
 			// Not earlier, or another call would wait for this transaction.
 			repeated.forEach(Attempt::postpone);
 		}
-		attempts.forEach((id, attempt) -> this.cleaner.added(id, attempt, identities));
 	}
 
 	/** Returns whether to commit. */
@@ -127,12 +124,13 @@ public final class Inbox implements AutoCloseable {
 			return false;
 		}
 		handler.run();
-		return !call.isRefused();
-	}
-
-	/** Removes settled records. */
-	void clean(long nowNanos) {
-		this.cleaner.removeSettled(nowNanos);
+		if (call.isRefused()) {
+			return false;
+		}
+		if (this.store instanceof JdbcInbox table) {
+			table.requireAdded(added.iterator().next());
+		}
+		return true;
 	}
 
 	@Override

@@ -1,6 +1,8 @@
 package io.queuestarter.inbox;
 
+import java.sql.Connection;
 import java.sql.Timestamp;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -12,15 +14,12 @@ import java.util.Set;
 
 import javax.sql.DataSource;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DuplicateKeyException;
-import org.springframework.jdbc.BadSqlGrammarException;
+import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueInbox;
+import io.queuestarter.delivery.HiddenRollback;
 
 /**
  * Remembers processed records in the table {@code kafka_queue_inbox}.
@@ -28,16 +27,9 @@ import io.queuestarter.QueueInbox;
  */
 public final class JdbcInbox implements QueueInbox {
 
-	/**
-	 * Creates the table.
-	 */
-	public static final String SCHEMA = "io/queuestarter/inbox/schema.sql";
-
 	private static final String INSERT = "INSERT INTO kafka_queue_inbox (id) VALUES (?)";
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(JdbcInbox.class);
-
-	private static final int MOST_REMOVED = 50_000;
+	private static final int MOST_REMOVED = 1_000;
 
 	private static final int MOST_SECONDS = 5;
 
@@ -48,7 +40,6 @@ public final class JdbcInbox implements QueueInbox {
 	/**
 	 * Creates an inbox.
 	 * @param dataSource the database
-	 * @throws QueueConfigurationException if it has no such table
 	 */
 	public JdbcInbox(DataSource dataSource) {
 		this.jdbc = new JdbcTemplate(dataSource);
@@ -56,17 +47,7 @@ public final class JdbcInbox implements QueueInbox {
 		this.jdbc.setQueryTimeout(MOST_SECONDS);
 		this.old = new JdbcTemplate(dataSource);
 		this.old.setMaxRows(MOST_REMOVED);
-		try {
-			this.jdbc.queryForList("SELECT id FROM kafka_queue_inbox WHERE 1 = 0");
-		}
-		catch (BadSqlGrammarException ex) {
-			throw new QueueConfigurationException("An inbox needs the table 'kafka_queue_inbox', which does not exist.",
-					"Create it with a migration that contains " + SCHEMA + " of queue-starter-autoconfigure, or set "
-							+ "kafka-queue.inbox.initialize-schema to always.");
-		}
-		catch (DataAccessException ex) {
-			LOGGER.warn("The database is not available; queues with an inbox will retry: {}", ex.toString());
-		}
+
 	}
 
 	@Override
@@ -92,23 +73,50 @@ public final class JdbcInbox implements QueueInbox {
 		}
 	}
 
+	/**
+	 * Throws if the transaction that added a record is lost. After a deadlock, MariaDB
+	 * rolls it back and runs further statements in a new one.
+	 */
+	void requireAdded(String id) {
+		// A query would cause conflicts between PostgreSQL's serializable transactions.
+		boolean isChecked = Boolean.TRUE.equals(this.jdbc.execute((ConnectionCallback<Boolean>) HiddenRollback::check));
+		if (!isChecked && this.jdbc.queryForList("SELECT id FROM kafka_queue_inbox WHERE id = ?", id).isEmpty()) {
+			throw HiddenRollback.failure();
+		}
+	}
+
+	/**
+	 * Isolation of this thread's transaction.
+	 */
+	int isolation() {
+		return Objects.requireNonNull(this.jdbc.execute(Connection::getTransactionIsolation));
+	}
+
 	@Override
+	@Deprecated
 	public void remove(Collection<String> ids) {
-		// Drivers apply the timeout to a whole batch.
-		this.jdbc.batchUpdate("DELETE FROM kafka_queue_inbox WHERE id = ?", rows(ids), 1000,
-				(statement, row) -> statement.setObject(1, row[0]));
+		this.jdbc.batchUpdate("DELETE FROM kafka_queue_inbox WHERE id = ?", rows(ids));
 	}
 
 	@Override
 	public int removeBefore(Instant time) {
+		// The database has written the times, with its own clock and time zone.
+		Timestamp now = this.jdbc.queryForObject(
+				"SELECT CURRENT_TIMESTAMP, COUNT(*) FROM kafka_queue_inbox WHERE 1 = 0",
+				(row, number) -> row.getTimestamp(1));
+		Timestamp limit = Timestamp
+			.from(Objects.requireNonNull(now).toInstant().minus(Duration.between(time, Instant.now())));
 		// MySQL would lock all rows that the DELETE reads, and so block handlers.
-		List<String> ids = this.old
-			.queryForList("SELECT id FROM kafka_queue_inbox WHERE processed_at < ?", String.class, Timestamp.from(time))
+		List<Object[]> rows = this.old
+			.queryForList("SELECT id FROM kafka_queue_inbox WHERE processed_at < ?", String.class, limit)
 			.stream()
 			.map(Objects::requireNonNull)
+			.sorted()
+			.map((id) -> new Object[] { id, limit })
 			.toList();
-		remove(ids);
-		return ids.size();
+		// Another instance may have removed an id and added it again.
+		this.jdbc.batchUpdate("DELETE FROM kafka_queue_inbox WHERE id = ? AND processed_at < ?", rows);
+		return rows.size();
 	}
 
 	/** In order, so that two transactions cannot wait for each other. */

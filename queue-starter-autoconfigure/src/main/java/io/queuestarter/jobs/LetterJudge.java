@@ -11,6 +11,7 @@ import io.queuestarter.browse.DeadLetter;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.delivery.CopyFormat;
+import io.queuestarter.delivery.Origin;
 import io.queuestarter.queue.Queue;
 
 /**
@@ -65,8 +66,8 @@ final class LetterJudge {
 	 * merge, only the original record tells when it was first used.
 	 */
 	boolean isOld(DeadLetter letter) {
-		Instant origin = (letter.merges() > 0) ? letter.originTimestamp() : null;
-		Instant used = (origin != null) ? origin : Instant.ofEpochMilli(letter.record().timestamp());
+		Instant used = (letter.merges() > 0) ? Instant.ofEpochMilli(Origin.of(letter.record(), true).timestamp())
+				: letter.timestamp();
 		return this.request.action() != JobAction.PURGE && used.plus(warnAge()).isBefore(Instant.now());
 	}
 

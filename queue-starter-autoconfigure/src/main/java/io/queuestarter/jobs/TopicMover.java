@@ -1,6 +1,5 @@
 package io.queuestarter.jobs;
 
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -11,7 +10,6 @@ import com.netflix.concurrency.limits.limit.Gradient2Limit;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.browse.DeadLetter;
@@ -20,8 +18,8 @@ import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.deadletter.Refusals;
 import io.queuestarter.delivery.Assignment;
-import io.queuestarter.delivery.History;
 import io.queuestarter.delivery.Origin;
+import io.queuestarter.delivery.Provenance;
 
 /**
  * Writes dead letters to a named topic or to their source topics. The result of each is
@@ -96,12 +94,8 @@ final class TopicMover implements Mover {
 	public void move(DeadLetter letter) {
 		ConsumerRecord<byte[], byte[]> record = (this.edit != null) ? this.edit.apply(letter.record())
 				: letter.record();
-		Headers headers = DeadLetterHeaders.original(record);
-		headers.add(History.MERGES, Integer.toString(letter.merges() + 1).getBytes(StandardCharsets.UTF_8));
-		headers.remove(Origin.HEADER)
-			.add(Origin.HEADER, Origin.of(letter.record(), true).text().getBytes(StandardCharsets.UTF_8));
-		ProducerRecord<byte[], byte[]> copy = new ProducerRecord<>(topicOf(letter), partitionOf(letter), null,
-				record.key(), record.value(), headers);
+		ProducerRecord<byte[], byte[]> copy = new Provenance(Origin.of(letter.record(), true), letter.merges() + 1)
+			.copy(record, topicOf(letter), partitionOf(letter), DeadLetterHeaders.original(record));
 		send(letter, copy, Compression.CONFIGURED, 1);
 	}
 

@@ -153,11 +153,6 @@ final class QueueChecks {
 					+ " has an inbox, but the propagation of its @Transactional keeps its work out of the "
 					+ "inbox's transaction.", "Remove 'propagation'.");
 		}
-		if (transaction != null && transaction.getIsolationLevel() != TransactionDefinition.ISOLATION_DEFAULT) {
-			throw new QueueConfigurationException(
-					"Queue method " + name + " has an inbox, which ignores the isolation of its @Transactional.",
-					"Remove 'isolation', and set it for the DataSource.");
-		}
 	}
 
 	/** A queue must not consume its own dead letters, or they would circulate forever. */

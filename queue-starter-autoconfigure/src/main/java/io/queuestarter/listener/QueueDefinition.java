@@ -6,6 +6,7 @@ import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.util.StringUtils;
@@ -59,6 +60,11 @@ public record QueueDefinition(String id, QueueListener annotation, Method method
 
 	static @Nullable TransactionAttribute transactionOf(Method method) {
 		return TRANSACTIONS.getTransactionAttribute(method, method.getDeclaringClass());
+	}
+
+	static int isolationOf(Method method) {
+		TransactionAttribute transaction = transactionOf(method);
+		return (transaction != null) ? transaction.getIsolationLevel() : TransactionDefinition.ISOLATION_DEFAULT;
 	}
 
 	static String nameOf(Method method) {

@@ -176,7 +176,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		this.current = queue;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
-			bind(queue, container, endpoint.getConsumerProperties());
+			bind(queue, definition.method(), container, endpoint.getConsumerProperties());
 			this.queues.add(queue);
 			this.laneAdapters.forEach(this::bindLane);
 			return container;
@@ -232,7 +232,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 				.engines()
 				.stream()
 				.filter((engine) -> engine.lane().equals(handler.lane()))
-				.forEach((engine) -> bind(engine, adapter, queue.decoders().get(), queue.queue()));
+				.forEach((engine) -> bind(engine, adapter, handler.method(), queue.decoders().get(), queue.queue()));
 		}
 	}
 
@@ -272,35 +272,38 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		return adapter;
 	}
 
-	private void bind(Queue queue, ConcurrentMessageListenerContainer<byte[], byte[]> container,
+	private void bind(Queue queue, Method method, ConcurrentMessageListenerContainer<byte[], byte[]> container,
 			@Nullable Properties properties) {
 		Object adapter = adapterOf(container);
 		QueueConsumerFactory factory = new QueueConsumerFactory(this.consumerFactory, queue, this.isolationLevel);
 		Bound binding = new Bound(queue, () -> factory.decoder(properties));
 		this.bound.put(queue.id(), binding);
-		queue.engines().forEach((engine) -> bind(engine, adapter, binding.decoders().get(), queue));
+		queue.engines().forEach((engine) -> bind(engine, adapter, method, binding.decoders().get(), queue));
 		queue.bind(container, factory.fetchMinBytes(properties));
 	}
 
 	@SuppressWarnings("unchecked")
-	private void bind(QueueEngine engine, Object adapter, RecordDecoder decoder, Queue queue) {
+	private void bind(QueueEngine engine, Object adapter, Method method, RecordDecoder decoder, Queue queue) {
 		String id = queue.id();
 		if (this.observer != null) {
 			this.observer.prepare(adapter);
 		}
 		String part = queue.settings().inbox();
-		IdentityRule identities = new IdentityRule(queue.group(), (part != null) ? part : IdentityRule.RECORD);
+		IdentityRule identities = new IdentityRule(queue.group(), (part != null) ? part : IdentityRule.RECORD,
+				queue.settings().lanes().isImplied(engine.lane()) ? "" : engine.lane());
+		int isolation = QueueDefinition.isolationOf(method);
 		Inbox own = (part != null) ? inbox(id) : null;
 		Surroundings surroundings = new Surroundings(id, identities, this.mdc, this.observer);
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
 			var batches = (BatchAcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
-			engine.bind(new BatchHandlerRunner(decoder, (own != null) ? own.guard(batches, identities) : batches,
-					guard(id), engine.opener(), surroundings));
+			engine.bind(
+					new BatchHandlerRunner(decoder, (own != null) ? own.guard(batches, identities, isolation) : batches,
+							guard(id), engine.opener(), surroundings));
 		}
 		else {
 			var records = (AcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
-			engine.bind(new HandlerRunner(decoder, (own != null) ? own.guard(records, identities) : records, guard(id),
-					engine.opener(), surroundings));
+			engine.bind(new HandlerRunner(decoder, (own != null) ? own.guard(records, identities, isolation) : records,
+					guard(id), engine.opener(), surroundings));
 		}
 	}
 

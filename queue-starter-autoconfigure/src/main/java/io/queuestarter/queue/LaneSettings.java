@@ -49,6 +49,15 @@ public record LaneSettings(ContextRules rules, String defaultLane, Map<String, Q
 		return this.served.keySet().stream().sorted().collect(Collectors.joining(".", ".", ""));
 	}
 
+	/**
+	 * Whether the consumer group stands for a lane.
+	 * @param lane a served lane
+	 * @return {@code true} for the default lane, or the only one
+	 */
+	public boolean isImplied(String lane) {
+		return lane.equals(this.defaultLane) || this.served.size() <= 1;
+	}
+
 	/** Text for the log line at startup. */
 	String summary() {
 		return this.served.isEmpty() ? ""

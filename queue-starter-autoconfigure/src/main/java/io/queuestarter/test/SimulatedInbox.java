@@ -1,7 +1,6 @@
 package io.queuestarter.test;
 
 import java.time.Instant;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,11 +29,6 @@ final class SimulatedInbox extends AbstractPlatformTransactionManager implements
 		unknown.removeAll(this.committed);
 		this.added.set(unknown);
 		return unknown;
-	}
-
-	@Override
-	public void remove(Collection<String> ids) {
-		this.committed.removeAll(ids);
 	}
 
 	@Override

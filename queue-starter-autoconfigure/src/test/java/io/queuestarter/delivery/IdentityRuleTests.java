@@ -1,14 +1,17 @@
 package io.queuestarter.delivery;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.testkit.Broker;
 
@@ -26,6 +29,28 @@ class IdentityRuleTests {
 
 		assertThat(BILLING.of(record(2000, 9, "card-7", "trip", "trips/3/1042/5"), SOURCE))
 			.isEqualTo(BILLING.of(original, SOURCE));
+	}
+
+	@Test
+	void copyKeepsItsOriginOnlyWhereItWasWritten() {
+		Provenance merged = new Provenance(new Origin("trips", 3, 1042, 5), 2);
+		ProducerRecord<byte[], byte[]> copy = merged.copy(record(0, 0, null, null, null), "trips", 3,
+				new RecordHeaders());
+		ConsumerRecord<byte[], byte[]> written = record(2000, copy.timestamp(), null, null, null);
+		ConsumerRecord<byte[], byte[]> sentAgain = record(2001, copy.timestamp() + 1, null, null, null);
+		Stream.of(written, sentAgain).forEach((record) -> copy.headers().forEach(record.headers()::add));
+
+		assertThat(Provenance.of(written, false)).isEqualTo(merged);
+		assertThat(Provenance.of(sentAgain, false)).isEqualTo(new Provenance(Origin.at(sentAgain), 0));
+	}
+
+	@Test
+	void copyOfFormatVersion2InAnotherTopicKeepsItsOriginOnlyIfItWasForwarded() {
+		ConsumerRecord<byte[], byte[]> copy = record(2000, 9, null, null, "orders/3/1042/5");
+		assertThat(Origin.of(copy, false)).isEqualTo(Origin.at(copy));
+
+		copy.headers().add(KafkaHeaders.ORIGINAL_TIMESTAMP, ByteBuffer.allocate(Long.BYTES).putLong(5).array());
+		assertThat(Origin.of(copy, false)).isEqualTo(new Origin("orders", 3, 1042, 5));
 	}
 
 	/** Inboxes and other services store them. */

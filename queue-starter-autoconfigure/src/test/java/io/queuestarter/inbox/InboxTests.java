@@ -6,7 +6,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import javax.sql.DataSource;
@@ -123,26 +122,6 @@ class InboxTests {
 
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 4);
 			assertThat(bookings(app)).hasSize(2).contains("without an id");
-		}
-	}
-
-	@Test
-	void rowsOfRecordsThatCannotReturnAreRemoved() {
-		String topic = Broker.newTopic("payments", 1);
-		try (QueueApp app = app(topic, Database.h2(), Booking.class).start()) {
-			Broker.send(topic, null, "first");
-			QueueApp.eventually()
-				.until(() -> app.queue("payments").partitions().stream().anyMatch((view) -> view.log().end() == 1));
-			for (int payment = 0; payment < 100; payment++) {
-				Broker.send(topic, null, "pays " + payment);
-			}
-
-			QueueApp.eventually().until(() -> bookings(app).size() == 101);
-			assertThat(rows(app)).isEqualTo(101);
-			QueueApp.eventually().untilAsserted(() -> {
-				app.bean(Inbox.class).clean(System.nanoTime() + TimeUnit.MINUTES.toNanos(1));
-				assertThat(rows(app)).isOne();
-			});
 		}
 	}
 

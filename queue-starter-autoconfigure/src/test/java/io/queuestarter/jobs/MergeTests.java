@@ -32,6 +32,7 @@ import io.queuestarter.browse.LetterFilter;
 import io.queuestarter.browse.Resolved;
 import io.queuestarter.delivery.History;
 import io.queuestarter.delivery.Origin;
+import io.queuestarter.delivery.Provenance;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.LogLines;
@@ -187,7 +188,7 @@ class MergeTests {
 			assertThat(copy.value()).isEqualTo(bytes("order"));
 		});
 		assertThat(records.get(1).headers()).extracting(Header::key)
-			.containsExactly("tenant", History.MERGES, Origin.HEADER);
+			.containsExactly("tenant", History.MERGES, Origin.HEADER, Provenance.SEAL);
 	}
 
 	@Test
