@@ -78,10 +78,11 @@ public record UnreadableCommits(String topic, List<Integer> partitions, boolean 
 	public String text(String group, KafkaScripts scripts) {
 		String start = "dead letters in '" + this.topic + "' cannot be counted, browsed, merged or purged: group '"
 				+ Resolved.group(group) + "' stores which of them are resolved, but ";
-		return start + (this.isNewer ? "a newer version of Queue Starter wrote its commits. Use that version."
-				: "its commits are damaged or were copied from another topic. To count all letters of these partitions as "
-						+ "unresolved, also merged and purged ones, run:\n"
-						+ scripts.deleteOffsets(Resolved.group(group), this.topic, this.partitions));
+		return start + (this.isNewer ? "a newer version of Queue Starter wrote its commits. Use that version. "
+				: "its commits are damaged or were copied from another topic. Meanwhile, all its commits can expire. ")
+				+ "To count all letters of these partitions as unresolved, also merged and purged ones, "
+				+ (this.isNewer ? "stop all instances and " : "") + "run:\n"
+				+ scripts.deleteOffsets(Resolved.group(group), this.topic, this.partitions);
 	}
 
 }

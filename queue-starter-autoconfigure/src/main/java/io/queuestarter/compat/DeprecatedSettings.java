@@ -139,10 +139,11 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 			.toList();
 	}
 
-	/** Current keys that need the side topic win. */
+	/** Keys that need the side topic win. */
 	private boolean deadLettersBlocking(QueueSettings settings, List<String> scopes) {
 		return this.keys.value(scopes, ACTION, Bindable.of(Action.class)).orElse(Action.PARK) == Action.DLQ
-				&& isOn(scopes, "blocking.enabled") && settings.workers().tenantHeader() == null
+				&& isOn(scopes, "blocking.enabled") && this.keys.find(scopes, TIERS).isEmpty()
+				&& settings.workers().tenantHeader() == null
 				&& !Objects.requireNonNull(settings.origins().get("retry.side-topic"))
 					.source()
 					.startsWith("kafka-queue");

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.browse.Resolved;
 import io.queuestarter.browse.UnreadableCommits;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.cluster.TopicAdmin;
 import io.queuestarter.cluster.TopicState;
 import io.queuestarter.queue.Queue;
 
@@ -69,10 +70,15 @@ final class ResolvedKeeper {
 	 * and operators cannot delete damaged ones.
 	 */
 	private boolean mustStayOut(KafkaCluster cluster, Map<TopicPartition, OffsetAndMetadata> commits) {
-		Collection<TopicState> topics = cluster.topics().quietly().states(this.queue.deadLetterTopics()).values();
-		return topics.stream()
+		TopicAdmin admin = cluster.topics().quietly();
+		// A member subscribes to the topics of the group's other queues, too.
+		Collection<TopicState> committed = admin.states(commits.keySet().stream().map(TopicPartition::topic).toList())
+			.values();
+		return admin.states(this.queue.deadLetterTopics())
+			.values()
+			.stream()
 			.anyMatch((topic) -> topic.isDenied() || (topic.exists() && !topic.allows(AclOperation.READ)))
-				|| !UnreadableCommits.find(topics, commits).stream().allMatch(UnreadableCommits::isNewer);
+				|| !UnreadableCommits.find(committed, commits).stream().allMatch(UnreadableCommits::isNewer);
 	}
 
 	/** Ends a member that has failed or is out of date. */

@@ -82,7 +82,16 @@ final class CommandStore {
 
 	/** Whether the queue may be paused by a command that cannot be read. */
 	boolean mayHidePause() {
-		return this.known.values().stream().map(CommandSheet::of).anyMatch(CommandSheet::mayHidePause);
+		return this.known.values().stream().anyMatch(CommandStore::mayHidePause);
+	}
+
+	/**
+	 * A commit with a revision had a heading. If that is gone, so may be anything else.
+	 */
+	private static boolean mayHidePause(@Nullable OffsetAndMetadata commit) {
+		CommandSheet sheet = CommandSheet.of(commit);
+		return sheet.mayHidePause()
+				|| (commit != null && commit.offset() > 0 && sheet.queue() == null && !sheet.unreadable().isEmpty());
 	}
 
 	/** Describes the commands that cannot be read, with the fix. */
@@ -131,6 +140,7 @@ final class CommandStore {
 		});
 		this.watched.stream()
 			.filter((change) -> !CommandSheet.of(stored.get(change.place())).follows(this.writer, change.revision()))
+			.filter((change) -> !change.isOutdatedBy(CommandSheet.of(stored.get(change.place()))))
 			.toList()
 			.forEach((lost) -> redo(stored, lost.place(), lost.target(), lost.added()));
 		// A pause outlives the topic that held it.
@@ -140,7 +150,7 @@ final class CommandStore {
 
 	private void redo(Map<TopicPartition, OffsetAndMetadata> stored, TopicPartition place, String target,
 			List<Command> added) {
-		if (!CommandSheet.of(stored.get(place)).mayHidePause()) {
+		if (!mayHidePause(stored.get(place))) {
 			stored.put(place, changed(stored.get(place), target, added));
 			this.unsaved.add(place);
 		}
@@ -245,6 +255,17 @@ final class CommandStore {
 	}
 
 	private record Change(TopicPartition place, String target, List<Command> added, long revision, long nanos) {
+
+		/**
+		 * Whether somebody gave a later command for the target.
+		 */
+		boolean isOutdatedBy(CommandSheet sheet) {
+			return sheet.inForce()
+				.stream()
+				.anyMatch(
+						(other) -> other.target().equals(this.target) && other.since().toEpochMilli() > this.revision);
+		}
+
 	}
 
 }

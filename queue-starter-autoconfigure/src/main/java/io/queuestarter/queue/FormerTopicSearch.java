@@ -123,7 +123,7 @@ final class FormerTopicSearch {
 				&& copy.group().equals(this.queue.group());
 		Optional<TopicSample.Copy> own = sample.copies().stream().filter(isOwn).findAny();
 		// Groups may share a topic, and the sample may have missed this one's records.
-		if (own.isEmpty() && isNamed && isCommitted
+		if (own.isEmpty() && isLikely(topic.name())
 				&& sample.copies().stream().anyMatch((copy) -> this.queue.consumes(copy.source()))) {
 			own = TopicSample.findUncommitted(this.cluster, topic, this.commits, isOwn);
 		}

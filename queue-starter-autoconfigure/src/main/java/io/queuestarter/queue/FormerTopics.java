@@ -159,8 +159,8 @@ final class FormerTopics {
 		}
 		this.draining.remove(name);
 		return Optional.of(new Trouble(Trouble.Kind.TOPIC_DRAINED, name,
-				"the queue no longer writes to this topic, and none of its records waits there. "
-						+ "It can be deleted, unless an older instance or another group still uses it:\n"
+				"this instance does not write to this topic, and none of the queue's records waits there. "
+						+ "Delete it once all instances have this version and queue id, unless another group uses it:\n"
 						+ this.queue.cluster().scripts().delete(name)));
 	}
 

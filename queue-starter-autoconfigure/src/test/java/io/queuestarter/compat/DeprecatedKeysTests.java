@@ -148,6 +148,8 @@ class DeprecatedKeysTests {
 		ApplicationContextRunner old = this.runner.withPropertyValues(DEFAULTS + "blocking.action=dlq");
 
 		assertThat(queue(old).settings().retry().sideTopic()).isNull();
+		assertThat(queue(old.withPropertyValues(OWN + "retry.topics[0].delay=10m")).settings().retry().sideTopic())
+			.isNotNull();
 		assertThat(queue(old.withPropertyValues(OWN + "retry.side-topic={topic}-aside")).settings().retry().sideTopic())
 			.isEqualTo("{topic}-aside");
 	}

@@ -87,6 +87,21 @@ class CommandStoreTests {
 	}
 
 	@Test
+	void overwrittenResumeDoesNotEndALaterPause() {
+		this.store.change("", List.of(PAUSE));
+		OffsetAndMetadata readByAnother = stored();
+		this.store.change("", List.of());
+		Command later = new Command(Command.Action.PAUSE, "", Instant.ofEpochMilli(stored().offset() + 1), null, "dev",
+				"INC-8");
+		commit(readByAnother);
+		store("billing", this.topic).change("", List.of(later));
+
+		this.store.read();
+
+		assertThat(this.store.commands()).containsExactly(later);
+	}
+
+	@Test
 	void commandBelongsToTheQueueWithItsTopicOrItsId() {
 		this.store.change("", List.of(PAUSE));
 		CommandStore other = store("mail", Broker.newTopic("mails", 1));
@@ -116,7 +131,7 @@ class CommandStoreTests {
 	@ParameterizedTest
 	@ValueSource(strings = {
 			"PAUSE qc4 1970-01-01T00%3A00%3A00Z 1970-01-01T00%3A00%3A00Z billing \nSKIP t-0@1 1970-01-01T00%3A00%3A00Z  ops x",
-			"PAUSE  tomorrow  ops INC-7", "PAUSE  1970-01-01T00%3A00%3A00Z  ops INC-7 seventh" })
+			"PAUSE  tomorrow  ops INC-7", "PAUSE  1970-01-01T00%3A00%3A00Z  ops INC-7 seventh", "garbage" })
 	void commitThatMayBeAPauseIsNeverOverwritten(String text) {
 		this.store.change("", List.of(PAUSE));
 		commit(new OffsetAndMetadata(1, text));

@@ -11,6 +11,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.KafkaHeaders;
 
@@ -147,11 +148,15 @@ class FormerTopicsTests {
 		}
 	}
 
-	@Test
-	void recordsAmongThoseOfAnotherGroupAreFound() {
-		String shared = this.topic + "-earlier-retry";
+	@ParameterizedTest
+	@CsvSource({ "-earlier-retry, true", "-billing-retry-1, false" })
+	void recordsAmongThoseOfAnotherGroupAreFound(String suffix, boolean isCommitted) {
+		String shared = this.topic + suffix;
 		Broker.createTopic(this.topic, 1, Map.of());
-		new StoredData(List.of(), List.of(new StoredData.StoredCommit(this.topic, shared, 0, 0, null, ""))).restore();
+		Broker.createTopic(shared, 1, Map.of());
+		if (isCommitted) {
+			Broker.await(new StoredData.StoredCommit(this.topic, shared, 0, 0, null, "").restore(Broker.admin()));
+		}
 		for (String group : List.of("mail", this.topic, "mail")) {
 			Billing.send(shared, "ok", 20, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, group,
 					KafkaHeaders.DLT_ORIGINAL_TOPIC, this.topic, DeadLetterHeaders.LISTENER, "earlier");

@@ -13,6 +13,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+import io.queuestarter.deadletter.DeadLetterHeaders;
+import io.queuestarter.delivery.History;
+import io.queuestarter.delivery.Origin;
+import io.queuestarter.delivery.Provenance;
+import io.queuestarter.jobs.Edit;
+import io.queuestarter.jobs.JobStatus;
+import io.queuestarter.queue.QueueState;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -69,6 +77,24 @@ class ReleasedApiTests {
 
 		assertThat(added).as("mvn ... -Ddocs.update=true writes %s", file.getFileName())
 			.containsExactlyElementsOf(Files.readAllLines(file));
+	}
+
+	/**
+	 * The recorded application does not show these.
+	 */
+	@Test
+	void rareHeadersAndValuesKeepTheirNames() {
+		assertThat(List.of(Origin.HEADER, Provenance.SEAL, History.MERGES, DeadLetterHeaders.DROPPED_BYTES,
+				Edit.EDITED_FROM))
+			.containsExactly("kafka_queue-origin", "kafka_queue-seal", "kafka_queue-merges",
+					"kafka_queue-dropped-bytes", "kafka_queue-edited-from");
+		assertThat(JobStatus.values()).extracting(Enum::name)
+			.contains("PENDING", "RUNNING", "PAUSED", "CANCELLING", "CANCELLED", "COMPLETED", "FAILED");
+		assertThat(QueueState.values()).extracting(Enum::name)
+			.contains("STARTING", "RUNNING", "PAUSED", "DRAINING", "STOPPED", "FAILED");
+		assertThat(Path.of("../queue-starter-autoconfigure/src/main/java/io/queuestarter/push/PushTracing.java"))
+			.content()
+			.contains("\"kafka.queue.push\"");
 	}
 
 }

@@ -21,6 +21,10 @@ import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import tools.jackson.databind.json.JsonMapper;
 
+import io.queuestarter.cluster.TopicState;
+import io.queuestarter.ledger.AckedSetCodec;
+import io.queuestarter.ledger.AckedSetText;
+import io.queuestarter.ledger.PartitionStamp;
 import io.queuestarter.testkit.Broker;
 
 /**
@@ -128,11 +132,25 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 		}
 
 		KafkaFuture<Void> restore(Admin admin) {
-			return admin
-				.alterConsumerGroupOffsets(this.group,
-						Map.of(new TopicPartition(this.topic, this.partition),
-								new OffsetAndMetadata(this.offset, Optional.ofNullable(this.epoch), this.metadata)))
+			return admin.alterConsumerGroupOffsets(this.group,
+					Map.of(new TopicPartition(this.topic, this.partition),
+							new OffsetAndMetadata(this.offset, Optional.ofNullable(this.epoch), stampedAnew(admin))))
 				.all();
+		}
+
+		/**
+		 * A restored topic has another id than the recorded one.
+		 */
+		private String stampedAnew(Admin admin) {
+			return AckedSetText.read(this.offset, this.metadata)
+				.filter((text) -> !text.stamp().equals(PartitionStamp.NONE))
+				.map((text) -> {
+					String id = TopicState.identity(
+							Broker.await(admin.describeTopics(List.of(this.topic)).allTopicNames()).get(this.topic));
+					return new AckedSetCodec().encode(this.offset, text.set(), PartitionStamp.of(id, this.partition))
+						.text();
+				})
+				.orElse(this.metadata);
 		}
 
 	}
