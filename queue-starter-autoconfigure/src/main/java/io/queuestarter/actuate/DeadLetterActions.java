@@ -7,7 +7,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -29,7 +28,6 @@ import io.queuestarter.jobs.JobView;
 import io.queuestarter.jobs.Plan;
 import io.queuestarter.jobs.Planner;
 import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.Queues;
 
 /**
  * Turns action requests into plans and jobs. All parameters are checked before anything
@@ -44,8 +42,6 @@ public final class DeadLetterActions {
 	private static final String GIVE_UP = "give-up";
 
 	private static final List<String> ACTIONS = List.of("merge", "purge", "replay", GIVE_UP);
-
-	private final Queues queues;
 
 	private final DeadLetterJobs jobs;
 
@@ -62,16 +58,14 @@ public final class DeadLetterActions {
 
 	/**
 	 * Creates the actions.
-	 * @param queues the queues
 	 * @param jobs runs the jobs
 	 * @param planner creates the plans
 	 * @param audit audit trail for actions that are not jobs
 	 * @param access who may select dead letters by their content
 	 * @param mergeRate default number of dead letters merged per second, 0 for no limit
 	 */
-	public DeadLetterActions(Queues queues, DeadLetterJobs jobs, Planner planner, QueueAudit audit,
-			PayloadAccess access, int mergeRate) {
-		this.queues = queues;
+	public DeadLetterActions(DeadLetterJobs jobs, Planner planner, QueueAudit audit, PayloadAccess access,
+			int mergeRate) {
 		this.jobs = jobs;
 		this.planner = planner;
 		this.audit = audit;
@@ -119,7 +113,7 @@ public final class DeadLetterActions {
 		Plan plan = this.planner.plan(queue, request);
 		Instant expires = Instant.now().plus(PLAN_LIFE);
 		PlanId id = new PlanId(queue.id(), expires, given, Objects.requireNonNull(plan.request().ends()));
-		return Planned.of(plan, id.text(), expires, sharers(queue, request));
+		return Planned.of(plan, id.text(), expires);
 	}
 
 	private WebEndpointResponse<GivenUp> giveUp(Queue queue, ActionParameters parameters, String by) {
@@ -179,12 +173,6 @@ public final class DeadLetterActions {
 
 	/** Requires confirmation for purges and for actions on all dead letters. */
 	private @Nullable Problem unconfirmed(Queue queue, JobRequest request, @Nullable String confirm) {
-		Map<String, String> sharers = sharers(queue, request);
-		if (!sharers.isEmpty()) {
-			return Problem.of("queue/shared-topic", "Topic is shared", 409,
-					"This purge would delete dead letters of other queues: " + sharers + ".",
-					"Purge with a filter. It only marks the dead letters of this queue as resolved.");
-		}
 		if (request.action() != JobAction.PURGE && !request.isOfAll()) {
 			return null;
 		}
@@ -194,23 +182,6 @@ public final class DeadLetterActions {
 						(request.action() == JobAction.PURGE) ? "A purge is final."
 								: "Without a filter, the action applies to all dead letters.",
 						"Send \"confirm\": \"" + expected + "\" to continue.", List.of(expected));
-	}
-
-	/** Topics in which a purge would also delete dead letters of other queues. */
-	private Map<String, String> sharers(Queue queue, JobRequest request) {
-		Map<String, String> sharers = new TreeMap<>();
-		if (request.isPurgeOfAll()) {
-			String only = request.filter().topic();
-			for (Queue other : this.queues.all()) {
-				other.deadLetterTopics()
-					.stream()
-					.filter((topic) -> other != queue && queue.deadLetterTopics().contains(topic)
-							&& (only == null || only.equals(topic)))
-					.forEach((topic) -> sharers.merge(topic, "holds dead letters of queue '" + other.id() + "'",
-							(first, second) -> first + ", " + second));
-			}
-		}
-		return sharers;
 	}
 
 	/**
@@ -339,14 +310,13 @@ public final class DeadLetterActions {
 	public record Planned(String action, Map<String, Object> filter, @Nullable String target, boolean deletes,
 			Counts plan, String planId, Instant expiresAt) {
 
-		static Planned of(Plan plan, String id, Instant expires, Map<String, String> sharers) {
+		static Planned of(Plan plan, String id, Instant expires) {
 			JobRequest request = plan.request();
-			Map<String, String> obstacles = new TreeMap<>(plan.obstacles());
-			obstacles.putAll(sharers);
 			return new Planned(request.action().name().toLowerCase(Locale.ROOT), request.filter().understood(),
 					(request.action() != JobAction.PURGE) ? request.target().toString() : null, request.isPurgeOfAll(),
-					new Counts(plan.matched(), plan.scanned(), plan.complete(), plan.perException(), plan.perTarget(),
-							plan.old(), plan.skipped(), plan.estimated(), obstacles),
+					new Counts(plan.matched(), plan.toMove(), plan.notDeleted(), plan.scanned(), plan.toScan(),
+							plan.complete(), plan.perException(), plan.perTarget(), plan.old(), plan.skipped(),
+							plan.estimated(), plan.obstacles()),
 					id, expires);
 		}
 
@@ -356,19 +326,24 @@ public final class DeadLetterActions {
 	 * Expected result of a job.
 	 *
 	 * @param matched unresolved dead letters that match the filter
+	 * @param toMove how many of them the job merges or purges
+	 * @param notDeleted how many letters a purge of all only marks as resolved, because
+	 * letters of other queues come before them
 	 * @param scanned dead letters read
-	 * @param complete whether all dead letters were read; if not, the counts are too low
+	 * @param toScan number of records to read in total
+	 * @param complete whether all dead letters were read; if not, the counts and the job
+	 * cover only these
 	 * @param perException dead letters to move, by exception
 	 * @param perTarget dead letters to move, by target
 	 * @param old dead letters to move that are older than {@code dlq.warn-age}, so that
 	 * services may have forgotten their idempotency keys
 	 * @param skipped matching dead letters that would stay, by reason
 	 * @param estimated duration at the requested rate, or {@code null} without a rate
-	 * @param obstacles what prevents records from being deleted, by partition or topic
+	 * @param obstacles what prevents records from being deleted, by partition
 	 */
-	public record Counts(long matched, long scanned, boolean complete, Map<String, Long> perException,
-			Map<String, Long> perTarget, long old, Map<String, Long> skipped, @Nullable Duration estimated,
-			Map<String, String> obstacles) {
+	public record Counts(long matched, long toMove, long notDeleted, long scanned, long toScan, boolean complete,
+			Map<String, Long> perException, Map<String, Long> perTarget, long old, Map<String, Long> skipped,
+			@Nullable Duration estimated, Map<String, String> obstacles) {
 
 	}
 

@@ -203,7 +203,8 @@ public final class KafkaQueueAutoConfiguration {
 	@Lazy(false)
 	@ConditionalOnMissingBean
 	DeadLetterWatch queueDeadLetterWatch(Queues queues, DeadLetterBrowser browser, KafkaQueueProperties properties) {
-		return new DeadLetterWatch(queues, browser, properties.metrics().validDlqDepthInterval());
+		return new DeadLetterWatch(queues, browser, properties.metrics().validDlqDepthInterval(),
+				properties.inbox().retention());
 	}
 
 	@Bean

@@ -136,8 +136,9 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled,
 	/**
 	 * Limits of a search.
 	 *
-	 * @param maxScan Maximum number of records read per request.
-	 * @param timeout Maximum duration of a request.
+	 * @param maxScan Maximum number of dead letters that one search compares with its
+	 * filter.
+	 * @param timeout Time after which a search, count or plan returns a partial result.
 	 * @param pageSize Default number of dead letters per page.
 	 */
 	public record Search(@DefaultValue("10000") int maxScan, @DefaultValue("10s") Duration timeout,

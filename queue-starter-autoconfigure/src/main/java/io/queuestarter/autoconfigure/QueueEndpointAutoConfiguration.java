@@ -60,7 +60,7 @@ public final class QueueEndpointAutoConfiguration {
 			PayloadAccess access, DeadLetterJobs jobs, QueueAudit audit) {
 		Planner planner = new Planner(browser, jobs.rules());
 		return new QueueDlqEndpoint(queues, browser, access,
-				new DeadLetterActions(queues, jobs, planner, audit, access, properties.dlq().validMergeRate()));
+				new DeadLetterActions(jobs, planner, audit, access, properties.dlq().validMergeRate()));
 	}
 
 	@Bean

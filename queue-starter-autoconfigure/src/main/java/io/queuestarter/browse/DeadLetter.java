@@ -18,16 +18,21 @@ import io.queuestarter.deadletter.DeadLetterHeaders;
  */
 public final class DeadLetter {
 
+	/**
+	 * Stands for a missing exception or reason.
+	 */
+	static final String UNKNOWN = "unknown";
+
 	private final ConsumerRecord<byte[], byte[]> record;
 
 	private final LetterHeaders headers;
 
 	private final TopicPartition partition;
 
-	private DeadLetter(ConsumerRecord<byte[], byte[]> record) {
+	DeadLetter(ConsumerRecord<byte[], byte[]> record, TopicPartition partition) {
 		this.record = record;
 		this.headers = new LetterHeaders(record.headers());
-		this.partition = new TopicPartition(record.topic(), record.partition());
+		this.partition = partition;
 	}
 
 	/**
@@ -36,7 +41,7 @@ public final class DeadLetter {
 	 * @return the dead letter
 	 */
 	public static DeadLetter of(ConsumerRecord<byte[], byte[]> record) {
-		return new DeadLetter(record);
+		return new DeadLetter(record, new TopicPartition(record.topic(), record.partition()));
 	}
 
 	/**
@@ -164,7 +169,7 @@ public final class DeadLetter {
 	public String kind() {
 		String type = exception();
 		String cause = QueueRejectException.class.getName().equals(type) ? cause() : null;
-		return (cause != null) ? cause : (type != null) ? type : "unknown";
+		return (cause != null) ? cause : (type != null) ? type : UNKNOWN;
 	}
 
 	/**

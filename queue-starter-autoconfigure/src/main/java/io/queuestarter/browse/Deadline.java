@@ -1,6 +1,8 @@
 package io.queuestarter.browse;
 
 import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
@@ -24,6 +26,19 @@ final class Deadline {
 
 	boolean isOver() {
 		return remaining().isZero();
+	}
+
+	/**
+	 * Waits for a permit. Returns false if the time is over first.
+	 */
+	boolean acquire(Semaphore permits) {
+		try {
+			return permits.tryAcquire(remaining().toNanos(), TimeUnit.NANOSECONDS);
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new BrowseException("Interrupted while waiting for other searches", ex);
+		}
 	}
 
 	/** The earlier of this deadline and one that ends after a given time. */

@@ -192,7 +192,8 @@ public final class LetterFilter {
 			String trimmed = value.trim();
 			switch (name) {
 				case "exception" -> add(name, trimmed,
-						(letter) -> isNamed(letter.exception(), trimmed) || isNamed(letter.cause(), trimmed));
+						(letter) -> isNamed(letter.exception(), trimmed) || isNamed(letter.cause(), trimmed)
+								|| (trimmed.equals(DeadLetter.UNKNOWN) && letter.exception() == null));
 				case "reason" -> reason(trimmed);
 				case "header" -> header(value);
 				case "key" -> {

@@ -99,6 +99,11 @@ final class LetterHeaders {
 
 	/** Returns null if the bytes are not valid UTF-8. */
 	static @Nullable String textOf(byte[] bytes) {
+		String text = new String(bytes, StandardCharsets.UTF_8);
+		// A decoder is much slower, so it is asked only if something was replaced.
+		if (text.indexOf('\uFFFD') < 0) {
+			return text;
+		}
 		try {
 			return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
 		}

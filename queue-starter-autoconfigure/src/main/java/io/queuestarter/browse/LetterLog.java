@@ -1,25 +1,32 @@
 package io.queuestarter.browse;
 
+import org.apache.kafka.common.Uuid;
+
+import io.queuestarter.ledger.OffsetRanges;
+
 /**
  * Offsets of a partition and which of them are resolved.
  *
+ * @param topic id of its topic
  * @param span start and end offset
  * @param resolved resolved offsets
  */
-record LetterLog(LogSpan span, Resolved resolved) {
+record LetterLog(Uuid topic, LogSpan span, Resolved resolved) {
 
-	long depth() {
-		return this.resolved.unresolved(this.span.start(), this.span.end());
-	}
-
-	/** Lowest unresolved offset, at most the end. */
+	/**
+	 * Lowest unresolved offset.
+	 */
 	long first() {
 		return this.resolved.next(this.span.start());
 	}
 
-	/** Offset from which a scan usually finds the newest unresolved record. */
-	long tail(int records) {
-		return Math.max(first(), this.resolved.previous(this.span.end() - 1) - records + 1);
+	/**
+	 * A number that changes if an unresolved offset within limits is resolved or deleted.
+	 */
+	long fingerprint(long from, long end) {
+		long open = Math.min(this.resolved.next(Math.max(from, this.span.start())), end);
+		OffsetRanges done = this.resolved.above().between(open, end);
+		return ((end - open - done.count()) << Integer.SIZE) + done.hashCode();
 	}
 
 }

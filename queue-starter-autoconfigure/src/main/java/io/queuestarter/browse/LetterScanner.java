@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
@@ -12,7 +11,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.KafkaException;
@@ -29,6 +27,11 @@ import io.queuestarter.cluster.KafkaCluster;
 public final class LetterScanner implements AutoCloseable {
 
 	private static final Duration POLL = Duration.ofMillis(200);
+
+	/**
+	 * Waited for only while a position is reset or validated.
+	 */
+	private static final Duration POSITION = Duration.ofSeconds(5);
 
 	private static final Duration CLOSE = Duration.ofMillis(500);
 
@@ -49,9 +52,7 @@ public final class LetterScanner implements AutoCloseable {
 	 */
 	public static LetterScanner open(KafkaCluster cluster, LongSupplier nanoTime) {
 		try {
-			return new LetterScanner(cluster.newConsumer(
-					Map.of(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 200)),
-					nanoTime);
+			return new LetterScanner(cluster.newConsumer(Map.of()), nanoTime);
 		}
 		catch (KafkaException ex) {
 			throw new BrowseException("Could not create the consumer for dead letters: " + ex.getMessage(), ex);
@@ -95,6 +96,7 @@ public final class LetterScanner implements AutoCloseable {
 		Map<TopicPartition, Long> times = new HashMap<>();
 		partitions.forEach((partition) -> times.put(partition, from.toEpochMilli()));
 		return ask("offsets for time " + from, () -> {
+			this.consumer.assign(partitions);
 			Map<TopicPartition, Long> offsets = new HashMap<>();
 			for (Map.Entry<TopicPartition, @Nullable OffsetAndTimestamp> found : this.consumer
 				.offsetsForTimes(times, timeout)
@@ -127,12 +129,11 @@ public final class LetterScanner implements AutoCloseable {
 		if (open.isEmpty()) {
 			return progress.result(StoppedBy.END);
 		}
-		return ask("records of " + open, () -> {
-			// Each assignment logs a line, and most scans read the same partitions.
-			if (!this.consumer.assignment().containsAll(open)) {
+		return ask("records of " + open.stream().map(TopicPartition::topic).distinct().sorted().toList(), () -> {
+			// Others would keep their fetched records, and log warnings once deleted.
+			if (!this.consumer.assignment().equals(open)) {
 				this.consumer.assign(open);
 			}
-			pauseAllBut(open);
 			this.consumer.resume(open);
 			open.forEach((partition) -> this.consumer.seek(partition, progress.position(partition)));
 			StoppedBy reason = null;
@@ -149,17 +150,16 @@ public final class LetterScanner implements AutoCloseable {
 		if (reason != null) {
 			return reason;
 		}
-		for (TopicPartition partition : progress.open()) {
-			progress.moved(partition, this.consumer.position(partition, deadline.remaining()));
+		// A partition may end without a record, as with the marker of a transaction.
+		for (TopicPartition partition : records.isEmpty() ? progress.open() : records.partitions()) {
+			if (progress.isOpen(partition)) {
+				progress.moved(partition, this.consumer.position(partition, POSITION));
+			}
+			if (!progress.isOpen(partition)) {
+				this.consumer.pause(Set.of(partition));
+			}
 		}
-		pauseAllBut(progress.open());
-		return progress.open().isEmpty() ? StoppedBy.END : null;
-	}
-
-	private void pauseAllBut(Set<TopicPartition> open) {
-		Set<TopicPartition> done = new HashSet<>(this.consumer.assignment());
-		done.removeAll(open);
-		this.consumer.pause(done);
+		return progress.isDone() ? StoppedBy.END : null;
 	}
 
 	private static <T> T ask(String question, Supplier<T> call) {

@@ -8,4 +8,12 @@ package io.queuestarter.browse;
  */
 public record LogSpan(long start, long end) {
 
+	/**
+	 * Number of offsets.
+	 * @return the number, at least 0
+	 */
+	public long size() {
+		return Math.max(0, this.end - this.start);
+	}
+
 }

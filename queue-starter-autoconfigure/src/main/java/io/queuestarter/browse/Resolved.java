@@ -1,15 +1,16 @@
 package io.queuestarter.browse;
 
+import java.util.List;
+
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.cluster.UnreadableException;
-import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.OffsetRanges;
 
 /**
  * Resolved (merged, replayed or purged) dead letters of a partition. Stored as a
- * committed offset with metadata, in a consumer group used only by jobs.
+ * {@link ResolvedCommit}, in a consumer group used only by jobs.
  *
  * @param watermark lowest unresolved offset
  * @param above resolved offsets above the watermark
@@ -40,13 +41,27 @@ public record Resolved(long watermark, OffsetRanges above) {
 	 * @return the resolved dead letters
 	 */
 	public static Resolved of(@Nullable OffsetAndMetadata commit, long end) {
+		return of(commit, null, end);
+	}
+
+	/**
+	 * The same for a commit that may refer to notes.
+	 * @param commit the committed offset, or {@code null}
+	 * @param noted the offsets in its notes, or {@code null} if it has none
+	 * @param end end offset of the partition
+	 * @return the resolved dead letters
+	 */
+	public static Resolved of(@Nullable OffsetAndMetadata commit, @Nullable OffsetRanges noted, long end) {
 		if (commit == null || commit.metadata().isEmpty() || commit.offset() > end) {
 			return NOTHING;
 		}
-		return AckedSetCodec.decode(commit.offset(), commit.metadata())
-			.map((set) -> new Resolved(commit.offset(), set.below(end).settled()))
+		OffsetRanges listed = ResolvedCommit.read(commit)
+			.filter((read) -> read.notes() == null || noted != null)
 			.orElseThrow(() -> new UnreadableException(
-					"The resolved dead letters at offset " + commit.offset() + " cannot be read"));
+					"The resolved dead letters at offset " + commit.offset() + " cannot be read"))
+			.listed();
+		return new Resolved(commit.offset(),
+				((noted != null) ? OffsetRanges.union(List.of(listed, noted)) : listed).between(commit.offset(), end));
 	}
 
 	/**
@@ -69,36 +84,14 @@ public record Resolved(long watermark, OffsetRanges above) {
 		if (from >= end) {
 			return 0;
 		}
-		OffsetRanges.Builder within = new OffsetRanges.Builder();
-		within.addAllFrom(this.above.below(end), from);
-		return end - from - within.build().count();
+		return end - from - this.above.between(from, end).count();
 	}
 
 	/**
 	 * Lowest unresolved offset at or above an offset.
 	 */
 	long next(long offset) {
-		long next = Math.max(offset, this.watermark);
-		for (int range = 0; range < this.above.size(); range++) {
-			if (next >= this.above.first(range) && next <= this.above.last(range)) {
-				next = this.above.last(range) + 1;
-			}
-		}
-		return next;
-	}
-
-	/**
-	 * Highest unresolved offset at or below an offset. Below the watermark if there is
-	 * none.
-	 */
-	long previous(long offset) {
-		long previous = offset;
-		for (int range = this.above.size() - 1; range >= 0; range--) {
-			if (previous >= this.above.first(range) && previous <= this.above.last(range)) {
-				previous = this.above.first(range) - 1;
-			}
-		}
-		return previous;
+		return this.above.nextMissing(Math.max(offset, this.watermark));
 	}
 
 }

@@ -52,6 +52,14 @@ final class ScanProgress {
 		return Set.copyOf(this.open);
 	}
 
+	boolean isOpen(TopicPartition partition) {
+		return this.open.contains(partition);
+	}
+
+	boolean isDone() {
+		return this.open.isEmpty();
+	}
+
 	long position(TopicPartition partition) {
 		return Objects.requireNonNull(this.next.get(partition));
 	}
@@ -81,11 +89,8 @@ final class ScanProgress {
 			return StoppedBy.MAX_SCAN;
 		}
 		this.scanned++;
-		Verdict verdict = this.visitor.apply(DeadLetter.of(record));
+		Verdict verdict = this.visitor.apply(new DeadLetter(record, partition));
 		moved(partition, record.offset() + 1);
-		if (verdict == Verdict.LEAVE) {
-			this.open.remove(partition);
-		}
 		return (verdict == Verdict.STOP) ? StoppedBy.LIMIT : null;
 	}
 

@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * Limits of a search.
  *
- * @param maxScan maximum number of records to read per request
+ * @param maxScan maximum number of dead letters that a search compares with its filter
  * @param timeout maximum duration of a request
  * @param pageSize default number of dead letters per page
  */

@@ -12,7 +12,6 @@ import org.springframework.util.StringUtils;
 import io.queuestarter.cluster.KafkaScripts;
 import io.queuestarter.cluster.TopicState;
 import io.queuestarter.cluster.UnreadableException;
-import io.queuestarter.ledger.AckedSetText;
 
 /**
  * Commits for a dead-letter topic that do not tell this version which letters are
@@ -39,11 +38,11 @@ public record UnreadableCommits(String topic, List<Integer> partitions, boolean 
 			boolean isNewer = false;
 			for (TopicPartition partition : topic.isDenied() ? List.<TopicPartition>of() : topic.partitions()) {
 				OffsetAndMetadata commit = commits.get(partition);
-				if (commit != null && AckedSetText.read(commit.offset(), commit.metadata())
+				if (commit != null && ResolvedCommit.read(commit)
 					.filter((text) -> text.stamp().fits(topic.identity(), partition.partition()))
 					.isEmpty()) {
 					partitions.add(partition.partition());
-					isNewer |= AckedSetText.isNewer(commit.metadata());
+					isNewer |= ResolvedCommit.isNewer(commit.metadata());
 				}
 			}
 			if (!partitions.isEmpty()) {

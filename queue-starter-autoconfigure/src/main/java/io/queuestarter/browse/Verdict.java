@@ -8,9 +8,6 @@ public enum Verdict {
 	/** Continue with the next record. */
 	NEXT,
 
-	/** Skip the rest of this partition. */
-	LEAVE,
-
 	/** Stop the scan. */
 	STOP
 

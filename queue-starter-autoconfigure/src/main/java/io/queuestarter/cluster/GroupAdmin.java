@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -76,15 +77,33 @@ public final class GroupAdmin {
 	 * @return the commits; none if the group does not exist
 	 */
 	public Map<TopicPartition, OffsetAndMetadata> commits(String group) {
-		Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
-		find(group, "read the offsets of",
-				(admin) -> admin
-					.listConsumerGroupOffsets(group,
-							new ListConsumerGroupOffsetsOptions().timeoutMs(this.requests.millis()))
-					.partitionsToOffsetAndMetadata())
-			.ifPresent(commits::putAll);
-		commits.values().removeIf(Objects::isNull);
-		return commits;
+		return requestCommits(group).get();
+	}
+
+	/**
+	 * Requests the commits of a group without waiting, so that many groups take no longer
+	 * than one.
+	 * @param group the group
+	 * @return waits for the answer, and throws as {@link #commits} does
+	 */
+	public Supplier<Map<TopicPartition, OffsetAndMetadata>> requestCommits(String group) {
+		Denials denials = this.requests.denials("group");
+		ClusterException denial = this.requests.isQuiet() ? denials.standing(group, this::visible) : null;
+		if (denial != null) {
+			return () -> {
+				throw denial;
+			};
+		}
+		KafkaFuture<Map<TopicPartition, OffsetAndMetadata>> answer = this.requests.send((admin) -> admin
+			.listConsumerGroupOffsets(group, new ListConsumerGroupOffsetsOptions().timeoutMs(this.requests.millis()))
+			.partitionsToOffsetAndMetadata());
+		return () -> {
+			Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
+			denials.note(group, () -> this.requests.find("read the offsets of group '" + group + "'", answer))
+				.ifPresent(commits::putAll);
+			commits.values().removeIf(Objects::isNull);
+			return commits;
+		};
 	}
 
 	/**

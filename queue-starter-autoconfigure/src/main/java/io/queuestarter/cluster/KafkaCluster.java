@@ -3,7 +3,9 @@ package io.queuestarter.cluster;
 import java.util.Map;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
@@ -79,6 +81,16 @@ public final class KafkaCluster {
 		Map<String, Object> properties = ClientProperties.reader(this.users.consumer().properties());
 		properties.putAll(overrides);
 		return new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+	}
+
+	/**
+	 * Where partitions end for the consumers of {@link #newConsumer}.
+	 * @return their isolation level
+	 */
+	public IsolationLevel isolation() {
+		String level = String.valueOf(this.users.consumer().properties().get(ConsumerConfig.ISOLATION_LEVEL_CONFIG));
+		return level.trim().equalsIgnoreCase("read_committed") ? IsolationLevel.READ_COMMITTED
+				: IsolationLevel.READ_UNCOMMITTED;
 	}
 
 	/**

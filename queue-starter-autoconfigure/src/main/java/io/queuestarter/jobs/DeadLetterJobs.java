@@ -148,7 +148,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 
 	private static void refuseUnreadable(Queue queue) {
 		KafkaCluster cluster = queue.cluster();
-		LetterSource source = new LetterSource(cluster, queue.deadLetterTopics(), queue.group());
+		LetterSource source = queue.letters();
 		UnreadableCommits.refuse(source, cluster.topics().states(source.topics()).values(),
 				cluster.groups().commits(Resolved.group(queue.group())));
 	}

@@ -58,6 +58,8 @@ final class Job {
 
 	private long moved;
 
+	private long notDeleted;
+
 	private long failedAgain;
 
 	private long failed;
@@ -110,7 +112,7 @@ final class Job {
 
 	/** Returns false if the job cannot be paused or resumed now. */
 	synchronized boolean pause(boolean paused) {
-		if (this.status != (paused ? JobStatus.RUNNING : JobStatus.PAUSED) || this.request.isPurgeOfAll()) {
+		if (this.status != (paused ? JobStatus.RUNNING : JobStatus.PAUSED)) {
 			return false;
 		}
 		this.status = paused ? JobStatus.PAUSED : JobStatus.RUNNING;
@@ -141,20 +143,15 @@ final class Job {
 		this.waitsFor = obstacle;
 	}
 
-	synchronized void scanned() {
+	synchronized void scanned(boolean isPurgedButKept) {
 		this.scanned++;
+		this.notDeleted += isPurgedButKept ? 1 : 0;
 	}
 
 	synchronized void moved(boolean again) {
 		this.moved++;
 		this.failedAgain += again ? 1 : 0;
 		count(again ? JobTotals.Result.FAILED_AGAIN : JobTotals.Result.MOVED, 1);
-	}
-
-	synchronized void purged(long records) {
-		this.moved += records;
-		this.scanned += records;
-		count(JobTotals.Result.MOVED, records);
 	}
 
 	synchronized void failed(DeadLetter letter, String reason, String error) {
@@ -205,8 +202,8 @@ final class Job {
 				(this.request.edit() != null) ? this.request.edit().parts() : null, this.request.rate(),
 				(this.request.max() < Long.MAX_VALUE) ? this.request.max() : null, this.instance, this.created,
 				this.started, this.ended, text(this.ends), text(this.positions), this.toScan, this.scanned, this.moved,
-				this.failedAgain, reasons, List.copyOf(this.listed), this.failed, this.inFlight, rate(now), eta(now),
-				this.waitsFor, this.lastError);
+				this.notDeleted, this.failedAgain, reasons, List.copyOf(this.listed), this.failed, this.inFlight,
+				rate(now), eta(now), this.waitsFor, this.lastError);
 	}
 
 	/** Progress for the log. */

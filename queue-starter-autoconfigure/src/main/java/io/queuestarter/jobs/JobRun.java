@@ -4,7 +4,6 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
@@ -42,6 +41,8 @@ final class JobRun implements Runnable {
 
 	private final KafkaCluster cluster;
 
+	private final LetterSource source;
+
 	private final String instance;
 
 	private final MergeRules rules;
@@ -50,7 +51,8 @@ final class JobRun implements Runnable {
 		this.job = job;
 		this.queue = queue;
 		this.clients = clients;
-		this.cluster = queue.cluster();
+		this.source = queue.letters();
+		this.cluster = this.source.cluster();
 		this.instance = instance;
 		this.rules = rules;
 	}
@@ -87,14 +89,17 @@ final class JobRun implements Runnable {
 			}
 			ownership.checkAll();
 			Map<TopicPartition, Long> begins = consumer.beginningOffsets(ownership.partitions());
-			ResolvedLog resolved = new ResolvedLog(
-					new LetterSource(this.cluster, Set.copyOf(topics), this.queue.group()), consumer, begins,
-					ownership::checkAll);
-			if (this.job.request().isPurgeOfAll()) {
-				new PrefixPurge(this.cluster.topics()).run(this.job, consumer, begins, resolved);
-			}
-			else {
-				move(ownership, consumer, begins, resolved);
+			try (ResolvedLog resolved = new ResolvedLog(this.source.only(topics), consumer, begins,
+					ownership::checkAll)) {
+				PrefixPurge purge = this.job.request().isPurgeOfAll() ? new PrefixPurge(this.cluster.topics()) : null;
+				if (purge != null) {
+					purge.check(begins.keySet());
+				}
+				Map<TopicPartition, Long> deletable = move(ownership, consumer, begins, resolved);
+				if (purge != null && !this.job.isCancelled()) {
+					resolved.check();
+					purge.run(begins, deletable);
+				}
 			}
 			if (this.job.request().action() == JobAction.REPLAY && !this.job.isCancelled() && !this.job.hasFound()) {
 				throw new JobFailedException("Dead letter not found or already resolved; nothing was replayed", null);
@@ -122,14 +127,20 @@ final class JobRun implements Runnable {
 			.toList();
 	}
 
-	private void move(Ownership ownership, Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> begins,
-			ResolvedLog resolved) {
+	/**
+	 * Returns the offsets below which a purge of all may delete.
+	 */
+	private Map<TopicPartition, Long> move(Ownership ownership, Consumer<byte[], byte[]> consumer,
+			Map<TopicPartition, Long> begins, ResolvedLog resolved) {
 		Map<TopicPartition, Long> ends = this.job.request().bounds(begins, consumer.endOffsets(begins.keySet()));
-		LetterFeed feed = new LetterFeed(consumer, starts(consumer, ends, resolved), ends);
+		// Letters of other queues may lie below the watermark, too.
+		LetterFeed feed = new LetterFeed(consumer,
+				this.job.request().isPurgeOfAll() ? begins : starts(consumer, ends, resolved), ends,
+				this.job.request().action() != JobAction.PURGE || this.job.request().max() < Long.MAX_VALUE);
+		LetterJudge judge = new LetterJudge(this.queue, this.job.request(), this.rules, this.source);
 		this.job.running(Instant.now(), feed.positions(), ends);
 		try (Mover mover = mover()) {
-			LetterLoop loop = new LetterLoop(this.job, batch(), ownership::check, feed, resolved, mover,
-					new LetterJudge(this.queue, this.job.request(), this.rules, this.cluster));
+			LetterLoop loop = new LetterLoop(this.job, batch(), ownership::check, feed, resolved, mover, judge);
 			try {
 				loop.run();
 			}
@@ -139,6 +150,7 @@ final class JobRun implements Runnable {
 			}
 			loop.finish();
 		}
+		return judge.deletable(feed.positions());
 	}
 
 	/** Tries to commit the resolved offsets of a failed job. */

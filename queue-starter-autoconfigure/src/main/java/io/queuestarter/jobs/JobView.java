@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * @param toScan number of offsets to read in total
  * @param scanned number of dead letters read, including resolved ones
  * @param moved number of dead letters processed, written to a topic or purged
+ * @param notDeleted how many letters a purge of all only marks as resolved, because
+ * letters of other queues come before them
  * @param failedAgain how many of {@code moved} failed again and were dead-lettered anew
  * @param skipped number of matching dead letters that were skipped, by reason
  * @param skippedLetters the first 100 skipped or failed dead letters
@@ -44,8 +46,8 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 		@Nullable String reason, Map<String, Object> filter, @Nullable String target, @Nullable List<String> edited,
 		int rate, @Nullable Long max, String instance, Instant created, @Nullable Instant started,
 		@Nullable Instant ended, Map<String, Long> snapshotEnd, Map<String, Long> position, long toScan, long scanned,
-		long moved, long failedAgain, Map<String, Long> skipped, List<Skipped> skippedLetters, long failed,
-		int inFlight, double ratePerSecond, @Nullable Duration eta, @Nullable String waitsFor,
+		long moved, long notDeleted, long failedAgain, Map<String, Long> skipped, List<Skipped> skippedLetters,
+		long failed, int inFlight, double ratePerSecond, @Nullable Duration eta, @Nullable String waitsFor,
 		@Nullable String lastError) {
 
 	/**

@@ -4,10 +4,13 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
 import java.util.Set;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -35,6 +38,22 @@ final class LetterFeed {
 
 	private final int ahead;
 
+	/**
+	 * Whether to wait for the first record of each partition. A purge needs no order.
+	 */
+	private final boolean isOrdered;
+
+	/**
+	 * The first polled record of each partition.
+	 */
+	private final PriorityQueue<ConsumerRecord<byte[], byte[]>> firsts = new PriorityQueue<>(
+			Comparator.comparingLong(ConsumerRecord::timestamp));
+
+	/**
+	 * Partitions that have more records, but none that is polled.
+	 */
+	private final Set<TopicPartition> awaited = new HashSet<>();
+
 	private final Map<TopicPartition, Long> ends;
 
 	/** Next offset by partition. */
@@ -51,15 +70,18 @@ final class LetterFeed {
 	/** Partitions that were polled up to their end offset. */
 	private final Set<TopicPartition> read = new HashSet<>();
 
-	LetterFeed(Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends) {
+	LetterFeed(Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends,
+			boolean isOrdered) {
+		this.isOrdered = isOrdered;
 		this.consumer = consumer;
 		this.positions = new HashMap<>(starts);
 		this.ends = ends;
-		this.ahead = Math.max(1, AHEAD / Math.max(1, starts.size()));
+		this.ahead = isOrdered ? Math.max(1, AHEAD / Math.max(1, starts.size())) : AHEAD;
 		starts.forEach((partition, start) -> {
 			this.polled.put(partition, new ArrayDeque<>());
 			if (start < ends.getOrDefault(partition, 0L)) {
 				consumer.seek(partition, start);
+				this.awaited.add(partition);
 			}
 			else {
 				this.exhausted.add(partition);
@@ -69,8 +91,7 @@ final class LetterFeed {
 
 	/** Whether all records were taken. */
 	boolean isExhausted() {
-		return this.exhausted.size() == this.polled.size()
-				&& this.polled.values().stream().allMatch(ArrayDeque::isEmpty);
+		return this.awaited.isEmpty() && this.firsts.isEmpty();
 	}
 
 	/**
@@ -94,38 +115,44 @@ final class LetterFeed {
 		this.consumer.pause(others);
 		this.consumer.resume(wanted);
 		ConsumerRecords<byte[], byte[]> records = this.consumer.poll(timeout);
-		for (ConsumerRecord<byte[], byte[]> record : records) {
-			TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-			ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = this.polled.get(partition);
-			if (waiting != null && record.offset() < this.ends.getOrDefault(partition, 0L)) {
-				waiting.add(record);
-				this.bytes += Assignment.sizeOf(record);
-			}
+		// A poll is small, and the steps around it take time for each partition.
+		for (int count = add(records); !records.isEmpty() && count < AHEAD / 2
+				&& this.bytes < AHEAD_BYTES; count += add(records)) {
+			records = this.consumer.poll(Duration.ZERO);
 		}
+		Set<TopicPartition> left = this.consumer.assignment();
 		for (TopicPartition partition : wanted) {
-			if (this.consumer.assignment().contains(partition)
+			if (left.contains(partition)
 					&& this.consumer.position(partition) >= this.ends.getOrDefault(partition, 0L)) {
 				this.exhausted.add(partition);
 				this.read.add(partition);
+				this.awaited.remove(partition);
 			}
 		}
 	}
 
-	/** Returns the oldest record, or null if a partition must be polled first. */
-	@Nullable ConsumerRecord<byte[], byte[]> peek() {
-		ConsumerRecord<byte[], byte[]> oldest = null;
-		for (Map.Entry<TopicPartition, ArrayDeque<ConsumerRecord<byte[], byte[]>>> entry : this.polled.entrySet()) {
-			ConsumerRecord<byte[], byte[]> first = entry.getValue().peek();
-			if (first == null) {
-				if (!this.exhausted.contains(entry.getKey()) && this.bytes < AHEAD_BYTES) {
-					return null;
+	private int add(ConsumerRecords<byte[], byte[]> records) {
+		for (TopicPartition partition : records.partitions()) {
+			ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = this.polled.get(partition);
+			long end = this.ends.getOrDefault(partition, 0L);
+			for (ConsumerRecord<byte[], byte[]> record : records.records(partition)) {
+				if (waiting != null && record.offset() < end) {
+					if (this.awaited.remove(partition)) {
+						this.firsts.add(record);
+					}
+					waiting.add(record);
+					this.bytes += Assignment.sizeOf(record);
 				}
 			}
-			else if (oldest == null || first.timestamp() < oldest.timestamp()) {
-				oldest = first;
-			}
 		}
-		return oldest;
+		return records.count();
+	}
+
+	/**
+	 * Returns the oldest record, or null if a partition must be polled first.
+	 */
+	@Nullable ConsumerRecord<byte[], byte[]> peek() {
+		return (this.isOrdered && !this.awaited.isEmpty() && this.bytes < AHEAD_BYTES) ? null : this.firsts.peek();
 	}
 
 	/**
@@ -134,7 +161,15 @@ final class LetterFeed {
 	 */
 	long take(ConsumerRecord<byte[], byte[]> record) {
 		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-		this.polled.getOrDefault(partition, new ArrayDeque<>()).remove();
+		ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = Objects.requireNonNull(this.polled.get(partition));
+		waiting.remove();
+		this.firsts.remove();
+		if (!waiting.isEmpty()) {
+			this.firsts.add(waiting.element());
+		}
+		else if (!this.exhausted.contains(partition)) {
+			this.awaited.add(partition);
+		}
 		this.bytes -= Assignment.sizeOf(record);
 		Long expected = this.positions.put(partition, record.offset() + 1);
 		return (expected != null) ? expected : record.offset();

@@ -5,17 +5,19 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.browse.DeadLetter;
-import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.browse.LetterSource;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.delivery.Origin;
 import io.queuestarter.queue.Queue;
 
 /**
- * Decides which dead letters a job must skip. <em>Job thread only.</em>
+ * Decides what a job does with each dead letter. A plan asks it, too, so that both agree.
+ * <em>Not thread-safe.</em>
  */
 final class LetterJudge {
 
@@ -25,15 +27,61 @@ final class LetterJudge {
 
 	private final MergeRules rules;
 
-	private final KafkaCluster cluster;
+	private final boolean deletes;
+
+	private final LetterSource source;
+
+	/**
+	 * For a purge of all, the first record of each partition that another queue may need.
+	 */
+	private final Map<TopicPartition, Long> firstKept = new HashMap<>();
 
 	private final Map<String, Boolean> existing = new HashMap<>();
 
-	LetterJudge(Queue queue, JobRequest request, MergeRules rules, KafkaCluster cluster) {
+	LetterJudge(Queue queue, JobRequest request, MergeRules rules, LetterSource source) {
 		this.queue = queue;
 		this.request = request;
 		this.rules = rules;
-		this.cluster = cluster;
+		this.deletes = request.isPurgeOfAll();
+		this.source = source;
+	}
+
+	/**
+	 * Whether a record is a letter of the queue that the filter matches.
+	 */
+	boolean selects(DeadLetter letter) {
+		return this.source.owns(letter) && this.request.filter().matches(letter);
+	}
+
+	/**
+	 * Whether a purge of all must leave a record in its topic. Kafka can only delete the
+	 * start of a partition. Call it for each record, in order.
+	 */
+	boolean keeps(DeadLetter letter) {
+		if (this.deletes && !this.source.mayDelete(letter)) {
+			this.firstKept.putIfAbsent(letter.partition(), letter.offset());
+		}
+		return this.firstKept.containsKey(letter.partition());
+	}
+
+	/**
+	 * The offsets below which a purge of all may delete, after it has read up to some
+	 * ends.
+	 */
+	Map<TopicPartition, Long> deletable(Map<TopicPartition, Long> ends) {
+		Map<TopicPartition, Long> limits = new HashMap<>(ends);
+		limits.putAll(this.firstKept);
+		return limits;
+	}
+
+	/**
+	 * Whether the handler of this instance would refuse a letter now.
+	 */
+	boolean isRefused(DeadLetter letter) {
+		Edit edit = this.request.edit();
+		return this.request.action() != JobAction.PURGE && this.request.target().kind() == JobTarget.Kind.HANDLER
+				&& Redelivery.refusal(this.queue,
+						(edit != null) ? edit.apply(letter.record()) : letter.record()) != null;
 	}
 
 	/**
@@ -42,7 +90,7 @@ final class LetterJudge {
 	 * @return why it must be skipped, or {@code null}
 	 */
 	@Nullable SkipReason reasonToStay(DeadLetter letter) {
-		if (!CopyFormat.isReadable(letter.record()) && !this.request.isPurgeOfAll()) {
+		if (!CopyFormat.isReadable(letter.record()) && !this.deletes) {
 			return SkipReason.UNREADABLE;
 		}
 		if (this.request.action() == JobAction.PURGE) {
@@ -55,9 +103,6 @@ final class LetterJudge {
 		if (!edited && DeadLetterHeaders.isStub(letter.record())) {
 			return SkipReason.NO_VALUE;
 		}
-		if (letter.group() != null && !letter.group().equals(this.queue.group())) {
-			return SkipReason.FOREIGN_GROUP;
-		}
 		return (this.request.target().kind() == JobTarget.Kind.TOPIC) ? null : skipsOrigin(letter.originTopic());
 	}
 
@@ -66,9 +111,12 @@ final class LetterJudge {
 	 * merge, only the original record tells when it was first used.
 	 */
 	boolean isOld(DeadLetter letter) {
+		if (this.request.action() == JobAction.PURGE) {
+			return false;
+		}
 		Instant used = (letter.merges() > 0) ? Instant.ofEpochMilli(Origin.of(letter.record(), true).timestamp())
 				: letter.timestamp();
-		return this.request.action() != JobAction.PURGE && used.plus(warnAge()).isBefore(Instant.now());
+		return used.plus(warnAge()).isBefore(Instant.now());
 	}
 
 	Duration warnAge() {
@@ -79,11 +127,11 @@ final class LetterJudge {
 		if (origin == null) {
 			return SkipReason.NO_ORIGIN;
 		}
-		if (!this.queue.isSource(origin)) {
+		if (!this.queue.isSource(origin) && !this.queue.consumes(origin)) {
 			return SkipReason.FOREIGN_ORIGIN;
 		}
-		if (this.request.target().kind() == JobTarget.Kind.SOURCE
-				&& !this.existing.computeIfAbsent(origin, (topic) -> this.cluster.topics().state(topic).exists())) {
+		if (this.request.target().kind() == JobTarget.Kind.SOURCE && !this.existing.computeIfAbsent(origin,
+				(topic) -> this.source.cluster().topics().state(topic).exists())) {
 			return SkipReason.VANISHED_ORIGIN;
 		}
 		return null;

@@ -11,6 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.browse.DeadLetter;
+import io.queuestarter.browse.ResolvedNotes;
 
 /**
  * Main loop of a job: moves dead letters, oldest first, and commits which are resolved.
@@ -151,24 +152,26 @@ final class LetterLoop {
 	private boolean take(ConsumerRecord<byte[], byte[]> record) {
 		DeadLetter letter = DeadLetter.of(record);
 		TopicPartition partition = letter.partition();
-		boolean matches = !this.resolved.of(partition).contains(record.offset())
-				&& this.job.request().filter().matches(letter);
+		boolean matches = !this.resolved.of(partition).contains(record.offset()) && this.judge.selects(letter);
 		SkipReason reason = matches ? this.judge.reasonToStay(letter) : null;
 		boolean moves = matches && reason == null;
-		if (moves && !(isMemorable(partition, record.offset()) && mayMove())) {
+		if (moves && !mayMove()) {
 			return false;
 		}
 		long expected = this.feed.take(record);
 		if (expected < record.offset()) {
-			this.resolved.of(partition).addHole(expected, record.offset() - 1);
+			this.resolved.of(partition).add(expected, record.offset() - 1);
 		}
-		this.job.scanned();
+		if (!matches && ResolvedNotes.isNote(letter)) {
+			this.resolved.of(partition).add(record.offset(), record.offset());
+		}
+		boolean isKept = this.judge.keeps(letter);
+		this.job.scanned(moves && isKept);
 		if (reason != null) {
 			this.job.skipped(letter, reason);
 		}
 		if (moves) {
 			this.begun++;
-			this.resolved.of(partition).begin();
 			warnIfOld(letter);
 			this.mover.move(letter);
 		}
@@ -185,20 +188,6 @@ final class LetterLoop {
 		}
 	}
 
-	/**
-	 * Whether the commit metadata has room for this offset. If not, it must not be moved.
-	 */
-	private boolean isMemorable(TopicPartition partition, long offset) {
-		ResolvedOffsets offsets = this.resolved.of(partition);
-		if (offsets.hasRoom(offset)) {
-			return true;
-		}
-		if (offsets.isPending()) {
-			return false;
-		}
-		throw new ResolvedSetFullException();
-	}
-
 	private boolean mayMove() {
 		return this.mover.inFlight() + this.resolved.unsaved() < this.batch && this.mover.hasRoom()
 				&& (this.limiter == null || this.limiter.acquirePermission());
@@ -206,7 +195,6 @@ final class LetterLoop {
 
 	private void collect() {
 		this.mover.collect((letter, result) -> {
-			this.resolved.of(letter.partition()).end();
 			switch (result.end()) {
 				case DONE, FAILED_AGAIN -> {
 					this.failuresInARow = 0;
@@ -226,6 +214,8 @@ final class LetterLoop {
 	}
 
 	private void refused(DeadLetter letter, MoveResult result) {
+		// As in the plan, it does not count towards the maximum.
+		this.begun--;
 		String reason = (result.error() != null) ? String.valueOf(result.error().getMessage()) : "refused";
 		this.job.failed(letter, reason, reason);
 	}
@@ -274,7 +264,7 @@ final class LetterLoop {
 		this.mover.close();
 		collect();
 		this.job.progress(this.feed.positions(), this.mover.inFlight(), null);
-		this.feed.forEachTail((partition, first, last) -> this.resolved.of(partition).addHole(first, last));
+		this.feed.forEachTail((partition, first, last) -> this.resolved.of(partition).add(first, last));
 		this.resolved.save();
 	}
 

@@ -1,27 +1,28 @@
 package io.queuestarter.jobs;
 
 import java.time.Duration;
-import java.util.HashMap;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 
-import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.Uuid;
-
-import io.queuestarter.browse.DeadLetter;
 import io.queuestarter.browse.DeadLetterBrowser;
-import io.queuestarter.browse.LetterPage;
-import io.queuestarter.browse.LetterSearch;
 import io.queuestarter.browse.LetterSource;
-import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.queue.Queue;
 
 /**
  * Creates plans (dry runs) of jobs. <em>Thread-safe.</em>
  */
 public final class Planner {
+
+	/**
+	 * How long a partial count waits for the next request. That limits their number,
+	 * because each takes the time of a search.
+	 */
+	private static final Duration PATIENCE = Duration.ofMinutes(5);
+
+	private final Map<List<Object>, Unfinished> unfinished = new ConcurrentHashMap<>();
 
 	private final DeadLetterBrowser browser;
 
@@ -38,87 +39,36 @@ public final class Planner {
 	}
 
 	/**
-	 * Creates a plan. Reads no more records than a search may.
+	 * Creates a plan. If the time of a search is too short, the plan is partial, and the
+	 * same request counts on.
 	 * @param queue queue of the dead letters
 	 * @param request parameters of the job
-	 * @return the plan; its job stops at the current end offsets
+	 * @return the plan; its job covers the counted letters and no others
 	 */
 	public Plan plan(Queue queue, JobRequest request) {
-		KafkaCluster cluster = queue.cluster();
-		// Ids first: end offsets must not come from an older topic than the ids.
-		Map<String, Uuid> ids = new TopicIds(cluster, queue.deadLetterTopics(), Map.of()).ids();
-		Map<TopicPartition, Long> ends = cluster.topics()
-			.offsets(cluster.topics().partitions(ids.keySet()), OffsetSpec.latest());
-		LetterJudge judge = new LetterJudge(queue, request, this.rules, cluster);
-		Count count = new Count(request);
-		LetterPage<Boolean> page = this.browser.search(
-				new LetterSource(queue.cluster(), Set.copyOf(queue.deadLetterTopics()), queue.group()),
-				new LetterSearch(request.filter(), false, Integer.MAX_VALUE, null),
-				(letter, resolved) -> count.add(letter, judge));
+		LetterSource source = queue.letters();
+		List<Object> key = List.of(queue.id(), request.action(), request.filter().understood(), request.target(),
+				request.rate(), request.max());
+		this.unfinished.values().removeIf((other) -> other.expires().isBefore(Instant.now()));
+		Unfinished earlier = this.unfinished.remove(key);
+		PlanCount count = (earlier != null) ? earlier.count() : null;
+		if (count == null || !this.browser.advance(source, count.pass())) {
+			count = new PlanCount(request, new LetterJudge(queue, request, this.rules, source));
+			this.browser.advance(source, count.pass());
+		}
 		Map<String, String> obstacles = new TreeMap<>();
 		if (request.isPurgeOfAll()) {
-			new PrefixPurge(cluster.topics())
-				.obstacles(ends.keySet().stream().filter(request.filter()::admits).toList())
+			new PrefixPurge(source.cluster().topics()).obstacles(count.pass().positions().keySet())
 				.forEach((partition, obstacle) -> obstacles.put(partition.toString(), obstacle));
 		}
-		return new Plan(request.until(new PlanEnds(count.isFull() ? count.reached : ends, ids)), page.records().size(),
-				page.scanned(), page.complete(), count.perException, count.perTarget, count.old, count.skipped,
-				(request.rate() > 0) ? Duration.ofSeconds(-Math.floorDiv(-count.moves, request.rate())) : null,
-				obstacles);
+		Plan plan = count.plan(obstacles);
+		if (!plan.complete() && request.edit() == null) {
+			this.unfinished.put(key, new Unfinished(count, Instant.now().plus(PATIENCE)));
+		}
+		return plan;
 	}
 
-	private static final class Count {
-
-		private final JobRequest request;
-
-		private final Map<String, Long> perException = new TreeMap<>();
-
-		private final Map<String, Long> perTarget = new TreeMap<>();
-
-		private final Map<String, Long> skipped = new TreeMap<>();
-
-		/** Where the dead letters end that are counted. */
-		private final Map<TopicPartition, Long> reached = new HashMap<>();
-
-		private long moves;
-
-		private long old;
-
-		Count(JobRequest request) {
-			this.request = request;
-		}
-
-		Boolean add(DeadLetter letter, LetterJudge judge) {
-			SkipReason reason = judge.reasonToStay(letter);
-			if (reason != null) {
-				this.skipped.merge(reason.tag(), 1L, Long::sum);
-			}
-			else if (this.moves < this.request.max()) {
-				this.moves++;
-				this.old += judge.isOld(letter) ? 1 : 0;
-				this.reached.put(letter.partition(), letter.offset() + 1);
-				this.perException.merge(letter.kind(), 1L, Long::sum);
-				this.perTarget.merge(target(letter), 1L, Long::sum);
-			}
-			return reason == null;
-		}
-
-		/**
-		 * Whether the maximum ends the job, and not the end of the topics. The job then
-		 * ends there, too, even if somebody repeats it.
-		 */
-		boolean isFull() {
-			return this.moves == this.request.max();
-		}
-
-		private String target(DeadLetter letter) {
-			if (this.request.action() == JobAction.PURGE) {
-				return letter.partition().topic();
-			}
-			return (this.request.target().kind() == JobTarget.Kind.SOURCE) ? String.valueOf(letter.originTopic())
-					: this.request.target().toString();
-		}
-
+	private record Unfinished(PlanCount count, Instant expires) {
 	}
 
 }

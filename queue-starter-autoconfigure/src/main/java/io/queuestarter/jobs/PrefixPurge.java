@@ -1,6 +1,5 @@
 package io.queuestarter.jobs;
 
-import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -12,7 +11,6 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.RecordsToDelete;
-import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.TopicConfig;
@@ -23,8 +21,8 @@ import io.queuestarter.cluster.TopicAdmin;
 import io.queuestarter.cluster.TopicState;
 
 /**
- * Deletes all records of dead-letter topics up to given end offsets. Checks the cleanup
- * policy and permissions first, before it deletes anything.
+ * Deletes the start of dead-letter partitions, after a purge of all has marked their
+ * letters as resolved.
  */
 final class PrefixPurge {
 
@@ -35,41 +33,28 @@ final class PrefixPurge {
 	}
 
 	/**
-	 * Deletes the records.
-	 * @param resolved also marks the deleted offsets as resolved
+	 * Checks cleanup policy and permissions, before anything is purged.
 	 */
-	void run(Job job, Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> begins, ResolvedLog resolved) {
-		List<TopicPartition> partitions = List.copyOf(begins.keySet());
-		Map<TopicPartition, Long> ends = job.request().bounds(begins, consumer.endOffsets(partitions));
-		job.running(Instant.now(), begins, ends);
-		refuse(obstacles(partitions));
+	void check(Collection<TopicPartition> partitions) {
+		refuse("Not purged: ", obstacles(partitions));
+	}
+
+	/**
+	 * Deletes the records between the start offsets and the given ends.
+	 */
+	void run(Map<TopicPartition, Long> begins, Map<TopicPartition, Long> ends) {
 		Map<TopicPartition, RecordsToDelete> deletions = new HashMap<>();
 		ends.forEach((partition, end) -> {
 			if (end > begins.getOrDefault(partition, 0L)) {
 				deletions.put(partition, RecordsToDelete.beforeOffset(end));
 			}
 		});
-		if (job.isCancelled() || deletions.isEmpty()) {
-			return;
-		}
-		resolved.check();
-		Map<TopicPartition, String> failures = delete(deletions);
-		deletions.keySet().removeAll(failures.keySet());
-		for (TopicPartition partition : deletions.keySet()) {
-			long end = ends.getOrDefault(partition, 0L);
-			resolved.of(partition).addBelow(end);
-			job.purged(end - begins.getOrDefault(partition, 0L));
-		}
-		job.progress(ends, 0, null);
-		if (!deletions.isEmpty()) {
-			resolved.save();
-		}
-		refuse(failures);
+		refuse("Marked as resolved, but not deleted: ", delete(deletions));
 	}
 
-	private static void refuse(Map<TopicPartition, String> obstacles) {
+	private static void refuse(String result, Map<TopicPartition, String> obstacles) {
 		if (!obstacles.isEmpty()) {
-			throw new JobFailedException("Not purged: " + new TreeMap<>(obstacles.entrySet()
+			throw new JobFailedException(result + new TreeMap<>(obstacles.entrySet()
 				.stream()
 				.collect(Collectors.toMap((entry) -> entry.getKey().toString(), Map.Entry::getValue))), null);
 		}

@@ -109,15 +109,19 @@ final class Redelivery implements AutoCloseable {
 	 * Why a dead letter must not reach the handler of this instance, or null if it may.
 	 */
 	@Nullable String refusal(ConsumerRecord<byte[], byte[]> letter) {
-		RecordContext context = contextOf(letter);
+		return refusal(this.queue, letter);
+	}
+
+	static @Nullable String refusal(Queue queue, ConsumerRecord<byte[], byte[]> letter) {
+		RecordContext context = contextOf(queue, letter);
 		if (!context.isServed()) {
 			return "lane '" + context.lane() + "' is not served here";
 		}
-		return (Schedule.millisUntilDue(letter, this.time) > 0) ? "it is scheduled for later" : null;
+		return (Schedule.millisUntilDue(letter, queue.time()) > 0) ? "it is scheduled for later" : null;
 	}
 
-	private RecordContext contextOf(ConsumerRecord<byte[], byte[]> letter) {
-		return this.queue.settings().lanes().rules().of(letter.headers());
+	private static RecordContext contextOf(Queue queue, ConsumerRecord<byte[], byte[]> letter) {
+		return queue.settings().lanes().rules().of(letter.headers());
 	}
 
 	/**
@@ -133,7 +137,7 @@ final class Redelivery implements AutoCloseable {
 			.computeIfAbsent(new TopicPartition(letter.topic(), letter.partition()),
 					(partition) -> assignment(partition, source, letter.offset()));
 		assignment.ledger().advance();
-		RecordContext context = contextOf(letter);
+		RecordContext context = contextOf(this.queue, letter);
 		if (!context.isServed()) {
 			throw new IllegalArgumentException("Lane of " + letter + " is not served");
 		}

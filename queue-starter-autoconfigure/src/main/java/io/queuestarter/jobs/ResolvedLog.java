@@ -4,12 +4,14 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.RetriableCommitFailedException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +19,11 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueException;
 import io.queuestarter.browse.LetterSource;
 import io.queuestarter.browse.Resolved;
+import io.queuestarter.browse.ResolvedCommit;
 import io.queuestarter.browse.UnreadableCommits;
 import io.queuestarter.cluster.TopicState;
 import io.queuestarter.ledger.AckedSetCodec;
+import io.queuestarter.ledger.OffsetRanges;
 import io.queuestarter.ledger.PartitionStamp;
 
 /**
@@ -28,7 +32,7 @@ import io.queuestarter.ledger.PartitionStamp;
  * At most one commit is in flight. After a crash, the next job repeats everything that
  * was not committed. Callers therefore limit {@link #unsaved()}.
  */
-final class ResolvedLog {
+final class ResolvedLog implements AutoCloseable {
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -41,6 +45,11 @@ final class ResolvedLog {
 
 	private static final Duration POLL = Duration.ofMillis(50);
 
+	/**
+	 * Enough for a commit that only refers to notes.
+	 */
+	private static final int LEAST_ROOM = 256;
+
 	private final Consumer<byte[], byte[]> consumer;
 
 	private final Runnable check;
@@ -48,6 +57,13 @@ final class ResolvedLog {
 	private final Map<TopicPartition, ResolvedOffsets> partitions = new HashMap<>();
 
 	private final AckedSetCodec codec = new AckedSetCodec();
+
+	private final NoteStore notes;
+
+	/**
+	 * Length of metadata that the broker is believed to accept.
+	 */
+	private int room = AckedSetCodec.MAX_LENGTH;
 
 	private int unsaved;
 
@@ -76,8 +92,12 @@ final class ResolvedLog {
 		Map<TopicPartition, Long> ends = consumer.endOffsets(starts.keySet(), TIMEOUT);
 		Map<String, TopicState> topics = source.cluster().topics().states(source.topics());
 		UnreadableCommits.refuse(source, topics.values(), committed);
+		this.notes = new NoteStore(source);
+		Map<TopicPartition, OffsetRanges> noted = this.notes.read(committed);
 		starts.forEach((partition, start) -> this.partitions.put(partition,
-				new ResolvedOffsets(Resolved.of(committed.get(partition), ends.getOrDefault(partition, 0L)), start,
+				new ResolvedOffsets(
+						Resolved.of(committed.get(partition), noted.get(partition), ends.getOrDefault(partition, 0L)),
+						Optional.ofNullable(committed.get(partition)).flatMap(ResolvedCommit::read).orElse(null), start,
 						PartitionStamp.of(Objects.requireNonNull(topics.get(partition.topic())).identity(),
 								partition.partition()))));
 	}
@@ -87,7 +107,7 @@ final class ResolvedLog {
 	}
 
 	void resolved(TopicPartition partition, long offset) {
-		of(partition).add(offset);
+		of(partition).add(offset, offset);
 		this.unsaved++;
 	}
 
@@ -104,15 +124,13 @@ final class ResolvedLog {
 		if (this.inFlight) {
 			return;
 		}
-		Map<TopicPartition, OffsetAndMetadata> changes = changes();
-		if (changes.isEmpty()) {
-			return;
-		}
-		if (!mayCommit()) {
+		Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();
+		if (!succeeds(() -> collect(changes)) || changes.isEmpty() || !mayCommit()) {
 			changes.keySet().forEach((partition) -> of(partition).touch());
 			return;
 		}
 		int saves = this.unsaved;
+		int tried = this.room;
 		this.inFlight = true;
 		this.consumer.commitAsync(changes, (offsets, error) -> {
 			this.inFlight = false;
@@ -122,7 +140,7 @@ final class ResolvedLog {
 			}
 			else {
 				changes.keySet().forEach((partition) -> of(partition).touch());
-				if (!isRetriable(error) || hasFailedForLong()) {
+				if (!(isRetriable(error) || shortens(error, tried)) || hasFailedForLong()) {
 					this.fatal = new JobFailedException("Resolved offsets could not be committed: " + error, error);
 				}
 			}
@@ -138,6 +156,18 @@ final class ResolvedLog {
 		return now - this.firstFailureNanos > PATIENCE.toNanos();
 	}
 
+	/**
+	 * Lowers the length of metadata if the broker has refused it. Its limit cannot be
+	 * read without a permission for the cluster.
+	 */
+	private boolean shortens(Exception error, int tried) {
+		if (error instanceof OffsetMetadataTooLarge && tried > LEAST_ROOM) {
+			this.room = Math.min(this.room, tried / 4);
+			return true;
+		}
+		return false;
+	}
+
 	/** A group rejects commits during a rebalance; they can be retried. */
 	private static boolean isRetriable(Exception error) {
 		return error instanceof RetriableException || error instanceof RetriableCommitFailedException
@@ -151,9 +181,15 @@ final class ResolvedLog {
 
 	/** Returns false if the broker does not respond; nothing is committed then. */
 	private boolean isChecked() {
-		try {
+		return succeeds(() -> {
 			this.check.run();
 			this.nextCheck = System.nanoTime() + CHECK_INTERVAL.toNanos();
+		});
+	}
+
+	private boolean succeeds(Runnable request) {
+		try {
+			request.run();
 			return true;
 		}
 		catch (JobFailedException ex) {
@@ -190,9 +226,10 @@ final class ResolvedLog {
 	/** Returns false if it may succeed after another poll. */
 	private boolean saveAll() {
 		this.partitions.values().forEach(ResolvedOffsets::touch);
-		Map<TopicPartition, OffsetAndMetadata> changes = changes();
-		if (changes.isEmpty()) {
-			return true;
+		Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();
+		int tried = this.room;
+		if (!succeeds(() -> collect(changes))) {
+			return false;
 		}
 		try {
 			this.consumer.commitSync(changes, TIMEOUT);
@@ -200,22 +237,29 @@ final class ResolvedLog {
 			return true;
 		}
 		catch (KafkaException ex) {
-			if (isRetriable(ex)) {
+			if (isRetriable(ex) || shortens(ex, tried)) {
 				return false;
 			}
 			throw ex;
 		}
 	}
 
-	private Map<TopicPartition, OffsetAndMetadata> changes() {
-		Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();
+	private void collect(Map<TopicPartition, OffsetAndMetadata> changes) {
 		this.partitions.forEach((partition, resolved) -> {
-			OffsetAndMetadata change = resolved.changes(this.codec);
+			OffsetAndMetadata change = resolved.changes(this.codec, this.room, (offsets) -> {
+				// In a topic that was created again, the note would hide other letters.
+				check();
+				return this.notes.write(partition, offsets);
+			});
 			if (change != null) {
 				changes.put(partition, change);
 			}
 		});
-		return changes;
+	}
+
+	@Override
+	public void close() {
+		this.notes.close();
 	}
 
 }

@@ -16,9 +16,6 @@ public enum SkipReason {
 	/** The queue does not consume its source topic. */
 	FOREIGN_ORIGIN,
 
-	/** Another consumer group dead-lettered it. */
-	FOREIGN_GROUP,
-
 	/** Its source topic no longer exists. */
 	VANISHED_ORIGIN,
 

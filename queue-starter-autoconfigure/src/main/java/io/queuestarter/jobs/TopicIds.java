@@ -34,11 +34,6 @@ final class TopicIds {
 		}
 	}
 
-	/** Ids of existing topics, by name. */
-	Map<String, Uuid> ids() {
-		return Map.copyOf(this.ids);
-	}
-
 	/**
 	 * Compares the ids with the broker's.
 	 * @throws JobFailedException if a topic was deleted or created again

@@ -1,6 +1,7 @@
 package io.queuestarter.ledger;
 
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * Immutable set of offsets, stored as sorted, disjoint ranges. <em>Thread-safe.</em>
@@ -109,6 +110,58 @@ public final class OffsetRanges {
 			below.add(first(range), Math.min(last(range), offset - 1));
 		}
 		return below.build();
+	}
+
+	/**
+	 * The offsets within limits.
+	 * @param from lowest offset
+	 * @param end offset after the highest
+	 * @return these offsets
+	 */
+	public OffsetRanges between(long from, long end) {
+		Builder between = new Builder();
+		if (from < end) {
+			between.addAll(this, from, end);
+		}
+		return between.build();
+	}
+
+	/**
+	 * Finds a missing offset.
+	 * @param offset where to start
+	 * @return the lowest offset from there on that is not contained
+	 */
+	public long nextMissing(long offset) {
+		int range = rangeFrom(offset);
+		return (range < this.ranges && first(range) <= offset) ? last(range) + 1 : offset;
+	}
+
+	/**
+	 * Unites sets.
+	 * @param sets the sets, which may overlap
+	 * @return the offsets of all
+	 */
+	public static OffsetRanges union(List<OffsetRanges> sets) {
+		if (sets.size() <= 1) {
+			return sets.isEmpty() ? EMPTY : sets.get(0);
+		}
+		OffsetRanges left = union(sets.subList(0, sets.size() / 2));
+		OffsetRanges right = union(sets.subList(sets.size() / 2, sets.size()));
+		Builder both = new Builder();
+		long end = 0;
+		int inLeft = 0;
+		int inRight = 0;
+		while (inLeft < left.ranges || inRight < right.ranges) {
+			boolean isLeft = inRight == right.ranges
+					|| (inLeft < left.ranges && left.first(inLeft) < right.first(inRight));
+			OffsetRanges set = isLeft ? left : right;
+			int range = isLeft ? inLeft++ : inRight++;
+			if (set.last(range) >= end) {
+				both.add(Math.max(end, set.first(range)), set.last(range));
+				end = set.last(range) + 1;
+			}
+		}
+		return both.build();
 	}
 
 	@Override

@@ -2,6 +2,8 @@ package io.queuestarter.observe;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,13 +16,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.QueueException;
 import io.queuestarter.browse.DeadLetterBrowser;
-import io.queuestarter.browse.LetterDepth;
-import io.queuestarter.browse.LetterSource;
+import io.queuestarter.browse.SourceOverview;
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.UnreadableException;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.Queues;
+import io.queuestarter.queue.Trouble;
 
 /**
  * Counts the unresolved dead letters of each queue at regular intervals, in its own
@@ -36,20 +39,26 @@ public final class DeadLetterWatch implements AutoCloseable {
 
 	private final Duration interval;
 
+	private final InboxCheck inbox;
+
 	private final ScheduledExecutorService thread;
 
-	private final Map<String, LetterDepth> depths = new ConcurrentHashMap<>();
+	private final Map<String, SourceOverview> depths = new ConcurrentHashMap<>();
 
-	/** Confined to the counting thread. */
-	private boolean failing;
+	/**
+	 * Ids of the queues whose last count failed. Confined to the counting thread.
+	 */
+	private final Set<String> failing = new HashSet<>();
 
 	/**
 	 * Creates a watch; {@link #start()} starts it.
 	 * @param queues the queues
 	 * @param browser reads the dead letters
 	 * @param interval time between two counts
+	 * @param inboxRetention how long an inbox keeps ids
 	 */
-	public DeadLetterWatch(Queues queues, DeadLetterBrowser browser, Duration interval) {
+	public DeadLetterWatch(Queues queues, DeadLetterBrowser browser, Duration interval, Duration inboxRetention) {
+		this.inbox = new InboxCheck(inboxRetention);
 		this.queues = queues;
 		this.browser = browser;
 		this.interval = interval;
@@ -69,50 +78,64 @@ public final class DeadLetterWatch implements AutoCloseable {
 	}
 
 	private void look() {
-		boolean failed = false;
-		for (Queue queue : this.queues.all()) {
-			failed |= !look(queue);
-		}
-		this.failing = failed;
-	}
-
-	/** A failed count removes the old one, which would look current. */
-	private boolean look(Queue queue) {
-		Set<String> topics = queue.deadLetterTopics();
-		if (topics.isEmpty()) {
-			this.depths.remove(queue.id());
-			return true;
-		}
 		try {
-			this.depths.put(queue.id(), this.browser.depth(new LetterSource(queue.cluster(), topics, queue.group())));
-			return true;
+			boolean isCounting = true;
+			while (isCounting && !this.thread.isShutdown()) {
+				List<Queue> all = List.copyOf(this.queues.all());
+				List<SourceOverview> found = this.browser.overview(all.stream().map(Queue::letters).toList(), true);
+				for (int index = 0; index < all.size(); index++) {
+					note(all.get(index), found.get(index));
+				}
+				isCounting = found.stream().anyMatch(SourceOverview::isCounting);
+			}
 		}
 		catch (RuntimeException ex) {
 			// An exception would end the schedule.
+			this.queues.all().forEach((queue) -> failed(queue, ex));
+		}
+	}
+
+	/**
+	 * A partial or old count would look complete and current.
+	 */
+	private void note(Queue queue, SourceOverview overview) {
+		QueueException error = overview.error();
+		if (error != null) {
+			failed(queue, error);
+			return;
+		}
+		this.failing.remove(queue.id());
+		if (overview.topics().isEmpty() || overview.isCounting()) {
 			this.depths.remove(queue.id());
-			if (ex instanceof UnreadableException || (ex instanceof ClusterException cause && cause.isDenied())) {
-				// These have a finding of their own.
-				return true;
-			}
-			if (this.failing || this.thread.isShutdown()) {
-				LOGGER.debug("Counting the dead letters of queue '{}' failed again", queue.id(), ex);
-			}
-			else {
-				LOGGER.warn("Counting the dead letters of queue '{}' failed: {}; next count in {}", queue.id(),
-						ex.getMessage(), this.interval);
-			}
-			return false;
+		}
+		else {
+			this.depths.put(queue.id(), overview);
+			this.inbox.check(queue, overview);
+		}
+	}
+
+	private void failed(Queue queue, RuntimeException error) {
+		this.depths.remove(queue.id());
+		boolean hasFinding = (error instanceof ClusterException cause && cause.isDenied()) || queue.troubles()
+			.all()
+			.keySet()
+			.stream()
+			.anyMatch((trouble) -> error instanceof UnreadableException
+					&& trouble.kind() == Trouble.Kind.STATE_UNREADABLE);
+		if (!hasFinding && !this.thread.isShutdown() && this.failing.add(queue.id())) {
+			LOGGER.warn("Counting the dead letters of queue '{}' failed: {}; next count in {}", queue.id(),
+					error.getMessage(), this.interval);
 		}
 	}
 
 	/**
 	 * Number of unresolved dead letters of a queue, over all partitions.
 	 * @param queue the queue
-	 * @return the last count, or {@code null} if there is none or it failed
+	 * @return the last count, or {@code null} if it is unfinished or failed
 	 */
 	public @Nullable Long depth(Queue queue) {
-		LetterDepth depth = this.depths.get(queue.id());
-		return (depth != null) ? depth.count() : null;
+		SourceOverview depth = this.depths.get(queue.id());
+		return (depth != null) ? depth.depth() : null;
 	}
 
 	/**
@@ -121,11 +144,11 @@ public final class DeadLetterWatch implements AutoCloseable {
 	 * @return the age, zero without dead letters, or {@code null} without a count
 	 */
 	public @Nullable Duration oldestAge(Queue queue) {
-		LetterDepth depth = this.depths.get(queue.id());
+		SourceOverview depth = this.depths.get(queue.id());
 		if (depth == null) {
 			return null;
 		}
-		Instant oldest = depth.oldest();
+		Instant oldest = depth.oldest().orElse(null);
 		Duration age = (oldest != null) ? Duration.between(oldest, Instant.now()) : Duration.ZERO;
 		return age.isNegative() ? Duration.ZERO : age;
 	}

@@ -188,7 +188,7 @@ public final class Doctor implements AutoCloseable {
 				findings.add(finding(Kind.STATE_UNREADABLE, view, head.offset(), view.unmovedSince(),
 						"the record is kept and not processed, because its header '" + CopyFormat.HEADER
 								+ "' is not a version from 1 to " + CopyFormat.VERSION
-								+ ". Use the version of Queue Starter that wrote it."));
+								+ ". Use the version of Queue Starter that wrote it, or skip the record if it is damaged."));
 			}
 			Duration retention = view.log().retention();
 			Duration delay = queue.settings().delay();

@@ -74,7 +74,10 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		STATE_UNREADABLE,
 
 		/** A topic that the queue no longer writes to can be deleted. */
-		TOPIC_DRAINED;
+		TOPIC_DRAINED,
+
+		/** Dead letters are kept longer than the ids of the inbox. */
+		INBOX_OUTLIVED;
 
 		/**
 		 * Value of the meter tag {@code kind}.

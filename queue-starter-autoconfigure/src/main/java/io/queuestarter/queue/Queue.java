@@ -15,6 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
+import io.queuestarter.browse.LetterSource;
 import io.queuestarter.cluster.ClusterLink;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.consumer.ConsumerGate;
@@ -324,6 +325,14 @@ public final class Queue {
 	 */
 	public Set<String> deadLetterTopics() {
 		return this.topics.deadLetters();
+	}
+
+	/**
+	 * Where the dead letters of this queue are, and which they are.
+	 * @return their current topics and cluster
+	 */
+	public LetterSource letters() {
+		return new LetterSource(cluster(), deadLetterTopics(), this.group, id(), this::consumes);
 	}
 
 	/**

@@ -33,7 +33,10 @@ public record Trouble(Kind kind, @Nullable String topic, String text) {
 		STATE_UNREADABLE,
 
 		/** A topic that the queue no longer writes to can be deleted. */
-		TOPIC_DRAINED
+		TOPIC_DRAINED,
+
+		/** Dead letters are kept longer than the ids of the inbox. */
+		INBOX_OUTLIVED
 
 	}
 

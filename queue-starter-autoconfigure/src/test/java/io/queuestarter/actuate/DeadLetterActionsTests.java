@@ -35,6 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
+import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.delivery.History;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.Edit;
@@ -302,9 +303,9 @@ class DeadLetterActionsTests {
 		JobView deleted = await(
 				post("purging", "action", "purge", "dryRun", false, "planId", plan, "confirm", "delete " + topic)
 					.at("/job/id"));
-		assertThat(deleted.moved()).isEqualTo(2);
+		assertThat(deleted.moved()).isEqualTo(1);
 		assertThat(Broker.records(topic)).isEmpty();
-		assertThat(records("purging", "purge", "moved")).isEqualTo("3.0");
+		assertThat(records("purging", "purge", "moved")).isEqualTo("2.0");
 	}
 
 	@Test
@@ -335,27 +336,24 @@ class DeadLetterActionsTests {
 
 	@Test
 	void whatAnotherQueueMayStillNeedIsNotDeleted() {
-		letter("left", "order-1", "com.acme.Declined");
-		String topic = topic("left") + "-dlq";
-		for (String queue : List.of("left", "right")) {
-			String other = queue.equals("left") ? "right" : "left";
-			Answer plan = post(queue, "action", "purge");
-			assertThat(plan.at("/plan/obstacles/" + topic)).as(plan.body())
-				.isEqualTo("holds dead letters of queue '" + other + "'");
-
-			assertProblem(post(queue, "action", "purge", "dryRun", false, "confirm", "delete " + topic), 409,
-					"queue/shared-topic");
-			assertProblem(post(queue, "action", "purge", "dryRun", false, "confirm", "delete " + topic, "planId",
-					plan.at("/planId")), 409, "queue/shared-topic");
+		for (String writer : List.of("left", "right", "left", "right", "right")) {
+			letter("left", writer, "com.acme.Declined",
+					(headers) -> headers.add(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, Broker.bytes(topic(writer)))
+						.add(DeadLetterHeaders.LISTENER, Broker.bytes(writer)));
 		}
-		JobView marked = await(
-				post("left", "action", "purge", "dryRun", false, "exception", "Declined", "confirm", topic)
-					.at("/job/id"));
+		String topic = topic("left") + "-dlq";
+		assertThat(this.http.get("queuedlq/left").at("/matched")).isEqualTo("2");
+		assertProblem(this.http.get("queuedlq/left/0/1"), 404, "queue/no-record");
 
-		assertThat(marked.moved()).isEqualTo(1);
-		assertThat(Broker.records(topic)).hasSize(1);
+		Answer plan = post("left", "action", "purge");
+		JobView job = await(
+				post("left", "action", "purge", "dryRun", false, "confirm", "delete " + topic).at("/job/id"));
+
+		assertThat(List.of(plan.at("/plan/toMove"), plan.at("/plan/notDeleted"))).containsExactly("2", "1");
+		assertThat(List.of(job.moved(), job.notDeleted())).containsExactly(2L, 1L);
+		assertThat(Broker.records(topic)).hasSize(4);
 		assertThat(this.http.get("queuedlq/left").at("/matched")).isEqualTo("0");
-		assertThat(this.http.get("queuedlq/right").at("/matched")).isEqualTo("1");
+		assertThat(this.http.get("queuedlq/right").at("/matched")).isEqualTo("3");
 	}
 
 	@Test

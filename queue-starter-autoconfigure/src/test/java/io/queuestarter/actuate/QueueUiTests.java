@@ -6,7 +6,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -16,6 +18,7 @@ import com.microsoft.playwright.BrowserType;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Playwright;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
@@ -228,6 +231,37 @@ class QueueUiTests {
 				page.locator("#letters-billing").click();
 				page.locator("details summary").first().click();
 				PlaywrightAssertions.assertThat(page.locator("pre")).containsText("<img src=x");
+			});
+		}
+	}
+
+	/**
+	 * How long a count takes depends on the machine, so the answers are marked as partial
+	 * on their way.
+	 */
+	@Test
+	void longCountsShowTheirProgress() {
+		String topic = Broker.newTopic("ui", 1);
+		Broker.send(topic, null, "declined");
+		try (QueueApp app = app(topic).web().start()) {
+			DeadLetter.await(topic, 1);
+			visit(app, "", null, (page) -> {
+				AtomicBoolean isPartial = new AtomicBoolean(true);
+				page.route(Pattern.compile(".*/queuedlq(/billing)?$"), (route) -> {
+					String body = route.fetch().text();
+					route.fulfill(new Route.FulfillOptions()
+						.setBody(isPartial.get() ? body.replace("\"complete\":true", "\"complete\":false")
+							.replace("\"toScan\":1", "\"toScan\":3") : body));
+				});
+				page.locator("#letters-billing").click();
+				button(page, "Purge ...").click();
+				PlaywrightAssertions.assertThat(page.getByText("1 of 3 records read. These figures are partial."))
+					.hasCount(2);
+				look(page, "counting");
+
+				isPartial.set(false);
+				PlaywrightAssertions.assertThat(button(page, "Purge 1")).isVisible();
+				PlaywrightAssertions.assertThat(page.getByText("partial")).hasCount(0);
 			});
 		}
 	}

@@ -107,7 +107,7 @@ class DeadLetterBrowserTests {
 		Broker.sendNumbers(topic, 1, 10);
 		resolve("browse-resolved", topic, 3, 5, 6);
 
-		LetterSource source = new LetterSource(Broker.cluster(Map.of()), Set.of(topic), "browse-resolved");
+		LetterSource source = source(Set.of(topic), "browse-resolved");
 		LetterPage<String> open = this.browser.search(source, new LetterSearch(LetterFilter.NONE, false, 20, null),
 				this::place);
 		LetterPage<String> all = this.browser.search(source, new LetterSearch(LetterFilter.NONE, true, 20, null),
@@ -115,7 +115,7 @@ class DeadLetterBrowserTests {
 
 		assertThat(open.records()).containsExactly("0@3", "0@4", "0@7", "0@8", "0@9");
 		assertThat(all.records()).hasSize(10).contains("0@0 resolved", "0@5 resolved", "0@7");
-		assertThat(this.browser.depth(source).count()).isEqualTo(5);
+		assertThat(overview(this.browser, source).depth()).isEqualTo(5);
 	}
 
 	@Test
@@ -129,7 +129,7 @@ class DeadLetterBrowserTests {
 		assertThat(search(topic, LetterFilter.NONE, 20, null).records()).containsExactly("0@6", "0@7", "0@8", "0@9");
 		assertThat(search(topic, LetterFilter.NONE, 20, topic + "/0:2").records()).hasSize(4);
 		assertThat(find(topic, 0, 5)).isNull();
-		assertThat(this.browser.depth(source(topic)).count()).isEqualTo(4);
+		assertThat(overview(this.browser, source(topic)).depth()).isEqualTo(4);
 	}
 
 	@Test
@@ -156,7 +156,8 @@ class DeadLetterBrowserTests {
 
 		assertThat(page.records()).isEmpty();
 		assertThat(page.complete()).isTrue();
-		assertThat(this.browser.depth(source("browse-nowhere-dlq"))).isEqualTo(new LetterDepth(0, null));
+		assertThat(overview(this.browser, source("browse-nowhere-dlq")).topics()).singleElement()
+			.matches((topic) -> topic.complete() && topic.depth() == 0);
 		assertThat(find("browse-nowhere-dlq", 0, 0)).isNull();
 		assertThat(Broker.partitionsOf("browse-nowhere-dlq")).isZero();
 	}
@@ -207,16 +208,15 @@ class DeadLetterBrowserTests {
 		resolve("browse-overview", topic, 1);
 
 		SourceOverview overview = this.browser
-			.overview(List
-				.of(new LetterSource(Broker.cluster(Map.of()), Set.of(topic, "browse-none-dlq"), "browse-overview")))
+			.overview(List.of(source(Set.of(topic, "browse-none-dlq"), "browse-overview")), false)
 			.get(0);
 
 		assertThat(overview.problem()).isNull();
 		assertThat(overview.topics()).containsExactly(
-				new TopicOverview("browse-none-dlq", 0, 0, null, null, Map.of(), Map.of(), 0),
+				new TopicOverview("browse-none-dlq", 0, 0, null, null, Map.of(), Map.of(), 0, 0, true, 0, 0),
 				new TopicOverview(topic, 2, 3, Instant.ofEpochMilli(2000), Instant.ofEpochMilli(5000),
 						Map.of("com.acme.Declined", 1L, "java.util.concurrent.TimeoutException", 1L, "unknown", 1L),
-						Map.of("nack", 1L, "timeout", 1L, "unknown", 1L), 3));
+						Map.of("nack", 1L, "timeout", 1L, "unknown", 1L), 3, 0, true, 3, 3));
 	}
 
 	@Test
@@ -228,14 +228,14 @@ class DeadLetterBrowserTests {
 			return LetterScanner.open(cluster, System::nanoTime);
 		}, SETTINGS, System::nanoTime)) {
 			Broker.send(new ProducerRecord<>(topic, 0, 5000L, null, Broker.bytes("first")));
-			assertThat(counted.depth(source(topic)).count()).isOne();
+			assertThat(overview(counted, source(topic)).depth()).isOne();
 			Broker.growTopic(topic, 2);
 			Broker.send(new ProducerRecord<>(topic, 1, 5000L, null, Broker.bytes("second")));
-			QueueApp.eventually().until(() -> counted.depth(source(topic)).count() == 2);
+			QueueApp.eventually().until(() -> overview(counted, source(topic)).depth() == 2);
 			Broker.deleteTopic(topic);
 			Broker.createTopic(topic, 1, Map.of());
 			Broker.send(new ProducerRecord<>(topic, 0, 5000L, null, Broker.bytes("third")));
-			QueueApp.eventually().until(() -> counted.depth(source(topic)).count() == 1);
+			QueueApp.eventually().until(() -> overview(counted, source(topic)).depth() == 1);
 			assertThat(counted
 				.search(source(topic), new LetterSearch(LetterFilter.NONE, false, 10, null),
 						(letter, resolved) -> new String(letter.record().value()))
@@ -264,7 +264,8 @@ class DeadLetterBrowserTests {
 			}
 			assertThat(reading.await(30, TimeUnit.SECONDS)).isTrue();
 
-			assertThatExceptionOfType(BrowseException.class).isThrownBy(() -> busy.overview(List.of(source(topic))))
+			assertThatExceptionOfType(BrowseException.class)
+				.isThrownBy(() -> busy.find(source(topic), new TopicPartition(topic, 0), 0, this::place))
 				.withMessage("Waited 10 s for other searches; at most 4 run at once");
 
 			answer.complete("found");
@@ -279,19 +280,18 @@ class DeadLetterBrowserTests {
 	}
 
 	@Test
-	void oldestIsFoundBehindTheSampleToo() {
+	void allLettersAreCounted() {
 		String topic = Broker.newTopic("browse-oldest", 2);
 		for (int i = 0; i < 600; i++) {
 			Broker.send(new ProducerRecord<>(topic, i % 2, 10_000L - i % 2, null, Broker.bytes("v")));
 		}
 
-		TopicOverview overview = this.browser.overview(List.of(source(topic))).get(0).topics().get(0);
+		TopicOverview overview = this.browser.overview(List.of(source(topic)), false).get(0).topics().get(0);
 
-		assertThat(overview.sample()).isEqualTo(500);
+		assertThat(overview.sample()).isEqualTo(600);
 		assertThat(overview.depth()).isEqualTo(600);
 		assertThat(overview.oldest()).isEqualTo(Instant.ofEpochMilli(9_999));
 		assertThat(overview.newest()).isEqualTo(Instant.ofEpochMilli(10_000));
-		assertThat(this.browser.depth(source(topic))).isEqualTo(new LetterDepth(600, Instant.ofEpochMilli(9_999)));
 	}
 
 	@Test
@@ -302,8 +302,7 @@ class DeadLetterBrowserTests {
 
 		search(topic, LetterFilter.NONE, 2, null);
 		find(topic, 0, 0);
-		this.browser.overview(List.of(source(topic)));
-		this.browser.depth(source(topic));
+		this.browser.overview(List.of(source(topic)), false);
 
 		assertThat(Broker.groups("browse")).isEqualTo(before).doesNotContain("browse-application");
 	}
@@ -316,9 +315,7 @@ class DeadLetterBrowserTests {
 		Broker.sendNumbers(topic, 1, 1);
 		long start = System.nanoTime();
 
-		assertThatExceptionOfType(BrowseException.class).isThrownBy(() -> alone.depth(source(topic)));
-
-		assertThat(alone.overview(List.of(source(topic))).get(0).problem()).isNotBlank();
+		assertThat(alone.overview(List.of(source(topic)), false).get(0).problem()).isNotBlank();
 		assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(5));
 	}
 
@@ -354,7 +351,15 @@ class DeadLetterBrowserTests {
 	}
 
 	private static LetterSource source(String topic) {
-		return new LetterSource(Broker.cluster(Map.of()), Set.of(topic), "browse");
+		return source(Set.of(topic), "browse");
+	}
+
+	private static LetterSource source(Set<String> topics, String group) {
+		return new LetterSource(Broker.cluster(Map.of()), topics, group, group, "trips"::equals);
+	}
+
+	private static SourceOverview overview(DeadLetterBrowser browser, LetterSource source) {
+		return browser.overview(List.of(source), false).get(0);
 	}
 
 	private static DeadLetterBrowser browser(SearchSettings settings) {

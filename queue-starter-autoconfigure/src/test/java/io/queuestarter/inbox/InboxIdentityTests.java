@@ -15,6 +15,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Value;
 
@@ -113,6 +114,17 @@ class InboxIdentityTests {
 			awaitCommitted(this.topic, 4);
 
 			assertThat(runs(app)).containsExactlyInAnyOrder("test 0", "real 0");
+		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "1h, the topic keeps letters", "1ms, the oldest letter is from" })
+	void deadLettersThatOutliveTheIdsAreAFinding(String retention, String reason) {
+		send("declined");
+		try (QueueApp app = app().with("kafka-queue.inbox.retention", retention)
+			.with("kafka-queue.metrics.dlq-depth-interval", "1s")
+			.start()) {
+			Charges.awaitFinding(app, "INBOX_OUTLIVED", reason, "kafka-queue.inbox.retention");
 		}
 	}
 

@@ -17,11 +17,15 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,12 +34,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-import io.queuestarter.browse.Resolved;
+import io.queuestarter.QueueContext;
+import io.queuestarter.QueueListener;
+import io.queuestarter.browse.DeadLetterBrowser;
+import io.queuestarter.browse.LetterScanner;
+import io.queuestarter.browse.LetterSource;
+import io.queuestarter.browse.SearchSettings;
+import io.queuestarter.browse.SourceOverview;
+import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.jobs.JobAction;
+import io.queuestarter.jobs.JobTarget;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.PaymentWorker;
+import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Seeds;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -56,6 +71,12 @@ class PaymentTests {
 	private static final int KILLS = Effort.of(5, 20);
 
 	private static final int RESTARTS = Effort.of(1, 5);
+
+	private final KafkaCluster cluster = Broker.cluster(Map.of());
+
+	@AutoClose
+	private final DeadLetterBrowser browser = new DeadLetterBrowser((own) -> LetterScanner.open(own, System::nanoTime),
+			new SearchSettings(1, Duration.ofSeconds(10), 1), System::nanoTime);
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
@@ -84,7 +105,15 @@ class PaymentTests {
 				workers.add(start(topic, server, provider, once, folder));
 			}
 
-			await(() -> Broker.committedSum(topic, topic) == ends(topic) && unresolved(topic) == 0);
+			await(() -> isDone(topic));
+			if (once) {
+				mergeAsAnotherGroup(topic);
+				await(() -> isDone(topic));
+				workers.forEach(ChildJvm::kill);
+				resetOffsets(topic);
+				workers.add(start(topic, server, provider, once, folder));
+				await(() -> isDone(topic));
+			}
 
 			List<Long> bookings = jdbc.queryForList("SELECT count(*) FROM bookings GROUP BY payment", Long.class)
 				.stream()
@@ -124,14 +153,41 @@ class PaymentTests {
 		return sum;
 	}
 
-	private static long unresolved(String topic) {
-		long unresolved = 0;
-		for (int partition = 0; partition < PARTITIONS; partition++) {
-			Resolved resolved = Resolved.of(Broker.committed(topic + ".dlq", topic + "-dlq", partition),
-					Long.MAX_VALUE);
-			unresolved += resolved.unresolved(0, Broker.end(new TopicPartition(topic + "-dlq", partition)));
+	private boolean isDone(String topic) {
+		SourceOverview letters = this.browser
+			.overview(List.of(new LetterSource(this.cluster, Set.of(topic + "-dlq"), topic, "payments", topic::equals)),
+					false)
+			.get(0);
+		return Broker.committedSum(topic, topic) == ends(topic) && letters.error() == null && !letters.isCounting()
+				&& letters.depth() == 0;
+	}
+
+	private static void mergeAsAnotherGroup(String topic) {
+		try (QueueApp mail = QueueApp.of(Mail.class).with("topic", topic).start()) {
+			await(() -> Broker.committedSum(topic + "-mail", topic) == ends(topic));
+			assertThat(Charges.runJob(mail, JobAction.MERGE, JobTarget.SOURCE)).isEqualTo(PAYMENTS / 10);
 		}
-		return unresolved;
+	}
+
+	private void resetOffsets(String topic) {
+		await(() -> this.cluster.groups().members(topic).isEmpty());
+		this.cluster.groups()
+			.commit(topic,
+					IntStream.range(0, PARTITIONS)
+						.boxed()
+						.collect(Collectors.toMap((partition) -> new TopicPartition(topic, partition),
+								(partition) -> new OffsetAndMetadata(0))));
+	}
+
+	static class Mail {
+
+		@QueueListener(id = Charges.ID, topics = "${topic}", groupId = "${topic}-mail")
+		void send(String payment, QueueContext context) {
+			if (payment.endsWith("3") && context.mergeCount() == 0) {
+				context.reject("No address");
+			}
+		}
+
 	}
 
 	/**

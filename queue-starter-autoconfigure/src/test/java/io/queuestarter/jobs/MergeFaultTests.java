@@ -4,8 +4,6 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,16 +40,13 @@ import io.queuestarter.browse.LetterSource;
 import io.queuestarter.browse.Resolved;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.deadletter.DeadLetterHeaders;
-import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.OffsetRanges;
-import io.queuestarter.ledger.PartitionStamp;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /**
@@ -161,31 +156,6 @@ class MergeFaultTests {
 	}
 
 	@Test
-	void lettersTooScatteredToBeRememberedAreNotMovedAgainAndAgain() {
-		String topic = topic("fault-full", 1);
-		int count = 60_000;
-		try (KafkaProducer<byte[], byte[]> producer = producer(Map.of())) {
-			Random random = new Random(7);
-			for (int number = 0; number < count; number++) {
-				producer.send(letter(topic, 0, random.nextBoolean() ? "take" : "leave", "order-" + number));
-			}
-		}
-
-		try (QueueApp app = app(topic).start()) {
-			LetterFilter filter = LetterFilter.parse(Map.of("key", "take"));
-			List<Long> moved = new ArrayList<>();
-			for (int run = 0; run < 3; run++) {
-				moved.add(merge(app, filter).moved());
-			}
-			Handler handler = app.bean(Handler.class);
-			assertThat(handler.handled.size()).as("handled, moved in runs: " + moved)
-				.isEqualTo(moved.get(0).intValue())
-				.isGreaterThan(10_000);
-			assertThat(handler.handled).doesNotHaveDuplicates();
-		}
-	}
-
-	@Test
 	void lettersThatACancelledJobGivesUpDidNotFailAndStay() {
 		String topic = topic("fault-cancel", 1);
 		letters(topic, 60, "held-");
@@ -261,44 +231,12 @@ class MergeFaultTests {
 	}
 
 	@Test
-	void whatThereIsRoomForCanBeCommittedWhicheverOfItIsResolved() {
-		for (int seed = 0; seed < 60; seed++) {
-			Random random = new Random(seed);
-			ResolvedOffsets offsets = new ResolvedOffsets(Resolved.NOTHING, 0, PartitionStamp.NONE);
-			List<Long> pending = new ArrayList<>();
-			long offset = 1;
-			int spread = 1 << random.nextInt(16);
-			while (offsets.hasRoom(offset) && offset < 10_000_000) {
-				offsets.begin();
-				pending.add(offset);
-				offset += 1 + random.nextInt(spread);
-				if (random.nextInt(8) == 0) {
-					offsets.addHole(offset, offset++);
-				}
-				if (pending.size() > random.nextInt(500)) {
-					Collections.shuffle(pending, random);
-					offsets.end();
-					long ended = pending.remove(0);
-					if (random.nextInt(50) != 0) {
-						offsets.add(ended);
-					}
-				}
-			}
-			pending.forEach((ended) -> offsets.add(ended));
-			AckedSetCodec codec = new AckedSetCodec();
-
-			assertThatNoException().as("seed " + seed).isThrownBy(() -> offsets.changes(codec));
-		}
-	}
-
-	@Test
 	void commitsThatFailForAMomentAreRepeated() {
 		TopicPartition partition = new TopicPartition("orders-dlq", 0);
 		FailingCommits consumer = new FailingCommits();
 		consumer.updateEndOffsets(Map.of(partition, 2L));
-		ResolvedLog log = new ResolvedLog(
-				new LetterSource(Broker.cluster(Map.of()), Set.of(partition.topic()), "billing"), consumer,
-				Map.of(partition, 0L), () -> {
+		ResolvedLog log = new ResolvedLog(new LetterSource(Broker.cluster(Map.of()), Set.of(partition.topic()),
+				"billing", "billing", "orders"::equals), consumer, Map.of(partition, 0L), () -> {
 				});
 		for (int number = 0; number < 15; number++) {
 			consumer.errors.add(new RetriableCommitFailedException("moves"));
@@ -326,9 +264,8 @@ class MergeFaultTests {
 		FailingCommits consumer = new FailingCommits();
 		consumer.updateEndOffsets(Map.of(partition, 2L));
 		Queue<RuntimeException> answers = new ConcurrentLinkedQueue<>();
-		ResolvedLog log = new ResolvedLog(
-				new LetterSource(Broker.cluster(Map.of()), Set.of(partition.topic()), "billing"), consumer,
-				Map.of(partition, 0L), () -> {
+		ResolvedLog log = new ResolvedLog(new LetterSource(Broker.cluster(Map.of()), Set.of(partition.topic()),
+				"billing", "billing", "orders"::equals), consumer, Map.of(partition, 0L), () -> {
 					RuntimeException error = answers.poll();
 					if (error != null) {
 						throw error;

@@ -250,7 +250,7 @@ class MergeTests {
 			JobView job = merge(app, LetterFilter.NONE, JobTarget.topic(target));
 
 			assertThat(job.moved()).isEqualTo(1);
-			assertThat(job.skippedLetters()).containsExactly(new JobView.Skipped(topic + "-dlq-0@0", "foreign_group"));
+			assertThat(job.skippedLetters()).isEmpty();
 			assertThat(Broker.records(target)).singleElement()
 				.satisfies((copy) -> assertThat(copy.value()).isEqualTo(bytes("merge")));
 		}

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.awaitility.Awaitility;
@@ -34,12 +35,17 @@ public class MergeWorker {
 	/** Letters merged a second. */
 	public static final int RATE = 500;
 
+	/**
+	 * Exception of the letters that it merges.
+	 */
+	public static final String WANTED = "Wanted";
+
 	public static void main(String[] args) {
 		ChildJvm.endWithParent();
 		ConfigurableApplicationContext context = SpringApplication.run(MergeWorker.class, args);
 		DeadLetterJobs jobs = context.getBean(DeadLetterJobs.class);
-		JobRequest request = new JobRequest(JobAction.MERGE, LetterFilter.NONE, JobTarget.HANDLER, RATE, Long.MAX_VALUE,
-				null, null, "test", "to be killed");
+		JobRequest request = new JobRequest(JobAction.MERGE, LetterFilter.parse(Map.of("exception", WANTED)),
+				JobTarget.HANDLER, RATE, Long.MAX_VALUE, null, null, "test", "to be killed");
 		// The broker may not have missed the process yet that was killed.
 		Awaitility.await()
 			.atMost(Duration.ofMinutes(1))

@@ -358,15 +358,65 @@ async function act(action, endpoint) {
 const CAUSES = ['nack', 'not_retryable', 'retries_exhausted', 'timeout', 'outage', 'blocking', 'operator', 'too_large', 'refused', 'undecodable', 'unprocessable',
   'foreign_lane'];
 
+/** How far a count has come. */
+function counting(scanned, toScan) {
+  const text = `Counting: ${number(scanned)} of ${number(toScan)} records read. These figures are partial.`;
+  return [h('p', { className: 'wait' }, text), bar(text, [['done', scanned], ['rest', toScan - scanned]])];
+}
+
+/** Shows the causes of a queue's dead letters and adds them to a choice. Asks again until all are counted. */
+async function causes(id, parent, choice, search) {
+  const opened = page;
+  let isPartial = true;
+  while (isPartial && opened === page) {
+    const found = (await call('queuedlq')).queues.find((queue) => queue.id === id);
+    if (!found || found.problem) {
+      show(parent, h('div', { className: 'bad' }, withCommands(`The dead letters could not be counted. ${found?.problem ?? 'There is no such queue.'}`)));
+      return;
+    }
+    const sum = (name) => found.topics.reduce((total, topic) => total + topic[name], 0);
+    const counts = new Map();
+    found.topics.flatMap((topic) => Object.entries(topic.byException)).forEach(([exception, how]) => counts.set(exception, (counts.get(exception) ?? 0) + how));
+    choice.append(...[...counts.keys()].filter((exception) => ![...choice.options].some((option) => option.value === exception))
+      .map((exception) => h('option', { value: exception }, exception.replace(/.*\./, ''))));
+    isPartial = found.topics.some((topic) => !topic.complete);
+    show(parent, isPartial && counting(sum('scanned'), sum('toScan')),
+      table('Causes', ['Exception', '#Dead letters', 'Records'], [...counts].sort((one, other) => other[1] - one[1]).map(([exception, how]) => [exception, number(how),
+        h('button', { onclick: () => {
+          choice.value = exception;
+          search();
+        } }, 'Show')]), isPartial ? 'None so far.' : 'This queue has no dead letters.'),
+      sum('others') > 0 && h('p', { className: 'quiet' }, `Not shown: ${number(sum('others'))} dead letters of other queues in the same topic.`));
+  }
+}
+
+/** Requests a plan until it is complete. Returns null if its panel is closed meanwhile. */
+async function completePlan(id, request, parent) {
+  const progress = h('div', {}, h('p', {}, 'Counting ...'));
+  const panel = h('div', { className: 'panel' }, progress, h('button', { onclick: () => panel.remove() }, 'Cancel'));
+  show(parent, panel);
+  try {
+    while (panel.isConnected) {
+      const planned = await call('queuedlq/' + encodeURIComponent(id), 'POST', request);
+      if (planned.plan.complete) {
+        return panel.isConnected ? planned : null;
+      }
+      show(progress, counting(planned.plan.scanned, planned.plan.toScan), h('p', {}, `${number(planned.plan.toMove)} dead letters so far.`));
+    }
+    return null;
+  }
+  finally {
+    panel.remove();
+  }
+}
+
 /** Builds its forms once; only the results change. */
 async function letters(id) {
-  const overviews = await call('queuedlq');
-  const topics = overviews.queues.find((queue) => queue.id === id)?.topics ?? [];
-  const groups = topics.flatMap((topic) => Object.entries(topic.byException));
+  const counted = h('div', {}, h('p', { className: 'quiet' }, 'Counting ...'));
   const results = h('div');
   const plan = h('div');
   const fields = {
-    exception: field('Exception', [['', 'any'], ...groups.map(([exception]) => [exception, exception.replace(/.*\./, '')])]),
+    exception: field('Exception', [['', 'any']]),
     deadLetterReason: field('Cause', [['', 'any'], ...CAUSES.map((cause) => [cause, cause.replaceAll('_', ' ')])]),
     contains: field('Text in the record'),
     offsets: field('Dead letters, such as 0@17'),
@@ -385,13 +435,16 @@ async function letters(id) {
     show(results, table('Dead letters', ['Dead letter', 'Time', 'Source', 'Cause', '#Attempts', 'Record'], found.records.map((letter) => [
       letter.dlq, time(letter.timestamp), `${letter.origin.topic}-${letter.origin.partition}@${letter.origin.offset}`,
       [letter.reason, letter.exception?.type, letter.exception?.message].filter(Boolean).join(': '), number(letter.attempts), content(letter)
-    ]), 'No dead letters match.'), found.nextCursor && h('button', { onclick: () => search(found.nextCursor) }, 'Next'));
+    ]), found.complete ? 'No dead letters match.' : 'No match so far. The search is not complete.'), found.nextCursor && h('button', { onclick: () => search(found.nextCursor) }, 'Next'));
     return '';
   }, 'queuedlq');
 
   const preview = (action) => act(async () => {
-    const planned = await call('queuedlq/' + encodeURIComponent(id), 'POST', { action, ...filter() });
-    const matched = planned.plan.matched;
+    const planned = await completePlan(id, { action, ...filter() }, plan);
+    if (!planned) {
+      return '';
+    }
+    const matched = planned.plan.toMove;
     const chosen = Object.entries(filter()).map(([name, value]) => `${fields[name][0].replace(/,.*/, '').toLowerCase()} ${value}`).join(', ') || 'all of them';
     const reason = h('input', { id: 'reason', required: true });
     const confirm = h('input', { id: 'confirm' });
@@ -416,6 +469,8 @@ async function letters(id) {
     show(plan, h('div', { className: 'panel' },
       h('p', {}, `${action === 'merge' ? 'Merge' : planned.deletes ? 'Delete for ever' : 'Mark as resolved'}: ${number(matched)} dead letters (${chosen}). `,
         skipped.join('. ')),
+      planned.plan.notDeleted > 0 && h('p', {}, `${number(planned.plan.notDeleted)} of them are only marked as resolved, because other queues share the topic.`),
+      [...new Set(Object.values(planned.plan.obstacles))].map((obstacle) => h('p', { className: 'bad' }, obstacle)),
       h('label', {}, 'Reason, for the audit log', reason), needed,
       h('button', { id: 'start', className: action === 'merge' ? 'go' : 'danger', disabled: matched === 0, onclick: start },
         action === 'merge' ? `Merge ${number(matched)}` : `Purge ${number(matched)}`),
@@ -425,13 +480,10 @@ async function letters(id) {
   }, 'queuedlq');
 
   search();
+  causes(id, counted, fields.exception[1], search).catch((error) => show(counted, h('p', { className: 'bad' }, explain(error, 'queuedlq'))));
   return [
     h('h1', {}, 'Dead letters of ', h('a', { href: link('queue', id) }, id)),
-    table('Causes', ['Exception', '#Dead letters', 'Records'], groups.sort((one, other) => other[1] - one[1]).map(([exception, how]) => [exception, number(how),
-      h('button', { onclick: () => {
-        fields.exception[1].value = exception;
-        search();
-      } }, 'Show')]), 'This queue has no dead letters.'),
+    counted,
     h('form', { oninput: () => plan.replaceChildren(), onsubmit: (event) => {
       event.preventDefault();
       search();
