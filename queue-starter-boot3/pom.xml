@@ -18,7 +18,7 @@
 		<mdep.analyze.skip>true</mdep.analyze.skip>
 		<spring-boot.version>3.5.16</spring-boot.version>
 		<kafka.version>3.9.2</kafka.version>
-		<boot3.tests>CompanyClusterTests,CompanySettingsTests,CompanyUpgradeTests,DeprecatedKeysTests,FailureTests,HandlerContextTests,HandlerResultTests,InboxTests,LaneTests,OldHandlerTests,PoisonRecordTests#header*,QueueDlqEndpointTests,QueueObservationTests,ReleasedApiTests#nothingIsRemoved,ReleasedDataTests</boot3.tests>
+		<boot3.tests>CompanyClusterTests,CompanySettingsTests,CompanyUpgradeTests,DeprecatedKeysTests,ExactJobTests#services*+broker*,FailureTests,HandlerContextTests,HandlerResultTests,InboxTests,InboxTransactionTests,LaneTests,OldHandlerTests,PoisonRecordTests#header*,QueueDlqEndpointTests,QueueObservationTests,ReleasedApiTests#nothingIsRemoved,ReleasedDataTests</boot3.tests>
 	</properties>
 
 	<dependencies>
@@ -183,7 +183,7 @@
 		<profile>
 			<id>boot-3.5</id>
 			<properties>
-				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommitMetadataTests,!ConsumerGateTests,!DocumentationTests,!FailureMatrixTests,!IntakeTests,!JpaInboxTests,!MariaDbInboxTests,!OnDemandMessageConverterTests,!OverflowTests,!PayloadAccessTests,!ReleasedApiTests#additionsAreListed,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SurroundingsTests</boot3.tests>
+				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommitMetadataTests,!ConsumerGateTests,!DocumentationTests,!FailureMatrixTests,!InboxTableTests,!IntakeTests,!JpaInboxTests,!MariaDbInboxTests,!OnDemandMessageConverterTests,!OverflowTests,!PayloadAccessTests,!ReleasedApiTests#additionsAreListed,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SurroundingsTests</boot3.tests>
 			</properties>
 		</profile>
 	</profiles>

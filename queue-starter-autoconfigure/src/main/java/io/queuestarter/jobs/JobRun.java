@@ -33,6 +33,11 @@ final class JobRun implements Runnable {
 	/** The same for writes to topics, which are faster than handlers. */
 	static final int TOPIC_BATCH = 5_000;
 
+	/**
+	 * The same for a purge, which does no harm if it is repeated.
+	 */
+	private static final int PURGE_BATCH = 100_000;
+
 	private final Job job;
 
 	private final Queue queue;
@@ -198,8 +203,9 @@ final class JobRun implements Runnable {
 
 	private int batch() {
 		JobRequest request = this.job.request();
-		int most = (request.action() == JobAction.MERGE && request.target().kind() == JobTarget.Kind.HANDLER) ? BATCH
-				: TOPIC_BATCH;
+		int most = (request.action() == JobAction.PURGE) ? PURGE_BATCH
+				: (request.action() == JobAction.MERGE && request.target().kind() == JobTarget.Kind.HANDLER) ? BATCH
+						: TOPIC_BATCH;
 		return (request.rate() > 0) ? Math.min(most, Math.max(1, request.rate())) : most;
 	}
 
