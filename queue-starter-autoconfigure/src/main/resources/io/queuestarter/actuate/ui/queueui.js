@@ -361,7 +361,7 @@ const CAUSES = ['nack', 'not_retryable', 'retries_exhausted', 'timeout', 'outage
 /** How far a count has come. */
 function counting(scanned, toScan) {
   const text = `Counting: ${number(scanned)} of ${number(toScan)} records read. These figures are partial.`;
-  return [h('p', { className: 'wait' }, text), bar(text, [['done', scanned], ['rest', toScan - scanned]])];
+  return [h('p', {}, text), bar(text, [['done', scanned], ['rest', toScan - scanned]])];
 }
 
 /** Shows the causes of a queue's dead letters and adds them to a choice. Asks again until all are counted. */
