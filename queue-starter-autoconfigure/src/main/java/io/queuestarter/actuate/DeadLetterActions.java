@@ -26,6 +26,7 @@ import io.queuestarter.jobs.JobRunningException;
 import io.queuestarter.jobs.JobTarget;
 import io.queuestarter.jobs.JobView;
 import io.queuestarter.jobs.Plan;
+import io.queuestarter.jobs.PlanEnds;
 import io.queuestarter.jobs.Planner;
 import io.queuestarter.queue.Queue;
 
@@ -214,7 +215,7 @@ public final class DeadLetterActions {
 			return hidden.response();
 		}
 		JobRequest request = request(queue, action, new ActionParameters(plan.parameters()), nameOf(user))
-			.until(plan.ends())
+			.until(new PlanEnds(plan.ends().offsets(), plan.ends().topics(), plan.expires().minus(PLAN_LIFE)))
 			.by(nameOf(user), parameters.text("reason"));
 		Problem problem = unconfirmed(queue, request, parameters.text("confirm"));
 		if (problem != null) {

@@ -68,8 +68,8 @@ public final class DeadLetterBrowser implements AutoCloseable {
 		ToLongFunction<TopicPartition> cursor = (search.cursor() != null)
 				? LetterCursor.starts(search.cursor(), source.topics()) : (partition) -> 0;
 		return this.scanners.lend(source.cluster(), (scanner) -> {
+			ScanPlan plan = ScanPlan.of(logs(source, scanner), search, cursor, scanner.get(), this.scanners.deadline());
 			Deadline deadline = this.scanners.deadline();
-			ScanPlan plan = ScanPlan.of(logs(source, scanner), search, cursor, scanner.get(), deadline);
 			List<T> found = new ArrayList<>();
 			AtomicInteger compared = new AtomicInteger();
 			long scanned = 0;

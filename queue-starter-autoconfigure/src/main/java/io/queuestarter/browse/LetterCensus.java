@@ -54,7 +54,7 @@ final class LetterCensus {
 			}
 			while (!open.isEmpty() && !deadline.isOver());
 			if (!open.isEmpty() && !hasAdvanced) {
-				throw new BrowseException("No dead letter could be read before the timeout", null);
+				throw new BrowseException("No dead letter could be read within kafka-queue.dlq.search.timeout", null);
 			}
 		}
 		catch (QueueException ex) {
@@ -68,7 +68,8 @@ final class LetterCensus {
 	 */
 	private boolean takeTurn(List<LetterSource> sources, Map<LetterSource, SourceOverview> found, boolean isQuiet) {
 		if (!this.scanners.deadline().acquire(this.turn)) {
-			throw new BrowseException("Another count of the dead letters waits for the brokers", null);
+			throw new BrowseException(
+					"Another count of the dead letters took longer than kafka-queue.dlq.search.timeout", null);
 		}
 		try {
 			return this.scanners.lend(this.cluster, (scanner) -> {

@@ -29,6 +29,11 @@ import io.queuestarter.ledger.OffsetRanges;
  */
 final class LetterLogs {
 
+	/**
+	 * A short search should be partial, not fail.
+	 */
+	private static final Duration LEAST_TIMEOUT = Duration.ofSeconds(4);
+
 	private final TopicAdmin admin;
 
 	private final Duration timeout;
@@ -48,7 +53,8 @@ final class LetterLogs {
 	 * Asks the brokers.
 	 * @param isQuiet whether to leave out requests that were denied lately
 	 */
-	LetterLogs(KafkaCluster cluster, Collection<LetterSource> sources, Duration timeout, boolean isQuiet) {
+	LetterLogs(KafkaCluster cluster, Collection<LetterSource> sources, Duration wanted, boolean isQuiet) {
+		Duration timeout = Collections.max(List.of(wanted, LEAST_TIMEOUT));
 		this.timeout = timeout;
 		this.admin = (isQuiet ? cluster.topics().quietly() : cluster.topics()).within(timeout);
 		// Ids first: offsets must not come from an older topic than they.

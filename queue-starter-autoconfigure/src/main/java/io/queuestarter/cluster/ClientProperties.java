@@ -142,8 +142,8 @@ final class ClientProperties {
 		atMost(properties, ConsumerConfig.FETCH_MAX_BYTES_CONFIG, READER_FETCH_BYTES);
 		atMost(properties, ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG,
 				ConsumerConfig.DEFAULT_MAX_PARTITION_FETCH_BYTES);
-		// Only this limits the memory that compressed records need.
-		atMost(properties, ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 50);
+		// Only this limits the memory of compressed records, with five readers at once.
+		atMost(properties, ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 20);
 		// These consumers wait for no new record, and an empty fetch delays the next.
 		properties.put(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1);
 		properties.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);

@@ -63,12 +63,12 @@ public record Provenance(Origin origin, int merges) {
 
 	/**
 	 * Format version 2 wrote no seal. Its merges to the source and its forwarded records
-	 * keep their ids.
+	 * keep their ids. Such a merge counts once, so that no producer can use the limit up.
 	 */
 	private static Provenance unsealed(ConsumerRecord<?, ?> record, Origin place, Origin claimed) {
 		if (claimed.topic().equals(place.topic())) {
 			int merges = History.number(record, History.MERGES);
-			return new Provenance(claimed, (merges <= MOST_UNSEALED) ? merges : 0);
+			return new Provenance(claimed, (merges <= MOST_UNSEALED) ? Math.min(merges, 1) : 0);
 		}
 		ByteBuffer forwarded = Origin.number(record, KafkaHeaders.ORIGINAL_TIMESTAMP, Long.BYTES);
 		return new Provenance((forwarded != null && forwarded.getLong() == claimed.timestamp()) ? claimed : place, 0);

@@ -35,13 +35,13 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 	public @Nullable Object invoke(Message<?> message, @Nullable Object... providedArgs) throws Exception {
 		HandlerCall call = callAmong(providedArgs);
 		Object result = invoke(call, message, providedArgs);
+		boolean isRolledBack = TransactionGuard.isRolledBack(getBean(), getMethod()) && !call.isRefused();
 		ResultKind given = this.kind.given(result);
 		switch (given) {
 			case RETURN -> {
 				// Otherwise the caller settles the record.
-				if (TransactionGuard.isRolledBack(getBean(), getMethod()) && !call.isRefused()) {
-					throw new RolledBackException("The handler returned, but its transaction was marked rollback-only. "
-							+ "To discard work on purpose, use a TransactionTemplate instead of @Transactional");
+				if (isRolledBack) {
+					throw rolledBack();
 				}
 			}
 			case ACKNOWLEDGMENT -> call.awaitAnswer();
@@ -49,7 +49,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 				if (result == null) {
 					throw new NullPointerException(getMethod() + " returned null instead of a CompletionStage or Mono");
 				}
-				await(call, given.toStage(result));
+				await(call, given.toStage(result), isRolledBack);
 			}
 		}
 		return null;
@@ -88,7 +88,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		return false;
 	}
 
-	private void await(HandlerCall call, CompletionStage<?> stage) {
+	private void await(HandlerCall call, CompletionStage<?> stage, boolean isRolledBack) {
 		call.awaitAnswer();
 		if (stage instanceof Future<?> future) {
 			// Cancelling may run user code, which must not block the timer or consumer
@@ -100,10 +100,18 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 			if (error != null) {
 				call.failed(error);
 			}
+			else if (isRolledBack) {
+				call.failed(rolledBack());
+			}
 			else if (!this.acknowledging) {
 				call.handled();
 			}
 		}));
+	}
+
+	private static RolledBackException rolledBack() {
+		return new RolledBackException("The handler returned, but its transaction was marked rollback-only. "
+				+ "To discard work on purpose, use a TransactionTemplate instead of @Transactional");
 	}
 
 	private static HandlerCall callAmong(@Nullable Object[] arguments) {

@@ -82,7 +82,7 @@ public final class InboxTable {
 			throw new QueueConfigurationException("An inbox needs the table '" + NAME + "', which does not exist.",
 					TESTED.contains(product) ? "Create it with a migration that contains " + script
 							+ " of queue-starter-autoconfigure, or set kafka-queue.inbox.initialize-schema to always."
-							: "There is no script for " + product
+							: "There is no tested script for " + product
 									+ ". Create the table with the primary key 'id' of type CHAR(36), "
 									+ "and an indexed column 'processed_at' whose default is the current date and time.");
 		}

@@ -98,8 +98,12 @@ final class InboxTransaction {
 	}
 
 	private int actualIsolation() {
-		return (this.isolation == TransactionDefinition.ISOLATION_DEFAULT && this.store instanceof JdbcInbox table)
-				? table.isolation() : this.isolation;
+		if (this.isolation != TransactionDefinition.ISOLATION_DEFAULT) {
+			return this.isolation;
+		}
+		// No common database has a weaker default.
+		return (this.store instanceof JdbcInbox table) ? table.isolation()
+				: TransactionDefinition.ISOLATION_READ_COMMITTED;
 	}
 
 }

@@ -1,10 +1,12 @@
 package io.queuestarter.inbox;
 
 import java.lang.reflect.Method;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.Advised;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -57,9 +59,9 @@ public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered 
 
 	@Override
 	public Object postProcessAfterInitialization(Object bean, String beanName) {
-		if (bean instanceof TransactionInterceptor interceptor && interceptor.getTransactionAttributeSource() != null) {
-			interceptor.setTransactionAttributeSource(
-					new WatchedMethods(interceptor.getTransactionAttributeSource(), this.beans));
+		// The interceptor of a Spring Data repository is no bean.
+		if (bean instanceof Advised proxy) {
+			Stream.of(proxy.getAdvisors()).forEach((advisor) -> watch(advisor.getAdvice(), beanName));
 		}
 		watch(bean, beanName);
 		try {
@@ -73,7 +75,13 @@ public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered 
 		return bean;
 	}
 
-	private static void watch(@Nullable Object candidate, String bean) {
+	private void watch(@Nullable Object candidate, String bean) {
+		if (candidate instanceof TransactionInterceptor interceptor) {
+			TransactionAttributeSource source = interceptor.getTransactionAttributeSource();
+			if (source != null && !(source instanceof WatchedMethods)) {
+				interceptor.setTransactionAttributeSource(new WatchedMethods(source, this.beans));
+			}
+		}
 		if (candidate instanceof TransactionTemplate template && InboxTransaction.isDemanding(template)
 				&& template.getTransactionManager() instanceof AbstractPlatformTransactionManager manager) {
 			template.setTransactionManager(new WatchedManager(manager, bean));

@@ -43,9 +43,7 @@ final class HandlerMover implements Mover {
 		String source = Objects.requireNonNull(letter.originTopic());
 		ConsumerRecord<byte[], byte[]> record = (this.edit != null) ? this.edit.apply(letter.record())
 				: letter.record();
-		String refusal = this.redelivery.refusal(record);
-		this.pending.add((refusal != null) ? new Pending(letter, null, MoveResult.refused(refusal))
-				: new Pending(letter, this.redelivery.deliver(record, source), null));
+		this.pending.add(new Pending(letter, this.redelivery.deliver(record, source)));
 	}
 
 	@Override
@@ -77,14 +75,11 @@ final class HandlerMover implements Mover {
 	}
 
 	/**
-	 * A dead letter that is in flight or was refused.
+	 * A dead letter that is in flight.
 	 */
-	private record Pending(DeadLetter letter, @Nullable Delivery delivery, @Nullable MoveResult refused) {
+	private record Pending(DeadLetter letter, Delivery delivery) {
 
 		@Nullable MoveResult result() {
-			if (this.delivery == null) {
-				return this.refused;
-			}
 			return switch (this.delivery.state()) {
 				case SETTLED -> MoveResult.DONE;
 				case REDIRECTED -> MoveResult.FAILED_AGAIN;

@@ -4,15 +4,19 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.browse.DeadLetter;
 import io.queuestarter.browse.LetterSource;
+import io.queuestarter.context.RecordContext;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.delivery.Origin;
+import io.queuestarter.delivery.Schedule;
 import io.queuestarter.queue.Queue;
 
 /**
@@ -31,6 +35,8 @@ final class LetterJudge {
 
 	private final LetterSource source;
 
+	private final Set<String> shared;
+
 	/**
 	 * For a purge of all, the first record of each partition that another queue may need.
 	 */
@@ -44,6 +50,7 @@ final class LetterJudge {
 		this.rules = rules;
 		this.deletes = request.isPurgeOfAll();
 		this.source = source;
+		this.shared = queue.sharedDeadLetterTopics();
 	}
 
 	/**
@@ -58,7 +65,8 @@ final class LetterJudge {
 	 * start of a partition. Call it for each record, in order.
 	 */
 	boolean keeps(DeadLetter letter) {
-		if (this.deletes && !this.source.mayDelete(letter)) {
+		if (this.deletes && (!this.source.mayDelete(letter)
+				|| (letter.group() == null && this.shared.contains(letter.record().topic())))) {
 			this.firstKept.putIfAbsent(letter.partition(), letter.offset());
 		}
 		return this.firstKept.containsKey(letter.partition());
@@ -75,13 +83,22 @@ final class LetterJudge {
 	}
 
 	/**
-	 * Whether the handler of this instance would refuse a letter now.
+	 * Why a letter must not reach the handler of this instance, or null.
 	 */
-	boolean isRefused(DeadLetter letter) {
+	@Nullable String refusal(DeadLetter letter) {
+		if (this.request.action() == JobAction.PURGE || this.request.target().kind() != JobTarget.Kind.HANDLER) {
+			return null;
+		}
 		Edit edit = this.request.edit();
-		return this.request.action() != JobAction.PURGE && this.request.target().kind() == JobTarget.Kind.HANDLER
-				&& Redelivery.refusal(this.queue,
-						(edit != null) ? edit.apply(letter.record()) : letter.record()) != null;
+		ConsumerRecord<byte[], byte[]> record = (edit != null) ? edit.apply(letter.record()) : letter.record();
+		RecordContext context = this.queue.settings().lanes().rules().of(record.headers());
+		if (!context.isServed()) {
+			return "lane '" + context.lane() + "' is not served here";
+		}
+		long millis = Schedule.millisUntilDue(record, this.queue.time());
+		Instant planned = (this.request.ends() != null) ? this.request.ends().made() : null;
+		boolean wasEarly = millis < 0 && planned != null && this.queue.time().now().plusMillis(millis).isAfter(planned);
+		return (millis > 0) ? "it is scheduled for later" : wasEarly ? "it was not due when the plan was made" : null;
 	}
 
 	/**

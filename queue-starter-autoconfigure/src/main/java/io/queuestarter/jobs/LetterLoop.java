@@ -154,7 +154,8 @@ final class LetterLoop {
 		TopicPartition partition = letter.partition();
 		boolean matches = !this.resolved.of(partition).contains(record.offset()) && this.judge.selects(letter);
 		SkipReason reason = matches ? this.judge.reasonToStay(letter) : null;
-		boolean moves = matches && reason == null;
+		String refusal = (matches && reason == null) ? this.judge.refusal(letter) : null;
+		boolean moves = matches && reason == null && refusal == null;
 		if (moves && !mayMove()) {
 			return false;
 		}
@@ -169,6 +170,9 @@ final class LetterLoop {
 		this.job.scanned(moves && isKept);
 		if (reason != null) {
 			this.job.skipped(letter, reason);
+		}
+		if (refusal != null) {
+			this.job.failed(letter, refusal, refusal);
 		}
 		if (moves) {
 			this.begun++;
@@ -207,17 +211,9 @@ final class LetterLoop {
 					}
 				}
 				case UNFIT -> this.job.failed(letter, name(result), String.valueOf(result.error()));
-				case REFUSED -> refused(letter, result);
 				case FAILED -> failed(letter, result);
 			}
 		});
-	}
-
-	private void refused(DeadLetter letter, MoveResult result) {
-		// As in the plan, it does not count towards the maximum.
-		this.begun--;
-		String reason = (result.error() != null) ? String.valueOf(result.error().getMessage()) : "refused";
-		this.job.failed(letter, reason, reason);
 	}
 
 	private void failed(DeadLetter letter, MoveResult result) {

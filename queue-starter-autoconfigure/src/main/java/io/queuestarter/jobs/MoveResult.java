@@ -5,7 +5,6 @@ import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.SerializationException;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.QueueException;
 import io.queuestarter.deadletter.Refusals;
 
 /**
@@ -24,10 +23,6 @@ record MoveResult(End end, @Nullable Throwable error) {
 
 	static MoveResult failed(Throwable error) {
 		return new MoveResult(isOfLetter(error) ? End.UNFIT : End.FAILED, error);
-	}
-
-	static MoveResult refused(String reason) {
-		return new MoveResult(End.REFUSED, new QueueException(reason, null));
 	}
 
 	/** Whether the error concerns only this record, not the target. */
@@ -49,9 +44,6 @@ record MoveResult(End end, @Nullable Throwable error) {
 
 		/** The target topic does not accept this record; it stays. */
 		UNFIT,
-
-		/** Its lane is not served here; it stays. */
-		REFUSED,
 
 		/** The move failed for another reason; it stays. */
 		FAILED

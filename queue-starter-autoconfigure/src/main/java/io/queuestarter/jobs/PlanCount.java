@@ -58,7 +58,7 @@ final class PlanCount {
 		}
 		this.matched++;
 		SkipReason reason = this.judge.reasonToStay(letter);
-		if (reason != null || this.judge.isRefused(letter)) {
+		if (reason != null || this.judge.refusal(letter) != null) {
 			this.skipped.merge((reason != null) ? reason.tag() : "refused", 1L, Long::sum);
 		}
 		else if (this.moves < this.request.max()) {

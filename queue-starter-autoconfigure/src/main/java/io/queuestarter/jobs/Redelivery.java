@@ -16,7 +16,6 @@ import io.queuestarter.delivery.ByteBudget;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.PartitionTasks;
 import io.queuestarter.delivery.Progress;
-import io.queuestarter.delivery.Schedule;
 import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.dispatch.Dispatcher;
@@ -105,23 +104,8 @@ final class Redelivery implements AutoCloseable {
 		return this.assignments.values().stream().flatMap((partitions) -> partitions.values().stream());
 	}
 
-	/**
-	 * Why a dead letter must not reach the handler of this instance, or null if it may.
-	 */
-	@Nullable String refusal(ConsumerRecord<byte[], byte[]> letter) {
-		return refusal(this.queue, letter);
-	}
-
-	static @Nullable String refusal(Queue queue, ConsumerRecord<byte[], byte[]> letter) {
-		RecordContext context = contextOf(queue, letter);
-		if (!context.isServed()) {
-			return "lane '" + context.lane() + "' is not served here";
-		}
-		return (Schedule.millisUntilDue(letter, queue.time()) > 0) ? "it is scheduled for later" : null;
-	}
-
-	private static RecordContext contextOf(Queue queue, ConsumerRecord<byte[], byte[]> letter) {
-		return queue.settings().lanes().rules().of(letter.headers());
+	private RecordContext contextOf(ConsumerRecord<byte[], byte[]> letter) {
+		return this.queue.settings().lanes().rules().of(letter.headers());
 	}
 
 	/**
@@ -137,7 +121,7 @@ final class Redelivery implements AutoCloseable {
 			.computeIfAbsent(new TopicPartition(letter.topic(), letter.partition()),
 					(partition) -> assignment(partition, source, letter.offset()));
 		assignment.ledger().advance();
-		RecordContext context = contextOf(this.queue, letter);
+		RecordContext context = contextOf(letter);
 		if (!context.isServed()) {
 			throw new IllegalArgumentException("Lane of " + letter + " is not served");
 		}

@@ -16,7 +16,9 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.kafka.config.KafkaListenerEndpoint;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.util.StringUtils;
@@ -146,6 +148,12 @@ final class QueueChecks {
 			throw new QueueConfigurationException(
 					"Queue method " + name + " has an inbox, but its record may be settled after it has returned.",
 					"Return void and take no Acknowledgment, or set 'inbox' to none.");
+		}
+		if (AnnotatedElementUtils.hasAnnotation(method, Async.class)
+				|| AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class)) {
+			throw new QueueConfigurationException(
+					"Queue method " + name + " has an inbox, but @Async runs it after the inbox has committed.",
+					"Remove @Async. The queue already runs records in parallel.");
 		}
 		TransactionAttribute transaction = QueueDefinition.transactionOf(method);
 		if (transaction != null && !JOINING.contains(transaction.getPropagationBehavior())) {

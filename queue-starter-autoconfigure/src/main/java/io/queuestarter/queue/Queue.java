@@ -336,6 +336,14 @@ public final class Queue {
 	}
 
 	/**
+	 * Dead-letter topics that another queue of this instance has, too.
+	 * @return their names
+	 */
+	public Set<String> sharedDeadLetterTopics() {
+		return this.runtime.catalog().sharedDeadLetterTopics(this);
+	}
+
+	/**
 	 * Whether the queue or one of its lanes writes dead letters.
 	 * @return {@code false} if dead-lettering is disabled everywhere
 	 */

@@ -50,6 +50,17 @@ final class TopicCatalog {
 		return (topic) -> targets.contains(topic) || own.stream().anyMatch((queue) -> queue.consumes(topic));
 	}
 
+	/**
+	 * Dead-letter topics of a queue that another queue of this instance has, too.
+	 */
+	Set<String> sharedDeadLetterTopics(Queue queue) {
+		return this.queues.stream()
+			.filter((other) -> other != queue && other.cluster().address().equals(queue.cluster().address()))
+			.flatMap((other) -> other.deadLetterTopics().stream())
+			.filter(queue.deadLetterTopics()::contains)
+			.collect(Collectors.toSet());
+	}
+
 	/** Topics that the application may see. May block. */
 	NavigableSet<String> names(KafkaCluster cluster) {
 		Listing last = this.listings.get(cluster);

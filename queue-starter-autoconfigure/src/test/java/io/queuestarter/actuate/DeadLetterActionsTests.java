@@ -336,9 +336,11 @@ class DeadLetterActionsTests {
 
 	@Test
 	void whatAnotherQueueMayStillNeedIsNotDeleted() {
-		for (String writer : List.of("left", "right", "left", "right", "right")) {
+		for (String writer : List.of("left", "", "right", "right")) {
 			letter("left", writer, "com.acme.Declined",
-					(headers) -> headers.add(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, Broker.bytes(topic(writer)))
+					(headers) -> headers
+						.add(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP,
+								Broker.bytes(writer.isEmpty() ? "" : topic(writer)))
 						.add(DeadLetterHeaders.LISTENER, Broker.bytes(writer)));
 		}
 		String topic = topic("left") + "-dlq";
@@ -351,7 +353,7 @@ class DeadLetterActionsTests {
 
 		assertThat(List.of(plan.at("/plan/toMove"), plan.at("/plan/notDeleted"))).containsExactly("2", "1");
 		assertThat(List.of(job.moved(), job.notDeleted())).containsExactly(2L, 1L);
-		assertThat(Broker.records(topic)).hasSize(4);
+		assertThat(Broker.records(topic)).hasSize(3);
 		assertThat(this.http.get("queuedlq/left").at("/matched")).isEqualTo("0");
 		assertThat(this.http.get("queuedlq/right").at("/matched")).isEqualTo("3");
 	}

@@ -26,6 +26,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.transaction.KafkaTransactionManager;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -155,6 +156,8 @@ class InboxTests {
 			.hasStackTraceContaining("Later.pay has an inbox, but its record may be settled after it has returned");
 		assertThatThrownBy(() -> app("refused", Database.h2(), Acknowledging.class).start())
 			.hasStackTraceContaining("Acknowledging.pay has an inbox");
+		assertThatThrownBy(() -> app("refused", Database.h2(), Detached.class).start())
+			.hasStackTraceContaining("Detached.pay has an inbox, but @Async");
 		assertThatThrownBy(() -> app("refused", Database.h2(), Apart.class).start())
 			.hasStackTraceContaining("Apart.pay has an inbox, but the propagation of its @Transactional");
 	}
@@ -344,6 +347,15 @@ class InboxTests {
 	static class Apart {
 
 		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		@QueueListener(topics = "${topic}", groupId = "${topic}", inbox = "record")
+		void pay(String payment) {
+		}
+
+	}
+
+	static class Detached {
+
+		@Async
 		@QueueListener(topics = "${topic}", groupId = "${topic}", inbox = "record")
 		void pay(String payment) {
 		}

@@ -1,6 +1,7 @@
 package io.queuestarter.inbox;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -8,15 +9,22 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueListener;
@@ -48,11 +56,12 @@ class InboxTransactionTests {
 		}
 	}
 
-	@Test
-	void handlerThatRollsItsOwnTransactionBackHasFailed() {
+	@ParameterizedTest
+	@ValueSource(classes = { Payments.class, Futures.class })
+	void handlerThatRollsItsOwnTransactionBackHasFailed(Class<?> handler) {
 		send("rolls back", 1);
 		send("catches at a savepoint", 3);
-		try (QueueApp app = app(Payments.class).with("inbox", "none").start()) {
+		try (QueueApp app = app(handler).with("inbox", "none").start()) {
 			awaitCommitted(4);
 
 			assertThat(app.bean(Account.class).balance()).isEqualTo(3);
@@ -78,6 +87,16 @@ class InboxTransactionTests {
 	}
 
 	@Test
+	void stricterIsolationOfARepositoryFails() {
+		send("serializable", 1);
+		try (QueueApp app = app(Repositories.class, Payments.class).start()) {
+			awaitCommitted(1);
+
+			assertThat(app.bean(Account.class).balance()).isZero();
+		}
+	}
+
+	@Test
 	void isolationOfTheHandlerKeepsAllUpdates() {
 		send("serializable", 40);
 		try (QueueApp app = app(Serial.class).start()) {
@@ -88,7 +107,11 @@ class InboxTransactionTests {
 	}
 
 	private QueueApp.Builder app(Class<?> handler) {
-		return QueueApp.of(Database.Beans.class, Transactions.class, Account.class, handler)
+		return app(Transactions.class, handler);
+	}
+
+	private QueueApp.Builder app(Class<?> account, Class<?> handler) {
+		return QueueApp.of(Database.Beans.class, account, handler)
 			.with("topic", this.topic)
 			.with("url", Database.postgres())
 			.with("kafka-queue.inbox.initialize-schema", "always");
@@ -108,6 +131,7 @@ class InboxTransactionTests {
 
 	@Configuration(proxyBeanMethods = false)
 	@EnableTransactionManagement
+	@Import(Account.class)
 	static class Transactions {
 
 	}
@@ -191,6 +215,38 @@ class InboxTransactionTests {
 		@QueueListener(topics = "${topic}", groupId = "${topic}", inbox = "${inbox}", batchSize = "2")
 		void pay(List<String> kinds) {
 			kinds.forEach(this.payments::pay);
+		}
+
+	}
+
+	static class Futures {
+
+		private final Payments payments;
+
+		Futures(Account account) {
+			this.payments = new Payments(account);
+		}
+
+		@Transactional
+		@QueueListener(topics = "${topic}", groupId = "${topic}")
+		CompletableFuture<String> pay(String kind) {
+			this.payments.pay(kind);
+			return CompletableFuture.completedFuture(kind);
+		}
+
+	}
+
+	/**
+	 * As Spring Data creates a repository: a proxy with an interceptor that is no bean.
+	 */
+	static class Repositories {
+
+		@Bean
+		static Account account(JdbcTemplate jdbc, PlatformTransactionManager manager) {
+			ProxyFactory proxies = new ProxyFactory(new Account(jdbc, manager));
+			proxies.addAdvice(new TransactionInterceptor((TransactionManager) manager,
+					new AnnotationTransactionAttributeSource(false)));
+			return (Account) proxies.getProxy();
 		}
 
 	}

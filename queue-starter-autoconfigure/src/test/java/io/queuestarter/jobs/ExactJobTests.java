@@ -3,6 +3,7 @@ package io.queuestarter.jobs;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -14,12 +15,15 @@ import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
+import io.queuestarter.QueueSchedule;
 import io.queuestarter.browse.DeadLetterBrowser;
 import io.queuestarter.browse.LetterFilter;
 import io.queuestarter.browse.LetterScanner;
@@ -105,13 +109,13 @@ class ExactJobTests {
 
 	@Test
 	void jobOfAPartialPlanCoversTheCountedLettersAndTheNextPlanCountsOn() {
-		write(3, 200_000);
+		write(3, 60_000);
 		AtomicLong clock = new AtomicLong();
 		// Each look at the clock takes 10 ms.
 		try (LetterDesk desk = LetterDesk.of(app());
 				DeadLetterBrowser hurried = new DeadLetterBrowser(
 						(cluster) -> LetterScanner.open(cluster, () -> clock.addAndGet(10_000_000)),
-						new SearchSettings(10, Duration.ofSeconds(20), 10), clock::get)) {
+						new SearchSettings(10, Duration.ofSeconds(10), 10), clock::get)) {
 			Queue queue = desk.app().queue(Charges.ID);
 			DeadLetterJobs jobs = desk.app().bean(DeadLetterJobs.class);
 			Planner planner = new Planner(hurried, jobs.rules());
@@ -125,11 +129,11 @@ class ExactJobTests {
 			QueueApp.eventually().until(() -> jobs.find(job).orElseThrow().status().isEnded());
 
 			assertThat(List.of(first.complete(), second.complete())).containsOnly(false);
-			assertThat(second.toScan()).isEqualTo(200_000);
+			assertThat(second.toScan()).isEqualTo(60_000);
 			assertThat(jobs.find(job).orElseThrow().moved()).isPositive()
 				.isEqualTo(first.toMove())
 				.isLessThan(second.toMove());
-			long rest = 200_000 - first.toMove();
+			long rest = 60_000 - first.toMove();
 			assertThat(RigService.patiently().until(() -> planner.plan(queue, purge), Plan::complete).toMove())
 				.isEqualTo(rest);
 			assertThat(desk.run(PURGE_ALL)).isEqualTo(rest);
@@ -169,6 +173,31 @@ class ExactJobTests {
 
 			assertThat(plan.status()).isEqualTo(409);
 			assertThat(plan.at("/detail")).contains("-dlq-0@10", "--delete-offsets");
+		}
+	}
+
+	@Test
+	void letterThatWasNotDueForThePlanStays() {
+		write(1, 1);
+		Instant due = Instant.now().minusSeconds(10);
+		ProducerRecord<byte[], byte[]> letter = new ProducerRecord<>(this.topic + "-dlq", Broker.bytes("scheduled"));
+		letter.headers()
+			.add(KafkaHeaders.DLT_ORIGINAL_TOPIC, Broker.bytes(this.topic))
+			.add(QueueSchedule.HEADER, Broker.bytes(due.toString()));
+		Broker.send(letter);
+		PlanEnds ends = new PlanEnds(Map.of(new TopicPartition(this.topic + "-dlq", 0), 2L), Map.of(),
+				due.minusSeconds(10));
+
+		try (QueueApp app = app().start()) {
+			DeadLetterJobs jobs = app.bean(DeadLetterJobs.class);
+			String job = jobs
+				.start(app.queue(Charges.ID),
+						new JobRequest(JobAction.MERGE, LetterFilter.NONE, JobTarget.HANDLER, 0, Long.MAX_VALUE, null,
+								ends, "ops", null))
+				.id();
+			QueueApp.eventually().until(() -> jobs.find(job).orElseThrow().status().isEnded());
+
+			assertThat(Charges.handled(app)).containsExactly("0");
 		}
 	}
 
