@@ -345,7 +345,7 @@ class DeadLetterActionsTests {
 		}
 		String topic = topic("left") + "-dlq";
 		assertThat(this.http.get("queuedlq/left").at("/matched")).isEqualTo("2");
-		assertProblem(this.http.get("queuedlq/left/0/1"), 404, "queue/no-record");
+		assertProblem(this.http.get("queuedlq/left/0/2"), 404, "queue/no-record");
 
 		Answer plan = post("left", "action", "purge");
 		JobView job = await(
