@@ -3,6 +3,7 @@ package io.queuestarter;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.dispatch.LimitReason;
@@ -14,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * A queue that searches for the best number of records in flight.
  */
+@Tag("slow")
 class AdaptiveLimitTests {
 
 	@Test

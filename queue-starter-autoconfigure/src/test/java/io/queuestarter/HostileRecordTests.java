@@ -12,6 +12,7 @@ import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.WebApplicationType;
@@ -32,6 +33,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Whatever a producer sends, each record is processed or dead-lettered, in an application
  * with a small heap.
  */
+@Tag("slow")
 class HostileRecordTests {
 
 	private static final int RECORDS = 10_000;

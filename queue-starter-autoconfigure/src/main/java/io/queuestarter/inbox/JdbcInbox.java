@@ -47,7 +47,6 @@ public final class JdbcInbox implements QueueInbox {
 		this.jdbc.setQueryTimeout(MOST_SECONDS);
 		this.old = new JdbcTemplate(dataSource);
 		this.old.setMaxRows(MOST_REMOVED);
-
 	}
 
 	@Override
