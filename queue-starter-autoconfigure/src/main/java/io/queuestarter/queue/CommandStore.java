@@ -163,6 +163,24 @@ final class CommandStore {
 		return writeExisting(lost);
 	}
 
+	/**
+	 * Throws if an instance of format version 2 has overwritten a change. Nothing repairs
+	 * that, because it may have been on purpose.
+	 */
+	void requireKept(String target, List<Command> added) {
+		OffsetAndMetadata commit = this.known.get(place(target));
+		CommandSheet sheet = CommandSheet.of(commit);
+		List<Command.Action> stored = sheet.commands()
+			.stream()
+			.filter((command) -> command.target().equals(target))
+			.map(Command::action)
+			.toList();
+		if (commit != null && sheet.queue() == null && !stored.equals(added.stream().map(Command::action).toList())) {
+			throw new QueueException("An older instance changed the commands of queue '" + this.owner.id()
+					+ "' at the same time; this one does not hold", null);
+		}
+	}
+
 	/** Commits the commands again, also unreadable ones, so that they do not expire. */
 	void renew() {
 		read();

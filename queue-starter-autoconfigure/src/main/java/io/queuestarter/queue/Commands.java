@@ -155,8 +155,7 @@ public final class Commands {
 			followStore();
 		}
 		for (int round = 0; round < MOST_CONFIRMATIONS; round++) {
-			if (isConfirmed()) {
-				requireInForce(target, added);
+			if (isConfirmed(target, added)) {
 				return;
 			}
 		}
@@ -165,13 +164,14 @@ public final class Commands {
 				null);
 	}
 
-	private boolean isConfirmed() {
+	private boolean isConfirmed(String target, List<Command> added) {
 		try {
 			// At random, so that two instances do not repair at the same time.
 			Thread.sleep(ThreadLocalRandom.current().nextLong(CONFIRM_MILLIS, 2 * CONFIRM_MILLIS));
 			synchronized (this.store) {
 				this.store.read();
 				followStore();
+				this.store.requireKept(target, added);
 				return !this.store.repair();
 			}
 		}
@@ -181,22 +181,6 @@ public final class Commands {
 		}
 		catch (ClusterException ex) {
 			throw new QueueException("The command was stored, but may not hold. " + ex.getMessage(), ex);
-		}
-	}
-
-	/**
-	 * An instance of format version 2 overwrites a change without a trace, so that
-	 * nothing repairs it.
-	 */
-	private void requireInForce(String target, List<Command> added) {
-		List<Command.Action> stored = this.known.stream()
-			.filter((command) -> command.target().equals(target))
-			.map(Command::action)
-			.toList();
-		if (added.stream().noneMatch((command) -> command.isOver(Instant.now()))
-				&& !stored.equals(added.stream().map(Command::action).toList())) {
-			throw new QueueException("Another instance changed the commands of queue '" + this.queue
-					+ "' at the same time; this one does not hold", null);
 		}
 	}
 
