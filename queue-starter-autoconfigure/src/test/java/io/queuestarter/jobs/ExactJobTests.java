@@ -2,6 +2,7 @@ package io.queuestarter.jobs;
 
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueListener;
@@ -37,8 +39,8 @@ import io.queuestarter.ledger.OffsetRanges;
 import io.queuestarter.ledger.PartitionStamp;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.BrokerProcess;
 import io.queuestarter.testkit.Charges;
-import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Effort;
@@ -142,9 +144,10 @@ class ExactJobTests {
 	}
 
 	@Test
-	void brokerWithShortCommitMetadataRunsEachLetterOnce() {
-		try (Cluster cluster = Cluster.of(1, Map.of("offset.metadata.max.bytes", "1024"))) {
-			String name = cluster.newTopic("short", 1);
+	void brokerWithShortCommitMetadataRunsEachLetterOnce(@TempDir Path folder) {
+		try (BrokerProcess cluster = BrokerProcess.start(folder, Map.of("offset.metadata.max.bytes", "1024"))) {
+			String name = "short";
+			cluster.createTopic(name, 1);
 			LetterDesk.write(Map.of("bootstrap.servers", cluster.bootstrap()), name, 8_000,
 					(number) -> (number % 16 == 7) ? "Rare" : "Common");
 			try (LetterDesk desk = LetterDesk

@@ -45,7 +45,12 @@ public final class BrokerProcess implements AutoCloseable {
 
 	/** Starts a broker whose data is in an empty folder. */
 	public static BrokerProcess start(Path folder) {
-		return start(folder, System.getProperty("java.class.path"), Map.of());
+		return start(folder, Map.of());
+	}
+
+	/** The same with properties. */
+	public static BrokerProcess start(Path folder, Map<String, String> properties) {
+		return start(folder, System.getProperty("java.class.path"), properties);
 	}
 
 	/**
