@@ -148,6 +148,7 @@ class ExactJobTests {
 		try (BrokerProcess cluster = BrokerProcess.start(folder, Map.of("offset.metadata.max.bytes", "1024"))) {
 			String name = "short";
 			cluster.createTopic(name, 1);
+			cluster.createTopic(name + "-dlq", 1);
 			LetterDesk.write(Map.of("bootstrap.servers", cluster.bootstrap()), name, 8_000,
 					(number) -> (number % 16 == 7) ? "Rare" : "Common");
 			try (LetterDesk desk = LetterDesk
