@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -61,7 +62,10 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 
 	private final DeadLetterTopics topics;
 
-	private final ScheduledThreadPoolExecutor thread;
+	private final ScheduledExecutorService thread;
+
+	/** Stops the thread if it is the publisher's own. */
+	private final Runnable stop;
 
 	private final LogLimit moved;
 
@@ -91,19 +95,39 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 	 */
 	public DeadLetterPublisher(DeadLetterSettings settings, CopyProducers producers, DeadLetterTopics topics,
 			LongSupplier nanoTime) {
+		this(settings, producers, topics, nanoTime, null);
+	}
+
+	/**
+	 * Creates a publisher for a simulation.
+	 * @param settings the queue's settings
+	 * @param producers supplies the producer
+	 * @param topics checks and creates topics
+	 * @param nanoTime monotonic clock
+	 * @param timer runs its tasks one after the other, or {@code null} for an own thread
+	 */
+	public DeadLetterPublisher(DeadLetterSettings settings, CopyProducers producers, DeadLetterTopics topics,
+			LongSupplier nanoTime, @Nullable ScheduledExecutorService timer) {
 		this.settings = settings;
 		this.producers = producers;
 		this.topics = topics;
 		this.nanoTime = nanoTime;
 		this.moved = new LogLimit(nanoTime);
 		this.refusals = new LogLimit(nanoTime);
-		this.thread = new ScheduledThreadPoolExecutor(1, (task) -> {
-			Thread thread = new Thread(task, "queue-" + settings.listener() + "-dead-letters");
+		this.thread = (timer != null) ? timer : newThread("queue-" + settings.listener() + "-dead-letters");
+		this.stop = (timer != null) ? () -> {
+		} : this.thread::shutdownNow;
+	}
+
+	private static ScheduledExecutorService newThread(String name) {
+		ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, (task) -> {
+			Thread thread = new Thread(task, name);
 			thread.setDaemon(true);
 			return thread;
 		});
-		this.thread.setKeepAliveTime(30, TimeUnit.SECONDS);
-		this.thread.allowCoreThreadTimeOut(true);
+		executor.setKeepAliveTime(30, TimeUnit.SECONDS);
+		executor.allowCoreThreadTimeOut(true);
+		return executor;
 	}
 
 	@Override
@@ -382,7 +406,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 	 */
 	@Override
 	public void close() {
-		this.thread.shutdownNow();
+		this.stop.run();
 	}
 
 }

@@ -237,7 +237,8 @@ public final class Commands {
 		return (any != null) ? new TopicPartition(any, 0) : null;
 	}
 
-	private synchronized void follow(List<Command> found) {
+	/** Applies the stored commands. */
+	synchronized void follow(List<Command> found) {
 		this.known = found;
 		applyPauses();
 		this.done.retainAll(found);

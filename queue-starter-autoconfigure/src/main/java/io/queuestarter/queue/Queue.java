@@ -228,6 +228,10 @@ public final class Queue {
 		this.lanes.close();
 	}
 
+	QueueTopics topics() {
+		return this.topics;
+	}
+
 	/**
 	 * Whether a topic is a source topic of this queue.
 	 * @param topic name of a topic

@@ -12,6 +12,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Timer that runs what is due when a test says so, on the test's thread.
@@ -21,7 +22,9 @@ public final class ManualTimer extends AbstractExecutorService implements Schedu
 	private final ManualClock clock;
 
 	private final PriorityBlockingQueue<Task> tasks = new PriorityBlockingQueue<>(11,
-			Comparator.comparingLong((task) -> task.dueNanos));
+			Comparator.<Task>comparingLong((task) -> task.dueNanos).thenComparingLong((task) -> task.number));
+
+	private final AtomicLong numbers = new AtomicLong();
 
 	private volatile boolean shutdown;
 
@@ -119,6 +122,9 @@ public final class ManualTimer extends AbstractExecutorService implements Schedu
 	}
 
 	private final class Task extends FutureTask<Void> implements ScheduledFuture<Void> {
+
+		/** Tasks that are due at the same time run in the order of their creation. */
+		private final long number = ManualTimer.this.numbers.incrementAndGet();
 
 		private final long periodNanos;
 

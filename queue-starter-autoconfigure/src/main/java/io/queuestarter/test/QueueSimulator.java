@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -164,10 +163,6 @@ public final class QueueSimulator implements AutoCloseable {
 			goesOn = !this.workers.isEmpty();
 			while (!this.workers.isEmpty()) {
 				this.workers.remove().run();
-			}
-			// Dead letters are written by a thread of their own.
-			while (this.running.values().stream().anyMatch((queue) -> queue.queue.deadLetters().waiting() > 0)) {
-				LockSupport.parkNanos(100_000);
 			}
 			// Observers of attempts that timed out run in this pool.
 			ForkJoinPool.commonPool().awaitQuiescence(1, TimeUnit.SECONDS);

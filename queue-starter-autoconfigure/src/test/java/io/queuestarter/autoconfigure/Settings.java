@@ -1,0 +1,50 @@
+package io.queuestarter.autoconfigure;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.util.ReflectionUtils;
+
+import io.queuestarter.QueueListener;
+import io.queuestarter.listener.QueueDefinition;
+import io.queuestarter.queue.QueueSettings;
+
+/**
+ * Resolves the settings of a queue as an application does, without starting one.
+ */
+public final class Settings {
+
+	/** Id of the queue. */
+	public static final String ID = "billing";
+
+	private Settings() {
+	}
+
+	/** Resolves keys such as {@code dispatch.max-in-flight}. */
+	public static QueueSettings of(Map<String, String> keys, boolean takesBatch) {
+		MapConfigurationPropertySource source = new MapConfigurationPropertySource();
+		keys.forEach((key, value) -> source.put("kafka-queue.listeners." + ID + "." + key, value));
+		KafkaQueueProperties properties = new Binder(source)
+			.bindOrCreate("kafka-queue", KafkaQueueProperties.class);
+		Method method = ReflectionUtils.findMethod(Handlers.class, "handle", takesBatch ? List.class : String.class);
+		return new QueueSettingsResolver(properties, new StandardEnvironment(), UnaryOperator.identity(), null,
+				() -> Integer.MAX_VALUE)
+			.settingsOf(new QueueDefinition(ID, method.getAnnotation(QueueListener.class), method));
+	}
+
+	interface Handlers {
+
+		@QueueListener(topics = "trips")
+		void handle(String trip);
+
+		@QueueListener(topics = "trips")
+		void handle(List<String> trips);
+
+	}
+
+}

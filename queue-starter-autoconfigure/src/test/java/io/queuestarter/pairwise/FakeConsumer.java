@@ -1,0 +1,203 @@
+package io.queuestarter.pairwise;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Function;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetCommitCallback;
+import org.apache.kafka.common.TopicPartition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * A consumer of a {@link FakeKafka}: a member of the group, or one that is assigned its
+ * partitions.
+ */
+final class FakeConsumer implements InvocationHandler {
+
+	private static final int MOST_POLLED = 500;
+
+	Set<String> subscription = Set.of();
+
+	/** Whether the queue is handing over partitions. */
+	boolean isDraining;
+
+	private final FakeKafka kafka;
+
+	private final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
+
+	private final Set<TopicPartition> paused = new HashSet<>();
+
+	private ConsumerRebalanceListener listener;
+
+	private int turn;
+
+	FakeConsumer(FakeKafka kafka) {
+		this.kafka = kafka;
+	}
+
+	@SuppressWarnings("unchecked")
+	Consumer<byte[], byte[]> proxy() {
+		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(getClass().getClassLoader(),
+				new Class<?>[] { Consumer.class }, this);
+	}
+
+	@Override
+	@SuppressWarnings("unchecked")
+	public Object invoke(Object proxy, Method method, Object[] args) {
+		Object first = (args != null) ? args[0] : null;
+		switch (method.getName()) {
+			case "subscribe" -> subscribe((Collection<String>) first, (ConsumerRebalanceListener) args[1]);
+			case "assign" -> assign((Collection<TopicPartition>) first);
+			case "pause" -> this.paused.addAll(assigned(first));
+			case "resume" -> this.paused.removeAll(assigned(first));
+			case "seek" -> this.positions.put(assigned(List.of(first)).iterator().next(),
+					(args[1] instanceof OffsetAndMetadata offset) ? offset.offset() : (long) args[1]);
+			case "seekToBeginning" -> assigned(first).forEach((partition) -> this.positions.put(partition, 0L));
+			case "commitSync", "commitAsync" -> {
+				Map<TopicPartition, OffsetAndMetadata> offsets = (Map<TopicPartition, OffsetAndMetadata>) first;
+				assertThat(this.kafka.members).as("Members, which may commit").contains(this);
+				this.kafka.commits.putAll(offsets);
+				if (args[1] instanceof OffsetCommitCallback callback) {
+					callback.onComplete(offsets, null);
+				}
+			}
+			case "close", "unsubscribe" -> leave();
+			default -> {
+				return answer(method.getName(), first);
+			}
+		}
+		return null;
+	}
+
+	@SuppressWarnings("unchecked")
+	private Object answer(String question, Object first) {
+		return switch (question) {
+			case "poll" -> poll();
+			case "assignment" -> Set.copyOf(this.positions.keySet());
+			case "subscription" -> this.subscription;
+			case "paused" -> Set.copyOf(this.paused);
+			case "metrics" -> Map.of();
+			case "partitionsFor" -> this.kafka.describe((String) first);
+			case "position" -> position((TopicPartition) first);
+			case "currentLag" ->
+				OptionalLong.of(this.kafka.log((TopicPartition) first).size() - position((TopicPartition) first));
+			case "committed" -> each((Collection<TopicPartition>) first, this.kafka.commits::get);
+			case "endOffsets" ->
+				each((Collection<TopicPartition>) first, (partition) -> (long) this.kafka.log(partition).size());
+			default -> throw new UnsupportedOperationException(question);
+		};
+	}
+
+	private static <T> Map<TopicPartition, T> each(Collection<TopicPartition> partitions,
+			Function<TopicPartition, T> value) {
+		Map<TopicPartition, T> values = new HashMap<>();
+		partitions.forEach((partition) -> values.put(partition, value.apply(partition)));
+		return values;
+	}
+
+	@SuppressWarnings("unchecked")
+	private Collection<TopicPartition> assigned(Object argument) {
+		Collection<TopicPartition> partitions = (Collection<TopicPartition>) argument;
+		partitions.forEach(this::position);
+		return partitions;
+	}
+
+	private long position(TopicPartition partition) {
+		Long position = this.positions.get(partition);
+		if (position == null) {
+			throw new IllegalStateException("No current assignment for partition " + partition);
+		}
+		return position;
+	}
+
+	private void subscribe(Collection<String> topics, ConsumerRebalanceListener callbacks) {
+		this.subscription = new LinkedHashSet<>(topics);
+		this.listener = callbacks;
+		if (!this.kafka.members.contains(this)) {
+			this.kafka.members.add(this);
+		}
+		this.kafka.rebalance();
+	}
+
+	private void assign(Collection<TopicPartition> partitions) {
+		this.positions.keySet().retainAll(partitions);
+		this.paused.retainAll(partitions);
+		partitions.forEach((partition) -> this.positions.putIfAbsent(partition, 0L));
+	}
+
+	private void leave() {
+		if (this.listener != null) {
+			revoke(List.copyOf(this.positions.keySet()));
+			this.kafka.remove(this);
+		}
+	}
+
+	private ConsumerRecords<byte[], byte[]> poll() {
+		if (this.listener != null) {
+			rebalance();
+		}
+		List<TopicPartition> partitions = new ArrayList<>(this.positions.keySet());
+		partitions.removeAll(this.paused);
+		Collections.rotate(partitions, this.turn++);
+		Map<TopicPartition, List<ConsumerRecord<byte[], byte[]>>> records = new LinkedHashMap<>();
+		Map<TopicPartition, OffsetAndMetadata> next = new HashMap<>();
+		int room = MOST_POLLED;
+		for (TopicPartition partition : partitions) {
+			List<ConsumerRecord<byte[], byte[]>> log = this.kafka.log(partition);
+			int from = (int) position(partition);
+			int to = Math.min(log.size(), from + room);
+			if (to > from) {
+				records.put(partition, List.copyOf(log.subList(from, to)));
+				next.put(partition, new OffsetAndMetadata(to));
+				this.positions.put(partition, (long) to);
+				room -= to - from;
+			}
+		}
+		return new ConsumerRecords<>(records, next);
+	}
+
+	private void rebalance() {
+		revoke(this.positions.keySet().stream().filter((owned) -> this.kafka.targets.get(owned) != this).toList());
+		List<TopicPartition> added = new ArrayList<>();
+		this.kafka.targets.forEach((partition, target) -> {
+			if (target == this && this.kafka.owners.putIfAbsent(partition, this) == null) {
+				this.positions.put(partition,
+						this.kafka.commits.getOrDefault(partition, new OffsetAndMetadata(0)).offset());
+				added.add(partition);
+			}
+		});
+		if (!added.isEmpty()) {
+			this.listener.onPartitionsAssigned(added);
+		}
+	}
+
+	private void revoke(List<TopicPartition> partitions) {
+		if (!partitions.isEmpty()) {
+			this.isDraining = true;
+			this.listener.onPartitionsRevoked(partitions);
+			this.isDraining = false;
+			partitions.forEach(this.positions::remove);
+			partitions.forEach(this.paused::remove);
+			partitions.forEach(this.kafka.owners::remove);
+		}
+	}
+
+}

@@ -1,0 +1,170 @@
+package io.queuestarter.pairwise;
+
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Future;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.Callback;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.NotEnoughReplicasException;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.record.TimestampType;
+
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * A cluster with one consumer group, in memory. Like Kafka's sticky assignors, it
+ * balances the number of partitions over all subscribed topics.
+ */
+final class FakeKafka {
+
+	final Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
+
+	final List<FakeConsumer> members = new ArrayList<>();
+
+	/** The member that is to own a partition. */
+	final Map<TopicPartition, FakeConsumer> targets = new LinkedHashMap<>();
+
+	/** The member that owns it, until that one has handed it over. */
+	final Map<TopicPartition, FakeConsumer> owners = new HashMap<>();
+
+	/** Topics that accept no write. */
+	Predicate<String> refuses = (topic) -> false;
+
+	private final Map<String, List<List<ConsumerRecord<byte[], byte[]>>>> topics = new TreeMap<>();
+
+	private final TimeSource time;
+
+	FakeKafka(TimeSource time) {
+		this.time = time;
+	}
+
+	void create(String topic, int partitions) {
+		this.topics.computeIfAbsent(topic,
+				(name) -> Stream.<List<ConsumerRecord<byte[], byte[]>>>generate(ArrayList::new)
+					.limit(partitions)
+					.toList());
+	}
+
+	List<TopicPartition> partitions(String topic) {
+		return IntStream.range(0, this.topics.getOrDefault(topic, List.of()).size())
+			.mapToObj((number) -> new TopicPartition(topic, number))
+			.toList();
+	}
+
+	List<ConsumerRecord<byte[], byte[]>> log(TopicPartition partition) {
+		return this.topics.get(partition.topic()).get(partition.partition());
+	}
+
+	List<ConsumerRecord<byte[], byte[]>> records(String topic) {
+		return this.topics.getOrDefault(topic, List.of()).stream().flatMap(List::stream).toList();
+	}
+
+	/** Records behind the commits, in all topics but dead-letter topics. */
+	long lag() {
+		return this.topics.keySet()
+			.stream()
+			.filter((topic) -> !topic.endsWith("-dlq"))
+			.flatMap((topic) -> partitions(topic).stream())
+			.mapToLong((partition) -> log(partition).size()
+					- this.commits.getOrDefault(partition, new OffsetAndMetadata(0)).offset())
+			.sum();
+	}
+
+	ConsumerRecord<byte[], byte[]> append(ProducerRecord<byte[], byte[]> sent) {
+		int partition = (sent.partition() != null) ? sent.partition()
+				: Math.floorMod(Arrays.hashCode(sent.key()), partitions(sent.topic()).size());
+		List<ConsumerRecord<byte[], byte[]>> log = log(new TopicPartition(sent.topic(), partition));
+		ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>(sent.topic(), partition, log.size(),
+				this.time.now().toEpochMilli(), TimestampType.CREATE_TIME,
+				(sent.key() != null) ? sent.key().length : -1, sent.value().length, sent.key(), sent.value(),
+				new RecordHeaders(sent.headers().toArray()), Optional.empty());
+		log.add(record);
+		return record;
+	}
+
+	/** Answers each write at once. */
+	@SuppressWarnings("unchecked")
+	Producer<byte[], byte[]> producer() {
+		return (Producer<byte[], byte[]>) Proxy.newProxyInstance(getClass().getClassLoader(),
+				new Class<?>[] { Producer.class }, (proxy, method, args) -> switch (method.getName()) {
+					case "partitionsFor" -> describe((String) args[0]);
+					case "send" -> send((ProducerRecord<byte[], byte[]>) args[0], (Callback) args[1]);
+					default -> throw new UnsupportedOperationException(method.getName());
+				});
+	}
+
+	private Future<?> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
+		boolean isRefused = this.refuses.test(record.topic());
+		if (!isRefused) {
+			append(record);
+		}
+		callback.onCompletion(null, isRefused ? new NotEnoughReplicasException("Refused") : null);
+		return null;
+	}
+
+	List<PartitionInfo> describe(String topic) {
+		return partitions(topic).stream()
+			.map((partition) -> new PartitionInfo(topic, partition.partition(), null, null, null))
+			.toList();
+	}
+
+	/** The group notices that a member has left. */
+	void remove(FakeConsumer member) {
+		this.members.remove(member);
+		this.owners.values().removeIf(member::equals);
+		rebalance();
+	}
+
+	void rebalance() {
+		this.targets.entrySet()
+			.removeIf((target) -> !this.members.contains(target.getValue())
+					|| !target.getValue().subscription.contains(target.getKey().topic()));
+		List<TopicPartition> all = this.members.stream()
+			.flatMap((member) -> member.subscription.stream())
+			.distinct()
+			.flatMap((topic) -> partitions(topic).stream())
+			.toList();
+		all.forEach((partition) -> this.targets.computeIfAbsent(partition, this::leastLoaded));
+		boolean moved = true;
+		while (moved) {
+			moved = false;
+			for (TopicPartition partition : all) {
+				FakeConsumer least = leastLoaded(partition);
+				if (load(this.targets.get(partition)) > load(least) + 1) {
+					this.targets.put(partition, least);
+					moved = true;
+				}
+			}
+		}
+	}
+
+	private FakeConsumer leastLoaded(TopicPartition partition) {
+		return this.members.stream()
+			.filter((member) -> member.subscription.contains(partition.topic()))
+			.min(Comparator.comparingInt(this::load))
+			.orElseThrow();
+	}
+
+	private int load(FakeConsumer member) {
+		return Collections.frequency(this.targets.values(), member);
+	}
+
+}

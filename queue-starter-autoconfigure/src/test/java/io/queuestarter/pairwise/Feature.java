@@ -1,0 +1,44 @@
+package io.queuestarter.pairwise;
+
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/**
+ * Features that the simulation combines.
+ */
+enum Feature {
+
+	ORDERING, BATCHES, LANES, ZONES, CIRCUIT_KEYS, DELAY, SCHEDULE, PRIORITY, RATE, TENANTS, ADAPTIVE, ASYNCHRONOUS,
+	SMALL_WINDOW, SMALL_BUFFER;
+
+	/** Whether startup refuses the combination. */
+	boolean excludes(Feature other) {
+		Set<Feature> pair = EnumSet.of(this, other);
+		return pair.equals(EnumSet.of(ORDERING, ZONES)) || pair.equals(EnumSet.of(ORDERING, TENANTS));
+	}
+
+	/** Features without a setting change only the traffic. */
+	Setup configure(Setup setup, SplittableRandom random) {
+		boolean variant = random.nextBoolean();
+		return switch (this) {
+			case ORDERING -> setup.with("ordering", variant ? "key" : "partition");
+			case BATCHES -> setup.withBatches(variant ? 3 : 8);
+			case LANES -> variant ? setup.withLanes() : setup.withLanes().with("lanes.named.test.dispatch.rate.records", 30);
+			case ZONES -> setup.with("zone.header", "zone")
+				.with("zone.own", "east")
+				.with("zone.mode", variant ? "prefer" : "strict")
+				.with("zone.fail-over-after", "2s");
+			case CIRCUIT_KEYS -> setup.with("circuit-breaker.key-header", "tenant");
+			case DELAY -> setup.with("delay", variant ? "1s" : "6s");
+			case PRIORITY -> setup.withPriorities();
+			case RATE -> setup.with("dispatch.rate.records", variant ? 24 : 100);
+			case TENANTS -> setup.with("dispatch.tenant-header", "tenant");
+			case ADAPTIVE -> setup.with("dispatch.adaptive.enabled", true);
+			case SMALL_WINDOW -> setup.with("ledger.capacity", variant ? 20 : 100);
+			case SMALL_BUFFER -> setup.with("buffer.max-size", variant ? "20KB" : "60KB").with("buffer.max-records", 100);
+			case SCHEDULE, ASYNCHRONOUS -> setup;
+		};
+	}
+
+}

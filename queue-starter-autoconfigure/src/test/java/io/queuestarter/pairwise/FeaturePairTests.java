@@ -1,0 +1,312 @@
+package io.queuestarter.pairwise;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.assertj.core.data.Percentage;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.testkit.Effort;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Combinations of features with the figures that they must reach, in the simulation.
+ * {@link Rules} checks each of them, too. {@code -Dtest.effort=long} sends ten times as
+ * many records.
+ */
+@ExtendWith(Quiet.class)
+class FeaturePairTests {
+
+	private static final int SCALE = Effort.of(1, 10);
+
+	private static final long MINUTE = 60_000;
+
+	@Test
+	void scheduledRecordChangesNoShareOfPartitions() {
+		World world = new Setup().on(2, 4).start();
+		world.run(1_000);
+
+		world.send(1, (trip, number) -> trip.due = MINUTE);
+		world.run(20_000);
+
+		assertThat(world.instances).extracting(Instance::sourcePartitions).containsExactly(2L, 2L);
+		world.finish(MINUTE);
+	}
+
+	@Test
+	void scheduledRecordsRunWithinASharedRate() {
+		World world = new Setup().on(3, 2).with("dispatch.rate.records", 100).start();
+		world.run(1_000);
+
+		List<Trip> trips = world.send(100 * SCALE, (trip, number) -> trip.due = 20_000);
+		world.run(20_500 + 1_000 * SCALE);
+
+		assertThat(trips).allMatch(Trip::isFinished);
+	}
+
+	@ParameterizedTest
+	@ValueSource(longs = { 700, 5_000, 13_200, 100_000 })
+	void recordsWithOneDueTimeKeepTheirOrder(long wait) {
+		World world = new Setup().on(2, 2).with("ordering", "key").start();
+		world.run(1_000);
+		long due = world.millis() + wait;
+
+		for (int burst = 0; burst < 5; burst++) {
+			world.send(100 * SCALE, (trip, number) -> {
+				trip.key = "card";
+				trip.partition = 1;
+				trip.due = due;
+			});
+			world.run(wait / 10);
+		}
+		world.finish(wait + MINUTE);
+
+		assertThat(world.started).isEqualTo(world.trips);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 0, 1 })
+	void mergedRecordNeverRunsBesideOneOfItsKey(int merger) {
+		World world = new Setup().on(2, 2).with("ordering", "key").start();
+		List<Trip> merged = world.send(20 * SCALE, (trip, number) -> {
+			trip.key = "card" + number % 20;
+			trip.isPoison = true;
+			trip.millis = 500;
+		});
+		world.finish(10 * MINUTE);
+
+		world.send(200, (trip, number) -> {
+			trip.key = "card" + number % 20;
+			trip.millis = 500;
+		});
+		world.merge(world.instances.get(merger));
+		world.finish(MINUTE);
+
+		assertThat(merged).allMatch((trip) -> trip.processed != Trip.NEVER);
+	}
+
+	@Test
+	void pausedPartitionStartsNoScheduledRecord() {
+		World world = new Setup().on(2, 2).start();
+		List<Trip> trips = world.send(1_500 * SCALE, (trip, number) -> trip.due = 20_000);
+		world.run(5_000);
+
+		world.pause("trips-1");
+		world.run(40_000);
+
+		assertThat(trips).allMatch((trip) -> trip.starts.size() == 1 - trip.partition);
+		world.resume("trips-1");
+		world.finish(MINUTE);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "key", "partition" })
+	void pausedLaneOfAnOrderedQueueDoesNotStopTheOthers(String ordering) {
+		World world = new Setup().withLanes().with("ordering", ordering).start();
+		world.pause("test");
+		world.send(600 * SCALE, (trip, number) -> {
+			trip.lane = "test";
+			trip.key = "card" + number % 7;
+			trip.bytes = 10_000;
+		});
+
+		List<Trip> production = world.send(100, (trip, number) -> trip.key = "card" + number % 7);
+		world.run(3_000);
+
+		assertThat(production).allMatch(Trip::isFinished);
+		assertThat(world.instances.get(0).queue.bytes().held()).isLessThan(6_000_000);
+		world.resume("test");
+		world.finish(MINUTE);
+	}
+
+	@Test
+	void retryDelaySurvivesAMoveAndACrash() {
+		World world = new Setup().start();
+		world.run(10_000);
+		List<Trip> trips = world.send(30_000 * SCALE, (trip, number) -> {
+			trip.retryAfter = (number % 25 == 0) ? 30 * MINUTE : 0;
+			trip.bytes = (number % 25 == 0) ? 10_000 / SCALE : 8;
+		});
+		world.run(MINUTE);
+		assertThat(trips).allMatch((trip) -> trip.starts.size() == 1);
+		Set<Trip> stored = world.kafka.records(World.SIDE + "-scheduled")
+			.stream()
+			.map((copy) -> world.tripOf(copy.value()))
+			.collect(Collectors.toSet());
+
+		world.crash(world.instances.get(0));
+		world.join();
+		world.step = 1_000;
+		world.finish(32 * MINUTE);
+
+		assertThat(stored).hasSizeGreaterThan(500)
+			.allMatch((trip) -> trip.starts.size() == 2 && trip.starts.get(1) >= trip.starts.get(0) + 30 * MINUTE);
+	}
+
+	@Test
+	void eachOfThreePrioritiesWaitsForThoseAboveIt() {
+		World world = new Setup().withPriorities().with("dispatch.max-in-flight", 50).start();
+		for (String topic : world.sources) {
+			world.send(2_000 * SCALE, (trip, number) -> {
+				trip.topic = topic;
+				trip.millis = 10;
+			});
+		}
+
+		world.step = 10;
+		world.finish(MINUTE);
+
+		assertThat(world.started.stream().map((trip) -> -world.sources.indexOf(trip.topic)).toList()).isSorted();
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "0, 100, 50", "30, 130, 30" })
+	void lanesShareTheRateUnlessTheyHaveTheirOwn(int own, int total, int ofLane) {
+		Setup setup = new Setup().withLanes().with("dispatch.rate.records", 100);
+		World world = ((own > 0) ? setup.with("lanes.named.test.dispatch.rate.records", own) : setup).start();
+		world.send(4_000, (trip, number) -> trip.lane = (number % 2 == 0) ? "test" : "default");
+
+		world.run(10_000);
+
+		assertThat(world.started.size()).isCloseTo(10 * total, Percentage.withPercentage(5));
+		assertThat(world.started.stream().filter((trip) -> trip.lane.equals("test")).count()).isCloseTo(10L * ofLane,
+				Percentage.withPercentage(10));
+	}
+
+	@Test
+	void recordsOfAPausedCircuitUseNoRate() {
+		World world = new Setup().with("dispatch.rate.records", 100).with("circuit-breaker.key-header", "tenant").start();
+		world.down.add("a");
+		world.send(20_000, (trip, number) -> trip.tenant = (number % 6 == 0) ? "b" : "a");
+		world.run(5_000);
+		int before = world.started.size();
+
+		world.run(10_000);
+
+		assertThat(world.started.stream().skip(before).filter((trip) -> trip.tenant.equals("b")).count())
+			.isGreaterThanOrEqualTo(900);
+	}
+
+	@Test
+	void tenantWhoseServiceIsDownHidesNoOther() {
+		World world = tenants().with("circuit-breaker.key-header", "tenant").start();
+		world.down.add("a");
+		world.send(15_000 * SCALE, (trip, number) -> trip.millis = 100);
+
+		List<Trip> others = world.send(200, (trip, number) -> {
+			trip.tenant = "b";
+			trip.millis = 100;
+		});
+		world.run(15_000);
+
+		assertThat(others).allMatch(Trip::isFinished);
+		world.down.clear();
+		world.trips.forEach((trip) -> trip.millis = 0);
+		world.finish(10 * MINUTE);
+		assertThat(world.trips).allMatch((trip) -> trip.processed != Trip.NEVER);
+	}
+
+	@Test
+	void largeTenantsShareTheSlotsAndASmallOnePasses() {
+		World world = tenants().start();
+		world.step = 20;
+		Map<String, List<Trip>> trips = new HashMap<>();
+		for (String tenant : List.of("a", "b", "c")) {
+			trips.put(tenant, world.send(tenant.equals("c") ? 50 : 10_000 * SCALE, (trip, number) -> {
+				trip.tenant = tenant;
+				trip.millis = 100;
+			}));
+		}
+
+		world.run(20_000);
+
+		assertThat(trips.get("c")).allMatch(Trip::isFinished);
+		assertThat(world.started).hasSizeGreaterThan(1_600);
+		assertThat(finished(trips.get("a"))).isGreaterThan(world.started.size() / 3);
+		assertThat(finished(trips.get("b"))).isGreaterThan(world.started.size() / 3);
+	}
+
+	@Test
+	void tenantsUseBothInstances() {
+		assertThat(processedByTwoInstances(tenants()))
+			.isGreaterThanOrEqualTo(processedByTwoInstances(new Setup().with("dispatch.max-in-flight", 10)) * 9 / 10);
+	}
+
+	private static long processedByTwoInstances(Setup setup) {
+		World world = setup.on(2, 4).start();
+		world.run(1_000);
+		List<Trip> trips = world.send(10_000 * SCALE, (trip, number) -> trip.millis = 100);
+		world.run(20_000);
+		return finished(trips);
+	}
+
+	@Test
+	void movedRecordsRunInBatches() {
+		World world = new Setup().with("dispatch.tenant-header", "tenant").withBatches(100).start();
+		world.send(5_000 * SCALE, (trip, number) -> trip.millis = 100);
+
+		world.finish(10 * MINUTE);
+
+		assertThat(world.instances.get(0).handler.calls).isLessThanOrEqualTo(120 * SCALE);
+	}
+
+	@Test
+	void copyOfAHealthyRecordIsSmall() {
+		World world = tenants().start();
+		world.send(1_000, (trip, number) -> trip.millis = 100);
+
+		world.run(1_000);
+
+		int original = size(world.kafka.records(World.TOPIC).get(0));
+		assertThat(world.kafka.records(World.SIDE)).isNotEmpty().allMatch((copy) -> size(copy) <= original + 200);
+	}
+
+	@Test
+	void healthyRecordThatWaitsForItsMoveIsNoDeadLetter() {
+		World world = tenants().start();
+		world.kafka.refuses = (topic) -> true;
+		world.send(1_000, (trip, number) -> trip.millis = 100);
+
+		world.run(500);
+
+		assertThat(world.instances.get(0).queue.deadLetters().waiting()).isZero();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "", "default", "trips-0" })
+	void nothingIsMovedDuringAPause(String target) {
+		World world = tenants().start();
+		world.pause(target);
+		world.send(1_000, (trip, number) -> trip.millis = 100);
+
+		world.run(5_000);
+
+		assertThat(world.kafka.records(World.SIDE)).isEmpty();
+	}
+
+	private static Setup tenants() {
+		return new Setup().with("dispatch.tenant-header", "tenant").with("dispatch.max-in-flight", 10);
+	}
+
+	private static long finished(List<Trip> trips) {
+		return trips.stream().filter(Trip::isFinished).count();
+	}
+
+	/** Each header also takes two bytes for its lengths. */
+	private static int size(ConsumerRecord<byte[], byte[]> record) {
+		return record.value().length + Stream.of(record.headers().toArray())
+			.mapToInt((header) -> 2 + header.key().length() + header.value().length)
+			.sum();
+	}
+
+}

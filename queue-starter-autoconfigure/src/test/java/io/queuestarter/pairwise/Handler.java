@@ -1,0 +1,98 @@
+package io.queuestarter.pairwise;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.springframework.kafka.listener.BatchListenerFailedException;
+
+import io.queuestarter.QueueRetryException;
+import io.queuestarter.delivery.Attempt;
+import io.queuestarter.delivery.HandlerCall;
+
+/**
+ * The application's method on one instance. It does what each {@link Trip} says.
+ */
+final class Handler {
+
+	private final World world;
+
+	private final Instance instance;
+
+	/** Number of calls. */
+	int calls;
+
+	Handler(World world, Instance instance) {
+		this.world = world;
+		this.instance = instance;
+	}
+
+	void handle(List<ConsumerRecord<Object, Object>> records, HandlerCall call) {
+		this.calls++;
+		List<Run> runs = new ArrayList<>();
+		for (ConsumerRecord<Object, Object> record : records) {
+			runs.add(new Run(this.world.tripOf((byte[]) record.value()), record, call.attempts().get(runs.size()),
+					this.instance));
+		}
+		this.world.started(runs);
+		long millis = runs.stream().mapToLong((run) -> run.trip().millis).max().orElseThrow();
+		boolean hangs = runs.stream().anyMatch((run) -> run.trip().hangs);
+		runs.forEach((run) -> run.trip().hangs = false);
+		if (millis == 0 && !hangs) {
+			answer(runs, call);
+			return;
+		}
+		call.awaitAnswer();
+		if (!hangs) {
+			this.instance.timer.schedule(() -> answer(runs, call), millis, TimeUnit.MILLISECONDS);
+		}
+	}
+
+	/** Stops at the first record that fails. */
+	private void answer(List<Run> runs, HandlerCall call) {
+		for (int index = 0; index < runs.size(); index++) {
+			Run run = runs.get(index);
+			Exception error = failure(run.trip());
+			if (error != null) {
+				run.trip().failed = (error instanceof QueueRetryException && !run.isOver()) ? this.world.millis()
+						: Trip.NEVER;
+				call.failed((call instanceof Attempt) ? error
+						: new BatchListenerFailedException("Fails", error, run.record()));
+				return;
+			}
+			run.trip().processed = Math.min(run.trip().processed, this.world.millis());
+		}
+		call.handled();
+	}
+
+	private Exception failure(Trip trip) {
+		if (this.world.down.contains(trip.tenant)) {
+			return new IOException("Service is down");
+		}
+		if (trip.retryAfter > 0 && trip.retries > 0) {
+			trip.retries--;
+			return new QueueRetryException(Duration.ofMillis(trip.retryAfter));
+		}
+		return trip.isPoison ? new IllegalStateException("Poison") : null;
+	}
+
+	/**
+	 * One record in a call.
+	 *
+	 * @param trip the record
+	 * @param record what the handler got
+	 * @param attempt its context
+	 * @param instance where it runs
+	 */
+	record Run(Trip trip, ConsumerRecord<Object, Object> record, Attempt attempt, Instance instance) {
+
+		boolean isOver() {
+			return this.attempt.isDecided() || this.instance.isGone;
+		}
+
+	}
+
+}

@@ -1,0 +1,165 @@
+package io.queuestarter.pairwise;
+
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
+/**
+ * One run of the simulation. Its seed draws the features, the traffic and the faults.
+ */
+final class Life {
+
+	private static final long MILLIS = 30_000;
+
+	/** Features that were drawn. */
+	final Set<Feature> features = EnumSet.noneOf(Feature.class);
+
+	private final long seed;
+
+	private final SplittableRandom random;
+
+	private final Setup setup = new Setup();
+
+	private final List<String> story = new ArrayList<>();
+
+	private World world;
+
+	Life(long seed) {
+		this.seed = seed;
+		this.random = new SplittableRandom(seed);
+		for (Feature feature : Feature.values()) {
+			if (happens(40) && this.features.stream().noneMatch(feature::excludes)) {
+				this.features.add(feature);
+			}
+		}
+		this.setup.on(oneOf(1, 2, 2, 3), oneOf(1, 2, 4))
+			.with("dispatch.max-in-flight", oneOf(8, 20, 250))
+			.with("timeout", "3s")
+			.with("shutdown.drain-timeout", "1s");
+		this.features.forEach((feature) -> feature.configure(this.setup, this.random));
+	}
+
+	void run() {
+		try {
+			this.world = new World(this.setup, this.random);
+			for (int count = 2 + this.random.nextInt(6); count > 0; count--) {
+				this.world.later(this.random.nextLong(MILLIS), this::send);
+			}
+			for (int count = this.random.nextInt(4); count > 0; count--) {
+				this.world.later(this.random.nextLong(MILLIS), this::disturb);
+			}
+			this.world.run(MILLIS);
+			this.world.finish(600_000);
+			if (this.world.trips.stream().anyMatch((trip) -> trip.letter != null)) {
+				send();
+				this.world.merge(anyInstance());
+				this.world.finish(600_000);
+			}
+		}
+		catch (RuntimeException | AssertionError ex) {
+			throw new AssertionError("%s%n-Dqueue.life=%d has %s%n%s%n%s".formatted(ex, this.seed, this.features,
+					this.setup, String.join("\n", this.story)), ex);
+		}
+	}
+
+	private void send() {
+		int count = oneOf(1, 10, 40, 150);
+		String topic = any(this.setup.topics);
+		String tenant = any(List.of("a", "a", "b", "c"));
+		long due = has(Feature.SCHEDULE) ? this.world.millis() + oneOf(500, 3_000, 13_000, 30_000, 45_000) : 0;
+		int scheduled = oneOf(0, 10, 100);
+		int troubled = oneOf(0, 2, 10);
+		int keys = oneOf(3, 50);
+		note("%d records of %s in %s, %d%% due at %d", count, tenant, topic, scheduled, due);
+		this.world.send(count, (trip, number) -> {
+			trip.topic = topic;
+			trip.tenant = happens(80) ? tenant : "d";
+			trip.key = happens(90) ? "k" + this.random.nextInt(keys) : null;
+			trip.lane = (has(Feature.LANES) && happens(40)) ? "test" : trip.lane;
+			trip.zone = has(Feature.ZONES) ? any(List.of("east", "west")) : null;
+			trip.due = (due > 0 && happens(scheduled)) ? due + oneOf(0, 0, 0, 700) : 0;
+			trip.millis = has(Feature.ASYNCHRONOUS) ? oneOf(1, 100, 300) : 0;
+			trip.isPoison = happens(troubled);
+			trip.retryAfter = (happens(troubled) && happens(50)) ? oneOf(200, 2_500, 14_000) : 0;
+			trip.hangs = happens(troubled) && happens(20);
+		});
+	}
+
+	private void disturb() {
+		long millis = oneOf(500, 5_000, 25_000);
+		switch (this.random.nextInt(8)) {
+			case 0 -> pause("", millis);
+			case 1 -> pause(any(this.setup.topics) + "-" + this.random.nextInt(this.setup.partitions), millis);
+			case 2 -> pause(has(Feature.LANES) ? any(List.of("test", "default")) : "", millis);
+			case 3 -> failService(millis);
+			case 4 -> refuseWrites(millis);
+			case 5 -> replace("leaves", this.world::leave);
+			case 6 -> replace("crashes", this.world::crash);
+			default -> {
+				if (this.world.instances.size() < 3) {
+					note("an instance joins");
+					this.world.join();
+				}
+			}
+		}
+	}
+
+	private void pause(String target, long millis) {
+		note("'%s' is paused for %d", target, millis);
+		this.world.pause(target);
+		this.world.later(millis, () -> this.world.resume(target));
+	}
+
+	private void failService(long millis) {
+		note("the service of a is down for %d", millis);
+		this.world.down.add("a");
+		this.world.later(millis, () -> {
+			this.world.down.clear();
+			this.world.rules.disturbed(0);
+		});
+	}
+
+	/** The queue repeats a write after up to 30 seconds. */
+	private void refuseWrites(long millis) {
+		note("writes are refused for %d", millis);
+		this.world.kafka.refuses = (topic) -> true;
+		this.world.rules.disturbed(2 * millis);
+		this.world.later(millis, () -> this.world.kafka.refuses = (topic) -> false);
+	}
+
+	private void replace(String how, Consumer<Instance> end) {
+		note("an instance " + how);
+		end.accept(anyInstance());
+		if (this.world.instances.isEmpty() || happens(50)) {
+			this.world.join();
+		}
+	}
+
+	private boolean has(Feature feature) {
+		return this.features.contains(feature);
+	}
+
+	private Instance anyInstance() {
+		return any(this.world.instances);
+	}
+
+	private <T> T any(List<T> values) {
+		return values.get(this.random.nextInt(values.size()));
+	}
+
+	private int oneOf(int... values) {
+		return values[this.random.nextInt(values.length)];
+	}
+
+	private boolean happens(int percent) {
+		return this.random.nextInt(100) < percent;
+	}
+
+	private void note(String format, Object... facts) {
+		this.story.add(this.world.millis() + " ms: " + format.formatted(facts));
+	}
+
+}

@@ -1,0 +1,238 @@
+package io.queuestarter.pairwise;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Set;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+
+import io.queuestarter.Ordering;
+import io.queuestarter.consumer.IntakeLimits;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueEngine;
+import io.queuestarter.queue.QueueSettings;
+
+/**
+ * The rules that hold for every combination of settings, checked on what handlers and
+ * operators see. ADR 5 lists them.
+ */
+final class Rules {
+
+	/** Time that the queue gets to recover from a pause, an outage or a rebalance. */
+	private static final long RECOVERY_MILLIS = 8_000;
+
+	/** Time for which a slot may be idle beside a record that could run. */
+	private static final long IDLE_MILLIS = 4_000;
+
+	private static final long RATE_MILLIS = 4_000;
+
+	private final World world;
+
+	private final List<Handler.Run> running = new ArrayList<>();
+
+	/** Time of the last start, or of the last look at a busy lane. */
+	private final Map<List<Object>, Long> busy = new HashMap<>();
+
+	/** Times of the latest starts, by the lane that has the rate. */
+	private final Map<String, Deque<Long>> starts = new HashMap<>();
+
+	private long regrouped;
+
+	private long disturbed;
+
+	private String broken;
+
+	Rules(World world) {
+		this.world = world;
+	}
+
+	void regrouped() {
+		this.regrouped = this.world.millis();
+		disturbed(0);
+	}
+
+	/** Records may be late from now on, for some time. */
+	void disturbed(long millis) {
+		this.disturbed = Math.max(this.disturbed, this.world.millis() + millis);
+	}
+
+	/** The queue would take an exception for a failure of the handler. */
+	private void require(boolean holds, String rule, Object... facts) {
+		if (!holds && this.broken == null) {
+			this.broken = "At %d ms: %s".formatted(this.world.millis(), rule.formatted(facts));
+		}
+	}
+
+	void requireKept() {
+		if (this.broken != null) {
+			throw new AssertionError(this.broken);
+		}
+	}
+
+	void started(List<Handler.Run> call) {
+		this.running.removeIf(Handler.Run::isOver);
+		Set<Trip> before = new HashSet<>();
+		for (Handler.Run run : call) {
+			Trip trip = run.trip();
+			requireOrigin(run);
+			requireDue(trip);
+			requireRate(trip);
+			require(!this.world.isPaused(trip), "Paused: %s starts", trip);
+			if (orderKey(trip) != null) {
+				requireOrder(trip, before);
+			}
+			before.add(trip);
+			this.busy.put(List.of(run.instance(), trip.lane), this.world.millis());
+		}
+		this.running.addAll(call);
+	}
+
+	private void requireOrigin(Handler.Run run) {
+		Trip trip = run.trip();
+		ConsumerRecord<?, ?> record = run.record();
+		trip.id = (trip.id != null) ? trip.id : run.attempt().id();
+		require(record.topic().equals(trip.topic) && record.partition() == trip.partition
+				&& record.offset() == trip.offset && run.attempt().lane().equals(trip.lane)
+				&& run.attempt().id().equals(trip.id), "Origin: %s has lost its place, lane or id", trip);
+	}
+
+	/** A retry delay that was only in memory ends with the instance's assignment. */
+	private void requireDue(Trip trip) {
+		long now = this.world.millis();
+		require(now >= due(trip), "Never early: %s starts", trip);
+		require(trip.failed == Trip.NEVER || trip.failed <= this.regrouped + RECOVERY_MILLIS
+				|| now >= trip.failed + trip.retryAfter, "Never early: %s is retried", trip);
+		trip.failed = Trip.NEVER;
+	}
+
+	private long due(Trip trip) {
+		return Math.max(trip.due, trip.sent + this.world.settings.delay().toMillis());
+	}
+
+	/** Each instance saves a quarter of a second, and at least one record. */
+	private void requireRate(Trip trip) {
+		QueueSettings.Rate rate = lane(trip).workers().rate();
+		if (rate != null) {
+			boolean isOwn = !rate.equals(this.world.settings.workers().rate());
+			Deque<Long> times = this.starts.computeIfAbsent(isOwn ? trip.lane : "", (lane) -> new ArrayDeque<>());
+			times.add(this.world.millis());
+			times.removeIf((time) -> time <= this.world.millis() - RATE_MILLIS);
+			require(times.size() <= rate.limits().records() * (RATE_MILLIS / 1000.0 + 0.75) + 3,
+					"Origin: %d records start in %d ms", times.size(), RATE_MILLIS);
+		}
+	}
+
+	private QueueSettings lane(Trip trip) {
+		return this.world.settings.lanes().served().getOrDefault(trip.lane, this.world.settings);
+	}
+
+	private List<Object> orderKey(Trip trip) {
+		return switch (this.world.settings.ordering()) {
+			case UNORDERED -> null;
+			case KEY -> (trip.key != null) ? List.of(trip.source(), trip.lane, trip.key) : null;
+			case PARTITION -> List.of(trip.source(), trip.lane);
+		};
+	}
+
+	private void requireOrder(Trip trip, Set<Trip> sameCall) {
+		List<Object> key = orderKey(trip);
+		this.running.forEach(
+				(other) -> require(!key.equals(orderKey(other.trip())), "Order: %s runs beside %s", trip, other.trip()));
+		for (Trip other : trip.isMerged ? List.<Trip>of() : this.world.trips) {
+			require(other.isFinished() || other.isMerged || !goesFirst(other, trip) || sameCall.contains(other)
+					|| !key.equals(orderKey(other)), "Order: %s passes %s", trip, other);
+		}
+	}
+
+	/** A scheduled record that is late takes its turn when it arrives. */
+	private boolean goesFirst(Trip one, Trip other) {
+		if (one.due == 0 || other.due == 0) {
+			return one.due == other.due && one.offset < other.offset;
+		}
+		boolean isOnTime = (this.disturbed == 0 || this.disturbed + RECOVERY_MILLIS < one.sent)
+				&& due(one) == one.due && due(other) == other.due && one.sent + 1_000 < one.due
+				&& !isCramped();
+		return isOnTime && (one.due < other.due || (one.due == other.due && one.offset < other.offset));
+	}
+
+	/** Whether the window or the memory may be too small for all records. */
+	private boolean isCramped() {
+		IntakeLimits limits = this.world.settings.limits();
+		return limits.capacity() < this.world.trips.size() || limits.partitionBytes() < 1_000L * this.world.trips.size();
+	}
+
+	/** Checks what must hold over time. Called once a second. */
+	void look() {
+		this.running.removeIf(Handler.Run::isOver);
+		for (Instance instance : this.world.instances) {
+			require(instance.queue.failure() == null, "The queue failed: %s", instance.queue.failure());
+			for (QueueEngine engine : instance.queue.engines()) {
+				if (engine.dispatcher().inFlight() >= engine.dispatcher().limit()) {
+					this.busy.put(List.of(instance, engine.lane()), this.world.millis());
+				}
+			}
+		}
+		if (this.world.millis() > this.regrouped + RECOVERY_MILLIS) {
+			LongSummaryStatistics shares = this.world.instances.stream()
+				.mapToLong(Instance::sourcePartitions)
+				.summaryStatistics();
+			require(shares.getMax() - shares.getMin() <= 1, "Shares: instances have %s source partitions", shares);
+		}
+		if (this.world.millis() > this.disturbed + RECOVERY_MILLIS) {
+			requireNoIdleSlot();
+		}
+	}
+
+	private void requireNoIdleSlot() {
+		long now = this.world.millis();
+		Set<List<Object>> blocked = new HashSet<>();
+		this.world.trips.stream()
+			.filter((trip) -> !trip.isFinished() && (!trip.starts.isEmpty() || this.world.down.contains(trip.tenant)))
+			.forEach((trip) -> blocked.add(orderKey(trip)));
+		blocked.remove(null);
+				for (Trip trip : this.world.trips) {
+			boolean couldRun = trip.starts.isEmpty() && due(trip) + IDLE_MILLIS < now && !this.world.isPaused(trip)
+					&& !blocked.contains(orderKey(trip)) && !isCircuitPaused(trip)
+					&& (this.world.settings.ordering() == Ordering.UNORDERED || !isCramped());
+			if (couldRun) {
+				Instance owner = owner(trip);
+				require(this.busy.getOrDefault(List.of(owner, trip.lane), 0L) + IDLE_MILLIS > now,
+						"No idle slot: %s waits", trip);
+			}
+		}
+	}
+
+	private Instance owner(Trip trip) {
+		FakeConsumer member = this.world.kafka.owners.get(trip.source());
+		return this.world.instances.stream().filter((instance) -> instance.member == member).findAny().orElseThrow();
+	}
+
+	private boolean isCircuitPaused(Trip trip) {
+		return this.world.down.contains(trip.tenant)
+				|| (this.world.settings.outage().keyHeader() == null && !this.world.down.isEmpty());
+	}
+
+	void atRest() {
+		for (Trip trip : this.world.trips) {
+			require(trip.isFinished(), "Accounted for: %s is not finished", trip);
+			require(trip.letter == null || trip.isPoison || trip.retryAfter > 0 || !trip.starts.isEmpty(),
+					"Accounted for: %s is dead-lettered without an attempt", trip);
+		}
+		require(this.world.kafka.lag() == 0, "Accounted for: the lag is %d", this.world.kafka.lag());
+		for (Instance instance : this.world.instances) {
+			Queue queue = instance.queue;
+			List<Number> counts = List.of(queue.bytes().held(), queue.buffered(), queue.inFlight(),
+					queue.retryWaiting(), queue.waitingForTurn(), queue.deadLetters().waiting(),
+					queue.partitions().stream().mapToLong((view) -> view.backlog() + view.notDue()).sum());
+			require(counts.stream().allMatch((count) -> count.longValue() == 0), "Accounted for: %s remain", counts);
+		}
+		requireKept();
+	}
+
+}

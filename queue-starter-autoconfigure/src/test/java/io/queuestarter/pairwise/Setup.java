@@ -1,0 +1,56 @@
+package io.queuestarter.pairwise;
+
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+
+/**
+ * Settings, topics and instances of a {@link World}.
+ */
+final class Setup {
+
+	final Map<String, String> keys = new TreeMap<>();
+
+	List<String> topics = List.of(World.TOPIC);
+
+	int partitions = 1;
+
+	int instances = 1;
+
+	Setup with(String key, Object value) {
+		this.keys.put(key, value.toString());
+		return this;
+	}
+
+	Setup withLanes() {
+		return with("lanes.header", "lane").with("lanes.named.test.values", "test");
+	}
+
+	Setup withBatches(int size) {
+		return with("batch.size", size).with("batch.linger", "0s");
+	}
+
+	/** Three topics, from the lowest priority to the highest. */
+	Setup withPriorities() {
+		this.topics = List.of(World.TOPIC, "middle", "high");
+		return with("priority.topics.middle", 5).with("priority.topics.high", 10);
+	}
+
+	Setup on(int instanceCount, int partitionCount) {
+		this.instances = instanceCount;
+		this.partitions = partitionCount;
+		return this;
+	}
+
+	World start() {
+		return new World(this, new SplittableRandom(1));
+	}
+
+	@Override
+	public String toString() {
+		return "%d instances, %d partitions of %s, %s".formatted(this.instances, this.partitions, this.topics,
+				this.keys);
+	}
+
+}

@@ -1,0 +1,83 @@
+package io.queuestarter.pairwise;
+
+import java.util.ArrayList;
+import java.util.List;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * A record of the simulation, what its handler does with it, and what became of it. Times
+ * are milliseconds since the start.
+ */
+final class Trip {
+
+	static final long NEVER = Long.MAX_VALUE;
+
+	String topic = World.TOPIC;
+
+	int partition;
+
+	String key;
+
+	String lane = "default";
+
+	/** Also names the service that the handler calls. */
+	String tenant = "a";
+
+	String zone;
+
+	int bytes = 8;
+
+	/** Time for which it is scheduled, or 0. */
+	long due;
+
+	/** Time that the handler takes; 0 for a result without waiting. */
+	long millis;
+
+	/** Whether it fails until it is merged. */
+	boolean isPoison;
+
+	/** Delay that its first attempts ask for, or 0. */
+	long retryAfter;
+
+	/** Number of attempts that ask for that delay. */
+	int retries = 1;
+
+	/** Whether its first attempt never ends. */
+	boolean hangs;
+
+	long offset;
+
+	long sent;
+
+	final List<Long> starts = new ArrayList<>();
+
+	long processed = NEVER;
+
+	/** Its latest dead letter, until that is merged. */
+	ConsumerRecord<byte[], byte[]> letter;
+
+	boolean isMerged;
+
+	/** Time of the last request for a retry. */
+	long failed = NEVER;
+
+	/** Result of {@code QueueContext.id()}. */
+	String id;
+
+	boolean isFinished() {
+		return this.processed != NEVER || this.letter != null;
+	}
+
+	TopicPartition source() {
+		return new TopicPartition(this.topic, this.partition);
+	}
+
+	@Override
+	public String toString() {
+		return "%s@%d (key %s, lane %s, tenant %s, sent %d, due %d, starts %s%s)".formatted(source(), this.offset,
+				this.key, this.lane, this.tenant, this.sent, this.due, this.starts, this.isMerged ? ", merged" : "");
+	}
+
+}

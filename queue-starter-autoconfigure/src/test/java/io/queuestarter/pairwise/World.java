@@ -1,0 +1,284 @@
+package io.queuestarter.pairwise;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.autoconfigure.Settings;
+import io.queuestarter.delivery.Schedule;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.jobs.Merge;
+import io.queuestarter.queue.Command;
+import io.queuestarter.queue.LaneSettings;
+import io.queuestarter.queue.QueueControls;
+import io.queuestarter.queue.QueueSettings;
+import io.queuestarter.settle.Backoff;
+import io.queuestarter.test.ManualClock;
+import io.queuestarter.test.ManualTimer;
+
+/**
+ * The instances of one queue, their cluster and their traffic, in one thread and in
+ * simulated time. {@link Rules} watches every start of a handler.
+ */
+final class World implements TimeSource {
+
+	static final String TOPIC = "trips";
+
+	static final String GROUP = "billing";
+
+	static final String SIDE = "trips-billing-retry";
+
+	/** Time after which the group notices a crash. */
+	private static final long SESSION_MILLIS = 3_000;
+
+	final ManualClock clock = new ManualClock();
+
+	final FakeKafka kafka = new FakeKafka(this);
+
+	final QueueSettings settings;
+
+	final List<String> sources;
+
+	final List<Instance> instances = new ArrayList<>();
+
+	final List<Trip> trips = new ArrayList<>();
+
+	/** Records in the order in which they were started. */
+	final List<Trip> started = new ArrayList<>();
+
+	/** Tenants whose service is down. */
+	final Set<String> down = new HashSet<>();
+
+	final Rules rules = new Rules(this);
+
+	List<Command> pauses = List.of();
+
+	/** Milliseconds of one step. */
+	long step = 100;
+
+	private final long startMillis = this.clock.now().toEpochMilli();
+
+	private final ManualTimer events = new ManualTimer(this.clock);
+
+	private final Map<TopicPartition, Integer> lettersSeen = new HashMap<>();
+
+	private long looked;
+
+	World(Setup setup, SplittableRandom random) {
+		this.settings = seeded(Settings.of(setup.keys, setup.keys.containsKey("batch.size")), random);
+		this.sources = setup.topics;
+		for (String source : this.sources) {
+			this.kafka.create(source, setup.partitions);
+			this.kafka.create(source + "-dlq", setup.partitions);
+			this.kafka.create(source + "-billing-retry", 1);
+			this.kafka.create(source + "-billing-retry-scheduled", Schedule.PARTITIONS);
+		}
+		for (int count = 0; count < setup.instances; count++) {
+			join();
+		}
+	}
+
+	/** The retry delays follow from the seed, too. */
+	private static QueueSettings seeded(QueueSettings settings, SplittableRandom random) {
+		LaneSettings lanes = settings.lanes();
+		Map<String, QueueSettings> served = new LinkedHashMap<>();
+		lanes.served().forEach((name, lane) -> served.put(name, seeded(lane, random)));
+		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(4), random::nextDouble);
+		return settings
+			.with(settings.outage(),
+					new QueueSettings.Retry(settings.retry().rule(), backoff, settings.retry().sideTopic()))
+			.with(new LaneSettings(lanes.rules(), lanes.defaultLane(), served, lanes.foreign(), lanes.forwardTopic(),
+					lanes.zone()));
+	}
+
+	@Override
+	public long nanoTime() {
+		return this.clock.nanoTime();
+	}
+
+	/** Reading the time of day takes time, as it does on a machine. */
+	@Override
+	public Instant now() {
+		this.clock.advance(Duration.ofNanos(1_000));
+		return this.clock.now();
+	}
+
+	/** Milliseconds since the start. */
+	long millis() {
+		return this.clock.nanoTime() / 1_000_000;
+	}
+
+	List<Trip> send(int count, BiConsumer<Trip, Integer> change) {
+		List<Trip> sent = new ArrayList<>();
+		for (int number = 0; number < count; number++) {
+			Trip trip = new Trip();
+			trip.partition = number % this.kafka.partitions(TOPIC).size();
+			change.accept(trip, number);
+			send(trip);
+			sent.add(trip);
+		}
+		return sent;
+	}
+
+	private void send(Trip trip) {
+		ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(trip.topic, trip.partition,
+				(trip.key != null) ? bytes(trip.key) : null,
+				ByteBuffer.allocate(trip.bytes).putInt(this.trips.size()).array());
+		record.headers().add("tenant", bytes(trip.tenant));
+		if (!trip.lane.equals("default")) {
+			record.headers().add("lane", bytes(trip.lane));
+		}
+		if (trip.zone != null) {
+			record.headers().add("zone", bytes(trip.zone));
+		}
+		if (trip.due > 0) {
+			record.headers().add(QueueSchedule.HEADER, bytes(Long.toString(this.startMillis + trip.due)));
+		}
+		trip.sent = millis();
+		trip.offset = this.kafka.append(record).offset();
+		this.trips.add(trip);
+	}
+
+	private static byte[] bytes(String text) {
+		return text.getBytes(StandardCharsets.UTF_8);
+	}
+
+	Trip tripOf(byte[] value) {
+		return this.trips.get(ByteBuffer.wrap(value).getInt());
+	}
+
+	void started(List<Handler.Run> runs) {
+		noteLetters();
+		this.rules.started(runs);
+		runs.forEach((run) -> run.trip().starts.add(millis()));
+		runs.forEach((run) -> this.started.add(run.trip()));
+	}
+
+	void join() {
+		this.instances.add(new Instance(this));
+		this.rules.regrouped();
+	}
+
+	void leave(Instance instance) {
+		this.rules.regrouped();
+		instance.stop();
+		remove(instance);
+	}
+
+	void crash(Instance instance) {
+		remove(instance);
+		later(SESSION_MILLIS, () -> this.kafka.remove(instance.member));
+	}
+
+	private void remove(Instance instance) {
+		instance.isGone = true;
+		this.instances.remove(instance);
+		this.rules.regrouped();
+	}
+
+	/** Pauses a lane, a partition, or with an empty name the queue. */
+	void pause(String target) {
+		follow(Stream.concat(this.pauses.stream(),
+				Stream.of(new Command(Command.Action.PAUSE, target, Instant.EPOCH, null, "operator", "test"))));
+	}
+
+	void resume(String target) {
+		follow(this.pauses.stream().filter((pause) -> !pause.target().equals(target)));
+	}
+
+	private void follow(Stream<Command> commands) {
+		this.pauses = commands.toList();
+		this.instances.forEach((instance) -> QueueControls.follow(instance.queue, this.pauses));
+		this.rules.disturbed(0);
+	}
+
+	boolean isPaused(Trip trip) {
+		return this.pauses.stream()
+			.map(Command::target)
+			.anyMatch(
+					(target) -> target.isEmpty() || target.equals(trip.lane) || target.equals(trip.source().toString()));
+	}
+
+	/** Repairs the handler, and merges all dead letters through an instance. */
+	void merge(Instance instance) {
+		List<Trip> dead = this.trips.stream()
+			.filter((trip) -> trip.letter != null)
+			.sorted(Comparator.comparingLong((trip) -> trip.letter.offset()))
+			.toList();
+		instance.merges.add(new Merge(instance.queue, dead.stream().map((trip) -> trip.letter).toList()));
+		for (Trip trip : dead) {
+			trip.letter = null;
+			trip.isPoison = false;
+			trip.isMerged = true;
+			trip.failed = Trip.NEVER;
+		}
+	}
+
+	void later(long millis, Runnable event) {
+		this.events.schedule(event, millis, TimeUnit.MILLISECONDS);
+	}
+
+	void run(long millis) {
+		runUntil(millis, () -> false);
+	}
+
+	/** Runs until all records are finished and committed, and fails if they are not. */
+	void finish(long mostMillis) {
+		runUntil(mostMillis, () -> this.trips.stream().allMatch(Trip::isFinished) && this.kafka.lag() == 0);
+		run(1_000);
+		this.rules.atRest();
+	}
+
+	void runUntil(long mostMillis, BooleanSupplier isDone) {
+		long end = millis() + mostMillis;
+		while (millis() < end && !isDone.getAsBoolean()) {
+			work();
+			this.events.runDue();
+			List.copyOf(this.instances).forEach(Instance::poll);
+			noteLetters();
+			if (millis() - this.looked >= 1_000) {
+				this.looked = millis();
+				this.instances.forEach(Instance::survey);
+				this.rules.look();
+			}
+			this.rules.requireKept();
+		}
+	}
+
+	/** One step of all threads but those of the consumers. */
+	void work() {
+		this.clock.advance(Duration.ofMillis(this.step));
+		this.instances.forEach(Instance::work);
+	}
+
+	private void noteLetters() {
+		for (String source : this.sources) {
+			for (TopicPartition partition : this.kafka.partitions(source + "-dlq")) {
+				List<ConsumerRecord<byte[], byte[]>> log = this.kafka.log(partition);
+				log.subList(this.lettersSeen.getOrDefault(partition, 0), log.size())
+					.forEach((letter) -> tripOf(letter.value()).letter = letter);
+				this.lettersSeen.put(partition, log.size());
+			}
+		}
+	}
+
+}
