@@ -63,19 +63,21 @@ class ArchitectureTests {
 		Map.entry("push", Set.of("")),
 		Map.entry("cluster", Set.of("")),
 		Map.entry("deadletter", Set.of("", "cluster", "delivery", "handler", "log")),
-		Map.entry("settle", Set.of("", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "outage", "log")),
-		Map.entry("consumer", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "settle")),
+		Map.entry("waiting", Set.of("context", "delivery", "dispatch", "deadletter", "outage", "log")),
+		Map.entry("settle", Set.of("", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "waiting", "outage", "log")),
+		Map.entry("admission", Set.of("", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "waiting", "settle", "outage", "log")),
+		Map.entry("consumer", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "waiting", "admission")),
 		Map.entry("browse", Set.of("", "cluster", "context", "ledger", "deadletter")),
 		Map.entry("queue", Set.of("", "cluster", "browse", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "settle",
-				"outage", "log", "consumer")),
-		Map.entry("listener", Set.of("", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "consumer", "queue")),
-		Map.entry("jobs", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "browse", "queue")),
-		Map.entry("observe", Set.of("", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue")),
-		Map.entry("actuate", Set.of("", "cluster", "context", "dispatch", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue", "observe")),
+				"waiting", "admission", "outage", "log", "consumer")),
+		Map.entry("listener", Set.of("", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "waiting", "consumer", "queue")),
+		Map.entry("jobs", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "admission", "browse", "queue")),
+		Map.entry("observe", Set.of("", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue")),
+		Map.entry("actuate", Set.of("", "cluster", "context", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue", "observe")),
 		Map.entry("compat", Set.of("", "deadletter", "settle", "outage", "consumer", "queue", "listener")),
 			Map.entry("autoconfigure", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
 				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "push", "observe", "actuate", "compat")),
-		Map.entry("test", Set.of("", "cluster", "delivery", "handler", "inbox", "deadletter", "consumer", "queue", "listener"))
+		Map.entry("test", Set.of("", "cluster", "delivery", "handler", "inbox", "deadletter", "waiting", "consumer", "queue", "listener"))
 	// @formatter:on
 	);
 

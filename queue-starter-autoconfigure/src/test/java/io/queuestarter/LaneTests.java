@@ -50,7 +50,7 @@ class LaneTests {
 
 			assertThat(handler.handled).hasSize(500).allMatch((value) -> Integer.parseInt(value.substring(6)) % 2 == 0);
 			assertThat(handler.lanes).containsOnly("prod");
-			assertThat(app.queue("lanes").intakeCounts().skipped()).isEqualTo(500);
+			assertThat(app.queue("lanes").admission().skipped()).isEqualTo(500);
 			assertThat(app.queue("lanes").deadLetters().published()).isZero();
 		}
 	}

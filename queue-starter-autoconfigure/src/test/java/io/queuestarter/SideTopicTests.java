@@ -148,14 +148,13 @@ class SideTopicTests {
 	}
 
 	@Test
-	void orderedQueueHasNone() {
-		String topic = Broker.newTopic("side-ordered", 1);
-		Broker.sendNumbers(topic, 1, 10);
+	void sideTopicHasThePartitionsOfItsSource() {
+		String topic = Broker.newTopic("side-ordered", 3);
 
 		try (QueueApp app = app(topic).with("kafka-queue.listeners.side.ordering", "key").start()) {
-			QueueApp.eventually().until(() -> app.bean(Handler.class).handled.size() == 10);
+			QueueApp.eventually().until(() -> Broker.partitionsOf(topic + "-side-retry") == 3);
 
-			assertThat(Broker.partitionsOf(topic + "-side-retry")).isZero();
+			assertThat(app.queue("side").partitions()).noneMatch((view) -> view.partition().topic().endsWith("-retry"));
 		}
 	}
 

@@ -94,7 +94,7 @@ record QueueCommands(QueueAudit audit) {
 
 	/** Whether the queue reads a partition, here or on another instance. */
 	private static boolean reads(Queue queue, TopicPartition partition) {
-		return queue.consumes(partition.topic())
+		return queue.consumes(partition.topic()) || queue.sidePartitions().containsKey(partition)
 				|| queue.records().stream().anyMatch((records) -> records.partition().equals(partition));
 	}
 

@@ -18,6 +18,7 @@ import org.springframework.lang.Nullable;
 import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.OpenRecords;
 import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.jobs.GroupPartition;
 import io.queuestarter.observe.DeadLetterWatch;
@@ -91,7 +92,8 @@ public class QueuesEndpoint {
 	public @Nullable QueueDetail detail(@Selector String id, @Nullable Boolean group) {
 		return this.queues.find(id)
 			.map((queue) -> QueueDetail.of(queue, summary(queue), this.doctor.findings(queue),
-					Boolean.TRUE.equals(group) ? GroupPartition.all(queue.cluster(), queue.group()) : null))
+					Boolean.TRUE.equals(group)
+							? GroupPartition.all(queue.cluster(), queue.group(), queue.sidePartitions()) : null))
 			.orElse(null);
 	}
 
@@ -187,8 +189,7 @@ public class QueuesEndpoint {
 					partitions.stream().mapToInt(PartitionView::outstanding).sum(), queue.inFlight(), queue.limit(),
 					queue.limitReason(), queue.buffered(), queue.waitingForTurn(), queue.retryWaiting(),
 					queue.deadLetters().waiting(), dlqDepth, queue.headAge().toString(),
-					queue.outcomes().acknowledgedCount(), queue.deadLetters().published(),
-					queue.intakeCounts().skipped());
+					queue.outcomes().acknowledgedCount(), queue.deadLetters().published(), queue.admission().skipped());
 		}
 
 	}
@@ -316,14 +317,16 @@ public class QueuesEndpoint {
 	 * @param error error of the last attempt, or {@code null}
 	 * @param nextAttempt time of the next attempt, or {@code null} if none is scheduled
 	 * @param stack what its handler is doing, the innermost call first
+	 * @param waitsFor what it waits for, or {@code null} while it runs
 	 */
 	public record RecordDetail(long offset, String lane, String age, String state, @Nullable String running,
-			int attempt, @Nullable String error, @Nullable Instant nextAttempt, List<String> stack) {
+			int attempt, @Nullable String error, @Nullable Instant nextAttempt, List<String> stack,
+			@Nullable WaitReason waitsFor) {
 
 		static RecordDetail of(OpenRecord open) {
 			return new RecordDetail(open.offset(), open.lane(), open.age().toString(), open.state(),
 					(open.running() != null) ? open.running().toString() : null, open.attempt(), open.error(),
-					open.nextAttempt(), open.stack().get());
+					open.nextAttempt(), open.stack().get(), open.waitsFor());
 		}
 
 	}

@@ -15,11 +15,11 @@ import io.queuestarter.Ordering;
 import io.queuestarter.autoconfigure.QueueProperties.Lane;
 import io.queuestarter.autoconfigure.QueueProperties.Lanes;
 import io.queuestarter.autoconfigure.QueueProperties.Zone;
-import io.queuestarter.consumer.Foreign;
-import io.queuestarter.consumer.ZoneRule;
 import io.queuestarter.context.ContextRules;
+import io.queuestarter.context.Foreign;
 import io.queuestarter.context.HeaderNames;
 import io.queuestarter.context.RecordContext;
+import io.queuestarter.context.ZoneRule;
 import io.queuestarter.queue.LaneSettings;
 import io.queuestarter.queue.QueueSettings;
 

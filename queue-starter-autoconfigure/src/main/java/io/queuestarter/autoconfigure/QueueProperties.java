@@ -11,8 +11,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
 import io.queuestarter.Ordering;
-import io.queuestarter.consumer.Foreign;
-import io.queuestarter.consumer.ZoneRule;
+import io.queuestarter.context.Foreign;
+import io.queuestarter.context.ZoneRule;
 import io.queuestarter.deadletter.TooLarge;
 import io.queuestarter.push.PushFormat;
 
@@ -214,8 +214,8 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * retried until they succeed.
 	 * @param topic Name of the dead-letter topic. '{topic}' is replaced by the source
 	 * topic.
-	 * @param create Whether missing dead-letter and side topics are created. A
-	 * dead-letter topic gets as many partitions as its source, a side topic gets one.
+	 * @param create Whether missing dead-letter and side topics are created. Each gets as
+	 * many partitions as its source.
 	 * @param onTooLarge Action for records that are too large for the dead-letter topic.
 	 * 'hold' keeps retrying the write, 'stub' writes the record without its value.
 	 */

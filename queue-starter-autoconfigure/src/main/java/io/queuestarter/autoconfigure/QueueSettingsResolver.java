@@ -209,8 +209,10 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		}
 		lookup.require(records == null || records >= 1, "dispatch.rate.records", "at least 1");
 		lookup.require(size == null || size.toBytes() >= 1, "dispatch.rate.size", "above 0B");
-		return new QueueSettings.Rate(new Throttle.Rate((records != null) ? records : Double.MAX_VALUE,
-				(size != null) ? size.toBytes() : Double.MAX_VALUE), scope == Scope.GROUP);
+		return new QueueSettings.Rate(
+				new Throttle.Rate((records != null) ? records : Double.MAX_VALUE,
+						(size != null) ? size.toBytes() : Double.MAX_VALUE),
+				scope == Scope.GROUP, lookup.laneThatSets("dispatch.rate."));
 	}
 
 	/** The batch size is set for the queue, but a lane may have fewer slots than that. */

@@ -179,6 +179,13 @@ final class SettingLookup {
 		return name.toString();
 	}
 
+	/** The lane if it sets one of the keys looked up with a prefix, otherwise "". */
+	String laneThatSets(String prefix) {
+		return (this.lane != null
+				&& this.origins.keySet().stream().anyMatch((key) -> key.startsWith(LANES + this.lane + "." + prefix)))
+						? this.lane : "";
+	}
+
 	boolean isOfLane() {
 		return this.lane != null;
 	}

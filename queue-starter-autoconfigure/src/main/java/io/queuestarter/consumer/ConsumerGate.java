@@ -7,7 +7,10 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
@@ -15,8 +18,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
 import org.jspecify.annotations.Nullable;
-
-import io.queuestarter.settle.SideTopics;
 
 /**
  * Proxy between Spring Kafka's container and the Kafka consumer. It routes polls, pauses,
@@ -38,8 +39,8 @@ public final class ConsumerGate implements InvocationHandler {
 
 	private @Nullable Object @Nullable [] subscription;
 
-	/** Changes of the side topics that the current subscription includes. */
-	private int sideTopics;
+	/** Topics without a source that the current subscription includes. */
+	private Set<String> orphans = Set.of();
 
 	/**
 	 * Creates a gate.
@@ -94,7 +95,7 @@ public final class ConsumerGate implements InvocationHandler {
 			case "subscribe" -> {
 				this.subscribe = method;
 				this.subscription = args;
-				this.sideTopics = this.queue.queue().sideTopics().changes();
+				this.orphans = this.queue.queue().sideTopics().orphans();
 			}
 			case "unsubscribe" -> this.queue.leave();
 			case "close" -> {
@@ -116,9 +117,9 @@ public final class ConsumerGate implements InvocationHandler {
 	 * Reports failed polls to the queue: the container retries some without any event.
 	 */
 	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) throws Throwable {
-		int current = this.queue.queue().sideTopics().changes();
-		if (current != this.sideTopics && this.subscribe != null) {
-			this.sideTopics = current;
+		Set<String> current = this.queue.queue().sideTopics().orphans();
+		if (!current.equals(this.orphans) && this.subscribe != null) {
+			this.orphans = current;
 			pass(this.subscribe, this.subscription);
 		}
 		try {
@@ -154,23 +155,24 @@ public final class ConsumerGate implements InvocationHandler {
 	}
 
 	/**
-	 * Wraps the container's rebalance listener, and adds side topics to its subscription.
+	 * Wraps the container's rebalance listener, and adds the side and schedule topics of
+	 * missing sources to its subscription.
 	 */
 	private @Nullable Object @Nullable [] gated(boolean subscribes, @Nullable Object @Nullable [] args) {
 		if (args == null) {
 			return null;
 		}
-		SideTopics sideTopics = this.queue.queue().sideTopics();
 		@Nullable Object[] gated = args.clone();
 		for (int i = 0; i < gated.length; i++) {
 			if (gated[i] instanceof ConsumerRebalanceListener listener) {
 				gated[i] = new GateRebalanceListener(listener);
 			}
 			else if (subscribes && gated[i] instanceof Collection<?> topics) {
-				gated[i] = sideTopics.with(topics.stream().map(String.class::cast).toList());
+				gated[i] = Stream.concat(topics.stream(), this.orphans.stream()).distinct().toList();
 			}
-			else if (subscribes && gated[i] instanceof Pattern topics) {
-				gated[i] = sideTopics.with(topics);
+			else if (subscribes && gated[i] instanceof Pattern topics && !this.orphans.isEmpty()) {
+				String names = this.orphans.stream().map(Pattern::quote).collect(Collectors.joining("|"));
+				gated[i] = Pattern.compile("(?:" + topics + ")|" + names, topics.flags());
 			}
 		}
 		return gated;

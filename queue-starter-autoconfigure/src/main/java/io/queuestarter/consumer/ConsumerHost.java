@@ -9,7 +9,7 @@ import java.util.function.ToIntFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.settle.SideTopics;
+import io.queuestarter.waiting.SideTopics;
 
 /**
  * The queue, as its consumers see it. <em>Thread-safe; never blocks.</em>
@@ -96,6 +96,13 @@ public interface ConsumerHost {
 	 * @param error the cause
 	 */
 	void pollFailed(Exception error);
+
+	/**
+	 * The consumer for side and schedule topics was created, or could not be.
+	 * @param error the cause of the failure, or {@code null}
+	 */
+	default void readerOpened(@Nullable RuntimeException error) {
+	}
 
 	/**
 	 * A commit succeeded or failed.

@@ -67,18 +67,14 @@ public final class Intake {
 
 	private int turn;
 
-	/** Number of records of a lower priority that may still be buffered. */
-	private int lowRoom;
-
-	/** Whether records of the highest priority are still to be fetched. */
-	private boolean highFirst;
+	private final Ranks ranks;
 
 	/** Whether all polled records stay pending. */
 	private boolean isHeld;
 
 	/**
-	 * Whether all partitions are paused because too many records are buffered. Ends at
-	 * half the limit.
+	 * Whether all source partitions are paused because too many records are buffered.
+	 * Ends at half the limit.
 	 */
 	private boolean full;
 
@@ -99,6 +95,7 @@ public final class Intake {
 	public Intake(IntakeLimits limits, Function<String, Stage> stages, LaneSorter lanes, ByteBudget common,
 			IntakeCounts counts, TimeSource time, Runnable roomListener) {
 		this.limits = limits;
+		this.ranks = new Ranks(limits.records());
 		this.stages = stages;
 		this.lanes = lanes;
 		this.common = common;
@@ -119,11 +116,7 @@ public final class Intake {
 	 */
 	OwnedPartition begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed, int life) {
 		Stage stage = this.stages.apply(partition.topic()).at(partition.partition());
-		ByteBudget budget = switch (stage.kind()) {
-			case SIDE -> this.aside;
-			case SCHEDULED -> this.scheduled;
-			case SOURCE, DEAD_LETTER -> this.common;
-		};
+		ByteBudget budget = stage.keepsTime() ? this.scheduled : stage.isOwn() ? this.aside : this.common;
 		Assignment assignment = new Assignment(partition, stage, progress, this.limits.capacity(), this.codec,
 				this.lanes.open(this.limits.partitionRecords() / 2, stage), budget,
 				new ByteBudget(this.limits.partitionBytes(), this.roomListener), this.roomListener);
@@ -205,6 +198,18 @@ public final class Intake {
 	}
 
 	/**
+	 * The same for a partition with dropped records, which is polled again from its
+	 * watermark.
+	 */
+	void rewind(OwnedPartition old, long offset) {
+		close(old.id());
+		old.letGo(offset);
+		begin(old.id(), old.assignment().progress().below(offset), null, old.life()).assignment()
+			.queues()
+			.pause(old.assignment().queues().isPaused());
+	}
+
+	/**
 	 * Advances the watermarks, dispatches pending records within the limits, and decides
 	 * which partitions are paused.
 	 */
@@ -233,7 +238,7 @@ public final class Intake {
 			}
 		}
 		Collections.rotate(waiting, this.turn++);
-		this.lowRoom = hasLower() ? lowRoom() : 0;
+		this.ranks.count(this.busy);
 		boolean progress = true;
 		while (progress && !waiting.isEmpty()) {
 			progress = false;
@@ -248,84 +253,69 @@ public final class Intake {
 	/** Whether records of a lower priority are buffered or wait for room. */
 	boolean hasLower() {
 		for (OwnedPartition partition : this.busy) {
-			if (partition.assignment().stage().rank() < 0) {
+			if (Ranks.isLow(partition)) {
 				return true;
 			}
 		}
 		return false;
 	}
 
-	/** Buffers no more records of lower priorities until the highest has caught up. */
-	void highFirst(boolean isBehind) {
-		this.highFirst = isBehind;
+	Ranks ranks() {
+		return this.ranks;
 	}
 
 	void hold(boolean held) {
 		this.isHeld = held;
 	}
 
-	boolean isHeld() {
-		return this.isHeld;
-	}
-
-	/** Lower priorities use a quarter of the buffer, so the highest always has room. */
-	private int lowRoom() {
-		if (this.highFirst) {
-			return 0;
-		}
-		int room = Math.max(1, this.limits.records() / 4);
-		for (OwnedPartition partition : this.busy) {
-			Assignment assignment = partition.assignment();
-			room -= (assignment.stage().rank() < 0 && !assignment.queues().isPaused()) ? waiting(assignment) : 0;
-		}
-		return room;
-	}
-
 	private boolean admit(OwnedPartition partition, int share) {
-		boolean isLow = partition.assignment().stage().rank() < 0;
-		int room = Math.min(this.limits.records() - this.lanes.waiting(),
-				this.limits.partitionRecords() - waiting(partition.assignment()));
-		room = isLow ? Math.min(room, this.lowRoom) : room;
+		int room = isMoved(partition) ? Integer.MAX_VALUE : Math.min(Math.min(share, this.ranks.room(partition)), Math
+			.min(this.limits.records() - this.lanes.waiting(), this.limits.partitionRecords() - waiting(partition)));
 		if (room <= 0) {
 			return false;
 		}
 		long before = partition.ledger().next();
-		List<Delivery> admitted = partition.admit(Math.min(share, room), this.lanes, this.time);
-		this.lowRoom -= isLow ? admitted.size() : 0;
-		this.lanes.submit(partition.assignment(), admitted, this.time);
+		List<Delivery> admitted = partition.admit(room, this.lanes, this.time);
+		this.ranks.buffered(partition, admitted.size());
+		this.lanes.submit(partition.assignment(), admitted);
 		return partition.ledger().next() != before;
 	}
 
-	/**
-	 * Records that count towards the partition's limit: the buffered ones, but all
-	 * unsettled ones of a side topic. Those can stay in the log without using memory.
-	 */
-	private static int waiting(Assignment assignment) {
-		return (assignment.stage().kind() == Stage.Kind.SIDE) ? assignment.outstanding()
-				: assignment.queues().waiting();
+	/** Only bytes limit the records of side and schedule topics. */
+	private static boolean isMoved(OwnedPartition partition) {
+		return partition.assignment().stage().isOwn();
+	}
+
+	/** Records that count towards the partition's limit. */
+	private static int waiting(OwnedPartition partition) {
+		return isMoved(partition) ? 0 : partition.assignment().queues().waiting();
 	}
 
 	private boolean isFull(OwnedPartition partition) {
 		Assignment assignment = partition.assignment();
 		return isWaiting(partition) || assignment.isFull() || partition.isOverBytes()
-				|| waiting(assignment) >= this.limits.partitionRecords();
+				|| waiting(partition) >= this.limits.partitionRecords();
 	}
 
 	private boolean hasRoom(OwnedPartition partition) {
 		Assignment assignment = partition.assignment();
 		return !isWaiting(partition) && !assignment.isFull() && !partition.isOverBytes()
-				&& waiting(assignment) <= this.limits.partitionRecords() / 2;
+				&& waiting(partition) <= this.limits.partitionRecords() / 2;
 	}
 
 	/** Records that were dropped are not polled again before they can be dispatched. */
 	private boolean isWaiting(OwnedPartition partition) {
-		return partition.hasPending() || (partition.nextPending() != null && (partition.nanosUntilDue(this.time) > 0
-				|| (partition.assignment().stage().rank() < 0 && this.lowRoom <= 0)));
+		return partition.hasPending() || (partition.nextPending() != null
+				&& (partition.nanosUntilDue(this.time) > 0 || this.ranks.room(partition) <= 0));
 	}
 
-	/** Whether no partition must be fetched now. */
+	/** Whether no source partition must be fetched now. */
 	private boolean isClosed() {
-		return this.full || this.pendingBytes > this.limits.pendingBytes();
+		return this.full || isOverPending();
+	}
+
+	private boolean isOverPending() {
+		return this.pendingBytes > this.limits.pendingBytes();
 	}
 
 	/** Whether a partition waits only because of the pending records of others. */
@@ -352,7 +342,7 @@ public final class Intake {
 	 */
 	List<TopicPartition> paused() {
 		if (isClosed()) {
-			return List.copyOf(this.partitions.keySet());
+			return partitions().stream().filter(this::isPaused).map(OwnedPartition::id).toList();
 		}
 		List<TopicPartition> paused = new ArrayList<>();
 		for (OwnedPartition partition : this.busy) {
@@ -369,7 +359,7 @@ public final class Intake {
 	 * @return {@code true} if it is paused by a limit
 	 */
 	boolean isPaused(OwnedPartition partition) {
-		return isClosed() || partition.isPaused();
+		return (isMoved(partition) ? isOverPending() : isClosed()) || partition.isPaused();
 	}
 
 	/**
@@ -453,7 +443,7 @@ public final class Intake {
 	 */
 	boolean isAllPaused() {
 		if (this.partitions.isEmpty() || isClosed()) {
-			return !this.partitions.isEmpty();
+			return !this.partitions.isEmpty() && partitions().stream().allMatch(this::isPaused);
 		}
 		return this.busy.size() == this.partitions.size() && this.busy.stream().allMatch(OwnedPartition::isPaused);
 	}

@@ -10,27 +10,15 @@ public final class IntakeCounts {
 
 	private final LongAdder redelivered = new LongAdder();
 
-	private final LongAdder skipped = new LongAdder();
-
 	private final LongAdder otherZone = new LongAdder();
 
 	private final LongAdder lostToRetention = new LongAdder();
 
-	void admitted(int redeliveredRecords, int skippedRecords, int otherZoneRecords) {
-		if ((redeliveredRecords | skippedRecords | otherZoneRecords) != 0) {
+	void admitted(int redeliveredRecords, int otherZoneRecords) {
+		if ((redeliveredRecords | otherZoneRecords) != 0) {
 			this.redelivered.add(redeliveredRecords);
-			this.skipped.add(skippedRecords);
 			this.otherZone.add(otherZoneRecords);
 		}
-	}
-
-	/**
-	 * Records settled without processing, because another consumer group serves their
-	 * lane.
-	 * @return the number
-	 */
-	public long skipped() {
-		return this.skipped.sum();
 	}
 
 	/**
@@ -41,7 +29,11 @@ public final class IntakeCounts {
 		return this.otherZone.sum();
 	}
 
-	void lost(long records) {
+	/**
+	 * Counts records that the log no longer holds.
+	 * @param records their number
+	 */
+	public void lost(long records) {
 		this.lostToRetention.add(records);
 	}
 

@@ -5,17 +5,15 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import io.queuestarter.context.RecordContext;
 import io.queuestarter.delivery.Assignment;
-import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.TimeSource;
@@ -28,8 +26,6 @@ import io.queuestarter.ledger.PartitionLedger;
  */
 final class OwnedPartition {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(OwnedPartition.class);
-
 	private final Assignment assignment;
 
 	private final IntakeCounts counts;
@@ -40,9 +36,6 @@ final class OwnedPartition {
 	private long reached = -1;
 
 	private boolean paused;
-
-	/** Whether other consumer groups also write to the topic. */
-	private boolean isShared;
 
 	/** Last commit that the broker acknowledged. */
 	private @Nullable OffsetAndMetadata committed;
@@ -163,6 +156,13 @@ final class OwnedPartition {
 		return !this.pending.isEmpty();
 	}
 
+	/** Whether the content of an unsettled record is only in the log. */
+	boolean hasDropped() {
+		AtomicBoolean found = new AtomicBoolean();
+		ledger().forEachOutstanding((delivery) -> found.compareAndSet(false, delivery.isDropped()));
+		return found.get();
+	}
+
 	/** Whether nothing changes before the next poll. */
 	boolean isIdle() {
 		return !this.paused && this.pending.isEmpty() && ledger().tracked() == 0;
@@ -191,14 +191,12 @@ final class OwnedPartition {
 	 * @param most maximum number of records
 	 * @param lanes determines the lane of a record
 	 * @param time clock
-	 * @return the records to dispatch, without those already settled and those of skipped
-	 * lanes
+	 * @return the records to dispatch, without those that wait, move or are settled
 	 */
 	List<Delivery> admit(int most, LaneSorter lanes, TimeSource time) {
 		long nowNanos = time.nanoTime();
 		PartitionLedger<Delivery> ledger = ledger();
 		int redelivered = 0;
-		int skipped = 0;
 		int otherZone = 0;
 		List<Delivery> admitted = new ArrayList<>(Math.min(most, this.pending.size()));
 		while (admitted.size() < most && !this.pending.isEmpty() && !this.assignment.isFull() && !isOverBytes()
@@ -207,33 +205,20 @@ final class OwnedPartition {
 			if (this.assignment.isSettledBefore(record)) {
 				ledger.appendSettled(record.offset());
 			}
-			else if (lanes.isOfOthers(record, this.assignment.stage())) {
-				ledger.appendSettled(record.offset());
-				skipped++;
-				if (!this.isShared) {
-					this.isShared = true;
-					LOGGER.info("'{}' contains records of other consumer groups, which are skipped", id());
-				}
-			}
-			else if (this.assignment.stage().isOwn() && !CopyFormat.isReadable(record)) {
-				// Never dispatched: it holds the watermark for a later version.
-				this.assignment.admit(record, RecordContext.UNREADABLE, nowNanos);
-			}
 			else {
-				RecordContext context = lanes.contextOf(record);
-				if (lanes.skips(context)) {
-					ledger.appendSettled(record.offset());
-					skipped++;
+				RecordContext context = lanes.contextOf(record, this.assignment.stage());
+				Delivery delivery = this.assignment.admit(record, context, nowNanos);
+				if (lanes.admits(delivery)) {
+					admitted.add(delivery);
 				}
-				else {
+				if (delivery.state() != DeliveryState.SETTLED) {
 					redelivered += this.assignment.isBegunBefore(record.offset()) ? 1 : 0;
 					otherZone += context.remote() ? 1 : 0;
-					admitted.add(this.assignment.admit(record, context, nowNanos));
 				}
 			}
 			this.pending.removeFirst();
 		}
-		this.counts.admitted(redelivered, skipped, otherZone);
+		this.counts.admitted(redelivered, otherZone);
 		// Skips restored records, so that the first unsettled record is the head and its
 		// settlement is signalled.
 		ledger.advance();

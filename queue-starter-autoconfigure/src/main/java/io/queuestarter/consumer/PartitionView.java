@@ -7,11 +7,14 @@ import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.delivery.WaitReason;
+
 /**
  * Snapshot of a partition for operators.
  *
  * @param partition topic and number
  * @param scheduled whether it is the partition of a schedule topic
+ * @param scheduledInMemory number of tracked records that wait for their scheduled time
  * @param paused whether a limit stops the partition from being fetched
  * @param commit last commit
  * @param watermark lowest unsettled offset
@@ -29,10 +32,10 @@ import org.jspecify.annotations.Nullable;
  * {@code null} if none waits
  * @param delayedUntil when the next record may run, or {@code null} if it need not wait
  */
-public record PartitionView(TopicPartition partition, boolean scheduled, boolean paused, Commit commit, long watermark,
-		Instant unmovedSince, long next, LogBounds log, int window, int tracked, int settled, int outstanding,
-		List<Integer> outstandingByLane, @Nullable OpenRecord head, @Nullable Instant waitsSince,
-		@Nullable Instant delayedUntil) {
+public record PartitionView(TopicPartition partition, boolean scheduled, int scheduledInMemory, boolean paused,
+		Commit commit, long watermark, Instant unmovedSince, long next, LogBounds log, int window, int tracked,
+		int settled, int outstanding, List<Integer> outstandingByLane, @Nullable OpenRecord head,
+		@Nullable Instant waitsSince, @Nullable Instant delayedUntil) {
 
 	/**
 	 * Last committed offset.
@@ -67,19 +70,20 @@ public record PartitionView(TopicPartition partition, boolean scheduled, boolean
 	}
 
 	/**
-	 * Records that could run now.
-	 * @return the lag, or 0 if it is unknown or the records are scheduled
+	 * Records that could run now. Those settled behind a scheduled record do not count.
+	 * @return the lag without the scheduled records, or 0 if it is unknown
 	 */
 	public long backlog() {
-		return this.scheduled ? 0 : Math.max(0, lag());
+		boolean isHeld = this.head != null && this.head.waitsFor() == WaitReason.SCHEDULE;
+		return Math.max(0, lag() - notDue() - (isHeld ? this.settled : 0));
 	}
 
 	/**
 	 * Records that are not due.
-	 * @return the lag of a schedule topic, otherwise 0
+	 * @return the lag of a schedule topic, otherwise the scheduled records in memory
 	 */
 	public long notDue() {
-		return this.scheduled ? Math.max(0, lag()) : 0;
+		return this.scheduled ? Math.max(0, lag()) : this.scheduledInMemory;
 	}
 
 	/**

@@ -2,6 +2,7 @@ package io.queuestarter.consumer;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -19,7 +20,6 @@ import io.queuestarter.consumer.PartitionView.Commit;
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.Schedule;
-import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.dispatch.TaskQueue;
 import io.queuestarter.ledger.PartitionLedger;
@@ -34,6 +34,12 @@ final class PartitionViews {
 
 	/** Time between two snapshots. */
 	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+	/** Source partitions first. */
+	private static final Comparator<OwnedPartition> ORDER = Comparator
+		.<OwnedPartition, Boolean>comparing((partition) -> partition.assignment().stage().isOwn())
+		.thenComparing((partition) -> partition.id().topic())
+		.thenComparingInt((partition) -> partition.id().partition());
 
 	private final Consumer<?, ?> consumer;
 
@@ -84,9 +90,7 @@ final class PartitionViews {
 			.stream()
 			.map((partition) -> new OpenRecords(partition.assignment(), this.time))
 			.toList();
-		// An operator may have paused a partition before it was assigned.
-		this.records.forEach((partition) -> partition.pause(this.queue.isPaused(partition.partition())));
-		this.latest = this.intake.partitions().stream().map(this::view).toList();
+		this.latest = this.intake.partitions().stream().sorted(ORDER).map(this::view).toList();
 	}
 
 	private PartitionView view(OwnedPartition partition) {
@@ -99,7 +103,7 @@ final class PartitionViews {
 		boolean isBehind = ledger.tracked() > 0 || (log.end() > next && delay == 0);
 		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), assignment.isTruncated(),
 				this.commits.failingSince());
-		return new PartitionView(partition.id(), assignment.stage().kind() == Stage.Kind.SCHEDULED,
+		return new PartitionView(partition.id(), assignment.stage().keepsTime(), assignment.scheduled().get(),
 				this.intake.isPaused(partition), commit, ledger.watermark(),
 				partition.standsSince(isBehind, this.time.now()), ledger.next(), log, assignment.window(),
 				ledger.tracked(), ledger.settled(), assignment.outstanding(), outstandingByLane(assignment),
@@ -126,9 +130,8 @@ final class PartitionViews {
 		Long oldest = (next != null) ? Long.valueOf(next.timestamp()) : null;
 		for (TaskQueue<Delivery> tasks : partition.assignment().queues().own()) {
 			Delivery first = tasks.first();
-			ConsumerRecord<?, ?> record = (first != null) ? first.record() : null;
-			oldest = (record != null && (oldest == null || record.timestamp() < oldest))
-					? Long.valueOf(record.timestamp()) : oldest;
+			oldest = (first != null && (oldest == null || first.timestamp() < oldest)) ? Long.valueOf(first.timestamp())
+					: oldest;
 		}
 		if (oldest != null && oldest > 0) {
 			return Instant.ofEpochMilli(oldest).plus(partition.assignment().stage().delay());

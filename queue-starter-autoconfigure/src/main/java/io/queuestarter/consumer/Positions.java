@@ -64,6 +64,18 @@ final class Positions {
 		return new ConsumerRecords<>(others, positions);
 	}
 
+	/** Joins the results of two consumers, which share no partition. */
+	@SuppressWarnings("deprecation")
+	static <K, V> ConsumerRecords<K, V> join(ConsumerRecords<K, V> one, ConsumerRecords<K, V> other) {
+		Map<TopicPartition, List<ConsumerRecord<K, V>>> records = new HashMap<>();
+		Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
+		for (ConsumerRecords<K, V> part : List.of(one, other)) {
+			part.partitions().forEach((partition) -> records.put(partition, part.records(partition)));
+			positions.putAll(RETURNED ? part.nextOffsets() : Map.of());
+		}
+		return RETURNED ? new ConsumerRecords<>(records, positions) : new ConsumerRecords<>(records);
+	}
+
 	/**
 	 * Position of a partition, or -1 if it is unknown without a request to the broker.
 	 */

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.admission.Relief;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.settle.Relief;
+import io.queuestarter.waiting.Readers;
 
 /**
  * The queue's side of one Kafka consumer: polls, commits and assigned partitions.
@@ -73,21 +74,30 @@ public final class QueueConsumer {
 
 	private final DeniedTopics denied;
 
+	private final SidePartitions side;
+
+	private final RankWatch ranks;
+
 	/** Polled, but not yet passed to the listener. */
 	private @Nullable ConsumerRecords<byte[], byte[]> handedOver;
 
 	/**
 	 * Begins to work on a consumer.
 	 * @param queue queue of the consumer
-	 * @param consumer the Kafka consumer
+	 * @param member the Kafka consumer
+	 * @param readers creates the consumer for side and schedule partitions
 	 * @param time clock
 	 * @param signal wakes the consumer thread when there is room for records
 	 * @param intake receives the polled records
 	 * @param relief moves records that block a partition
 	 * @param latest whether partitions without a committed offset are read from their end
 	 */
-	public QueueConsumer(ConsumerHost queue, Consumer<byte[], byte[]> consumer, TimeSource time, ConsumerSignal signal,
-			Intake intake, Relief relief, boolean latest) {
+	public QueueConsumer(ConsumerHost queue, Consumer<byte[], byte[]> member, Readers readers, TimeSource time,
+			ConsumerSignal signal, Intake intake, Relief relief, boolean latest) {
+		JoinedConsumer joined = new JoinedConsumer(member, readers);
+		Consumer<byte[], byte[]> consumer = joined.proxy();
+		this.side = new SidePartitions(queue, joined);
+		this.ranks = new RankWatch(consumer, intake, time);
 		this.queue = queue;
 		this.consumer = consumer;
 		this.time = time;
@@ -101,7 +111,7 @@ public final class QueueConsumer {
 		this.pauses = new Pauses(queue.id(), consumer);
 		this.views = new PartitionViews(consumer, intake, this.committer.commits(), queue, time);
 		this.positions = new Positions(consumer);
-		this.retentionLoss = new RetentionLoss(queue, consumer, this.positions, intake, time.nanoTime());
+		this.retentionLoss = new RetentionLoss(queue, joined::of, this.positions, intake, time.nanoTime());
 		this.takeover = new Takeover(queue, consumer, time, intake, this.topics, latest);
 		this.handover = new Handover(queue, consumer, time, signal, this.topics);
 	}
@@ -169,7 +179,7 @@ public final class QueueConsumer {
 	}
 
 	/**
-	 * Notes a failed poll. A denied side or schedule topic leaves the subscription.
+	 * Notes a failed poll. A denied side or schedule topic is no longer read.
 	 * @return whether the container must know; it stops polling for a while then
 	 */
 	boolean pollFailed(RuntimeException error) {
@@ -203,6 +213,7 @@ public final class QueueConsumer {
 	}
 
 	private void proceed() {
+		this.side.follow(this::revoked, this::begin, this.time.nanoTime());
 		long now = this.time.nanoTime();
 		this.topics.lookIfDue(this.intake.partitions(), now);
 		this.takeover.beginAnew(this.topics.outlived(this.intake.partitions()));
@@ -212,44 +223,20 @@ public final class QueueConsumer {
 		this.denied.askIfDue(now);
 		this.retentionLoss.lookIfDue(now);
 		this.takeover.notePositions(this.positions);
-		awaitPauses();
-		this.intake.highFirst(this.queue.isRanked() && isHighestBehind());
-		this.intake.proceed();
+		admit();
 		this.overflow.look(now);
 		this.relief.lookIfDue(this.intake.assignments(), now);
+		this.relief.shelf().look(this.intake.assignments(), now);
 		this.committer.commitIfDue(now);
 		this.views.takeIfDue();
 	}
 
-	/** Keeps polled records pending until the pauses of operators are applied. */
-	private void awaitPauses() {
-		boolean areKnown = this.queue.arePausesKnown();
-		if (areKnown && this.intake.isHeld()) {
-			this.views.take();
-		}
-		this.intake.hold(!areKnown);
-	}
-
-	/** Whether records of the highest priority can still be fetched. */
-	private boolean isHighestBehind() {
-		for (OwnedPartition partition : this.intake.partitions()) {
-			if (partition.assignment().stage().rank() == 0 && !partition.assignment().stage().isOwn()
-					&& !this.intake.isPaused(partition) && hasMore(partition)) {
-				return true;
-			}
-		}
-		return false;
-	}
-
-	private boolean hasMore(OwnedPartition partition) {
-		try {
-			return this.consumer.currentLag(partition.id()).orElse(0) > 0;
-		}
-		catch (IllegalStateException ex) {
-			// Kafka's client may have removed the partition; the rebalance callback
-			// follows.
-			return false;
-		}
+	/** Polled records stay pending until the pauses of operators are known. */
+	private void admit() {
+		this.intake.hold(!this.queue.arePausesKnown());
+		this.intake.ranks()
+			.floor(this.queue.isRanked() ? this.ranks.floor(this.pauses.byContainer()) : Integer.MIN_VALUE);
+		this.intake.proceed();
 	}
 
 	/**
@@ -259,7 +246,7 @@ public final class QueueConsumer {
 	private void awaitRoom() {
 		if (this.intake.isAllPaused() && this.intake.isShortOfRoom()) {
 			this.signal.await(PAUSED_POLL_NANOS);
-			this.intake.proceed();
+			admit();
 		}
 	}
 
@@ -272,6 +259,7 @@ public final class QueueConsumer {
 			long interval = this.queue.commitInterval().toNanos();
 			slice = Math.min(slice, Math.max(Math.min(due, interval), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
+		slice = Math.min(slice, this.relief.shelf().nanosUntilLook());
 		long due = this.intake.nanosUntilDue();
 		if (due < Long.MAX_VALUE) {
 			// Kafka would not wait for less than a millisecond, and operators watch.
@@ -288,6 +276,7 @@ public final class QueueConsumer {
 	Set<TopicPartition> paused() {
 		Set<TopicPartition> paused = new HashSet<>(this.intake.paused());
 		paused.addAll(this.takeover.waiting());
+		paused.addAll(this.side.pausedWith(this.pauses.byContainer()));
 		return paused;
 	}
 
@@ -309,7 +298,8 @@ public final class QueueConsumer {
 	}
 
 	/** Adds records that the container passed to the listener. */
-	void accept(ConsumerRecords<byte[], byte[]> records) {
+	void accept(ConsumerRecords<byte[], byte[]> polled) {
+		ConsumerRecords<byte[], byte[]> records = withoutRewound(polled);
 		this.retentionLoss.polled(records);
 		List<TopicPartition> startedOver = new ArrayList<>();
 		for (TopicPartition partition : records.partitions()) {
@@ -322,14 +312,37 @@ public final class QueueConsumer {
 		this.intake.reached(this.positions.after(records));
 		startedOver.forEach((partition) -> this.topics.startedOver(this.intake.present(partition)));
 		this.handedOver = null;
-		awaitPauses();
-		this.intake.proceed();
+		admit();
+	}
+
+	/** If a log went back, the dropped records below that point must be polled again. */
+	private ConsumerRecords<byte[], byte[]> withoutRewound(ConsumerRecords<byte[], byte[]> records) {
+		Set<TopicPartition> rewound = new HashSet<>();
+		for (TopicPartition partition : records.partitions()) {
+			OwnedPartition owned = this.intake.partition(partition);
+			long first = records.records(partition).get(0).offset();
+			if (owned != null && first < owned.next() && first > owned.ledger().watermark() && owned.hasDropped()) {
+				this.consumer.seek(partition, owned.ledger().watermark());
+				this.intake.rewind(owned, first);
+				rewound.add(partition);
+			}
+		}
+		return rewound.isEmpty() ? records : Positions.without(rewound, records);
 	}
 
 	void assigned(Collection<TopicPartition> partitions) {
-		this.handover.received(partitions);
+		List<TopicPartition> orphans = this.side.among(partitions);
+		if (!orphans.isEmpty()) {
+			revoked(orphans);
+		}
 		this.queue.assigned(partitions, this.consumer.subscription(), this::partitionsOf);
-		awaitPauses();
+		this.side.assigned(partitions);
+		this.ranks.assigned();
+		begin(partitions);
+	}
+
+	private void begin(Collection<TopicPartition> partitions) {
+		this.handover.received(partitions);
 		if (!partitions.isEmpty() && this.takeover.begin(partitions)) {
 			this.views.take();
 		}
@@ -352,18 +365,28 @@ public final class QueueConsumer {
 	 * consumer.
 	 */
 	void restart(Collection<TopicPartition> partitions) {
-		List<TopicPartition> all = this.intake.partitions().stream().map(OwnedPartition::id).toList();
+		List<TopicPartition> all = this.intake.partitions()
+			.stream()
+			.filter((partition) -> !partition.assignment().stage().isOwn())
+			.map(OwnedPartition::id)
+			.toList();
 		(partitions.isEmpty() ? all : partitions).forEach(this.takeover::restart);
 	}
 
-	/** Hands over revoked partitions. */
-	void revoked(Collection<TopicPartition> partitions) {
-		this.handover.revoked(close(partitions), partitions);
-		ended(partitions);
+	/** Hands over revoked partitions, and those that go with them. */
+	void revoked(Collection<TopicPartition> revoked) {
+		List<TopicPartition> partitions = this.side.with(Set.copyOf(revoked));
+		try {
+			this.handover.revoked(close(partitions), partitions);
+		}
+		finally {
+			ended(partitions);
+		}
 	}
 
 	/** Drops partitions that another member may already own. */
-	void lost(Collection<TopicPartition> partitions) {
+	void lost(Collection<TopicPartition> lost) {
+		List<TopicPartition> partitions = this.side.with(Set.copyOf(lost));
 		this.handover.lost(close(partitions), partitions);
 		ended(partitions);
 	}
@@ -385,6 +408,8 @@ public final class QueueConsumer {
 					+ "commit run again", this.queue.id(), ex);
 		}
 		finally {
+			this.side.endAll();
+			this.relief.shelf().close();
 			if (interrupted) {
 				Thread.currentThread().interrupt();
 			}
@@ -396,6 +421,7 @@ public final class QueueConsumer {
 	}
 
 	private void ended(Collection<TopicPartition> partitions) {
+		this.side.ended(partitions);
 		this.takeover.forget(partitions);
 		this.pauses.remove(partitions);
 		this.views.take();

@@ -1,8 +1,8 @@
 package io.queuestarter.consumer;
 
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -37,19 +37,19 @@ final class RetentionLoss {
 
 	private final ConsumerHost queue;
 
-	private final Consumer<?, ?> consumer;
+	/** The consumer that fetches a partition. */
+	private final Function<TopicPartition, Consumer<?, ?>> consumers;
 
 	private final Positions positions;
 
 	private final Intake intake;
 
-	private @Nullable String clientId;
-
 	private long lookedNanos;
 
-	RetentionLoss(ConsumerHost queue, Consumer<?, ?> consumer, Positions positions, Intake intake, long now) {
+	RetentionLoss(ConsumerHost queue, Function<TopicPartition, Consumer<?, ?>> consumers, Positions positions,
+			Intake intake, long now) {
 		this.queue = queue;
-		this.consumer = consumer;
+		this.consumers = consumers;
 		this.positions = positions;
 		this.intake = intake;
 		this.lookedNanos = now;
@@ -107,18 +107,15 @@ final class RetentionLoss {
 	}
 
 	private @Nullable Metric metric(TopicPartition partition, String topic) {
-		Map<MetricName, ? extends Metric> metrics = this.consumer.metrics();
-		if (this.clientId == null) {
-			this.clientId = metrics.keySet()
-				.stream()
-				.map((name) -> name.tags().get("client-id"))
-				.filter(Objects::nonNull)
-				.findFirst()
-				.orElse(null);
+		Map<MetricName, ? extends Metric> metrics = this.consumers.apply(partition).metrics();
+		for (MetricName name : metrics.keySet()) {
+			String clientId = name.tags().get("client-id");
+			if (clientId != null) {
+				return metrics.get(new MetricName("records-lead", "consumer-fetch-manager-metrics", "", Map
+					.of("client-id", clientId, "topic", topic, "partition", Integer.toString(partition.partition()))));
+			}
 		}
-		return (this.clientId == null) ? null
-				: metrics.get(new MetricName("records-lead", "consumer-fetch-manager-metrics", "", Map.of("client-id",
-						this.clientId, "topic", topic, "partition", Integer.toString(partition.partition()))));
+		return null;
 	}
 
 }

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.Progress;
 import io.queuestarter.delivery.TimeSource;
@@ -103,12 +104,16 @@ final class Takeover {
 		for (TopicPartition partition : partitions) {
 			Progress before = progress.getOrDefault(partition, Progress.UNKNOWN);
 			restored += before.above().settled().count();
-			this.intake.begin(partition, before, committed.get(partition), this.topics.lifeOf(partition));
-			if (committed.get(partition) == null) {
+			OffsetAndMetadata commit = committed.get(partition);
+			boolean isOwn = begin(partition, before, commit).stage().isOwn();
+			if (commit != null && isOwn) {
+				// Its reader is no member, and starts nowhere by itself.
+				this.consumer.seek(partition, commit);
+			}
+			else if (commit == null) {
 				// Regardless of auto.offset.reset, no record may be skipped in new
 				// partitions or in topics that only the queue writes.
-				boolean isOwed = fromBeginning.contains(partition)
-						|| this.queue.sideTopics().stage(partition.topic()).isOwn();
+				boolean isOwed = fromBeginning.contains(partition) || isOwn;
 				if (isOwed || this.latest) {
 					seek(partition, isOwed);
 				}
@@ -154,11 +159,16 @@ final class Takeover {
 		OwnedPartition old = this.intake.close(partition);
 		if (old != null) {
 			old.ledger().forEachOutstanding(Delivery::letGo);
-			this.intake.begin(partition, Progress.UNKNOWN, null, this.topics.lifeOf(partition))
-				.assignment()
-				.queues()
-				.pause(this.queue.isPaused(partition));
+			begin(partition, Progress.UNKNOWN, null);
 		}
+	}
+
+	/** An operator may have paused the partition before it was assigned. */
+	private Assignment begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed) {
+		Assignment assignment = this.intake.begin(partition, progress, committed, this.topics.lifeOf(partition))
+			.assignment();
+		assignment.queues().pause(this.queue.isPaused(partition));
+		return assignment;
 	}
 
 	/**

@@ -5,6 +5,7 @@ import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,12 +13,16 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.record.TimestampType;
 import org.springframework.kafka.support.KafkaHeaders;
 
+import io.queuestarter.QueueSchedule;
 import io.queuestarter.deadletter.Letter.Form;
 import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.delivery.History;
+import io.queuestarter.delivery.RetryState;
 import io.queuestarter.log.Errors;
 
 /**
@@ -69,7 +74,7 @@ public final class DeadLetterHeaders {
 			KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, MERGES, LISTENER,
 			REASON, ATTEMPTS, KafkaHeaders.DLT_EXCEPTION_FQCN, KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN,
 			KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.DLT_EXCEPTION_STACKTRACE, DROPPED_BYTES, RETRIES, TIMEOUTS,
-			CopyFormat.HEADER);
+			RetryState.HEADER, CopyFormat.HEADER);
 
 	private static final byte[] NOTHING = {};
 
@@ -82,14 +87,21 @@ public final class DeadLetterHeaders {
 	private DeadLetterHeaders() {
 	}
 
+	private static final byte[] USUAL_TIMESTAMP_TYPE = text(TimestampType.CREATE_TIME.toString());
+
 	/**
 	 * The record's own headers, followed by its origin and failure. A header that the
 	 * producer named like one of ours is kept, but does not count: the last one of each
 	 * name is always ours, empty if there is nothing to say.
 	 */
 	static Headers of(Passage passage, Form form, String listener, String group) {
-		List<Header> kept = new ArrayList<>(List.of(passage.record().headers().toArray()));
+		List<Header> kept = headersOf(passage);
 		Map<String, byte[]> ours = origin(kept, passage, group);
+		RetryState retry = passage.failure().retry();
+		if (retry != null) {
+			ours.put(RetryState.HEADER, text(retry.text()));
+			kept.add(new RecordHeader(QueueSchedule.HEADER, text(Long.toString(retry.dueMillis()))));
+		}
 		ours.put(LISTENER, text(listener));
 		failure(passage.failure(), form, ours);
 		byte[] value = passage.record().value();
@@ -99,10 +111,26 @@ public final class DeadLetterHeaders {
 		return join(kept, ours);
 	}
 
-	/** Headers of a record that is not due: its own, followed by its origin. */
-	static Headers scheduled(Passage passage, String group) {
-		List<Header> kept = new ArrayList<>(List.of(passage.record().headers().toArray()));
-		return join(kept, origin(kept, passage, group));
+	/**
+	 * Headers of a record that has not failed: its own, followed by its origin. Values
+	 * that a reader assumes anyway are left out, because small records are moved by the
+	 * million.
+	 */
+	static Headers healthy(Passage passage, String group) {
+		List<Header> kept = headersOf(passage);
+		Map<String, byte[]> ours = origin(kept, passage, group);
+		if (kept.stream().noneMatch((header) -> header.key().equals(CopyFormat.HEADER))) {
+			ours.remove(CopyFormat.HEADER);
+		}
+		if (Arrays.equals(ours.get(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE), USUAL_TIMESTAMP_TYPE)) {
+			ours.remove(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE);
+		}
+		return join(kept, ours);
+	}
+
+	private static List<Header> headersOf(Passage passage) {
+		return passage.isFromOwnTopic() ? RetryState.withoutDueTime(passage.record())
+				: new ArrayList<>(List.of(passage.record().headers().toArray()));
 	}
 
 	/**
@@ -115,6 +143,9 @@ public final class DeadLetterHeaders {
 		if (passage.isFromOwnTopic()) {
 			Map<String, byte[]> before = takeOurs(kept);
 			before.keySet().retainAll(ours.keySet());
+			if (before.containsKey(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP)) {
+				before.putIfAbsent(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, USUAL_TIMESTAMP_TYPE);
+			}
 			ours.putAll(before);
 		}
 		ours.put(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, text(group));
@@ -172,7 +203,7 @@ public final class DeadLetterHeaders {
 	 * @return a copy of its headers, without those that the queue added
 	 */
 	public static Headers original(ConsumerRecord<?, ?> letter) {
-		List<Header> kept = new ArrayList<>(List.of(letter.headers().toArray()));
+		List<Header> kept = RetryState.withoutDueTime(letter);
 		takeOurs(kept);
 		return new RecordHeaders(kept);
 	}

@@ -28,7 +28,7 @@ import io.queuestarter.cluster.Compression;
 import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.deadletter.Letter.Form;
 import io.queuestarter.delivery.Delivery;
-import io.queuestarter.delivery.Stage;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.log.Errors;
 import io.queuestarter.log.LogLimit;
 
@@ -132,11 +132,16 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 
 	@Override
 	public void publish(Delivery delivery, Failure failure, Destination destination) {
-		comes();
+		if (!destination.kind().isRead) {
+			delivery.waits(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
+		}
 		Letter letter = Letter.of(delivery, failure, destination);
+		Runnable uncount = comes(letter);
 		delivery.onLetGo(() -> {
 			letter.withdrawn().set(true);
-			ended(delivery);
+			this.oversized.remove(delivery);
+			this.refused.remove(delivery);
+			uncount.run();
 		});
 		execute(() -> send(letter), letter);
 	}
@@ -151,7 +156,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 
 	private void send(Letter letter, Form form, Compression compression) {
 		Delivery delivery = letter.delivery();
-		if (letter.isDue(this.nanoTime.getAsLong())) {
+		if (isFailing(letter.destination().topic()) && letter.isDue(this.nanoTime.getAsLong())) {
 			letter.takeBack();
 			return;
 		}
@@ -172,7 +177,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			ensure(delivery.assignment().stage().source(), topic, letter.destination().kind());
 			Producer<byte[], byte[]> producer = this.producers.of(topic, compression);
 			ProducerRecord<byte[], byte[]> written = letter.write(record, form, this.settings,
-					() -> producer.partitionsFor(topic).size());
+					() -> producer.partitionsFor(topic).size(), this.nanoTime.getAsLong());
 			producer.send(written, (metadata, error) -> {
 				if (error == null) {
 					acknowledged(letter, form);
@@ -199,13 +204,6 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 		return this.backlogs.computeIfAbsent(letter.destination().topic(), (topic) -> new TopicBacklog());
 	}
 
-	/** The letter was written, or its record was released. */
-	private void ended(Delivery delivery) {
-		this.oversized.remove(delivery);
-		this.refused.remove(delivery);
-		ends();
-	}
-
 	/** Producer thread. */
 	private void acknowledged(Letter letter, Form form) {
 		if (letter.destination().kind().isRead) {
@@ -214,10 +212,11 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 		if (!letter.settle()) {
 			return;
 		}
-		ended(letter.delivery());
+		// Runs the action that ends the letter.
+		letter.delivery().cancelBackoff();
 		backlog(letter).written();
 		arrived(letter);
-		if (letter.destination().kind() == Destination.Kind.SCHEDULED) {
+		if (letter.destination().kind().isRead) {
 			return;
 		}
 		letter.log()
@@ -264,8 +263,8 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			letter.log()
 				.run(() -> LOGGER.error(
 						"{} could not be written to '{}'; {} records wait in memory, next write in {}{}",
-						letter.delivery(), topic, waiting(), pause, isExplained ? ": " + error.getMessage() : "",
-						isExplained ? null : error));
+						letter.delivery(), topic, waiting() + moving(), pause,
+						isExplained ? ": " + error.getMessage() : "", isExplained ? null : error));
 		}
 	}
 
@@ -287,7 +286,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			send(letter.to(fallback, DeadLetterReason.TOO_LARGE));
 			return;
 		}
-		boolean merged = letter.delivery().assignment().stage().kind() == Stage.Kind.DEAD_LETTER;
+		boolean merged = letter.delivery().assignment().stage().isMerged();
 		if (form == Form.BRIEF && dead && !merged && this.settings.onTooLarge() == TooLarge.STUB) {
 			send(letter, Form.STUB);
 			return;
@@ -381,6 +380,16 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 				letter.delivery().letGo();
 			}
 		}
+	}
+
+	/**
+	 * Whether the last write to a topic has failed.
+	 * @param topic the topic
+	 * @return {@code false} also once no record waits for it
+	 */
+	public boolean isFailing(String topic) {
+		TopicBacklog backlog = this.backlogs.get(topic);
+		return backlog != null && backlog.problem() != null;
 	}
 
 	/**

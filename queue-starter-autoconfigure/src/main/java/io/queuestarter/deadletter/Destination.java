@@ -7,10 +7,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind type of the topic
  * @param topic the topic
- * @param partition first partition in which a scheduled record may wait, otherwise
- * {@code null}
+ * @param partition partition of a side topic, otherwise {@code null}
+ * @param dueNanos for a schedule topic, when the record is due. It decides the partition
+ * when the record is written, which may be much later.
  */
-public record Destination(Kind kind, String topic, @Nullable Integer partition) {
+public record Destination(Kind kind, String topic, @Nullable Integer partition, long dueNanos) {
 
 	/**
 	 * Creates a destination in any partition.
@@ -18,7 +19,7 @@ public record Destination(Kind kind, String topic, @Nullable Integer partition) 
 	 * @param topic name of the topic
 	 */
 	public Destination(Kind kind, String topic) {
-		this(kind, topic, null);
+		this(kind, topic, null, 0);
 	}
 
 	/**

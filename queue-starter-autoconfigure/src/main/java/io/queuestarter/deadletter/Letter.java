@@ -1,11 +1,13 @@
 package io.queuestarter.deadletter;
 
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.Delivery;
@@ -13,6 +15,7 @@ import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.Provenance;
 import io.queuestarter.delivery.Schedule;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.log.LogContext;
 
 /**
@@ -41,8 +44,14 @@ record Letter(Delivery delivery, Failure failure, Destination destination, LogCo
 
 	/** The same record with another destination, which replaces this letter. */
 	Letter to(Destination other, DeadLetterReason reason) {
+		this.delivery.waits(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
 		return new Letter(this.delivery, new Failure(reason, this.failure.attempts(), this.failure.error()), other,
 				this.log, this.withdrawn);
+	}
+
+	/** Whether the record only changes the topic in which it waits. */
+	boolean isHealthy() {
+		return this.failure.equals(Failure.NONE) && this.destination.kind().isRead;
 	}
 
 	/** Whether the record was settled, released or taken back. */
@@ -87,10 +96,11 @@ record Letter(Delivery delivery, Failure failure, Destination destination, LogCo
 		return false;
 	}
 
-	/** Whether a scheduled record is due before it could be written. */
+	/** Whether a record that was to wait elsewhere should run here by now. */
 	boolean isDue(long nowNanos) {
-		return this.destination.kind() == Destination.Kind.SCHEDULED && !isOver()
-				&& this.delivery.waitsUntil() - nowNanos <= 0;
+		long until = this.delivery.waitsUntil();
+		return this.destination.kind().isRead && this.delivery.waitedFor(WaitReason.MOVE) && !isOver()
+				&& until != Delivery.NOT_KNOWN && until - nowNanos <= 0;
 	}
 
 	/** Lets the record run here instead. */
@@ -103,7 +113,7 @@ record Letter(Delivery delivery, Failure failure, Destination destination, LogCo
 	 * @param partitions number of partitions of the topic
 	 */
 	ProducerRecord<byte[], byte[]> write(ConsumerRecord<byte[], byte[]> record, Form form, DeadLetterSettings settings,
-			IntSupplier partitions) {
+			IntSupplier partitions, long nowNanos) {
 		Passage passage = new Passage(record, this.delivery.assignment().stage().isOwn(), this.failure,
 				this.delivery.history().mergesOf(record));
 		if (this.destination.kind() == Destination.Kind.FORWARD) {
@@ -111,14 +121,23 @@ record Letter(Delivery delivery, Failure failure, Destination destination, LogCo
 					this.destination.topic(), null, DeadLetterHeaders.forwarded(record));
 		}
 		Integer partition = this.destination.partition();
-		if (partition != null) {
-			int spread = Schedule.spread(partition, this.delivery.offset(), partitions.getAsInt());
-			return new ProducerRecord<>(this.destination.topic(), spread, null, record.key(), record.value(),
-					DeadLetterHeaders.scheduled(passage, settings.group()));
+		if (this.destination.kind() == Destination.Kind.SCHEDULED) {
+			partition = Schedule.spread(
+					Schedule.partition(TimeUnit.NANOSECONDS.toMillis(this.destination.dueNanos() - nowNanos)),
+					this.delivery.source().partition(), partitions.getAsInt());
 		}
-		Headers headers = DeadLetterHeaders.of(passage, form, settings.listener(), settings.group());
 		byte[] value = (form == Form.STUB) ? null : record.value();
-		return new ProducerRecord<>(this.destination.topic(), null, null, record.key(), value, headers);
+		return new ProducerRecord<>(this.destination.topic(), partition, null, record.key(), value,
+				headers(passage, form, settings));
+	}
+
+	private Headers headers(Passage passage, Form form, DeadLetterSettings settings) {
+		if (!isHealthy()) {
+			return DeadLetterHeaders.of(passage, form, settings.listener(), settings.group());
+		}
+		// A copy already has its origin, and perhaps an earlier failure.
+		return this.delivery.assignment().stage().isWaiting() ? new RecordHeaders(passage.record().headers().toArray())
+				: DeadLetterHeaders.healthy(passage, settings.group());
 	}
 
 	/** Amount of detail in a letter. */

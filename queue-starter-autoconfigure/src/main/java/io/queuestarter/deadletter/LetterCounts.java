@@ -19,6 +19,8 @@ public abstract class LetterCounts {
 
 	private final AtomicInteger waiting = new AtomicInteger();
 
+	private final AtomicInteger moving = new AtomicInteger();
+
 	LetterCounts() {
 		for (DeadLetterReason reason : DeadLetterReason.values()) {
 			this.published.put(reason, new LongAdder());
@@ -28,14 +30,14 @@ public abstract class LetterCounts {
 		}
 	}
 
-	/** A letter was created. */
-	void comes() {
-		this.waiting.incrementAndGet();
-	}
-
-	/** The letter was written, or its record was released. */
-	void ends() {
-		this.waiting.decrementAndGet();
+	/**
+	 * Counts a new letter.
+	 * @return to run once, when the letter was written or its record released
+	 */
+	Runnable comes(Letter letter) {
+		AtomicInteger counter = letter.isHealthy() ? this.moving : this.waiting;
+		counter.incrementAndGet();
+		return counter::decrementAndGet;
 	}
 
 	/** The broker acknowledged a letter. */
@@ -52,11 +54,21 @@ public abstract class LetterCounts {
 	}
 
 	/**
-	 * Records that wait to be written or for the broker's acknowledgement.
+	 * Failed and foreign records that wait to be written or for the broker's
+	 * acknowledgement.
 	 * @return the number
 	 */
 	public int waiting() {
 		return this.waiting.get();
+	}
+
+	/**
+	 * The same for records that have not failed, and only move to a side or schedule
+	 * topic.
+	 * @return the number
+	 */
+	public int moving() {
+		return this.moving.get();
 	}
 
 	/**

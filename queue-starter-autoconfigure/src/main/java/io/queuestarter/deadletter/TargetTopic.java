@@ -66,12 +66,9 @@ public record TargetTopic(String name, Destination.Kind kind, List<String> sourc
 		if (models.isEmpty()) {
 			throw new QueueException(this + " does not exist, and neither does its source " + this.sources, null);
 		}
-		// One partition is enough for the few records in a side topic. More would
-		// unbalance the consumer group.
 		int partitions = switch (this.kind) {
-			case SIDE -> 1;
 			case SCHEDULED -> Schedule.PARTITIONS;
-			case DEAD_LETTER, FORWARD ->
+			case DEAD_LETTER, SIDE, FORWARD ->
 				models.stream().mapToInt((source) -> source.partitions().size()).max().orElseThrow();
 		};
 		TopicSafety safety = new TopicSafety(models, cluster.topics().configs(models));

@@ -29,7 +29,7 @@ final class TopicBacklog {
 		this.held.add(letter);
 	}
 
-	/** Lets scheduled records run that are due by now. */
+	/** Lets records run here that are due by now. */
 	void takeBack(long nowNanos) {
 		this.held.removeIf((letter) -> {
 			boolean isDue = letter.isDue(nowNanos);

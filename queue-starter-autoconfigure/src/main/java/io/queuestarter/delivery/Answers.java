@@ -2,8 +2,6 @@ package io.queuestarter.delivery;
 
 import java.time.Duration;
 
-import io.queuestarter.outage.Circuit;
-
 /**
  * Receives the results of attempts. Any thread may call it, any number of times. Only the
  * first result of an attempt counts.
@@ -73,13 +71,6 @@ public interface Answers {
 	 * @param reason the handler's reason
 	 */
 	void rejected(Attempt attempt, String reason);
-
-	/**
-	 * No attempt was started, because the circuit breaker is open or the queue is paused.
-	 * @param delivery a queued delivery, without an attempt
-	 * @param circuit the circuit that refused the attempt
-	 */
-	void refused(Delivery delivery, Circuit circuit);
 
 	/**
 	 * No attempt was started in a slot of a batch. The worker continues with the other

@@ -1,6 +1,8 @@
 package io.queuestarter.delivery;
 
 import java.util.Optional;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -55,6 +57,8 @@ public final class Assignment {
 	/** Consumer thread only. */
 	private boolean isTruncated;
 
+	private final Departures departures = new Departures();
+
 	private final ByteBudget common;
 
 	private final ByteBudget own;
@@ -66,6 +70,12 @@ public final class Assignment {
 	 * this instance does not serve.
 	 */
 	private final AtomicIntegerArray outstanding;
+
+	private final java.util.Queue<Delivery> wanted = new ConcurrentLinkedQueue<>();
+
+	private final AtomicInteger scheduled = new AtomicInteger();
+
+	private final DroppedOffsets dropped = new DroppedOffsets();
 
 	/**
 	 * Creates an assignment.
@@ -128,8 +138,7 @@ public final class Assignment {
 		int size = sizeOf(record);
 		Delivery delivery = new Delivery(this, record, context, size, nowNanos);
 		delivery.sequence = this.ledger.append(record.offset(), delivery);
-		this.common.take(size);
-		this.own.take(size);
+		take(size);
 		this.outstanding.incrementAndGet(counterOf(delivery));
 		return delivery;
 	}
@@ -183,7 +192,51 @@ public final class Assignment {
 	 * @return {@code true} if the window is full
 	 */
 	public boolean isFull() {
-		return this.ledger.isFull() || !this.codec.hasRoomFor(this.ledger, outstanding());
+		return this.ledger.isFull() || !this.codec.hasRoomFor(this.ledger, open());
+	}
+
+	/** Unsettled records that may each need a range in the commit metadata. */
+	private int open() {
+		return Math.max(0, outstanding() - this.dropped.saved());
+	}
+
+	/**
+	 * Whether the unsettled records may need more than half of the commit metadata.
+	 * Consumer thread only.
+	 * @return {@code true} if dropping some would let the partition be read further
+	 */
+	public boolean isCrowded() {
+		return this.codec.load(this.ledger, open()) > 0.5;
+	}
+
+	/**
+	 * Whether the offsets above the watermark need more than half of a bitmap. Consumer
+	 * thread only.
+	 * @return {@code true} if the number of unsettled records in memory begins to matter
+	 */
+	public boolean isWide() {
+		return this.codec.load(this.ledger, Integer.MAX_VALUE) > 0.5;
+	}
+
+	/**
+	 * Whether the commit metadata has room for a dropped record to run. Consumer thread
+	 * only.
+	 * @param offset its offset
+	 * @param isAlone whether hardly any other fetched record is about to run
+	 * @return {@code true} also if it is at the edge of a run and alone, so that the
+	 * partition always moves on
+	 */
+	public boolean mayFetch(long offset, boolean isAlone) {
+		// Until the span outgrows a bitmap, any order fits.
+		return this.codec.hasRoomFor(this.ledger, open() / 3 * 4) || (isAlone && !this.dropped.splits(offset));
+	}
+
+	/**
+	 * Dropped records that count as runs.
+	 * @return the offsets
+	 */
+	public DroppedOffsets dropped() {
+		return this.dropped;
 	}
 
 	/**
@@ -192,7 +245,8 @@ public final class Assignment {
 	 * that records waiting for their first attempt are settled soon
 	 */
 	public int window() {
-		double load = this.codec.load(this.ledger, Math.max(0, outstanding() - this.queues.waiting()));
+		double load = this.codec.load(this.ledger,
+				Math.max(0, Math.min(open(), outstanding() - this.queues.waiting())));
 		return (int) Math.min(this.ledger.capacity(), (load > 0) ? this.ledger.tracked() / load : Integer.MAX_VALUE);
 	}
 
@@ -216,8 +270,41 @@ public final class Assignment {
 
 	void released(Delivery delivery) {
 		this.outstanding.decrementAndGet(counterOf(delivery));
-		this.own.release(delivery.size());
-		this.common.release(delivery.size());
+		delivery.clear();
+	}
+
+	void take(int bytes) {
+		this.common.take(bytes);
+		this.own.take(bytes);
+	}
+
+	void release(int bytes) {
+		this.own.release(bytes);
+		this.common.release(bytes);
+	}
+
+	/**
+	 * Dropped records that are needed now.
+	 * @return a queue that any thread fills and the consumer thread empties
+	 */
+	public java.util.Queue<Delivery> wanted() {
+		return this.wanted;
+	}
+
+	/**
+	 * Records that wait in memory for their scheduled time.
+	 * @return the counter
+	 */
+	public AtomicInteger scheduled() {
+		return this.scheduled;
+	}
+
+	/**
+	 * Scheduled records that have left for the schedule topic.
+	 * @return what is known of them
+	 */
+	public Departures departures() {
+		return this.departures;
 	}
 
 	/**

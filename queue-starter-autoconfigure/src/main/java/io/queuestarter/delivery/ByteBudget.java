@@ -41,7 +41,11 @@ public final class ByteBudget {
 		return this.held.get() >= this.limit * share;
 	}
 
-	boolean isReserveSpent() {
+	/**
+	 * Whether the limit is exceeded by so much that not even single records may be added.
+	 * @return {@code true} if 32 MB more are held
+	 */
+	public boolean isReserveSpent() {
 		return this.held.get() - this.limit >= RESERVE;
 	}
 

@@ -9,7 +9,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 public final class CopyFormat {
 
 	/**
-	 * Header with the version; decimal text. Versions 1 and 2 have none.
+	 * Header with the version; decimal text. Versions 1 and 2 have none, and neither has
+	 * the copy of a record that has not failed.
 	 */
 	public static final String HEADER = "kafka_queue-format";
 

@@ -17,9 +17,9 @@ import io.queuestarter.outage.Circuit;
  * race, exactly one of them takes effect. A settled delivery drops its record at once, to
  * free memory.
  */
-public final class Delivery {
+public final class Delivery extends PolledRecord {
 
-	/** Retry time of a record that waits until the queue resumes. */
+	/** End of a wait that has no known end. */
 	public static final long NOT_KNOWN = Long.MAX_VALUE;
 
 	private static final AtomicReferenceFieldUpdater<Delivery, Object> STATE = AtomicReferenceFieldUpdater
@@ -28,13 +28,7 @@ public final class Delivery {
 	private static final AtomicReferenceFieldUpdater<Delivery, @Nullable Runnable> LET_GO_ACTION = AtomicReferenceFieldUpdater
 		.newUpdater(Delivery.class, Runnable.class, "letGoAction");
 
-	private final Assignment assignment;
-
 	private final RecordContext context;
-
-	private final long offset;
-
-	private final int size;
 
 	private final long admittedNanos;
 
@@ -43,16 +37,13 @@ public final class Delivery {
 	/** Set once by the consumer thread, before the delivery is dispatched. */
 	long sequence;
 
-	/** Guarded by the lock of the dispatcher. */
+	/** Computed on first use; threads that race compute equal values. */
 	private @Nullable Object orderKey;
 
 	/**
 	 * The open attempt, or else a {@link DeliveryState}. Any thread, by compare-and-set.
 	 */
 	private volatile Object state = DeliveryState.QUEUED;
-
-	/** Volatile; null once settled or released. */
-	private volatile @Nullable ConsumerRecord<byte[], byte[]> record;
 
 	/** Volatile; the current or last attempt; null once settled or released. */
 	private volatile @Nullable Attempt attempt;
@@ -69,16 +60,19 @@ public final class Delivery {
 	/** Set once by the consumer thread, before the delivery is dispatched. */
 	private @Nullable Runnable endAction;
 
-	/** Volatile; end of the last retry delay. */
-	private volatile long backoffEndNanos;
+	/** Set once by the consumer thread, before the delivery is dispatched. */
+	private String tenant = "";
+
+	/** Volatile; set before the state that it explains. */
+	private volatile @Nullable WaitReason reason;
+
+	/** Volatile; end of that wait. */
+	private volatile long untilNanos;
 
 	Delivery(Assignment assignment, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
-		this.assignment = assignment;
+		super(assignment, record, size);
 		this.context = context;
-		this.record = record;
-		this.offset = record.offset();
-		this.size = size;
 		this.admittedNanos = admittedNanos;
 		this.history = History.of(assignment.stage(), record);
 	}
@@ -97,8 +91,9 @@ public final class Delivery {
 		FailedAttempts failed = this.failures;
 		int number = ((before != null) ? before.attempt() : this.history.attempts())
 				+ ((failed != null && failed.takeUncounted()) ? 0 : 1);
-		ConsumerRecord<byte[], byte[]> current = this.record;
+		ConsumerRecord<byte[], byte[]> current = record();
 		if (current == null) {
+			fetch();
 			return null;
 		}
 		Attempt next = new Attempt(this, current, number, answers, slot, time, timeout.toNanos(), circuit);
@@ -108,7 +103,67 @@ public final class Delivery {
 			this.attempt = (this.state instanceof Attempt open) ? open : null;
 			return null;
 		}
+		if (record() == null) {
+			// The consumer thread has just dropped it.
+			restore(current);
+		}
 		return next;
+	}
+
+	/** Lets a queued record wait until its content is fetched again. */
+	public void fetch() {
+		if (park(DeliveryState.QUEUED, WaitReason.FETCH, NOT_KNOWN)) {
+			assignment().wanted().add(this);
+		}
+	}
+
+	/**
+	 * Starts a wait that somebody else ends.
+	 * @param from expected state
+	 * @param why what the record waits for
+	 * @param until end of the wait in {@link TimeSource#nanoTime()}, or
+	 * {@link #NOT_KNOWN}
+	 * @return {@code false} if the delivery was in another state
+	 */
+	public boolean park(DeliveryState from, WaitReason why, long until) {
+		if (this.state != from) {
+			return false;
+		}
+		waits(why, until);
+		return move(from, DeliveryState.BACKOFF);
+	}
+
+	/**
+	 * Fetches a dropped record for an action that needs its content.
+	 * @param action runs when the content is back
+	 * @return {@code false} if the record is not dropped; the action does not run then
+	 */
+	public boolean fetchFor(Runnable action) {
+		return onRestore(action) && assignment().wanted().add(this);
+	}
+
+	/**
+	 * Takes the record from where it waits.
+	 * @param needsContent whether to leave a dropped record alone
+	 * @return {@code true} if it is {@link DeliveryState#DECIDED} now
+	 */
+	public synchronized boolean take(boolean needsContent) {
+		if (needsContent && isDropped()) {
+			return false;
+		}
+		boolean isTaken = move(DeliveryState.BACKOFF, DeliveryState.DECIDED)
+				|| move(DeliveryState.QUEUED, DeliveryState.DECIDED)
+				|| move(DeliveryState.DEAD_LETTER_HELD, DeliveryState.DECIDED);
+		if (isTaken) {
+			cancelBackoff();
+		}
+		return isTaken;
+	}
+
+	@Override
+	boolean isUntouched() {
+		Object current = this.state;
+		return (current == DeliveryState.QUEUED || current == DeliveryState.BACKOFF) && this.attempt == null;
 	}
 
 	/** Whether the attempt's result is still undecided. */
@@ -177,9 +232,8 @@ public final class Delivery {
 	}
 
 	private void settled() {
-		this.record = null;
 		this.attempt = null;
-		this.assignment.settled(this);
+		assignment().settled(this);
 		ended();
 	}
 
@@ -228,9 +282,8 @@ public final class Delivery {
 			return false;
 		}
 		this.begun = this.attempt != null;
-		this.record = null;
 		this.attempt = null;
-		this.assignment.released(this);
+		assignment().released(this);
 		ended();
 		cancelBackoff();
 		if (from instanceof Attempt open) {
@@ -253,11 +306,14 @@ public final class Delivery {
 		}
 	}
 
-	/** Records with the same key run one after another; null if the record has no key. */
-	@Nullable Object orderKey() {
-		ConsumerRecord<byte[], byte[]> current = this.record;
+	/**
+	 * The key by which records are ordered. Call it before the content is dropped.
+	 * @return the key within its source partition, or {@code null} if the record has none
+	 */
+	public @Nullable Object orderKey() {
+		ConsumerRecord<byte[], byte[]> current = record();
 		if (this.orderKey == null && current != null) {
-			this.orderKey = DeliveryOrder.keyOf(current);
+			this.orderKey = DeliveryOrder.keyOf(source(), current.key());
 		}
 		return this.orderKey;
 	}
@@ -282,10 +338,7 @@ public final class Delivery {
 		}
 	}
 
-	/**
-	 * Whether the delivery has reached a final state.
-	 * @return {@code true} if it is settled or released
-	 */
+	@Override
 	public boolean isEnded() {
 		Object current = this.state;
 		return current == DeliveryState.SETTLED || current == DeliveryState.REDIRECTED
@@ -306,14 +359,6 @@ public final class Delivery {
 	}
 
 	/**
-	 * The record as polled.
-	 * @return the record, or {@code null} once it is settled or released
-	 */
-	public @Nullable ConsumerRecord<byte[], byte[]> record() {
-		return this.record;
-	}
-
-	/**
 	 * The current or last attempt.
 	 * @return the attempt, or {@code null} before the first attempt and once the record
 	 * is settled or released
@@ -323,19 +368,11 @@ public final class Delivery {
 	}
 
 	/**
-	 * The partition assignment that the record belongs to.
-	 * @return the assignment
-	 */
-	public Assignment assignment() {
-		return this.assignment;
-	}
-
-	/**
 	 * Queue in which the record waits for a slot.
 	 * @return the queue, or {@code null} if this instance does not serve its lane
 	 */
 	public @Nullable TaskQueue<Delivery> queue() {
-		return this.assignment.queues().of(this.context);
+		return assignment().queues().of(this.context, this.history.attempts() > 0);
 	}
 
 	/**
@@ -352,22 +389,6 @@ public final class Delivery {
 	 */
 	public History history() {
 		return this.history;
-	}
-
-	/**
-	 * Offset of the record.
-	 * @return the offset
-	 */
-	public long offset() {
-		return this.offset;
-	}
-
-	/**
-	 * Size of the record.
-	 * @return the size in bytes
-	 */
-	public int size() {
-		return this.size;
 	}
 
 	/**
@@ -403,32 +424,67 @@ public final class Delivery {
 	public FailedAttempts failed() {
 		FailedAttempts current = this.failures;
 		if (current == null) {
-			current = new FailedAttempts();
+			current = new FailedAttempts(assignment().stage().isWaiting() ? RetryState.of(record()) : null);
 			this.failures = current;
 		}
 		return current;
 	}
 
 	/**
-	 * Sets the end of the retry delay. Call it before the delay starts.
-	 * @param nanos the end in {@link TimeSource#nanoTime()}, or {@link #NOT_KNOWN}
+	 * Notes what the record waits for. Call it before the state changes.
+	 * @param why the reason
+	 * @param until end of the wait in {@link TimeSource#nanoTime()}, or
+	 * {@link #NOT_KNOWN}
 	 */
-	public void waitsUntil(long nanos) {
-		this.backoffEndNanos = nanos;
+	public void waits(WaitReason why, long until) {
+		this.untilNanos = until;
+		this.reason = why;
 	}
 
 	/**
-	 * End of the retry delay in {@link TimeSource#nanoTime()}.
-	 * @return the nanoseconds, or {@link #NOT_KNOWN}; valid only in state
-	 * {@link DeliveryState#BACKOFF}, and for scheduled records
+	 * What the record waits for.
+	 * @return the reason, or {@code null} while it runs and once it has ended
 	 */
-	public long waitsUntil() {
-		return this.backoffEndNanos;
+	public @Nullable WaitReason waitsFor() {
+		TaskQueue<Delivery> queue = queue();
+		return switch (state()) {
+			case QUEUED -> (queue != null) ? WaitReason.of(queue.obstacle(this)) : this.reason;
+			case BACKOFF, DEAD_LETTERING, DEAD_LETTER_HELD -> this.reason;
+			case IN_FLIGHT, DECIDED, SETTLED, REDIRECTED, LET_GO -> null;
+		};
 	}
 
-	@Override
-	public String toString() {
-		return this.assignment.partition() + "@" + this.offset;
+	/**
+	 * Whether the last wait of the record had a reason.
+	 * @param why the reason
+	 * @return {@code true} also if that wait is over
+	 */
+	public boolean waitedFor(WaitReason why) {
+		return this.reason == why;
+	}
+
+	/**
+	 * End of the last wait in {@link TimeSource#nanoTime()}.
+	 * @return the nanoseconds, or {@link #NOT_KNOWN}; not valid before the first wait
+	 */
+	public long waitsUntil() {
+		return this.untilNanos;
+	}
+
+	/**
+	 * Sets the tenant. Must be called before the record is dispatched.
+	 * @param name its name
+	 */
+	public void tenant(String name) {
+		this.tenant = name;
+	}
+
+	/**
+	 * Tenant of the record.
+	 * @return its name; empty if it has none
+	 */
+	public String tenant() {
+		return this.tenant;
 	}
 
 }

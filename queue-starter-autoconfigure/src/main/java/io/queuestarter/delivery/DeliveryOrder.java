@@ -2,7 +2,6 @@ package io.queuestarter.delivery;
 
 import java.util.Arrays;
 
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +34,7 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 
 	@Override
 	public @Nullable Object keyOf(Delivery delivery) {
-		return this.byKey ? delivery.orderKey() : delivery.assignment().partition();
+		return this.byKey ? delivery.orderKey() : delivery.source();
 	}
 
 	@Override
@@ -43,10 +42,20 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 		return delivery.isEnded();
 	}
 
+	/**
+	 * Whether two records must run one after the other.
+	 * @param one a record
+	 * @param other another record of its lane
+	 * @return {@code true} if they have the same key or partition
+	 */
+	public boolean isSame(Delivery one, Delivery other) {
+		Object key = keyOf(one);
+		return key != null && key.equals(keyOf(other));
+	}
+
 	/** Null if the record has no key. */
-	static @Nullable Object keyOf(ConsumerRecord<byte[], byte[]> record) {
-		byte[] key = record.key();
-		return (key != null) ? new RecordKey(new TopicPartition(record.topic(), record.partition()), key) : null;
+	static @Nullable Object keyOf(TopicPartition source, byte @Nullable [] key) {
+		return (key != null) ? new RecordKey(source, key) : null;
 	}
 
 	/**

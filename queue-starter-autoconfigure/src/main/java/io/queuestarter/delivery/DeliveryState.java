@@ -14,7 +14,7 @@ public enum DeliveryState {
 	/** The attempt did not succeed; the queue decides whether to retry or dead-letter. */
 	DECIDED,
 
-	/** Waits for its retry, or until the queue resumes. */
+	/** Waits for something other than a slot; see {@link WaitReason}. */
 	BACKOFF,
 
 	/** Is being written to another topic. */

@@ -28,7 +28,32 @@ public final class FailedAttempts {
 
 	private boolean busy;
 
-	FailedAttempts() {
+	/** What was counted before the record was moved. */
+	private final @Nullable RetryState stored;
+
+	FailedAttempts(@Nullable RetryState stored) {
+		this.stored = stored;
+		this.faults = (stored != null) ? stored.faults() : 0;
+		this.outages = (stored != null) ? stored.outages() : 0;
+	}
+
+	/**
+	 * What a copy of the record must carry.
+	 * @param nowMillis current time
+	 * @param dueMillis time of the next attempt
+	 * @return the state
+	 */
+	public RetryState toStore(long nowMillis, long dueMillis) {
+		return new RetryState(this.faults, this.outages, firstMoved(nowMillis), dueMillis);
+	}
+
+	/**
+	 * Time at which the record was first moved.
+	 * @param unknown the result if its copy does not say so
+	 * @return milliseconds since 1970
+	 */
+	public long firstMoved(long unknown) {
+		return (this.stored != null) ? this.stored.sinceMillis() : unknown;
 	}
 
 	/**

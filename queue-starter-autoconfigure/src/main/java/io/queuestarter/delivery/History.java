@@ -31,8 +31,7 @@ public record History(int attempts, int merges) {
 	static History of(Stage stage, ConsumerRecord<?, ?> record) {
 		return switch (stage.kind()) {
 			case SOURCE -> NONE;
-			case SCHEDULED -> new History(0, number(record, MERGES));
-			case SIDE -> new History(number(record, ATTEMPTS), number(record, MERGES));
+			case SIDE, SCHEDULED -> new History(number(record, ATTEMPTS), number(record, MERGES));
 			case DEAD_LETTER -> new History(0, number(record, MERGES) + 1);
 		};
 	}

@@ -7,6 +7,7 @@ import java.util.regex.Pattern;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.KafkaHeaders;
 
@@ -76,7 +77,7 @@ public record Origin(String topic, int partition, long offset, long timestamp) {
 		Origin origin = written(record);
 		return new ConsumerRecord<>(origin.topic, origin.partition, origin.offset, origin.timestamp,
 				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), record.key(),
-				record.value(), record.headers(), record.leaderEpoch());
+				record.value(), new RecordHeaders(RetryState.withoutDueTime(record)), record.leaderEpoch());
 	}
 
 	static String text(ConsumerRecord<?, ?> record, String name) {

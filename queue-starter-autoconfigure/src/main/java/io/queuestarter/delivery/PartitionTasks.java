@@ -12,8 +12,10 @@ import io.queuestarter.dispatch.TaskQueue;
  *
  * @param own records of this instance's zone, or without a zone
  * @param remote records of other zones; empty if zones are not separated
+ * @param failed records that failed before they were moved; empty for a source topic
  */
-public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Delivery>> remote) {
+public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Delivery>> remote,
+		List<TaskQueue<Delivery>> failed) {
 
 	/**
 	 * Creates the queues of a partition without lanes.
@@ -21,7 +23,7 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 	 * @return the queues
 	 */
 	public static PartitionTasks of(TaskQueue<Delivery> queue) {
-		return new PartitionTasks(List.of(queue), List.of());
+		return new PartitionTasks(List.of(queue), List.of(), List.of());
 	}
 
 	/**
@@ -42,6 +44,7 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 	public void close() {
 		this.own.forEach(TaskQueue::close);
 		this.remote.forEach(TaskQueue::close);
+		this.failed.forEach(TaskQueue::close);
 	}
 
 	/**
@@ -51,6 +54,7 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 	public void pause(boolean isPaused) {
 		this.own.forEach((queue) -> queue.pause(isPaused));
 		this.remote.forEach((queue) -> queue.pause(isPaused));
+		this.failed.forEach((queue) -> queue.pause(isPaused));
 	}
 
 	/**
@@ -70,9 +74,12 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 	}
 
 	/** Queue for a lane and zone; null if this instance does not serve the lane. */
-	@Nullable TaskQueue<Delivery> of(RecordContext context) {
+	@Nullable TaskQueue<Delivery> of(RecordContext context, boolean hasFailed) {
 		if (!context.isServed()) {
 			return null;
+		}
+		if (hasFailed && !this.failed.isEmpty()) {
+			return this.failed.get(context.index());
 		}
 		return ((context.remote() && !this.remote.isEmpty()) ? this.remote : this.own).get(context.index());
 	}

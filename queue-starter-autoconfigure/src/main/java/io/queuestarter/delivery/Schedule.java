@@ -17,7 +17,7 @@ import io.queuestarter.QueueSchedule;
  * <p>
  * A schedule topic holds any number of records, but only the first ones of each partition
  * are in memory: all records of a partition wait equally long. A record passes through
- * several partitions, each with a shorter wait, until it is due.
+ * several partitions, each with a shorter wait, until it is nearly due.
  */
 public final class Schedule {
 
@@ -47,13 +47,24 @@ public final class Schedule {
 	 * @return the milliseconds; 0 or less if it is due, also if its schedule is not valid
 	 */
 	public static long millisUntilDue(ConsumerRecord<?, ?> record, TimeSource time) {
+		long due = dueMillis(record, time);
+		return (due > 0) ? due - time.now().toEpochMilli() : 0;
+	}
+
+	/**
+	 * Time at which a record is due.
+	 * @param record the record
+	 * @param time clock
+	 * @return milliseconds since 1970; 0 if it has no schedule, or none that is valid
+	 */
+	public static long dueMillis(ConsumerRecord<?, ?> record, TimeSource time) {
 		Header header = record.headers().lastHeader(QueueSchedule.HEADER);
 		if (header == null) {
 			return 0;
 		}
 		try {
-			long millis = Math.max(0, read(header)) - time.now().toEpochMilli();
-			return (millis <= MOST_MILLIS) ? millis : 0;
+			long due = Math.max(0, read(header));
+			return (due - time.now().toEpochMilli() <= MOST_MILLIS) ? due : 0;
 		}
 		catch (ConversionException ex) {
 			// The attempt reports it.
@@ -103,7 +114,7 @@ public final class Schedule {
 	/**
 	 * Time that each record waits in a partition of a schedule topic.
 	 * @param partition number of the partition
-	 * @return the time, zero for partition 0, whose records wait in memory
+	 * @return the time, zero for partition 0, whose records pass on at once
 	 */
 	public static Duration wait(int partition) {
 		int step = partition % PARTITIONS;
@@ -113,12 +124,12 @@ public final class Schedule {
 	/**
 	 * Spreads records with the same wait over a topic with more partitions.
 	 * @param partition one of the first {@link #PARTITIONS} partitions
-	 * @param offset offset of the record
+	 * @param source number of the record's source partition
 	 * @param partitions number of partitions of the topic
 	 * @return a partition with the same wait
 	 */
-	public static int spread(int partition, long offset, int partitions) {
-		return partition + PARTITIONS * Math.floorMod(offset, Math.max(1, partitions / PARTITIONS));
+	public static int spread(int partition, int source, int partitions) {
+		return partition + PARTITIONS * Math.floorMod(source, Math.max(1, partitions / PARTITIONS));
 	}
 
 	/**
@@ -132,6 +143,15 @@ public final class Schedule {
 			partition--;
 		}
 		return partition;
+	}
+
+	/**
+	 * Whether a record has time for a wait in the schedule topic.
+	 * @param millis time until it is due
+	 * @return {@code false} if it should go to the side topic
+	 */
+	public static boolean isFar(long millis) {
+		return partition(millis) > 0;
 	}
 
 }

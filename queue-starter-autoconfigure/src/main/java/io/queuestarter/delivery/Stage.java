@@ -34,14 +34,14 @@ public record Stage(String source, Kind kind, Duration delay, int rank) {
 	/**
 	 * Sets when the records of a source topic run.
 	 * @param minimumAge minimum age at which they run
-	 * @param newRank their priority, also when they were scheduled
+	 * @param newRank their priority, also when they were moved
 	 * @return the new stage
 	 */
 	public Stage with(Duration minimumAge, int newRank) {
 		return switch (this.kind) {
 			case SOURCE -> new Stage(this.source, this.kind, minimumAge, newRank);
-			case SCHEDULED -> new Stage(this.source, this.kind, this.delay, newRank);
-			case SIDE, DEAD_LETTER -> this;
+			case SIDE, SCHEDULED -> new Stage(this.source, this.kind, this.delay, newRank);
+			case DEAD_LETTER -> this;
 		};
 	}
 
@@ -65,6 +65,30 @@ public record Stage(String source, Kind kind, Duration delay, int rank) {
 	}
 
 	/**
+	 * Whether records were moved to the topic, and only wait there.
+	 * @return {@code true} for side and schedule topics
+	 */
+	public boolean isWaiting() {
+		return this.kind == Kind.SIDE || this.kind == Kind.SCHEDULED;
+	}
+
+	/**
+	 * Whether the topic only keeps time, and passes its records on to the side topic.
+	 * @return {@code true} for a schedule topic
+	 */
+	public boolean keepsTime() {
+		return this.kind == Kind.SCHEDULED;
+	}
+
+	/**
+	 * Whether the records come from a merge.
+	 * @return {@code true} for a dead-letter topic
+	 */
+	public boolean isMerged() {
+		return this.kind == Kind.DEAD_LETTER;
+	}
+
+	/**
 	 * Type of a topic.
 	 */
 	public enum Kind {
@@ -72,7 +96,9 @@ public record Stage(String source, Kind kind, Duration delay, int rank) {
 		/** Source topic, written by other applications. */
 		SOURCE,
 
-		/** Side topic for records that would block their partition. */
+		/**
+		 * Side topic, whose partitions are read by the owners of the source partitions.
+		 */
 		SIDE,
 
 		/** Schedule topic for records that are not due. */

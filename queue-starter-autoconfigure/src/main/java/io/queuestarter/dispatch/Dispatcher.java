@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 
 import org.jspecify.annotations.Nullable;
@@ -115,7 +116,16 @@ public final class Dispatcher<T> {
 	 * @return the queue, for this dispatcher only
 	 */
 	public TaskQueue<T> open(int queueLowMark, int rank) {
-		return new TaskQueue<>(this, queueLowMark, true, new Share(Integer.MAX_VALUE), rank);
+		return new TaskQueue<>(this, queueLowMark, true, true, new Share(Integer.MAX_VALUE), rank);
+	}
+
+	/**
+	 * Opens a queue whose tasks are not included in {@link #buffered()}.
+	 * @param rank its priority
+	 * @return the queue
+	 */
+	public TaskQueue<T> openUnbuffered(int rank) {
+		return new TaskQueue<>(this, -1, true, false, new Share(Integer.MAX_VALUE), rank);
 	}
 
 	/**
@@ -123,13 +133,23 @@ public final class Dispatcher<T> {
 	 * @param isRanked {@code false} to let all queues take turns
 	 */
 	public void rank(boolean isRanked) {
-		this.lock.lock();
-		try {
-			this.queues.rank(isRanked);
-		}
-		finally {
-			this.lock.unlock();
-		}
+		change(() -> this.queues.rank(isRanked));
+	}
+
+	/**
+	 * Lets the tasks of each queue take turns by group. Call it before a queue is opened.
+	 * @param groupOf the group of a task; called under the lock
+	 */
+	public void groupBy(Function<? super T, Object> groupOf) {
+		change(() -> this.queues.groupBy(groupOf));
+	}
+
+	/**
+	 * Returns the rate that a task has used, because it did not start after all.
+	 * @param task a task that has a slot
+	 */
+	public void refund(T task) {
+		this.slots.refund(task);
 	}
 
 	/**
@@ -140,7 +160,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openAside(int share) {
-		return new TaskQueue<>(this, -1, false, new Share(share), 0);
+		return new TaskQueue<>(this, -1, false, false, new Share(share), 0);
 	}
 
 	/**
@@ -148,7 +168,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openForRetries() {
-		return new TaskQueue<>(this, -1, false, this.retries, 0);
+		return new TaskQueue<>(this, -1, false, false, this.retries, 0);
 	}
 
 	/** Drops the waiting tasks of a queue; running tasks continue. */
@@ -302,6 +322,25 @@ public final class Dispatcher<T> {
 	 */
 	public int waiting() {
 		return this.queues.counted();
+	}
+
+	/**
+	 * Number of waiting tasks that take room in the common buffer.
+	 * @return the number; may be slightly outdated
+	 */
+	public int buffered() {
+		return this.queues.buffered();
+	}
+
+	/** What a task of a running queue waits for. Called under the lock. */
+	Obstacle obstacle(T task) {
+		if (this.paused) {
+			return Obstacle.PAUSE;
+		}
+		if (this.turns != null && this.turns.isFollower(task)) {
+			return Obstacle.KEY;
+		}
+		return this.slots.isThrottled() ? Obstacle.RATE : Obstacle.SLOT;
 	}
 
 	/** Reads a number under the lock. */

@@ -217,6 +217,13 @@ final class KeyTurns<T> {
 		return this.turns.size();
 	}
 
+	/** Whether another task owns the key of a task. */
+	boolean isFollower(T task) {
+		Object key = this.order.keyOf(task);
+		Turn<T> turn = (key != null) ? this.turns.get(key) : null;
+		return turn != null && turn.task != task;
+	}
+
 	int waiting() {
 		return this.waiting;
 	}

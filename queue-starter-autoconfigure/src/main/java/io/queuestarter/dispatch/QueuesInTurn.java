@@ -3,6 +3,7 @@ package io.queuestarter.dispatch;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,12 @@ final class QueuesInTurn<T> {
 	 */
 	private volatile int counted;
 
+	/** Those of them that take room in the buffer. Written and read in the same way. */
+	private volatile int buffered;
+
+	/** Null unless the tasks of a queue take turns by group. */
+	private @Nullable Function<? super T, Object> groupOf;
+
 	/**
 	 * Creates an empty ring.
 	 * @param lowMark number of waiting tasks at which there is room for more
@@ -45,6 +52,19 @@ final class QueuesInTurn<T> {
 	/** Number of waiting tasks in counted queues. Needs no lock. */
 	int counted() {
 		return this.counted;
+	}
+
+	/** Number of waiting tasks that take room in the buffer. Needs no lock. */
+	int buffered() {
+		return this.buffered;
+	}
+
+	void groupBy(Function<? super T, Object> group) {
+		this.groupOf = group;
+	}
+
+	java.util.Queue<T> newTasks() {
+		return (this.groupOf != null) ? new FairQueue<>(this.groupOf) : new ArrayDeque<>();
 	}
 
 	void add(TaskQueue<T> queue, Collection<? extends T> tasks) {
@@ -82,11 +102,11 @@ final class QueuesInTurn<T> {
 
 	/** Drops all tasks of a queue. Returns whether the low mark was reached. */
 	boolean clear(TaskQueue<T> queue) {
-		int before = this.counted;
+		int before = this.buffered;
 		count(queue, -queue.tasks.size());
 		queue.tasks.clear();
 		leaveIfEmpty(queue);
-		return before > this.lowMark && this.counted <= this.lowMark;
+		return before > this.lowMark && this.buffered <= this.lowMark;
 	}
 
 	/** Drops matching tasks of a queue. Returns their number. */
@@ -190,7 +210,7 @@ final class QueuesInTurn<T> {
 
 	/** Whether the last task taken brought the queue or the total to its low mark. */
 	boolean isRoom(TaskQueue<T> queue) {
-		return queue.tasks.size() == queue.lowMark || this.counted == this.lowMark;
+		return queue.tasks.size() == queue.lowMark || this.buffered == this.lowMark;
 	}
 
 	private void count(TaskQueue<T> queue, int change) {
@@ -200,6 +220,9 @@ final class QueuesInTurn<T> {
 		this.waiting += change;
 		if (queue.counted) {
 			this.counted += change;
+		}
+		if (queue.buffered) {
+			this.buffered += change;
 		}
 	}
 

@@ -76,6 +76,17 @@ final class Slots<T> {
 		this.throttle = limits;
 	}
 
+	boolean isThrottled() {
+		return this.throttle != null && this.throttle.left() == 0;
+	}
+
+	/** Needs no lock: the throttle is set before the first task. */
+	void refund(T task) {
+		if (this.throttle != null) {
+			this.throttle.refund(task);
+		}
+	}
+
 	/** Puts a task into the slot that was freed last. There must be a free slot. */
 	int occupy(TaskQueue<T> queue, T task) {
 		int slot = this.freeSlots[--this.free];

@@ -1,6 +1,5 @@
 package io.queuestarter.dispatch;
 
-import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
@@ -17,10 +16,13 @@ public final class TaskQueue<T> {
 
 	private final Dispatcher<T> dispatcher;
 
-	final ArrayDeque<T> tasks = new ArrayDeque<>();
+	final java.util.Queue<T> tasks;
 
 	/** Number of waiting tasks at which the room listener is called. */
 	final int lowMark;
+
+	/** Whether its tasks take room in the common buffer. */
+	final boolean buffered;
 
 	/** Whether the queue is in the ring of queues with waiting tasks. */
 	boolean inTurn;
@@ -33,7 +35,7 @@ public final class TaskQueue<T> {
 	 */
 	volatile boolean paused;
 
-	/** Whether its tasks count as waiting. */
+	/** Whether its tasks may share a batch, and limit the slots of uncounted queues. */
 	final boolean counted;
 
 	/** Limits its slots while counted tasks wait. */
@@ -45,10 +47,12 @@ public final class TaskQueue<T> {
 	/** Number of its tasks that wait for their key. */
 	int following;
 
-	TaskQueue(Dispatcher<T> dispatcher, int lowMark, boolean counted, Share share, int rank) {
+	TaskQueue(Dispatcher<T> dispatcher, int lowMark, boolean counted, boolean buffered, Share share, int rank) {
 		this.dispatcher = dispatcher;
+		this.tasks = dispatcher.queues.newTasks();
 		this.lowMark = lowMark;
 		this.counted = counted;
+		this.buffered = buffered;
 		this.share = share;
 		this.rank = rank;
 	}
@@ -125,6 +129,21 @@ public final class TaskQueue<T> {
 	 */
 	public int waiting() {
 		return this.dispatcher.locked(this.tasks::size);
+	}
+
+	/**
+	 * What a task waits for.
+	 * @param task a task that was submitted and has no slot
+	 * @return the first obstacle that applies
+	 */
+	public Obstacle obstacle(T task) {
+		this.dispatcher.lock.lock();
+		try {
+			return this.paused ? Obstacle.PAUSE : this.dispatcher.obstacle(task);
+		}
+		finally {
+			this.dispatcher.lock.unlock();
+		}
 	}
 
 	/**

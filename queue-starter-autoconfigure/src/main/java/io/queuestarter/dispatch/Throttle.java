@@ -1,12 +1,21 @@
 package io.queuestarter.dispatch;
 
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 /**
- * Limits how many tasks, and how much data, a {@link Dispatcher} starts per second. The
- * dispatcher's lock guards all state.
+ * Limits how many tasks, and how much data, one or several {@link Dispatcher}s start per
+ * second. <em>Thread-safe.</em>
  *
  * @param <T> type of the tasks
+ */
+/*
+ * Each dispatcher checks and takes under its own lock, so two may take the last task. The
+ * balance is then negative, and the next refill pays the debt.
  */
 public final class Throttle<T> {
 
@@ -15,43 +24,62 @@ public final class Throttle<T> {
 
 	private static final double NANOS = 1_000_000_000;
 
-	private final Dispatcher<T> dispatcher;
+	private final List<Dispatcher<T>> dispatchers = new CopyOnWriteArrayList<>();
 
 	private final Rate rate;
 
 	private final ToLongFunction<? super T> sizeOf;
 
 	/** Number of tasks that may start now. */
-	private double tasks;
+	private final Balance tasks = new Balance();
 
 	/** Bytes that may start now; below 0 after a large task. */
-	private double bytes;
+	private final Balance bytes = new Balance();
 
+	@GuardedBy("this")
 	private long filledNanos;
 
+	/** The dispatcher that goes first after the next refill. */
+	@GuardedBy("this")
+	private int turn;
+
 	/**
-	 * Limits a dispatcher. No task starts before the first refill.
-	 * @param dispatcher the dispatcher, before it gets tasks
+	 * Creates a limit. No task starts before the first refill.
 	 * @param rate the limits
 	 * @param sizeOf size of a task in bytes
 	 * @param nowNanos current time
 	 */
-	public Throttle(Dispatcher<T> dispatcher, Rate rate, ToLongFunction<? super T> sizeOf, long nowNanos) {
-		this.dispatcher = dispatcher;
+	public Throttle(Rate rate, ToLongFunction<? super T> sizeOf, long nowNanos) {
 		this.rate = rate;
 		this.sizeOf = sizeOf;
 		this.filledNanos = nowNanos;
-		dispatcher.slots.throttle(this);
+	}
+
+	/**
+	 * Limits a dispatcher.
+	 * @param dispatcher the dispatcher, before it gets tasks
+	 */
+	public void limit(Dispatcher<T> dispatcher) {
+		dispatcher.change(() -> dispatcher.slots.throttle(this));
+		this.dispatchers.add(dispatcher);
 	}
 
 	/** Number of tasks that may start now. */
 	int left() {
-		return (this.bytes > 0) ? (int) Math.min(Integer.MAX_VALUE, this.tasks) : 0;
+		return (this.bytes.get() > 0) ? (int) Math.max(0, Math.min(Integer.MAX_VALUE, this.tasks.get())) : 0;
 	}
 
 	void started(T task) {
-		this.tasks--;
-		this.bytes -= this.sizeOf.applyAsLong(task);
+		add(-1, task);
+	}
+
+	void refund(T task) {
+		add(1, task);
+	}
+
+	private void add(int count, T task) {
+		this.tasks.add(count, Double.MAX_VALUE);
+		this.bytes.add((double) count * this.sizeOf.applyAsLong(task), Double.MAX_VALUE);
 	}
 
 	/**
@@ -60,16 +88,28 @@ public final class Throttle<T> {
 	 * @param nowNanos current time
 	 */
 	public void refill(double share, long nowNanos) {
-		this.dispatcher.change(() -> {
-			double seconds = share * (nowNanos - this.filledNanos) / NANOS;
-			this.filledNanos = nowNanos;
-			this.tasks = refilled(this.tasks, this.rate.records(), seconds, share);
-			this.bytes = refilled(this.bytes, this.rate.bytes(), seconds, share);
-		});
+		int first = fill(share, nowNanos);
+		for (int index = 0; index < this.dispatchers.size(); index++) {
+			this.dispatchers.get((first + index) % this.dispatchers.size()).change(() -> {
+			});
+		}
 	}
 
-	private static double refilled(double left, double perSecond, double seconds, double share) {
-		return Math.min(left + perSecond * seconds, Math.max(1, perSecond * share * SAVED_SECONDS));
+	/** Dispatchers take turns only when there is something to take. */
+	private synchronized int fill(double share, long nowNanos) {
+		boolean wasEmpty = left() == 0;
+		double seconds = share * Math.max(0, nowNanos - this.filledNanos) / NANOS;
+		this.filledNanos = Math.max(this.filledNanos, nowNanos);
+		this.tasks.add(this.rate.records() * seconds, saved(this.rate.records(), share));
+		this.bytes.add(this.rate.bytes() * seconds, saved(this.rate.bytes(), share));
+		if (wasEmpty && left() > 0) {
+			this.turn = (this.turn + 1) % this.dispatchers.size();
+		}
+		return this.turn;
+	}
+
+	private static double saved(double perSecond, double share) {
+		return Math.max(1, perSecond * share * SAVED_SECONDS);
 	}
 
 	/**
@@ -79,6 +119,22 @@ public final class Throttle<T> {
 	 * @param bytes their size; {@link Double#MAX_VALUE} for no limit
 	 */
 	public record Rate(double records, double bytes) {
+
+	}
+
+	/** An atomic {@code double}. */
+	private static final class Balance {
+
+		private final AtomicLong bits = new AtomicLong();
+
+		double get() {
+			return Double.longBitsToDouble(this.bits.get());
+		}
+
+		void add(double amount, double most) {
+			this.bits.updateAndGet(
+					(before) -> Double.doubleToRawLongBits(Math.min(Double.longBitsToDouble(before) + amount, most)));
+		}
 
 	}
 

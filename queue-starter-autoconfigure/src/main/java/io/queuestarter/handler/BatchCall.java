@@ -13,6 +13,7 @@ import org.springframework.kafka.support.Acknowledgment;
 import io.queuestarter.delivery.AfterCommit;
 import io.queuestarter.delivery.Answers;
 import io.queuestarter.delivery.Attempt;
+import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.HandlerCall;
 import io.queuestarter.delivery.RolledBackException;
 
@@ -94,18 +95,24 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	}
 
 	/**
-	 * Decodes the records; those that cannot be deserialized fail alone. Worker thread
-	 * only.
+	 * Decodes the records; those that cannot be deserialized fail alone, and their key
+	 * waits. Worker thread only.
 	 */
-	List<ConsumerRecord<Object, Object>> decode(RecordDecoder decoder) {
+	List<ConsumerRecord<Object, Object>> decode(RecordDecoder decoder, Gate gate) {
+		List<Delivery> leftOut = new ArrayList<>();
 		List<ConsumerRecord<Object, Object>> records = new ArrayList<>(this.attempts.size());
 		List<Attempt> decoded = new ArrayList<>(this.attempts.size());
 		for (Attempt attempt : this.attempts) {
+			if (gate.isHeldBack(attempt.delivery(), leftOut)) {
+				this.answers.notReached(attempt);
+				continue;
+			}
 			try {
 				records.add(decoder.decode(attempt));
 				decoded.add(attempt);
 			}
 			catch (Throwable ex) {
+				leftOut.add(attempt.delivery());
 				this.answers.failed(attempt, ex);
 			}
 		}

@@ -73,7 +73,7 @@ record BatchFailures(Map<Integer, Throwable> named, int reached) {
 
 	private static int indexOf(ConsumerRecord<?, ?> record, List<Attempt> records) {
 		for (int index = 0; index < records.size(); index++) {
-			if (isSame(record, records.get(index).record())) {
+			if (isSame(record, RecordDecoder.asSent(records.get(index)))) {
 				return index;
 			}
 		}

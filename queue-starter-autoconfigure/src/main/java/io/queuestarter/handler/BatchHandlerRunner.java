@@ -6,11 +6,13 @@ import java.util.List;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
 
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.RolledBackException;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.BatchRunner;
 import io.queuestarter.dispatch.Taken;
 
@@ -53,13 +55,21 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 		List<Taken<Delivery>> ended = new ArrayList<>(batch.size());
 		List<Taken<Delivery>> begun = new ArrayList<>(batch.size());
 		List<Attempt> attempts = new ArrayList<>(batch.size());
+		List<Delivery> leftOut = new ArrayList<>();
 		for (Taken<Delivery> taken : batch) {
-			Attempt attempt = this.opener.open(taken.task(), taken.slot());
+			Attempt attempt = open(taken, leftOut);
 			if (attempt != null) {
 				begun.add(taken);
 				attempts.add(attempt);
 			}
+			else if (taken.task().waitedFor(WaitReason.FETCH)) {
+				// With slots that are released one by one, later batches would stay
+				// small.
+				leftOut.add(taken.task());
+				ended.add(taken);
+			}
 			else {
+				leftOut.add(taken.task());
 				// Release the slot now, not at the end of the batch.
 				this.opener.answers().notBegun(taken.slot());
 			}
@@ -75,12 +85,20 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 		return ended;
 	}
 
+	private @Nullable Attempt open(Taken<Delivery> taken, List<Delivery> leftOut) {
+		if (this.opener.gate().isHeldBack(taken.task(), leftOut)) {
+			this.opener.gate().giveBack(taken.task());
+			return null;
+		}
+		return this.opener.open(taken.task(), taken.slot());
+	}
+
 	private void call(BatchCall call, List<Attempt> attempts) {
 		Runnable end = null;
 		try {
 			end = this.surroundings.begin(attempts);
 			call.enter();
-			List<ConsumerRecord<Object, Object>> records = call.decode(this.decoder);
+			List<ConsumerRecord<Object, Object>> records = call.decode(this.decoder, this.opener.gate());
 			if (!records.isEmpty()) {
 				this.listener.onMessage(records, call, this.consumer);
 			}

@@ -34,10 +34,7 @@ public final class RecordDecoder {
 	 * was sent, also if it has waited in another topic since.
 	 */
 	ConsumerRecord<Object, Object> decode(Attempt attempt) {
-		ConsumerRecord<byte[], byte[]> record = attempt.record();
-		if (attempt.delivery().assignment().stage().isOwn()) {
-			record = Origin.restore(record);
-		}
+		ConsumerRecord<byte[], byte[]> record = asSent(attempt);
 		Headers headers = new RecordHeaders();
 		// toArray() is cheap for records without headers.
 		for (Header header : record.headers().toArray()) {
@@ -49,6 +46,11 @@ public final class RecordDecoder {
 		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
 				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), key, value, headers,
 				record.leaderEpoch());
+	}
+
+	/** The record of an attempt, at the place to which it was sent. */
+	static ConsumerRecord<byte[], byte[]> asSent(Attempt attempt) {
+		return attempt.delivery().assignment().stage().isOwn() ? Origin.restore(attempt.record()) : attempt.record();
 	}
 
 }

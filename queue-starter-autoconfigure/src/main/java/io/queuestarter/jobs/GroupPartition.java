@@ -36,13 +36,17 @@ public record GroupPartition(String topic, int partition, @Nullable String reade
 	 * How far a group has read its partitions, and who reads them.
 	 * @param cluster cluster of the group
 	 * @param group a consumer group
+	 * @param places for side and schedule partitions, the source partition whose owner
+	 * reads them
 	 * @return all existing partitions that are assigned or have a committed offset
 	 */
-	public static List<GroupPartition> all(KafkaCluster cluster, String group) {
+	public static List<GroupPartition> all(KafkaCluster cluster, String group,
+			Map<TopicPartition, TopicPartition> places) {
 		Map<TopicPartition, MemberDescription> readers = new HashMap<>();
 		cluster.groups()
 			.members(group)
 			.forEach((member) -> member.assignment().topicPartitions().forEach((read) -> readers.put(read, member)));
+		places.forEach((partition, source) -> readers.computeIfAbsent(partition, (key) -> readers.get(source)));
 		Map<TopicPartition, OffsetAndMetadata> commits = cluster.groups().commits(group);
 		Set<String> topics = Stream.of(readers, commits)
 			.flatMap((known) -> known.keySet().stream())

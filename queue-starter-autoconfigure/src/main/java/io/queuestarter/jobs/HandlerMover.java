@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.browse.DeadLetter;
 import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.WaitReason;
 
 /**
  * Delivers dead letters to the handler of their queue.
@@ -82,7 +83,7 @@ final class HandlerMover implements Mover {
 		@Nullable MoveResult result() {
 			return switch (this.delivery.state()) {
 				case SETTLED -> MoveResult.DONE;
-				case REDIRECTED -> MoveResult.FAILED_AGAIN;
+				case REDIRECTED -> this.delivery.waitedFor(WaitReason.MOVE) ? MoveResult.DONE : MoveResult.FAILED_AGAIN;
 				case LET_GO -> MoveResult.LET_GO;
 				default -> null;
 			};

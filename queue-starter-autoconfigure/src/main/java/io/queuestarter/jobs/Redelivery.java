@@ -109,8 +109,8 @@ final class Redelivery implements AutoCloseable {
 	}
 
 	/**
-	 * Delivers a dead letter to the handler. It is processed, dead-lettered again, or
-	 * cancelled if the queue stops.
+	 * Delivers a dead letter to the handler. It is processed, dead-lettered again, moved
+	 * to the owner of its source partition, or cancelled if the queue stops.
 	 * @param letter the dead letter; in ascending offset order per partition
 	 * @param source its source topic
 	 * @return the delivery, whose state shows the result
@@ -126,14 +126,17 @@ final class Redelivery implements AutoCloseable {
 			throw new IllegalArgumentException("Lane of " + letter + " is not served");
 		}
 		Delivery delivery = assignment.admit(letter, context, this.time.nanoTime());
-		this.tasks.get(context.index()).submit(delivery);
+		if (this.queue.admission().admits(delivery)) {
+			this.tasks.get(context.index()).submit(delivery);
+		}
 		return delivery;
 	}
 
 	private Assignment assignment(TopicPartition partition, String source, long offset) {
 		return new Assignment(partition, new Stage(source, Stage.Kind.DEAD_LETTER),
-				new Progress(offset, AckedSet.EMPTY, -1), WINDOW, this.codec, new PartitionTasks(this.tasks, List.of()),
-				this.queue.bytes(), new ByteBudget(Long.MAX_VALUE, NOBODY), NOBODY);
+				new Progress(offset, AckedSet.EMPTY, -1), WINDOW, this.codec,
+				new PartitionTasks(this.tasks, List.of(), List.of()), this.queue.bytes(),
+				new ByteBudget(Long.MAX_VALUE, NOBODY), NOBODY);
 	}
 
 	/**

@@ -24,7 +24,7 @@ import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.consumer.Foreign;
+import io.queuestarter.context.Foreign;
 import io.queuestarter.deadletter.TargetTopic;
 import io.queuestarter.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.queue.Queue;

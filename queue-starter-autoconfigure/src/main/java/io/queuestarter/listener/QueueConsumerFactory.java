@@ -1,7 +1,9 @@
 package io.queuestarter.listener;
 
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -22,6 +24,7 @@ import org.springframework.util.StringUtils;
 import io.queuestarter.handler.PartDecoder;
 import io.queuestarter.handler.RecordDecoder;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.waiting.Readers;
 
 /**
  * Creates the consumers of one queue with the application's consumer factory, each behind
@@ -118,16 +121,30 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		if (zone != null && settings.get(ConsumerConfig.CLIENT_RACK_CONFIG) == null) {
 			properties.setProperty(ConsumerConfig.CLIENT_RACK_CONFIG, zone);
 		}
+		Readers readers = readers(groupId, clientIdPrefix, clientIdSuffix, properties);
 		String instanceId = instanceId(settings, clientIdSuffix);
 		if (instanceId == null) {
-			return this.queue
-				.gate(bytes(properties).createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties), latest);
+			return this.queue.gate(
+					bytes(properties).createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties), readers,
+					latest);
 		}
 		properties.setProperty(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, instanceId);
 		return this.queue.gate(this.queue.staticMembers()
 			.member(instanceId,
 					() -> bytes(properties).createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties)),
-				latest);
+				readers, latest);
+	}
+
+	/** Readers never subscribe, so they do not join the group. */
+	private Readers readers(@Nullable String groupId, @Nullable String prefix, @Nullable String suffix,
+			Properties member) {
+		return (purpose) -> {
+			Properties properties = new Properties();
+			properties.putAll(member);
+			properties.putAll(purpose.properties());
+			return bytes(properties).createConsumer(groupId, prefix,
+					Objects.toString(suffix, "") + "-" + purpose.name().toLowerCase(Locale.ROOT), properties);
+		};
 	}
 
 	/**

@@ -54,7 +54,7 @@ final class Demand {
 	}
 
 	private static long unfinished(PartitionView view) {
-		return view.outstanding() + Math.max(0, view.end() - Math.max(view.next(), 0));
+		return view.outstanding() - view.scheduledInMemory() + Math.max(0, view.end() - Math.max(view.next(), 0));
 	}
 
 	/** Notes how many records are in flight. Call it several times between two looks. */

@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.delivery.CopyFormat;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.observe.Finding.Kind;
 import io.queuestarter.outage.CircuitState;
 import io.queuestarter.queue.Command;
@@ -184,7 +185,7 @@ public final class Doctor implements AutoCloseable {
 		for (PartitionView view : queue.partitions()) {
 			examine(view, this.settings, now, findings);
 			OpenRecord head = view.head();
-			if (head != null && !queue.consumes(view.partition().topic()) && !CopyFormat.isReadable(head.record())) {
+			if (head != null && head.waitsFor() == WaitReason.UNREADABLE) {
 				findings.add(finding(Kind.STATE_UNREADABLE, view, head.offset(), view.unmovedSince(),
 						"the record is kept and not processed, because its header '" + CopyFormat.HEADER
 								+ "' is not a version from 1 to " + CopyFormat.VERSION
@@ -216,7 +217,10 @@ public final class Doctor implements AutoCloseable {
 			findings.add(finding(Kind.COMMITS_FAILING, view, Math.max(view.committed(), 0), failing,
 					"commits fail; after a rebalance, records settled since this offset run again"));
 		}
-		if (view.unmovedSince().plus(settings.watermarkStuck()).isBefore(now)) {
+		WaitReason reason = (head != null) ? head.waitsFor() : null;
+		// An intended wait matters only if it stops the records behind it.
+		boolean isIntended = reason != null && reason.isIntended() && (reason == WaitReason.PAUSE || !view.paused());
+		if (!isIntended && view.unmovedSince().plus(settings.watermarkStuck()).isBefore(now)) {
 			findings.add(finding(Kind.WATERMARK_STUCK, view, view.watermark(), view.unmovedSince(),
 					"watermark does not move; " + cause(view)));
 		}
@@ -245,7 +249,8 @@ public final class Doctor implements AutoCloseable {
 
 	private static String state(OpenRecord head) {
 		return "record is " + head.state() + ", attempt " + head.attempt()
-				+ ((head.error() != null) ? " after " + head.error() : "");
+				+ ((head.error() != null) ? " after " + head.error() : "")
+				+ ((head.waitsFor() != null) ? "; it waits for " + head.waitsFor().text() : "");
 	}
 
 	@Override

@@ -116,7 +116,7 @@ public final class QueueMeters implements MeterBinder {
 			.register(registry);
 		handedOver(queue, Kind.SIDE, "side_topic", registry);
 		handedOver(queue, Kind.FORWARD, "forwarded", registry);
-		FunctionCounter.builder(RECORDS, queue, (current) -> current.intakeCounts().skipped())
+		FunctionCounter.builder(RECORDS, queue, (current) -> current.admission().skipped())
 			.tags("queue", queue.id(), "outcome", "skipped", "reason", "none")
 			.register(registry);
 		for (DeadLetterReason reason : DeadLetterReason.values()) {

@@ -85,6 +85,16 @@ final class CommandStore {
 		return this.known.values().stream().anyMatch(CommandStore::mayHidePause);
 	}
 
+	/** Topics that had a commit at the last read. */
+	Set<String> topics() {
+		return this.known.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
+	}
+
+	/** Commits for a topic that has no commit yet, without a command. */
+	void mark(String topic) {
+		write(Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(0)));
+	}
+
 	/**
 	 * A commit with a revision had a heading. If that is gone, so may be anything else.
 	 */

@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.common.TopicPartition;
@@ -49,6 +50,9 @@ public final class Commands {
 	/** Its own lock, which is held during requests and taken before this object's. */
 	private final CommandStore store;
 
+	/** Used under the lock of the store. */
+	private final Announcements announcements;
+
 	/** Volatile; the last known commands. Some may be over. */
 	private volatile List<Command> known = List.of();
 
@@ -77,6 +81,7 @@ public final class Commands {
 		this.lanes = lanes;
 		this.partitions = queue::records;
 		this.topic = topics::any;
+		this.announcements = new Announcements(topics);
 		this.troubles = queue.troubles();
 		this.store = new CommandStore(queue.group(), queue::cluster,
 				new CommandStore.Owner(queue.id(), topics::reads, this::place));
@@ -205,6 +210,7 @@ public final class Commands {
 				followStore();
 				this.answered = asked;
 				this.store.repair();
+				this.announcements.exchange(this.store);
 			}
 			catch (QueueException ex) {
 				if (!(ex instanceof ClusterException cause && (cause.isDenied() || cause.isUnsupported()))) {
@@ -254,11 +260,13 @@ public final class Commands {
 	 * Applies the pauses in force. Call it regularly, so that they end in time.
 	 */
 	public synchronized void applyPauses() {
+		List<Command> now = pauses();
+		Set<String> targets = now.stream().map(Command::target).collect(Collectors.toUnmodifiableSet());
 		for (QueueEngine engine : this.lanes.engines()) {
+			engine.room().pause(targets);
 			engine.pause(isPaused("") || isPaused(engine.lane()));
 		}
-		this.partitions.get().forEach((records) -> records.pause(isPaused(records.partition().toString())));
-		List<Command> now = pauses();
+		this.partitions.get().forEach((records) -> records.pause(targets.contains(records.partition().toString())));
 		List<Command> before = this.followed;
 		this.followed = now;
 		now.stream()

@@ -16,10 +16,11 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.Ordering;
+import io.queuestarter.admission.Relief;
 import io.queuestarter.consumer.ConsumerHost;
 import io.queuestarter.consumer.ConsumerSignal;
 import io.queuestarter.consumer.Intake;
+import io.queuestarter.consumer.IntakeLimits;
 import io.queuestarter.consumer.LogBounds;
 import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.OpenRecords;
@@ -30,8 +31,9 @@ import io.queuestarter.consumer.TopicLives;
 import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.log.LogLimit;
-import io.queuestarter.settle.Relief;
-import io.queuestarter.settle.SideTopics;
+import io.queuestarter.waiting.Readers;
+import io.queuestarter.waiting.Shelf;
+import io.queuestarter.waiting.SideTopics;
 
 /**
  * The consumers of one queue and their shared state. <em>Thread-safe.</em>
@@ -72,6 +74,8 @@ final class Consumers implements ConsumerHost {
 
 	private final Upkeep upkeep;
 
+	private final Troubles troubles;
+
 	/** Written by {@link LogWatch}; may be stale. */
 	private volatile Map<TopicPartition, LogBounds> logs = Map.of();
 
@@ -86,14 +90,19 @@ final class Consumers implements ConsumerHost {
 		this.moves = new LogLimit(this.time::nanoTime);
 		this.commands = queue.commands();
 		this.upkeep = upkeep;
+		this.troubles = queue.troubles();
 		this.turns = new TopicTurns(settings.id(), settings.priorities(), this::stageOf, lanes.engines());
 	}
 
 	/** Adds a consumer; {@link #closed} removes it. */
-	QueueConsumer add(Consumer<byte[], byte[]> consumer, ConsumerSignal signal, boolean latest) {
-		Intake intake = new Intake(this.settings.limits(), this::stageOf, this.lanes.intake(), this.lanes.bytes(),
+	QueueConsumer add(Consumer<byte[], byte[]> consumer, Readers readers, ConsumerSignal signal, boolean latest) {
+		IntakeLimits limits = this.settings.limits();
+		Shelf shelf = new Shelf(readers, limits.bytes(), limits.partitionBytes(), this.lanes.intakeCounts()::lost,
+				this.time);
+		Relief relief = this.lanes.admission().relief(shelf, this.moves, this.time.nanoTime());
+		Intake intake = new Intake(limits, this::stageOf, this.lanes.intake(relief), this.lanes.bytes(),
 				this.lanes.intakeCounts(), this.time, signal::raise);
-		QueueConsumer added = new QueueConsumer(this, consumer, this.time, signal, intake, relief(), latest);
+		QueueConsumer added = new QueueConsumer(this, consumer, readers, this.time, signal, intake, relief, latest);
 		this.all.add(added);
 		return added;
 	}
@@ -101,19 +110,6 @@ final class Consumers implements ConsumerHost {
 	private Stage stageOf(String topic) {
 		Stage stage = this.topics.sideTopics().stage(topic);
 		return stage.with(this.settings.delay(), this.settings.priorities().rankOf(stage.source()));
-	}
-
-	/** Moves blocking records of one consumer to a side or dead-letter topic. */
-	private Relief relief() {
-		long now = this.time.nanoTime();
-		// An ordered queue must not run later records before a moved one.
-		boolean moves = this.settings.ordering() == Ordering.UNORDERED || !this.topics.sideTopics().exist();
-		List<Relief.Lane> engines = this.lanes.engines()
-			.stream()
-			.map((engine) -> new Relief.Lane(engine.settler(), engine.settings().timeout(), now))
-			.toList();
-		return new Relief(moves ? engines : List.of(), this.lanes::isPaused, this.lanes::isPausedByOperator, this.moves,
-				now);
 	}
 
 	TopicTurns turns() {
@@ -251,6 +247,16 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public void pollFailed(Exception error) {
 		this.pollProblem = error.toString();
+	}
+
+	@Override
+	public void readerOpened(@Nullable RuntimeException error) {
+		if (error != null) {
+			this.troubles.unknown("reader", "records in side and schedule topics are not read", error);
+		}
+		else {
+			this.troubles.report("reader", List.of());
+		}
 	}
 
 	@Override

@@ -75,7 +75,7 @@ final class FormerTopics {
 	}
 
 	/**
-	 * Subscribes to former topics that hold records.
+	 * Reads former topics that hold records.
 	 * @param commits commits of the queue's group
 	 * @param grants receives missing permissions
 	 * @return topics that can be deleted, or could not be checked
@@ -130,7 +130,7 @@ final class FormerTopics {
 	}
 
 	/**
-	 * A drained topic stays subscribed while it holds records. Otherwise its commits
+	 * A drained topic is read for as long as it holds records. Otherwise its commits
 	 * would expire, and the records would run again.
 	 */
 	private Optional<Trouble> drain(TopicState topic, Stage stage, Map<TopicPartition, OffsetAndMetadata> commits) {

@@ -9,10 +9,10 @@ import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.consumer.Foreign;
-import io.queuestarter.consumer.ZoneRule;
 import io.queuestarter.context.ContextRules;
+import io.queuestarter.context.Foreign;
 import io.queuestarter.context.RecordContext;
+import io.queuestarter.context.ZoneRule;
 
 /**
  * Lane settings of a queue: how records are assigned to lanes, and the settings of each

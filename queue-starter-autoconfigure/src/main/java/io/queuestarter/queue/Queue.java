@@ -1,7 +1,5 @@
 package io.queuestarter.queue;
 
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,34 +13,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
+import io.queuestarter.admission.Admission;
 import io.queuestarter.browse.LetterSource;
 import io.queuestarter.cluster.ClusterLink;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.consumer.ConsumerGate;
 import io.queuestarter.consumer.ConsumerSignal;
-import io.queuestarter.consumer.IntakeCounts;
 import io.queuestarter.consumer.LogBounds;
-import io.queuestarter.consumer.OpenRecords;
-import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.consumer.QueueConsumer;
 import io.queuestarter.consumer.StaticMembers;
 import io.queuestarter.consumer.TopicLives;
 import io.queuestarter.deadletter.DeadLetterPublisher;
 import io.queuestarter.deadletter.Destination;
 import io.queuestarter.deadletter.TargetTopic;
-import io.queuestarter.delivery.ByteBudget;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.dispatch.LimitReason;
-import io.queuestarter.outage.CircuitState;
-import io.queuestarter.settle.Outcomes;
-import io.queuestarter.settle.SideTopics;
+import io.queuestarter.waiting.Readers;
+import io.queuestarter.waiting.SideTopics;
 
 /**
- * One queue of this instance: its shared components and its state for operators.
+ * One queue of this instance: it connects its components, and starts and closes them.
  * <em>Thread-safe.</em>
  */
-public final class Queue {
+public final class Queue extends QueueFigures {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Queue.class);
 
@@ -197,22 +190,25 @@ public final class Queue {
 	/**
 	 * Wraps a Kafka consumer for the listener container.
 	 * @param consumer the Kafka consumer
+	 * @param readers creates further consumers with its settings
 	 * @param latest whether partitions without a committed offset start at the end
 	 * @return the consumer for the container
 	 */
-	public Consumer<byte[], byte[]> gate(Consumer<byte[], byte[]> consumer, boolean latest) {
-		return new ConsumerGate(consumer, add(consumer, new ConsumerSignal(), latest)).proxy();
+	public Consumer<byte[], byte[]> gate(Consumer<byte[], byte[]> consumer, Readers readers, boolean latest) {
+		return new ConsumerGate(consumer, add(consumer, readers, new ConsumerSignal(), latest)).proxy();
 	}
 
 	/**
 	 * Adds a consumer.
 	 * @param consumer the Kafka consumer
+	 * @param readers creates further consumers with its settings
 	 * @param signal wakes the consumer thread while it waits for room
 	 * @param latest whether partitions without a committed offset start at the end
 	 * @return the queue's view of the consumer
 	 */
-	public QueueConsumer add(Consumer<byte[], byte[]> consumer, ConsumerSignal signal, boolean latest) {
-		return this.consumers.add(consumer, signal, latest);
+	public QueueConsumer add(Consumer<byte[], byte[]> consumer, Readers readers, ConsumerSignal signal,
+			boolean latest) {
+		return this.consumers.add(consumer, readers, signal, latest);
 	}
 
 	/** Sets the log bounds that the broker reported. */
@@ -230,6 +226,16 @@ public final class Queue {
 
 	QueueTopics topics() {
 		return this.topics;
+	}
+
+	@Override
+	QueueLanes lanes() {
+		return this.lanes;
+	}
+
+	@Override
+	Consumers consumers() {
+		return this.consumers;
 	}
 
 	/**
@@ -259,27 +265,11 @@ public final class Queue {
 	}
 
 	/**
-	 * Whether the queue is paused because record after record failed.
-	 * @return {@code true} during such a pause
-	 */
-	public boolean isPaused() {
-		return this.lanes.isPaused();
-	}
-
-	/**
 	 * Clock of the queue.
 	 * @return the time source
 	 */
 	public TimeSource time() {
 		return this.runtime.time();
-	}
-
-	/**
-	 * Bytes of unsettled records, over all partitions.
-	 * @return the budget
-	 */
-	public ByteBudget bytes() {
-		return this.lanes.bytes();
 	}
 
 	/**
@@ -356,15 +346,6 @@ public final class Queue {
 	}
 
 	/**
-	 * Whether topic priorities are suspended, because records of a lower one have waited
-	 * too long.
-	 * @return {@code false} also without priorities
-	 */
-	public boolean isPrioritySuspended() {
-		return this.consumers.turns().isSuspended();
-	}
-
-	/**
 	 * Commands of operators.
 	 * @return the commands
 	 */
@@ -397,6 +378,14 @@ public final class Queue {
 	}
 
 	/**
+	 * Side and schedule partitions that the instances of the group read.
+	 * @return for each, the source partition whose owner reads it
+	 */
+	public Map<TopicPartition, TopicPartition> sidePartitions() {
+		return this.topics.sideTopics().places();
+	}
+
+	/**
 	 * Commits offsets and commands again, although they have not changed. Waits for the
 	 * broker.
 	 */
@@ -424,38 +413,6 @@ public final class Queue {
 	}
 
 	/**
-	 * Time of the last successful poll.
-	 * @return the time, or {@code null} before the first poll
-	 */
-	public @Nullable Instant lastPoll() {
-		return this.consumers.lastPoll();
-	}
-
-	/**
-	 * Partitions assigned to this instance.
-	 * @return a snapshot
-	 */
-	public List<PartitionView> partitions() {
-		return this.consumers.partitions();
-	}
-
-	/**
-	 * Polled and unsettled records of this instance.
-	 * @return one element per partition
-	 */
-	public List<OpenRecords> records() {
-		return this.consumers.records();
-	}
-
-	/**
-	 * Partitions of the consumer that has the most.
-	 * @return the number
-	 */
-	public int partitionsPerConsumer() {
-		return this.consumers.partitionsPerConsumer();
-	}
-
-	/**
 	 * Data that a broker waits for before it answers a fetch.
 	 * @return {@code fetch.min.bytes} of the consumers
 	 */
@@ -472,123 +429,11 @@ public final class Queue {
 	}
 
 	/**
-	 * Maximum number of records in flight, over all lanes.
-	 * @return the number
+	 * Decides whether a record runs.
+	 * @return the rules of the queue
 	 */
-	public int limit() {
-		return this.lanes.sum((engine) -> engine.dispatcher().limit());
-	}
-
-	/**
-	 * Maximum number of records in flight, over all lanes, if no service is busy.
-	 * @return the configured number
-	 */
-	public int mostInFlight() {
-		return this.lanes.sum((engine) -> engine.settings().workers().maxInFlight());
-	}
-
-	/**
-	 * Why no more records may be in flight.
-	 * @return the reason for the current limit; with several lanes, the most serious one
-	 */
-	public LimitReason limitReason() {
-		return this.lanes.limitReason();
-	}
-
-	/**
-	 * Records in flight.
-	 * @return the number
-	 */
-	public int inFlight() {
-		return this.lanes.sum((engine) -> engine.dispatcher().inFlight());
-	}
-
-	/**
-	 * Buffered records, which wait for a thread.
-	 * @return the number
-	 */
-	public int buffered() {
-		return this.lanes.sum((engine) -> engine.dispatcher().waiting());
-	}
-
-	/**
-	 * Records that wait for an earlier record of their key or partition.
-	 * @return the number; 0 if the queue is unordered
-	 */
-	public int waitingForTurn() {
-		return this.lanes.sum((engine) -> engine.dispatcher().waitingForTurn());
-	}
-
-	/**
-	 * Records waiting for retry or for the end of a pause.
-	 * @return the number
-	 */
-	public int retryWaiting() {
-		return this.lanes.sum((engine) -> engine.retries().waiting());
-	}
-
-	/**
-	 * Counters of polled records.
-	 * @return the counters
-	 */
-	public IntakeCounts intakeCounts() {
-		return this.lanes.intakeCounts();
-	}
-
-	/**
-	 * Circuit breakers of the queue.
-	 * @return one state per circuit breaker
-	 */
-	public List<CircuitState> circuitStates() {
-		return this.lanes.circuitStates();
-	}
-
-	/**
-	 * Stuck handlers whose slots were released.
-	 * @return the number
-	 */
-	public int leaked() {
-		return this.lanes.sum((engine) -> engine.overstays().leaked());
-	}
-
-	/**
-	 * Outcomes of the attempts so far.
-	 * @return the counters
-	 */
-	public Outcomes outcomes() {
-		return this.lanes.outcomes();
-	}
-
-	/**
-	 * Writes records to dead-letter, side and forward topics.
-	 * @return the publisher with its counters
-	 */
-	public DeadLetterPublisher deadLetters() {
-		return this.lanes.deadLetters();
-	}
-
-	/**
-	 * Error of the last poll.
-	 * @return the error, or {@code null} if the poll succeeded
-	 */
-	public @Nullable String pollProblem() {
-		return this.consumers.pollProblem();
-	}
-
-	/**
-	 * Error of the last commit.
-	 * @return the error, or {@code null} if the commit succeeded
-	 */
-	public @Nullable String commitProblem() {
-		return this.consumers.commitProblem();
-	}
-
-	/**
-	 * Age of the oldest record that holds a watermark.
-	 * @return the age, or zero if there is none
-	 */
-	public Duration headAge() {
-		return this.consumers.headAge();
+	public Admission admission() {
+		return this.lanes.admission();
 	}
 
 }

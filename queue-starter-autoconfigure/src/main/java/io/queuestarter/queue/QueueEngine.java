@@ -6,13 +6,15 @@ import java.util.Objects;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.DoubleSupplier;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.KafkaUtils;
 
+import io.queuestarter.admission.Lane;
+import io.queuestarter.admission.StartGate;
+import io.queuestarter.admission.Tenants;
 import io.queuestarter.deadletter.DeadLetterPublisher;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryOrder;
@@ -23,14 +25,13 @@ import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.dispatch.Pace;
 import io.queuestarter.dispatch.Taken;
 import io.queuestarter.dispatch.TaskRunner;
-import io.queuestarter.dispatch.Throttle;
 import io.queuestarter.handler.AttemptOpener;
 import io.queuestarter.outage.Circuits;
 import io.queuestarter.settle.Outcomes;
 import io.queuestarter.settle.Overstays;
-import io.queuestarter.settle.Retries;
-import io.queuestarter.settle.Routes;
 import io.queuestarter.settle.Settler;
+import io.queuestarter.waiting.Routes;
+import io.queuestarter.waiting.WaitingRoom;
 
 /**
  * Dispatches, settles and retries the records of one lane. All consumers of the queue
@@ -60,20 +61,18 @@ public final class QueueEngine {
 
 	private final Dispatcher<Delivery> dispatcher;
 
-	/** Null if records may start at any rate. */
-	private final @Nullable Throttle<Delivery> throttle;
+	/** Lets more records start; null if they may start at any rate. */
+	private final @Nullable Runnable refill;
 
-	/** Part of a shared rate that this instance may use, from 0 to 1. */
-	private final DoubleSupplier share;
+	private final Lane parts;
 
-	/** Null if slots are not shared between tenants. */
-	private final @Nullable Tenants tenants;
+	private final StartGate gate;
 
 	private final Pace pace;
 
 	private final Outcomes outcomes = new Outcomes();
 
-	private final Retries retries;
+	private final WaitingRoom room;
 
 	private final Circuits circuits;
 
@@ -100,33 +99,42 @@ public final class QueueEngine {
 	 * @param routes side and dead-letter topics of the lane
 	 * @param deadLetters writes records to these topics
 	 * @param roomListener called when a full buffer has room again
-	 * @param share part of the group's partitions that this instance reads
+	 * @param rates limits per second of the queue
 	 * @param fatal called with an error after which the queue must stop
 	 */
 	QueueEngine(String lane, QueueSettings settings, String group, Routes routes, DeadLetterPublisher deadLetters,
-			QueueRuntime runtime, Runnable roomListener, DoubleSupplier share, Consumer<Throwable> fatal) {
+			QueueRuntime runtime, Runnable roomListener, Rates rates, Consumer<Throwable> fatal) {
 		this.lane = lane;
 		this.settings = settings;
 		this.runtime = runtime;
 		this.workers = runtime.workers(settings);
 		this.standstill = new Standstill(runtime.time(), this.workers);
+		DeliveryOrder order = DeliveryOrder.of(settings.ordering());
 		this.dispatcher = new Dispatcher<>(settings.workers().maxInFlight(), settings.limits().records() / 2,
-				(worker) -> this.workers.execute(() -> runIn(group, worker)), this::run, roomListener,
-				DeliveryOrder.of(settings.ordering()), batching());
+				(worker) -> this.workers.execute(() -> runIn(group, worker)), this::run, roomListener, order,
+				batching());
 		QueueSettings.Rate rate = settings.workers().rate();
-		this.throttle = (rate != null)
-				? new Throttle<>(this.dispatcher, rate.limits(), Delivery::size, runtime.time().nanoTime()) : null;
-		this.share = (rate != null && rate.isShared()) ? share : () -> 1;
-		String tenantHeader = settings.workers().tenantHeader();
-		this.tenants = (tenantHeader != null) ? new Tenants(tenantHeader, settings.workers().maxInFlight()) : null;
+		this.refill = (rate != null) ? rates.limit(this.dispatcher, rate) : null;
 		this.pace = new Pace(this.dispatcher, settings.workers().adaptive(), runtime.time().nanoTime());
-		this.retries = new Retries(runtime.timer(), this.dispatcher);
+		this.room = new WaitingRoom(runtime.timer(), this.dispatcher, runtime.time());
 		this.circuits = runtime.circuits(settings);
 		QueueSettings.Retry retry = settings.retry();
 		this.overstays = new Overstays(this.dispatcher, settings.workers().grace(), settings.workers().maxLeaked(),
 				runtime.time());
 		this.settler = new Settler(settings.id(), retry.rule(), retry.backoff(), routes, deadLetters, this.dispatcher,
-				this.pace, this.retries, this.overstays, this.outcomes, runtime.time(), fatal);
+				this.pace, this.room, this.overstays, this.outcomes, runtime.time(), fatal);
+		this.parts = new Lane(this.dispatcher, this.circuits, this.room, routes, this.settler, settings.timeout(),
+				tenants());
+		this.gate = new StartGate(this.dispatcher, this.circuits, this.room, order);
+	}
+
+	private @Nullable Tenants tenants() {
+		String header = this.settings.workers().tenantHeader();
+		if (header == null) {
+			return null;
+		}
+		this.dispatcher.groupBy(Delivery::tenant);
+		return new Tenants(header, this.settings.workers().maxInFlight());
 	}
 
 	private boolean run(Delivery delivery, int slot) {
@@ -198,16 +206,15 @@ public final class QueueEngine {
 		return this.circuits;
 	}
 
-	/** Whether a record may wait for a slot, or its tenant already has too many. */
-	boolean admits(Delivery delivery) {
-		return this.tenants == null || this.tenants.admit(delivery);
+	Lane parts() {
+		return this.parts;
 	}
 
 	/** Starts or restarts the dispatcher and the timeout checks. */
 	void start() {
 		stopTimeouts();
 		this.standstill.restart();
-		long longest = (this.throttle != null) ? REFILL_NANOS
+		long longest = (this.refill != null) ? REFILL_NANOS
 				: this.settings.workers().adaptive() ? ADAPTIVE_LOOK_NANOS : LONGEST_LOOK_NANOS;
 		long period = Math.max(SHORTEST_LOOK_NANOS, Math.min(this.settings.timeout().toNanos() / 10, longest));
 		this.timeouts = this.workers.look(this::look, period);
@@ -217,8 +224,8 @@ public final class QueueEngine {
 	private void look() {
 		this.standstill.tick();
 		try {
-			if (this.throttle != null) {
-				this.throttle.refill(this.share.getAsDouble(), this.runtime.time().nanoTime());
+			if (this.refill != null) {
+				this.refill.run();
 			}
 			this.settler.look();
 			this.pace.look(this.runtime.time().now().toEpochMilli(), this.outcomes.acknowledgedCount(),
@@ -288,15 +295,15 @@ public final class QueueEngine {
 	 * @return the opener
 	 */
 	public AttemptOpener opener() {
-		return new AttemptOpener(this.settler, this.runtime.time(), this.settings.timeout(), this.circuits);
+		return new AttemptOpener(this.settler, this.runtime.time(), this.settings.timeout(), this.gate);
 	}
 
 	Outcomes outcomes() {
 		return this.outcomes;
 	}
 
-	Retries retries() {
-		return this.retries;
+	WaitingRoom room() {
+		return this.room;
 	}
 
 	Settler settler() {

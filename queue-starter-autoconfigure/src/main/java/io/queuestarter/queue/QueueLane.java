@@ -68,7 +68,7 @@ public final class QueueLane {
 	 * @return the number
 	 */
 	public int retryWaiting() {
-		return this.engine.retries().waiting();
+		return this.engine.room().waiting();
 	}
 
 	/**

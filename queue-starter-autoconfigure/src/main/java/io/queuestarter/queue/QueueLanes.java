@@ -1,6 +1,5 @@
 package io.queuestarter.queue;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -12,46 +11,31 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.QueueException;
-import io.queuestarter.consumer.Foreign;
+import io.queuestarter.admission.Admission;
+import io.queuestarter.admission.Policy;
+import io.queuestarter.admission.Relief;
 import io.queuestarter.consumer.IntakeCounts;
 import io.queuestarter.consumer.LaneSorter;
+import io.queuestarter.context.Foreign;
 import io.queuestarter.deadletter.DeadLetterPublisher;
-import io.queuestarter.deadletter.DeadLetterReason;
 import io.queuestarter.deadletter.Destination;
-import io.queuestarter.deadletter.Failure;
 import io.queuestarter.delivery.ByteBudget;
 import io.queuestarter.delivery.Delivery;
-import io.queuestarter.delivery.DeliveryState;
-import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.outage.CircuitState;
 import io.queuestarter.settle.Interventions;
 import io.queuestarter.settle.Outcomes;
-import io.queuestarter.settle.Routes;
-import io.queuestarter.settle.SideTopics;
+import io.queuestarter.waiting.Routes;
+import io.queuestarter.waiting.SideTopics;
 
 /**
  * The lanes of a queue that this instance serves. Each lane has its own engine; they
  * share the byte budget, the counters and the dead-letter publisher. A queue without
  * lanes has one. <em>Thread-safe.</em>
  */
-final class QueueLanes implements LaneSorter.Actions {
-
-	/** Only for a record that the schedule topic refuses. */
-	private static final Failure NOT_SCHEDULED = new Failure(DeadLetterReason.REFUSED, 0,
-			new QueueException("Could not be scheduled", null));
-
-	/**
-	 * Surplus records of a tenant that are written to the side topic at the same time.
-	 */
-	private static final int MOST_WRITES = 1000;
+final class QueueLanes {
 
 	private final QueueSettings settings;
-
-	private final String group;
-
-	private final TimeSource time;
 
 	private final List<QueueEngine> engines = new ArrayList<>();
 
@@ -68,14 +52,14 @@ final class QueueLanes implements LaneSorter.Actions {
 
 	private final Outcomes outcomes;
 
-	/** Whether slots are shared between tenants, in any lane. */
-	private final boolean hasTenants;
+	private final Rates rates;
+
+	private final Admission admission;
 
 	QueueLanes(QueueSettings settings, String group, SideTopics sideTopics, QueueRuntime runtime,
 			DeadLetterPublisher deadLetters, Runnable roomListener, DoubleSupplier share, Consumer<Throwable> fatal) {
 		this.settings = settings;
-		this.group = group;
-		this.time = runtime.time();
+		this.rates = new Rates(share, runtime.time());
 		this.bytes = new ByteBudget(settings.limits().bytes(), roomListener);
 		this.deadLetters = deadLetters;
 		this.foreign = routes(settings, sideTopics);
@@ -83,10 +67,13 @@ final class QueueLanes implements LaneSorter.Actions {
 			Routes own = routes(lane.getValue(), sideTopics);
 			this.routes.add(own);
 			this.engines.add(new QueueEngine(lane.getKey(), lane.getValue(), group, own, this.deadLetters, runtime,
-					roomListener, share, fatal));
+					roomListener, this.rates, fatal));
 		}
-		this.hasTenants = this.engines.stream()
-			.anyMatch((engine) -> engine.settings().workers().tenantHeader() != null);
+		LaneSettings lanes = settings.lanes();
+		this.admission = new Admission(
+				this.engines.stream().map(QueueEngine::parts).toList(), new Policy(group, settings.ordering(),
+						lanes.foreign(), lanes.forwardTopic(), this.foreign, lanes.zone(), this.rates::hasNoShare),
+				deadLetters, runtime.time());
 		this.outcomes = new Outcomes(this.engines.stream().map(QueueEngine::outcomes).toList());
 	}
 
@@ -119,59 +106,15 @@ final class QueueLanes implements LaneSorter.Actions {
 		return this.engines;
 	}
 
-	/** Engine of a record whose lane is served. */
-	QueueEngine engine(Delivery delivery) {
-		return this.engines.get(delivery.context().index());
-	}
-
 	/** Creates the sorter of a new consumer. */
-	LaneSorter intake() {
+	LaneSorter intake(Relief relief) {
 		LaneSettings lanes = this.settings.lanes();
 		return new LaneSorter(lanes.rules(), this.engines.stream().map(QueueEngine::dispatcher).toList(),
-				lanes.foreign(), lanes.zone(), this.group, this);
+				lanes.zone().applies(), this.admission::admits, relief::follow);
 	}
 
-	@Override
-	public void redirect(Delivery delivery, Foreign foreign) {
-		String topic = this.settings.lanes().forwardTopic();
-		String lane = delivery.context().lane();
-		Destination destination = (foreign == Foreign.FORWARD && topic != null)
-				? new Destination(Destination.Kind.FORWARD,
-						topic.replace("{topic}", delivery.assignment().stage().source()).replace("{lane}", lane))
-				: this.foreign.deadLetter(delivery);
-		if (destination != null && delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING)) {
-			this.deadLetters.publish(delivery, new Failure(DeadLetterReason.FOREIGN_LANE, 0,
-					new QueueException("Lane '" + lane + "' is not served here", null)), destination);
-		}
-	}
-
-	@Override
-	public List<Delivery> withinShares(List<Delivery> records) {
-		if (!this.hasTenants) {
-			return records;
-		}
-		return records.stream()
-			.filter((delivery) -> !delivery.context().isServed() || engine(delivery).admits(delivery)
-					|| this.deadLetters.waiting() >= MOST_WRITES
-					|| !engine(delivery).settler().interventions().moveAside(delivery))
-			.toList();
-	}
-
-	@Override
-	public void schedule(Delivery delivery, Duration time) {
-		Destination destination = this.routes.get(delivery.context().index()).later(delivery, time);
-		if (destination == null) {
-			rest(delivery, time);
-		}
-		else if (delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING)) {
-			delivery.waitsUntil(this.time.nanoTime() + time.toNanos());
-			this.deadLetters.publish(delivery, NOT_SCHEDULED, destination);
-		}
-	}
-
-	@Override
-	public void rest(Delivery delivery, Duration time) {
-		engine(delivery).settler().rest(delivery, time);
+	Admission admission() {
+		return this.admission;
 	}
 
 	void start() {
@@ -208,14 +151,7 @@ final class QueueLanes implements LaneSorter.Actions {
 
 	/** Whether all instances of the group share a rate. */
 	boolean isRateShared() {
-		return this.engines.stream()
-			.map((engine) -> engine.settings().workers().rate())
-			.anyMatch((rate) -> rate != null && rate.isShared());
-	}
-
-	/** Whether an operator has paused the queue. */
-	boolean isPausedByOperator() {
-		return this.engines.stream().allMatch((engine) -> engine.dispatcher().isPaused());
+		return this.rates.isShared();
 	}
 
 	/** Whether all lanes are paused. */

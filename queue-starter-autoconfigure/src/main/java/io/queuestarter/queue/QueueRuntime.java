@@ -146,7 +146,8 @@ public final class QueueRuntime implements AutoCloseable {
 		return new DeadLetterPublisher(
 				new DeadLetterSettings(settings.id(), group, fallback, written, settings.deadLetters().onTooLarge(),
 						FIRST_PAUSE, MAX_PAUSE),
-				(this.simulated != null) ? this.simulated : cluster, hasBroker() ? topics : DeadLetterTopics.NONE, this.time::nanoTime, hasBroker() ? null : this.timer);
+				(this.simulated != null) ? this.simulated : cluster, hasBroker() ? topics : DeadLetterTopics.NONE,
+				this.time::nanoTime, hasBroker() ? null : this.timer);
 	}
 
 	/**

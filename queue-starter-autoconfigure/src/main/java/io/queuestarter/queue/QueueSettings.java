@@ -96,8 +96,9 @@ public record QueueSettings(String id, @Nullable String group, @Nullable String 
 	 *
 	 * @param limits the limits
 	 * @param isShared whether all instances of the consumer group share them
+	 * @param lane the lane that has them to itself; empty if they are those of the queue
 	 */
-	public record Rate(Throttle.Rate limits, boolean isShared) {
+	public record Rate(Throttle.Rate limits, boolean isShared, String lane) {
 
 	}
 

@@ -24,7 +24,7 @@ import io.queuestarter.cluster.TopicState;
 import io.queuestarter.cluster.WrittenTopics;
 import io.queuestarter.deadletter.Destination;
 import io.queuestarter.deadletter.TargetTopic;
-import io.queuestarter.settle.SideTopics;
+import io.queuestarter.waiting.SideTopics;
 
 /**
  * Topics of one queue: its sources, and the targets that it writes copies to.
@@ -170,9 +170,16 @@ final class QueueTopics {
 		return this.settings.deadLetters().create();
 	}
 
-	/** An ordered queue must not run later records before a moved one. */
-	boolean isWritten(TargetTopic target) {
-		return target.kind() != Destination.Kind.SIDE || this.settings.ordering() == Ordering.UNORDERED;
+	/**
+	 * What a side topic with fewer partitions than its source costs the queue.
+	 * @return the consequence, or {@code null} if it hardly matters
+	 */
+	@Nullable String costOfFewSidePartitions() {
+		if (this.settings.ordering() != Ordering.UNORDERED) {
+			return "with several instances, scheduled and merged records can run beside others of their key";
+		}
+		return this.lanes.engines().stream().anyMatch((engine) -> engine.parts().tenants() != null)
+				? "not all instances process the records of large tenants" : null;
 	}
 
 	/**
@@ -182,7 +189,7 @@ final class QueueTopics {
 	boolean isAwaited(TargetTopic target) {
 		return !this.prepared.contains(target.name()) && switch (target.kind()) {
 			case DEAD_LETTER -> !isSecondOfItsKind(target.sources().get(0), target.name());
-			case SIDE -> isWritten(target);
+			case SIDE -> true;
 			case SCHEDULED, FORWARD -> false;
 		};
 	}
@@ -196,8 +203,8 @@ final class QueueTopics {
 			this.sideTopics.deny(target.name(),
 					state.isDenied() || (state.exists() && !state.allows(AclOperation.READ)));
 		}
-		if (target.kind() == Destination.Kind.SIDE && isWritten(target) && state.allows(AclOperation.WRITE)) {
-			target.sources().forEach(this.sideTopics::ready);
+		if (target.kind() == Destination.Kind.SIDE && state.allows(AclOperation.WRITE)) {
+			target.sources().forEach((source) -> this.sideTopics.ready(source, state.partitions().size()));
 		}
 	}
 

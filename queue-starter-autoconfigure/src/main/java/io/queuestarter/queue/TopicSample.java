@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.QueueSchedule;
@@ -28,7 +29,7 @@ import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.deadletter.DeadLetterReason;
 import io.queuestarter.delivery.History;
 import io.queuestarter.delivery.Stage;
-import io.queuestarter.settle.SideTopics;
+import io.queuestarter.waiting.SideTopics;
 
 /**
  * What the first and last records of a topic say about who wrote it. A name alone proves
@@ -130,8 +131,14 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 			ConsumerRecord<?, ?> record = copy.record();
 			boolean isScheduled = record.topic().endsWith(SideTopics.SCHEDULED)
 					&& record.headers().lastHeader(QueueSchedule.HEADER) != null;
-			return (group == null || source == null || (!isScheduled && copy.listener() == null)) ? Optional.empty()
-					: Optional.of(new Copy(group, source, isScheduled ? Shape.SCHEDULED : shapeOf(copy)));
+			// Spring Kafka's dead letters have no listener either, but an exception.
+			boolean isHealthy = copy.listener() == null
+					&& record.headers().lastHeader(KafkaHeaders.DLT_EXCEPTION_FQCN) == null;
+			if (group == null || source == null || (!isScheduled && !isHealthy && copy.listener() == null)) {
+				return Optional.empty();
+			}
+			return Optional.of(new Copy(group, source,
+					isScheduled ? Shape.SCHEDULED : isHealthy ? Shape.WAITING_OR_DEAD : shapeOf(copy)));
 		}
 
 		/**

@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.Config;
@@ -17,6 +18,7 @@ import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.browse.Resolved;
@@ -64,15 +66,17 @@ final class TopicSurvey {
 
 	/**
 	 * Runs the check.
+	 * @param prepared runs once it is known which topics can be used
 	 * @throws ClusterException if the cluster does not answer
 	 */
-	void run() {
+	void run(Runnable prepared) {
 		Set<String> sources = new TreeSet<>(this.topics.sources());
 		this.targets.forEach((target) -> sources.addAll(target.sources()));
 		this.states.putAll(this.cluster.writtenTopics()
 			.quietly()
 			.states(Stream.concat(sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
 		this.targets.forEach(this::prepare);
+		prepared.run();
 		this.targets.forEach(this::checkPermissions);
 		commitsOf(this.group, "no record is processed").ifPresent((commits) -> {
 			findWaitingRecords(commits.keySet());
@@ -131,9 +135,8 @@ final class TopicSurvey {
 	}
 
 	/**
-	 * Subscribes to side and schedule topics that hold records, because the instance that
-	 * wrote them may have stopped. Also to those with commits, which only their reader
-	 * renews.
+	 * Reads side and schedule topics that hold records, because the instance that wrote
+	 * them may have stopped. Also those with commits, which only their reader renews.
 	 */
 	private void findWaitingRecords(Set<TopicPartition> committed) {
 		List<TopicPartition> partitions = this.targets.stream()
@@ -202,11 +205,9 @@ final class TopicSurvey {
 		if (!topic.isDenied() && !topic.exists()) {
 			return;
 		}
-		if (this.topics.isWritten(target)) {
-			this.grants.needed(topic, AclOperation.WRITE, target.consequence());
-			if (topic.isDenied() && this.topics.creates()) {
-				this.grants.needed(topic, AclOperation.CREATE, target.consequence());
-			}
+		this.grants.needed(topic, AclOperation.WRITE, target.consequence());
+		if (topic.isDenied() && this.topics.creates()) {
+			this.grants.needed(topic, AclOperation.CREATE, target.consequence());
 		}
 		if (target.kind().isRead()) {
 			this.grants.needed(topic, AclOperation.READ,
@@ -225,11 +226,24 @@ final class TopicSurvey {
 			TopicState topic = state(target.name());
 			String weakness = (topic.description() != null) ? new TopicSafety(visibleSources(target), configs)
 				.weakness(topic, configs.get(target.name()), this.cluster.scripts()) : null;
-			if (weakness != null) {
-				this.troubles.add(new Trouble(Trouble.Kind.TOPIC_WEAK, target.name(),
-						target + " can lose or refuse records: " + weakness));
+			String text = Stream
+				.of((weakness != null) ? target + " can lose or refuse records: " + weakness : null,
+						(topic.description() != null) ? narrowness(target, topic) : null)
+				.filter(Objects::nonNull)
+				.collect(Collectors.joining("\n"));
+			if (!text.isEmpty()) {
+				this.troubles.add(new Trouble(Trouble.Kind.TOPIC_WEAK, target.name(), text));
 			}
 		}
+	}
+
+	private @Nullable String narrowness(TargetTopic target, TopicState topic) {
+		String cost = (target.kind() == Destination.Kind.SIDE) ? this.topics.costOfFewSidePartitions() : null;
+		int wanted = visibleSources(target).stream().mapToInt((source) -> source.partitions().size()).max().orElse(0);
+		return (cost != null && topic.partitions().size() < wanted)
+				? target + " has fewer partitions than its source, so " + cost + ". Add some:\n"
+						+ this.cluster.scripts().grow(target.name(), wanted)
+				: null;
 	}
 
 }

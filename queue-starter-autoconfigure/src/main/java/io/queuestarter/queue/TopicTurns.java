@@ -3,6 +3,9 @@ package io.queuestarter.queue;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -69,22 +72,21 @@ final class TopicTurns {
 	}
 
 	private void look(Instant now, List<PartitionView> partitions) {
-		Instant high = now;
-		Instant low = now;
+		NavigableMap<Integer, Instant> oldest = new TreeMap<>();
 		for (PartitionView view : partitions) {
-			Instant since = view.waitsSince();
 			Stage stage = this.stages.apply(view.partition().topic());
-			if (since == null || stage.kind() == Stage.Kind.SIDE) {
-				continue;
-			}
-			if (stage.rank() < 0) {
-				low = since.isBefore(low) ? since : low;
-			}
-			else {
-				high = since.isBefore(high) ? since : high;
+			if (view.waitsSince() != null && !stage.isOwn()) {
+				oldest.merge(stage.rank(), view.waitsSince(), (one, other) -> one.isBefore(other) ? one : other);
 			}
 		}
-		Duration delta = Duration.between(low, high);
+		// Each priority is compared with those above it.
+		Duration delta = Duration.ZERO;
+		Instant higher = now;
+		for (Map.Entry<Integer, Instant> rank : oldest.descendingMap().entrySet()) {
+			Duration behind = Duration.between(rank.getValue(), higher);
+			delta = (rank.getKey() < 0 && behind.compareTo(delta) > 0) ? behind : delta;
+			higher = rank.getValue().isBefore(higher) ? rank.getValue() : higher;
+		}
 		Duration most = this.suspended ? this.priorities.maxDelta().dividedBy(2) : this.priorities.maxDelta();
 		boolean suspends = delta.compareTo(most) > 0;
 		if (suspends != this.suspended) {

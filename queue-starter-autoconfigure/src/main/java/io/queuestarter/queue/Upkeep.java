@@ -36,6 +36,11 @@ final class Upkeep {
 
 	private final FormerTopics former;
 
+	private final SidePlacement placement;
+
+	/** Wakes the placement. */
+	private final Runnable place;
+
 	/** Empty in a simulation. */
 	private final List<Runnable> chores;
 
@@ -49,10 +54,21 @@ final class Upkeep {
 		this.queue = queue;
 		this.topics = topics;
 		this.former = new FormerTopics(queue, topics, runtime.catalog());
-		this.chores = runtime.hasBroker()
-				? List.of(runtime.chores("commands").add(this::readCommands),
-						runtime.chores("pauses").add(this::endPauses), runtime.chores("survey").add(this::survey))
-				: List.of();
+		this.placement = new SidePlacement(queue, topics.sideTopics());
+		if (!runtime.hasBroker()) {
+			this.chores = List.of();
+			this.place = () -> {
+			};
+			return;
+		}
+		Runnable commands = runtime.chores("commands").add(this::readCommands);
+		this.place = runtime.chores("placement").add(this.placement::look);
+		this.chores = List.of(commands, runtime.chores("pauses").add(this::endPauses),
+				runtime.chores("survey").add(this::survey), this.place);
+		topics.sideTopics().onChange(() -> {
+			this.place.run();
+			commands.run();
+		});
 	}
 
 	/** Does all work now, and from then on at intervals. Never blocks. */
@@ -88,7 +104,11 @@ final class Upkeep {
 		KafkaCluster cluster = this.queue.cluster();
 		TopicSurvey survey = new TopicSurvey(cluster, this.topics, this.former, this.queue.group());
 		try {
-			survey.run();
+			survey.run(() -> {
+				if (this.placement.surveyed()) {
+					this.place.run();
+				}
+			});
 		}
 		catch (QueueException ex) {
 			return failed(ex);

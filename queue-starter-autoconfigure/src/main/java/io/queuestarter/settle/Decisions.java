@@ -22,11 +22,6 @@ final class Decisions {
 		this.fatal = fatal;
 	}
 
-	/** Whether an operator has paused the lane. */
-	boolean isPaused() {
-		return this.dispatcher.isPaused();
-	}
-
 	/** Applies the handler's result unless the attempt is already decided. */
 	boolean answer(Attempt attempt, Runnable consequence) {
 		boolean first = attempt.claim();

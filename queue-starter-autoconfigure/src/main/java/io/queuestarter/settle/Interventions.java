@@ -1,5 +1,6 @@
 package io.queuestarter.settle;
 
+import java.time.Instant;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
@@ -15,7 +16,10 @@ import io.queuestarter.delivery.AttemptOutcome;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.TaskQueue;
+import io.queuestarter.waiting.Routes;
+import io.queuestarter.waiting.WaitingRoom;
 
 /**
  * Takes a record from where it waits, or from its running handler: because it would block
@@ -30,49 +34,60 @@ public final class Interventions {
 
 	private final Decisions decisions;
 
-	private final Retries retries;
+	private final WaitingRoom room;
 
 	private final Overstays overstays;
 
 	private final TimeSource time;
 
-	Interventions(Routes routes, DeadLetters deadLetters, Decisions decisions, Retries retries, Overstays overstays,
+	Interventions(Routes routes, DeadLetters deadLetters, Decisions decisions, WaitingRoom room, Overstays overstays,
 			TimeSource time) {
 		this.routes = routes;
 		this.deadLetters = deadLetters;
 		this.decisions = decisions;
-		this.retries = retries;
+		this.room = room;
 		this.overstays = overstays;
 		this.time = time;
 	}
 
 	/**
-	 * Moves a record that would block its partition to another topic. During a pause no
-	 * record is dead-lettered for blocking.
-	 * @param delivery record to move
-	 * @return {@code false} if the record is already settled or released, or has no
-	 * destination
+	 * Moves a record that would block its partition to another topic. A failed record
+	 * keeps its retry delay.
+	 * @param delivery the record
+	 * @param destination a side, schedule or dead-letter topic
+	 * @return {@code false} if the record is already settled, released or being written
 	 */
-	public boolean moveAside(Delivery delivery) {
-		Attempt attempt = delivery.attempt();
-		Destination destination = this.routes.aside(delivery);
-		if (destination == null || (destination.kind() == Destination.Kind.DEAD_LETTER
-				&& (attempt == null || attempt.circuit().isPaused() || this.decisions.isPaused()))) {
-			return false;
+	public boolean moveAside(Delivery delivery, Destination destination) {
+		Failure blocking = failure(delivery, DeadLetterReason.BLOCKING, "Would have blocked its partition");
+		if (!destination.kind().isRead()) {
+			return write(delivery, destination, blocking);
 		}
-		return write(delivery, destination,
-				failure(delivery, DeadLetterReason.BLOCKING, "Would have blocked its partition"));
+		return take(delivery, true, blocking.error(), () -> {
+			Failure failure = (delivery.attempt() != null) ? withRetry(delivery, blocking) : Failure.NONE;
+			delivery.waits(WaitReason.MOVE, Delivery.NOT_KNOWN);
+			return publish(delivery, destination, failure);
+		});
+	}
+
+	private Failure withRetry(Delivery delivery, Failure failure) {
+		long until = delivery.hasFailed() ? delivery.waitsUntil() : Delivery.NOT_KNOWN;
+		long left = (until != Delivery.NOT_KNOWN) ? until - this.time.nanoTime() : 0;
+		Instant now = this.time.now();
+		long due = (left > 0) ? now.plusNanos(left).toEpochMilli() + 1 : now.toEpochMilli();
+		return new Failure(failure.reason(), failure.attempts(), failure.error(),
+				delivery.failed().toStore(now.toEpochMilli(), due));
 	}
 
 	/**
-	 * Dead-letters a record.
+	 * Dead-letters a record. A dropped one is fetched first.
 	 * @param delivery the record
 	 * @param destination its dead-letter topic
 	 * @param why who wants this, and the reason
 	 * @return {@code false} if the record is already settled, released or being written
 	 */
 	public boolean deadLetter(Delivery delivery, Destination destination, String why) {
-		return write(delivery, destination, failure(delivery, DeadLetterReason.OPERATOR, why));
+		return write(delivery, destination, failure(delivery, DeadLetterReason.OPERATOR, why))
+				|| delivery.fetchFor(() -> deadLetter(delivery, destination, why));
 	}
 
 	/**
@@ -82,7 +97,7 @@ public final class Interventions {
 	 * @return {@code false} if the record is already settled, released or being written
 	 */
 	public boolean skip(Delivery delivery, String why) {
-		return take(delivery, new QueueException(why, null), () -> delivery.settle(DeliveryState.DECIDED));
+		return take(delivery, false, new QueueException(why, null), () -> delivery.settle(DeliveryState.DECIDED));
 	}
 
 	/**
@@ -96,7 +111,7 @@ public final class Interventions {
 		if (queue == null || delivery.state() == DeliveryState.QUEUED) {
 			return queue != null;
 		}
-		return take(delivery, new QueueException(why, null), () -> {
+		return take(delivery, false, new QueueException(why, null), () -> {
 			boolean isQueued = delivery.move(DeliveryState.DECIDED, DeliveryState.QUEUED);
 			if (isQueued) {
 				queue.giveBack(delivery);
@@ -112,7 +127,7 @@ public final class Interventions {
 	 */
 	public int giveUpPaused(boolean dryRun) {
 		int count = 0;
-		for (Delivery delivery : this.retries.paused()) {
+		for (Delivery delivery : this.room.paused()) {
 			Destination destination = this.routes.deadLetter(delivery);
 			if (destination != null
 					&& (dryRun || deadLetter(delivery, destination, "Dead-lettered by an operator during a pause"))) {
@@ -123,24 +138,24 @@ public final class Interventions {
 	}
 
 	private boolean write(Delivery delivery, Destination destination, Failure failure) {
-		return take(delivery, failure.error(), () -> {
-			boolean isOurs = delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING);
-			if (isOurs) {
-				this.deadLetters.publish(delivery, failure, destination);
-			}
-			return isOurs;
-		});
+		return take(delivery, true, failure.error(), () -> publish(delivery, destination, failure));
+	}
+
+	private boolean publish(Delivery delivery, Destination destination, Failure failure) {
+		boolean isOurs = delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING);
+		if (isOurs) {
+			this.deadLetters.publish(delivery, failure, destination);
+		}
+		return isOurs;
 	}
 
 	/**
 	 * Takes a record. The consequence gets it in state {@code DECIDED}, unless it was
 	 * released meanwhile, and returns whether it had an effect.
 	 */
-	private boolean take(Delivery delivery, @Nullable Throwable why, BooleanSupplier consequence) {
-		if (delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED)
-				|| delivery.move(DeliveryState.QUEUED, DeliveryState.DECIDED)
-				|| delivery.move(DeliveryState.DEAD_LETTER_HELD, DeliveryState.DECIDED)) {
-			delivery.cancelBackoff();
+	private boolean take(Delivery delivery, boolean needsContent, @Nullable Throwable why,
+			BooleanSupplier consequence) {
+		if (delivery.take(needsContent)) {
 			return consequence.getAsBoolean();
 		}
 		Attempt attempt = delivery.attempt();

@@ -22,14 +22,16 @@ import io.queuestarter.delivery.AttemptOutcome;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.FailedAttempts;
-import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.dispatch.Pace;
 import io.queuestarter.handler.Failures;
 import io.queuestarter.log.Errors;
 import io.queuestarter.log.LogLimit;
 import io.queuestarter.outage.Circuit;
+import io.queuestarter.waiting.Routes;
+import io.queuestarter.waiting.WaitingRoom;
 
 /**
  * Settles, retries or dead-letters each record by the first outcome of its attempt.
@@ -62,7 +64,7 @@ public final class Settler implements Answers {
 
 	private final Pace pace;
 
-	private final Retries retries;
+	private final WaitingRoom room;
 
 	private final Overstays overstays;
 
@@ -88,7 +90,7 @@ public final class Settler implements Answers {
 	 * @param deadLetters writes dead letters
 	 * @param dispatcher dispatcher that owns the slots
 	 * @param pace limits the records in flight
-	 * @param retries holds records until their next attempt
+	 * @param room holds records until their next attempt
 	 * @param overstays tracks stuck handlers
 	 * @param outcomes counts outcomes
 	 * @param time clock
@@ -96,7 +98,7 @@ public final class Settler implements Answers {
 	 * applied; the state of the record is unknown then
 	 */
 	public Settler(String queue, FailureRule rule, Backoff backoff, Routes routes, DeadLetters deadLetters,
-			Dispatcher<Delivery> dispatcher, Pace pace, Retries retries, Overstays overstays, Outcomes outcomes,
+			Dispatcher<Delivery> dispatcher, Pace pace, WaitingRoom room, Overstays overstays, Outcomes outcomes,
 			TimeSource time, Consumer<Throwable> fatal) {
 		this.rule = rule;
 		this.backoff = backoff;
@@ -105,9 +107,9 @@ public final class Settler implements Answers {
 		this.dispatcher = dispatcher;
 		this.decisions = new Decisions(dispatcher, fatal);
 		this.pace = pace;
-		this.retries = retries;
+		this.room = room;
 		this.overstays = overstays;
-		this.interventions = new Interventions(routes, deadLetters, this.decisions, retries, overstays, time);
+		this.interventions = new Interventions(routes, deadLetters, this.decisions, room, overstays, time);
 		this.outcomes = outcomes;
 		this.time = time;
 		this.failures = new FailureLog(queue, time::nanoTime);
@@ -232,19 +234,13 @@ public final class Settler implements Answers {
 	}
 
 	@Override
-	public void refused(Delivery delivery, Circuit circuit) {
-		if (delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF)) {
-			this.retries.hold(delivery, circuit);
-		}
-	}
-
-	@Override
 	public void notStarted(Delivery delivery, Throwable error) {
 		if (Failures.isOutOfMemory(error)) {
 			this.decisions.stop(delivery, error);
 		}
-		else if (delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF)) {
-			backOff(delivery, NOT_STARTED_PAUSE);
+		else if (delivery.park(DeliveryState.QUEUED, WaitReason.RETRY,
+				this.time.nanoTime() + NOT_STARTED_PAUSE.toNanos())) {
+			this.room.schedule(delivery, NOT_STARTED_PAUSE);
 			this.failedStarts.warn(LOGGER, "Attempt for {} could not start; next attempt in {} ms", delivery,
 					NOT_STARTED_PAUSE.toMillis(), error);
 		}
@@ -292,7 +288,7 @@ public final class Settler implements Answers {
 			}
 		});
 		this.overstays.look(nowNanos);
-		this.retries.look();
+		this.room.look();
 	}
 
 	/**
@@ -311,17 +307,6 @@ public final class Settler implements Answers {
 		return this.outcomes.acknowledgedCount();
 	}
 
-	/**
-	 * Delays the first attempt of a record.
-	 * @param delivery record that waits for its first attempt
-	 * @param time delay
-	 */
-	public void rest(Delivery delivery, Duration time) {
-		if (delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF)) {
-			backOff(delivery, time);
-		}
-	}
-
 	/** Updates the circuit first, since the rule depends on whether it is paused. */
 	private void fail(Attempt attempt, DeadLetterReason supposed, Throwable cause) {
 		long now = this.time.nanoTime();
@@ -330,7 +315,7 @@ public final class Settler implements Answers {
 		FailedAttempts failures = delivery.failed();
 		// A merged record goes back to the dead-letter topic without waiting for an
 		// outage to end.
-		boolean merged = delivery.assignment().stage().kind() == Stage.Kind.DEAD_LETTER;
+		boolean merged = delivery.assignment().stage().isMerged();
 		DeadLetterReason reason = (merged && supposed == DeadLetterReason.OUTAGE) ? DeadLetterReason.RETRIES_EXHAUSTED
 				: supposed;
 		if (!failures.isCounted() && delivery.history().attempts() == 0 && !isWish(cause) && !merged) {
@@ -361,8 +346,8 @@ public final class Settler implements Answers {
 	 */
 	private long nanosAside(Attempt attempt, long nowNanos) {
 		Delivery delivery = attempt.delivery();
-		boolean aside = delivery.assignment().stage().kind() == Stage.Kind.SIDE && delivery.history().attempts() > 0;
-		long age = this.time.now().toEpochMilli() - Math.max(0, attempt.record().timestamp());
+		boolean aside = delivery.history().attempts() > 0;
+		long age = this.time.now().toEpochMilli() - Math.max(0, delivery.failed().firstMoved(delivery.timestamp()));
 		return aside
 				? Math.min(TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)), attempt.circuit().workingSince(nowNanos))
 				: 0;
@@ -376,14 +361,17 @@ public final class Settler implements Answers {
 
 	private void retry(Attempt attempt, String what, Throwable cause, Duration delay) {
 		Delivery delivery = attempt.delivery();
-		if (delivery.move(DeliveryState.DECIDED, DeliveryState.BACKOFF)) {
+		WaitReason reason = (cause instanceof QueueRetryException) ? WaitReason.RETRY_AFTER
+				: attempt.circuit().isPaused() ? WaitReason.OUTAGE : WaitReason.RETRY;
+		if (delivery.park(DeliveryState.DECIDED, reason,
+				(reason == WaitReason.OUTAGE) ? Delivery.NOT_KNOWN : this.time.nanoTime() + delay.toNanos())) {
 			this.outcomes.retried();
-			if (attempt.circuit().isPaused() && !(cause instanceof QueueRetryException)) {
-				this.retries.hold(delivery, attempt.circuit());
+			if (reason == WaitReason.OUTAGE) {
+				this.room.hold(delivery, attempt.circuit());
 				tell(attempt, what, cause, "next attempt when the pause ends");
 			}
 			else {
-				backOff(delivery, delay);
+				this.room.schedule(delivery, delay);
 				tell(attempt, what, cause, "next attempt in " + delay.toMillis() + " ms");
 			}
 		}
@@ -399,11 +387,6 @@ public final class Settler implements Answers {
 
 	private static boolean isWish(Throwable cause) {
 		return cause instanceof QueueRetryException || cause instanceof QueueRejectException;
-	}
-
-	private void backOff(Delivery delivery, Duration delay) {
-		delivery.waitsUntil(this.time.nanoTime() + delay.toNanos());
-		this.retries.schedule(delivery, delay);
 	}
 
 }

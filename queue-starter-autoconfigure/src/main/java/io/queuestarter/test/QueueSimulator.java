@@ -44,6 +44,7 @@ import io.queuestarter.queue.ManualRuntime;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.Queues;
+import io.queuestarter.waiting.Readers;
 
 /**
  * Runs the queues of some beans without a broker, on the thread of the test. Time stands
@@ -220,7 +221,7 @@ public final class QueueSimulator implements AutoCloseable {
 			this.queue = queue;
 			this.clock = clock;
 			this.partition = new TopicPartition(queue.subscription().get(0), 0);
-			this.consumer = queue.gate(this.kafka, false);
+			this.consumer = queue.gate(this.kafka, Readers.NONE, false);
 			this.consumer.subscribe(List.of(this.partition.topic()), new ConsumerRebalanceListener() {
 
 				@Override

@@ -29,8 +29,7 @@ public final class Settings {
 	public static QueueSettings of(Map<String, String> keys, boolean takesBatch) {
 		MapConfigurationPropertySource source = new MapConfigurationPropertySource();
 		keys.forEach((key, value) -> source.put("kafka-queue.listeners." + ID + "." + key, value));
-		KafkaQueueProperties properties = new Binder(source)
-			.bindOrCreate("kafka-queue", KafkaQueueProperties.class);
+		KafkaQueueProperties properties = new Binder(source).bindOrCreate("kafka-queue", KafkaQueueProperties.class);
 		Method method = ReflectionUtils.findMethod(Handlers.class, "handle", takesBatch ? List.class : String.class);
 		return new QueueSettingsResolver(properties, new StandardEnvironment(), UnaryOperator.identity(), null,
 				() -> Integer.MAX_VALUE)

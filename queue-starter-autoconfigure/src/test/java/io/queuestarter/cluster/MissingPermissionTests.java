@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.observe.DeadLetterWatch;
 import io.queuestarter.queue.QueueState;
 import io.queuestarter.testkit.Charges;
@@ -175,17 +176,21 @@ class MissingPermissionTests {
 		try (QueueApp app = this.service.app()
 			.with("spring.kafka.consumer.properties.group.protocol", protocol)
 			.start()) {
-			RigService.patiently().until(() -> app.queue(Charges.ID).partitions().size() > RigService.PARTITIONS);
+			RigService.patiently().until(() -> readsSchedule(app));
 
 			this.service.revoke((resource, operation) -> resource.equals(this.service.scheduled()));
 			Charges.awaitFinding(app, "PERMISSION_MISSING", "--topic " + this.service.scheduled());
 			this.service.send("good", 10);
 
 			this.service.awaitCommitted(12);
-			RigService.patiently().until(() -> app.queue(Charges.ID).partitions().size() == RigService.PARTITIONS);
+			RigService.patiently().until(() -> !readsSchedule(app));
 			this.service.grantAll();
-			RigService.patiently().until(() -> app.queue(Charges.ID).partitions().size() > RigService.PARTITIONS);
+			RigService.patiently().until(() -> readsSchedule(app));
 		}
+	}
+
+	private boolean readsSchedule(QueueApp app) {
+		return app.queue(Charges.ID).partitions().stream().anyMatch(PartitionView::scheduled);
 	}
 
 	@Test

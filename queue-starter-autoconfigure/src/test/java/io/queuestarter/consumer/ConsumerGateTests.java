@@ -34,6 +34,7 @@ import io.queuestarter.queue.QueueSettings.Workers;
 import io.queuestarter.settle.Backoff;
 import io.queuestarter.settle.ExceptionTypes;
 import io.queuestarter.settle.FailureRule;
+import io.queuestarter.waiting.Readers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -56,7 +57,7 @@ class ConsumerGateTests {
 
 	private final Queue queue = new Queue(settings(), "group", List.of("orders"), Map.of(), this.runtime);
 
-	private final Consumer<byte[], byte[]> consumer = this.queue.gate(this.kafka, false);
+	private final Consumer<byte[], byte[]> consumer = this.queue.gate(this.kafka, Readers.NONE, false);
 
 	@AfterEach
 	void close() {

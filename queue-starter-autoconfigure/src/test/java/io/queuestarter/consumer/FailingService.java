@@ -27,6 +27,9 @@ import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.admission.Lane;
+import io.queuestarter.admission.Relief;
+import io.queuestarter.admission.StartGate;
 import io.queuestarter.deadletter.Destination;
 import io.queuestarter.deadletter.Failure;
 import io.queuestarter.delivery.Attempt;
@@ -51,14 +54,14 @@ import io.queuestarter.settle.ExceptionTypes;
 import io.queuestarter.settle.FailureRule;
 import io.queuestarter.settle.Outcomes;
 import io.queuestarter.settle.Overstays;
-import io.queuestarter.settle.Relief;
-import io.queuestarter.settle.Retries;
-import io.queuestarter.settle.Routes;
 import io.queuestarter.settle.Settler;
-import io.queuestarter.settle.SideTopics;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.test.ManualTimer;
 import io.queuestarter.testkit.Records;
+import io.queuestarter.waiting.Routes;
+import io.queuestarter.waiting.Shelf;
+import io.queuestarter.waiting.SideTopics;
+import io.queuestarter.waiting.WaitingRoom;
 
 /**
  * Hours in the life of a queue with default settings whose handlers depend on services
@@ -157,12 +160,13 @@ final class FailingService {
 	FailingService(IntPredicate isGood, IntFunction<Outcome> outcomes) {
 		this.isGood = isGood;
 		this.outcomes = outcomes;
-		this.sideTopics.ready(TOPIC);
+		this.sideTopics.ready(TOPIC, PARTITIONS);
+		WaitingRoom room = new WaitingRoom(this.timer, this.dispatcher, this.clock);
+		Routes routes = new Routes(this.sideTopics, "{topic}-dlq");
 		this.settler = new Settler(TOPIC,
 				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
-				new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), this.random::nextDouble),
-				new Routes(this.sideTopics, "{topic}-dlq"), this::publish, this.dispatcher,
-				new Pace(this.dispatcher, false, 0), new Retries(this.timer, this.dispatcher),
+				new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), this.random::nextDouble), routes,
+				this::publish, this.dispatcher, new Pace(this.dispatcher, false, 0), room,
 				new Overstays(this.dispatcher, Duration.ofSeconds(5), 62, this.clock), new Outcomes(), this.clock,
 				(error) -> {
 					throw new IllegalStateException(error);
@@ -171,14 +175,17 @@ final class FailingService {
 				new RecordDecoder(PartDecoder.single("key", new ByteArrayDeserializer()),
 						PartDecoder.single("value", new ByteArrayDeserializer())),
 				(record, acknowledgment, consumer) -> call((Attempt) acknowledgment), new MockConsumer<>("earliest"),
-				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30), this.circuits), Surroundings.NONE);
+				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30),
+						new StartGate(this.dispatcher, this.circuits, room, null)),
+				Surroundings.NONE);
 		ByteBudget bytes = new ByteBudget(10 << 20, () -> {
 		});
 		this.intake = new Intake(new IntakeLimits(Integer.MAX_VALUE, 1_000, 10 << 20, 500, 5 << 20),
 				this.sideTopics::stage, new LaneSorter(this.dispatcher), bytes, new IntakeCounts(), this.clock, () -> {
 				});
-		this.relief = new Relief(List.of(new Relief.Lane(this.settler, Duration.ofSeconds(30), 0)),
-				this.circuits::isPaused, () -> false, new LogLimit(this.clock::nanoTime), 0);
+		this.relief = new Relief(List
+			.of(new Lane(this.dispatcher, this.circuits, room, routes, this.settler, Duration.ofSeconds(30), null)),
+				false, Shelf.none(), new LogLimit(this.clock::nanoTime), 0);
 		for (String topic : List.of(TOPIC, TOPIC + "-retry")) {
 			IntStream.range(0, PARTITIONS)
 				.mapToObj((partition) -> new TopicPartition(topic, partition))

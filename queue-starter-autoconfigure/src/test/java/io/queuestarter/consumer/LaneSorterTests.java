@@ -17,7 +17,6 @@ import io.queuestarter.delivery.Progress;
 import io.queuestarter.delivery.Stage;
 import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.ledger.AckedSetCodec;
-import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Records;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -40,14 +39,14 @@ class LaneSorterTests {
 		}, (task, slot) -> true, NOBODY);
 		ContextRules rules = new ContextRules(new HeaderNames("tenancy", Map.of(), null), List.of("prod", "test"),
 				"prod", List.of("prod", "test"), null, null);
-		LaneSorter lanes = new LaneSorter(rules, List.of(prod, test), Foreign.HOLD, ZoneRule.NONE, "group",
-				LaneSorter.Actions.NONE);
+		LaneSorter lanes = new LaneSorter(rules, List.of(prod, test), false, (delivery) -> true, (delivery) -> {
+		});
 		Assignment assignment = new Assignment(Records.partition(0), Stage.source("orders"), Progress.UNKNOWN, 10,
 				new AckedSetCodec(), lanes.open(0, Stage.source("orders")), new ByteBudget(1 << 20, NOBODY),
 				new ByteBudget(1 << 20, NOBODY), NOBODY);
 		List<Delivery> admitted = List.of(admit(assignment, rules, 0, "prod"), admit(assignment, rules, 1, "test"));
 
-		assertThatThrownBy(() -> lanes.submit(assignment, admitted, new ManualClock())).hasMessage("No thread");
+		assertThatThrownBy(() -> lanes.submit(assignment, admitted)).hasMessage("No thread");
 
 		assertThat(prod.waiting()).isOne();
 		assertThat(test.waiting()).isOne();

@@ -23,6 +23,7 @@ import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.ledger.PartitionLedger;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.waiting.Readers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -65,7 +66,7 @@ final class SimulatedMember {
 	SimulatedMember(String name, Simulation simulation, Past past, Queue queue) {
 		this.simulation = simulation;
 		this.kafka = new SimulatedConsumer(name, simulation, past, this::checkPaused);
-		this.queue = queue.add(this.kafka.proxy(), this.signal, false);
+		this.queue = queue.add(this.kafka.proxy(), Readers.NONE, this.signal, false);
 		this.consumer = new ConsumerGate(this.kafka.proxy(), this.queue).proxy();
 		subscribe();
 	}

@@ -15,9 +15,11 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.context.ContextRules;
+import io.queuestarter.context.Foreign;
 import io.queuestarter.context.HeaderNames;
 import io.queuestarter.context.HeaderNames.Values;
 import io.queuestarter.context.RecordContext;
+import io.queuestarter.context.ZoneRule;
 import io.queuestarter.deadletter.TooLarge;
 import io.queuestarter.ledger.OffsetRanges;
 import io.queuestarter.outage.OutageSettings;

@@ -131,11 +131,6 @@ class DeliveryLincheckTests {
 		}
 
 		@Override
-		public void refused(Delivery refused, Circuit circuit) {
-			// There is always a permit.
-		}
-
-		@Override
 		public void notStarted(Delivery queued, Throwable error) {
 			// Nothing throws.
 		}

@@ -53,7 +53,8 @@ class ThrottleTests {
 			return true;
 		}, () -> {
 		});
-		Throttle<Integer> throttle = new Throttle<>(dispatcher, rate, (task) -> task, 0);
+		Throttle<Integer> throttle = new Throttle<>(rate, (task) -> task, 0);
+		throttle.limit(dispatcher);
 		dispatcher.open(0).submit(Collections.nCopies(tasks, 20));
 		return throttle;
 	}

@@ -174,7 +174,7 @@ class SurroundingsTests {
 	}
 
 	private AttemptOpener opener() {
-		return new AttemptOpener(this.answers, new ManualClock(), TIMEOUT, Trust.circuits());
+		return new AttemptOpener(this.answers, new ManualClock(), TIMEOUT, Trust.gate());
 	}
 
 	private BatchHandlerRunner batchRunner() {

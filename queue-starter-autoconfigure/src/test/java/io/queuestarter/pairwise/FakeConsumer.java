@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
@@ -23,6 +24,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.OffsetCommitCallback;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthorizationException;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -154,6 +156,9 @@ final class FakeConsumer implements InvocationHandler {
 		if (this.listener != null) {
 			rebalance();
 		}
+		else if (this.kafka.isFetchDenied) {
+			throw new AuthorizationException("Denied");
+		}
 		List<TopicPartition> partitions = new ArrayList<>(this.positions.keySet());
 		partitions.removeAll(this.paused);
 		Collections.rotate(partitions, this.turn++);
@@ -165,12 +170,14 @@ final class FakeConsumer implements InvocationHandler {
 			int from = (int) position(partition);
 			int to = Math.min(log.size(), from + room);
 			if (to > from) {
-				records.put(partition, List.copyOf(log.subList(from, to)));
+				records.put(partition,
+						log.subList(from, to).stream().filter(Predicate.not(this.kafka.removed::contains)).toList());
 				next.put(partition, new OffsetAndMetadata(to));
 				this.positions.put(partition, (long) to);
 				room -= to - from;
 			}
 		}
+		records.values().removeIf(List::isEmpty);
 		return new ConsumerRecords<>(records, next);
 	}
 

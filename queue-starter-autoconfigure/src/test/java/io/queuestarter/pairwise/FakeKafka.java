@@ -1,26 +1,32 @@
 package io.queuestarter.pairwise;
 
 import java.lang.reflect.Proxy;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
@@ -48,9 +54,20 @@ final class FakeKafka {
 	/** Topics that accept no write. */
 	Predicate<String> refuses = (topic) -> false;
 
+	/** Whether consumers outside the group fail to poll. */
+	boolean isFetchDenied;
+
+	/** Whether no further consumer can be created. */
+	boolean isUnresolvable;
+
+	/** Records that compaction has removed. */
+	final Set<ConsumerRecord<byte[], byte[]>> removed = new HashSet<>();
+
 	private final Map<String, List<List<ConsumerRecord<byte[], byte[]>>>> topics = new TreeMap<>();
 
 	private final TimeSource time;
+
+	private final Deque<Runnable> answers = new ArrayDeque<>();
 
 	FakeKafka(TimeSource time) {
 		this.time = time;
@@ -77,6 +94,17 @@ final class FakeKafka {
 		return this.topics.getOrDefault(topic, List.of()).stream().flatMap(List::stream).toList();
 	}
 
+	boolean isEmpty(String topic) {
+		return this.topics.get(topic).stream().allMatch(List::isEmpty);
+	}
+
+	Consumer<byte[], byte[]> reader() {
+		if (this.isUnresolvable) {
+			throw new KafkaException("Failed to construct kafka consumer");
+		}
+		return new FakeConsumer(this).proxy();
+	}
+
 	/** Records behind the commits, in all topics but dead-letter topics. */
 	long lag() {
 		return this.topics.keySet()
@@ -100,7 +128,7 @@ final class FakeKafka {
 		return record;
 	}
 
-	/** Answers each write at once. */
+	/** Stores a record at once, and answers with {@link #answer()}. */
 	@SuppressWarnings("unchecked")
 	Producer<byte[], byte[]> producer() {
 		return (Producer<byte[], byte[]>) Proxy.newProxyInstance(getClass().getClassLoader(),
@@ -116,8 +144,15 @@ final class FakeKafka {
 		if (!isRefused) {
 			append(record);
 		}
-		callback.onCompletion(null, isRefused ? new NotEnoughReplicasException("Refused") : null);
+		this.answers
+			.add(() -> callback.onCompletion(null, isRefused ? new NotEnoughReplicasException("Refused") : null));
 		return null;
+	}
+
+	void answer() {
+		while (!this.answers.isEmpty()) {
+			this.answers.remove().run();
+		}
 	}
 
 	List<PartitionInfo> describe(String topic) {

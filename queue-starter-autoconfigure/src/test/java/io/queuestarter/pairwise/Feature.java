@@ -24,7 +24,8 @@ enum Feature {
 		return switch (this) {
 			case ORDERING -> setup.with("ordering", variant ? "key" : "partition");
 			case BATCHES -> setup.withBatches(variant ? 3 : 8);
-			case LANES -> variant ? setup.withLanes() : setup.withLanes().with("lanes.named.test.dispatch.rate.records", 30);
+			case LANES ->
+				variant ? setup.withLanes() : setup.withLanes().with("lanes.named.test.dispatch.rate.records", 30);
 			case ZONES -> setup.with("zone.header", "zone")
 				.with("zone.own", "east")
 				.with("zone.mode", variant ? "prefer" : "strict")
@@ -36,7 +37,8 @@ enum Feature {
 			case TENANTS -> setup.with("dispatch.tenant-header", "tenant");
 			case ADAPTIVE -> setup.with("dispatch.adaptive.enabled", true);
 			case SMALL_WINDOW -> setup.with("ledger.capacity", variant ? 20 : 100);
-			case SMALL_BUFFER -> setup.with("buffer.max-size", variant ? "20KB" : "60KB").with("buffer.max-records", 100);
+			case SMALL_BUFFER ->
+				setup.with("buffer.max-size", variant ? "20KB" : "60KB").with("buffer.max-records", 100);
 			case SCHEDULE, ASYNCHRONOUS -> setup;
 		};
 	}

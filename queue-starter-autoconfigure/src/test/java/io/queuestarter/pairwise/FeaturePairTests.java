@@ -15,6 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.deadletter.DeadLetterHeaders;
+import io.queuestarter.queue.Command;
+import io.queuestarter.queue.Queue;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -139,8 +142,8 @@ class FeaturePairTests {
 		});
 		world.run(MINUTE);
 		assertThat(trips).allMatch((trip) -> trip.starts.size() == 1);
-		Set<Trip> stored = world.kafka.records(World.SIDE + "-scheduled")
-			.stream()
+		Set<Trip> stored = Stream.of(World.SIDE, World.SIDE + "-scheduled")
+			.flatMap((topic) -> world.kafka.records(topic).stream())
 			.map((copy) -> world.tripOf(copy.value()))
 			.collect(Collectors.toSet());
 
@@ -185,7 +188,9 @@ class FeaturePairTests {
 
 	@Test
 	void recordsOfAPausedCircuitUseNoRate() {
-		World world = new Setup().with("dispatch.rate.records", 100).with("circuit-breaker.key-header", "tenant").start();
+		World world = new Setup().with("dispatch.rate.records", 100)
+			.with("circuit-breaker.key-header", "tenant")
+			.start();
 		world.down.add("a");
 		world.send(20_000, (trip, number) -> trip.tenant = (number % 6 == 0) ? "b" : "a");
 		world.run(5_000);
@@ -201,13 +206,15 @@ class FeaturePairTests {
 	void tenantWhoseServiceIsDownHidesNoOther() {
 		World world = tenants().with("circuit-breaker.key-header", "tenant").start();
 		world.down.add("a");
-		world.send(15_000 * SCALE, (trip, number) -> trip.millis = 100);
+		world.send(Effort.of(30_000, 150_000), (trip, number) -> trip.millis = 100);
 
 		List<Trip> others = world.send(200, (trip, number) -> {
 			trip.tenant = "b";
 			trip.millis = 100;
 		});
-		world.run(15_000);
+		world.step = 20;
+		world.runUntil(10_000, () -> others.stream().allMatch(Trip::isFinished));
+		world.step = 100;
 
 		assertThat(others).allMatch(Trip::isFinished);
 		world.down.clear();
@@ -222,7 +229,7 @@ class FeaturePairTests {
 		world.step = 20;
 		Map<String, List<Trip>> trips = new HashMap<>();
 		for (String tenant : List.of("a", "b", "c")) {
-			trips.put(tenant, world.send(tenant.equals("c") ? 50 : 10_000 * SCALE, (trip, number) -> {
+			trips.put(tenant, world.send(tenant.equals("c") ? 50 : Effort.of(30_000, 75_000), (trip, number) -> {
 				trip.tenant = tenant;
 				trip.millis = 100;
 			}));
@@ -292,6 +299,183 @@ class FeaturePairTests {
 		world.run(5_000);
 
 		assertThat(world.kafka.records(World.SIDE)).isEmpty();
+	}
+
+	@Test
+	void sideTopicWithOnePartitionServesAllSourcePartitions() {
+		Setup setup = tenants().on(2, 4);
+		setup.hasNarrowSide = true;
+		World world = setup.start();
+		world.run(1_000);
+		world.pause("trips-3");
+
+		List<Trip> trips = world.send(400, (trip, number) -> trip.due = (number < 200) ? 20_000 : 0);
+		world.run(22_000);
+
+		assertThat(trips).allMatch((trip) -> trip.isFinished() == (trip.partition != 3));
+		world.resume("trips-3");
+		world.finish(MINUTE);
+	}
+
+	@Test
+	void mergeRunsOnAnInstanceWithoutAShareOfTheRate() {
+		World world = new Setup().on(2, 1).with("dispatch.rate.records", 100).start();
+		List<Trip> trips = world.send(10, (trip, number) -> trip.isPoison = true);
+		world.finish(MINUTE);
+
+		world.merge(world.instances.stream().filter((spare) -> spare.sourcePartitions() == 0).findAny().orElseThrow());
+		world.finish(5_000);
+
+		assertThat(trips).allMatch((trip) -> trip.processed != Trip.NEVER);
+	}
+
+	@Test
+	void movesGiveARecordNoFurtherAttempts() {
+		World world = new Setup().with("ledger.capacity", 20).start();
+		world.run(10_000);
+
+		List<Trip> trips = world.send(100, (trip, number) -> {
+			trip.retryAfter = 20_000;
+			trip.retries = 99;
+		});
+		world.finish(10 * MINUTE);
+
+		assertThat(world.kafka.records(World.SIDE + "-scheduled")).isNotEmpty();
+		assertThat(trips).allMatch((trip) -> trip.starts.size() == 3 && trip.letter != null);
+		assertThat(trips).allSatisfy((trip) -> assertThat(DeadLetterHeaders.original(trip.letter))
+			.containsExactlyElementsOf(world.kafka.log(trip.source()).get((int) trip.offset).headers()));
+	}
+
+	@Test
+	void retriedRecordOfABatchRunsBeforeItsFollowers() {
+		World world = new Setup().with("ordering", "key").withBatches(10).start();
+		world.pause("");
+		List<Trip> trips = world.send(3, (trip, number) -> trip.key = "card");
+		world.kafka.refuses = (topic) -> true;
+		world.run(1_000);
+		world.command(Command.Action.DEAD_LETTER, trips.get(1));
+		world.resume("");
+		world.run(500);
+
+		world.command(Command.Action.RETRY, trips.get(1));
+		world.finish(MINUTE);
+
+		assertThat(world.started).isEqualTo(trips);
+	}
+
+	@Test
+	void lowerPriorityIsNotStoppedByAPausedHigherOne() {
+		World world = new Setup().withPriorities().start();
+		world.pause("middle-0");
+		world.send(2_000, (trip, number) -> trip.topic = "middle");
+
+		List<Trip> low = world.send(2_000, (trip, number) -> trip.topic = World.TOPIC);
+		world.run(2_000);
+
+		assertThat(low).allMatch(Trip::isFinished);
+	}
+
+	@Test
+	void writeThatIsDelayedDoesNotMakeAScheduledRecordLate() {
+		World world = new Setup().start();
+		world.kafka.refuses = (topic) -> true;
+		Trip trip = world.send(1, (sent, number) -> sent.due = 45_000).get(0);
+		world.run(10_000);
+
+		world.kafka.refuses = (topic) -> false;
+		world.finish(MINUTE);
+
+		assertThat(trip.processed).isBetween(45_000L, 46_000L);
+	}
+
+	/** Each record of the one that runs leaves a gap between two of the other. */
+	@Test
+	void commitDescribesAllFinishedRecordsOfTenantsThatAlternate() {
+		World world = tenants().with("circuit-breaker.key-header", "tenant").start();
+		world.down.add("a");
+		world.send(60_000, (trip, number) -> {
+			trip.tenant = (number % 2 == 0) ? "a" : "b";
+			trip.millis = 1;
+		});
+		// The window of the side partition stops the other tenant, too.
+		world.rules.disturbed(10 * MINUTE);
+		world.run(MINUTE);
+
+		world.down.clear();
+		world.trips.forEach((trip) -> trip.millis = 0);
+		world.finish(5 * MINUTE);
+
+		assertThat(world.trips).allMatch((trip) -> trip.processed != Trip.NEVER);
+	}
+
+	/** The first ones take a longer way than those behind them. */
+	@Test
+	void lateRecordsKeepTheirOrderAfterARestart() {
+		World world = new Setup().with("ordering", "partition").start();
+		for (int burst = 0; burst < 2; burst++) {
+			world.send(1_000, (trip, number) -> trip.due = 13_000);
+			world.run(2_000);
+		}
+		world.leave(world.instances.get(0));
+		world.run(20_000);
+
+		world.join();
+		world.finish(MINUTE);
+
+		assertThat(world.started).isEqualTo(world.trips);
+	}
+
+	@Test
+	void recordThatIsJustDuePassesNoneThatHasJustLeft() {
+		World world = new Setup().on(2, 2).with("ordering", "partition").start();
+		world.run(1_000);
+		world.kafka.isUnresolvable = true;
+		for (long due : List.of(world.millis() + 150, world.millis() + 160)) {
+			world.send(1, (trip, number) -> trip.due = due);
+			world.run(100);
+		}
+		world.kafka.isUnresolvable = false;
+		world.rules.disturbed(0);
+
+		world.finish(MINUTE);
+
+		assertThat(world.started).isEqualTo(world.trips);
+	}
+
+	@Test
+	void sourceGoesOnWhileNoFurtherConsumerCanBeCreated() {
+		World world = new Setup().start();
+		Queue queue = world.instances.get(0).queue;
+		world.kafka.isUnresolvable = true;
+		world.send(1, (trip, number) -> trip.due = 3_000);
+		world.run(1_000);
+
+		List<Trip> live = world.send(10, (trip, number) -> trip.due = 0);
+		world.run(1_000);
+
+		assertThat(live).allMatch(Trip::isFinished);
+		assertThat(queue.troubles().all().keySet()).singleElement().asString().contains("are not read");
+		world.kafka.isUnresolvable = false;
+		world.finish(MINUTE);
+		assertThat(queue.troubles().all()).isEmpty();
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void largeTenantThatComesLaterGetsItsTurns(boolean hasBatches) {
+		World world = (hasBatches ? tenants().withBatches(10) : tenants()).start();
+		world.step = 20;
+		world.send(30_000, (trip, number) -> trip.millis = 100);
+		world.run(5_000);
+
+		List<Trip> later = world.send(30_000, (trip, number) -> {
+			trip.tenant = "b";
+			trip.millis = 100;
+		});
+		world.run(10_000);
+
+		assertThat(finished(later)).isBetween(400L, 600L);
+		assertThat(world.instances.get(0).handler.calls).isLessThan(hasBatches ? 200 : 2_000);
 	}
 
 	private static Setup tenants() {

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -17,7 +18,6 @@ import org.springframework.kafka.listener.ConsumerAwareRebalanceListener;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
-import io.queuestarter.Ordering;
 import io.queuestarter.consumer.ConsumerGate;
 import io.queuestarter.consumer.ConsumerSignal;
 import io.queuestarter.consumer.IntakeListener;
@@ -33,8 +33,8 @@ import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueControls;
 import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueRuntime;
-import io.queuestarter.settle.SideTopics;
 import io.queuestarter.test.ManualTimer;
+import io.queuestarter.waiting.SideTopics;
 
 /**
  * One instance of the application: a real queue, whose threads are steps of the
@@ -85,7 +85,10 @@ final class Instance {
 		this.queue.starting();
 		QueueControls.follow(this.queue, world.pauses);
 		Consumer<byte[], byte[]> kafka = this.member.proxy();
-		this.consumer = new ConsumerGate(kafka, this.queue.add(kafka, new Signal(), false)).proxy();
+		this.consumer = new ConsumerGate(kafka,
+				this.queue.add(kafka, (purpose) -> world.kafka.reader(), new Signal(), false))
+			.proxy();
+		QueueControls.sideTopics(this.queue).onChange(() -> this.timer.execute(this::survey));
 		survey();
 		this.consumer.subscribe(world.sources, new ConsumerAwareRebalanceListener() {
 		});
@@ -120,13 +123,13 @@ final class Instance {
 
 	/** What the queue's background check finds out about its topics. */
 	void survey() {
+		FakeKafka kafka = this.world.kafka;
 		SideTopics topics = QueueControls.sideTopics(this.queue);
 		for (String source : this.world.sources) {
-			if (this.world.settings.ordering() == Ordering.UNORDERED) {
-				topics.ready(source);
-			}
-			topics.allFor(source).filter((topic) -> !this.world.kafka.records(topic).isEmpty()).forEach(topics::read);
+			topics.ready(source, kafka.partitions(topics.nameFor(source)).size());
+			topics.allFor(source).filter((topic) -> !kafka.isEmpty(topic)).forEach(topics::read);
 		}
+		topics.place((topic) -> kafka.partitions(topic).size(), Set.of());
 	}
 
 	/** The consumer thread polls until it gets nothing. */

@@ -15,7 +15,8 @@ final class Quiet implements BeforeAllCallback, AfterAllCallback {
 
 	@Override
 	public void beforeAll(ExtensionContext context) {
-		this.logging.setLogLevel("io.queuestarter", (Long.getLong("queue.life") != null) ? LogLevel.INFO : LogLevel.OFF);
+		this.logging.setLogLevel("io.queuestarter",
+				(Long.getLong("queue.life") != null) ? LogLevel.INFO : LogLevel.OFF);
 	}
 
 	@Override

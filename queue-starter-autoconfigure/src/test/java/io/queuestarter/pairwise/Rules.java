@@ -9,11 +9,15 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.consumer.IntakeLimits;
+import io.queuestarter.consumer.OpenRecord;
+import io.queuestarter.context.ZoneRule;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueSettings;
@@ -46,6 +50,8 @@ final class Rules {
 
 	private long disturbed;
 
+	private boolean wasCounted = true;
+
 	private String broken;
 
 	Rules(World world) {
@@ -71,7 +77,12 @@ final class Rules {
 
 	void requireKept() {
 		if (this.broken != null) {
-			throw new AssertionError(this.broken);
+			throw new AssertionError(this.broken + this.world.instances.stream()
+				.flatMap((instance) -> instance.queue.partitions().stream())
+				.filter((view) -> view.lag() > 0)
+				.map((view) -> "%n%s has lag %d, head %s".formatted(view.partition(), view.lag(),
+						(view.head() != null) ? view.head().offset() + " " + view.head().waitsFor() : "none"))
+				.collect(Collectors.joining()));
 		}
 	}
 
@@ -112,7 +123,10 @@ final class Rules {
 	}
 
 	private long due(Trip trip) {
-		return Math.max(trip.due, trip.sent + this.world.settings.delay().toMillis());
+		ZoneRule zone = this.world.settings.lanes().zone();
+		long failOver = ("west".equals(trip.zone) && zone.mode() == ZoneRule.Mode.STRICT)
+				? zone.failOverAfter().toMillis() : 0;
+		return Math.max(trip.due, trip.sent + Math.max(failOver, this.world.settings.delay().toMillis()));
 	}
 
 	/** Each instance saves a quarter of a second, and at least one record. */
@@ -142,8 +156,8 @@ final class Rules {
 
 	private void requireOrder(Trip trip, Set<Trip> sameCall) {
 		List<Object> key = orderKey(trip);
-		this.running.forEach(
-				(other) -> require(!key.equals(orderKey(other.trip())), "Order: %s runs beside %s", trip, other.trip()));
+		this.running.forEach((other) -> require(!key.equals(orderKey(other.trip())), "Order: %s runs beside %s", trip,
+				other.trip()));
 		for (Trip other : trip.isMerged ? List.<Trip>of() : this.world.trips) {
 			require(other.isFinished() || other.isMerged || !goesFirst(other, trip) || sameCall.contains(other)
 					|| !key.equals(orderKey(other)), "Order: %s passes %s", trip, other);
@@ -155,16 +169,16 @@ final class Rules {
 		if (one.due == 0 || other.due == 0) {
 			return one.due == other.due && one.offset < other.offset;
 		}
-		boolean isOnTime = (this.disturbed == 0 || this.disturbed + RECOVERY_MILLIS < one.sent)
-				&& due(one) == one.due && due(other) == other.due && one.sent + 1_000 < one.due
-				&& !isCramped();
+		boolean isOnTime = (this.disturbed == 0 || this.disturbed + RECOVERY_MILLIS < one.sent) && due(one) == one.due
+				&& due(other) == other.due && one.sent + 1_000 < one.due && !isCramped();
 		return isOnTime && (one.due < other.due || (one.due == other.due && one.offset < other.offset));
 	}
 
 	/** Whether the window or the memory may be too small for all records. */
 	private boolean isCramped() {
 		IntakeLimits limits = this.world.settings.limits();
-		return limits.capacity() < this.world.trips.size() || limits.partitionBytes() < 1_000L * this.world.trips.size();
+		return limits.capacity() < this.world.trips.size()
+				|| limits.partitionBytes() < 1_000L * this.world.trips.size();
 	}
 
 	/** Checks what must hold over time. Called once a second. */
@@ -172,6 +186,10 @@ final class Rules {
 		this.running.removeIf(Handler.Run::isOver);
 		for (Instance instance : this.world.instances) {
 			require(instance.queue.failure() == null, "The queue failed: %s", instance.queue.failure());
+			instance.queue.partitions()
+				.forEach((view) -> require(!view.commit().truncated(),
+						"Finished work stays finished: the commit of %s is truncated", view.partition()));
+			instance.queue.records().forEach((records) -> records.first(20).forEach(this::requireReason));
 			for (QueueEngine engine : instance.queue.engines()) {
 				if (engine.dispatcher().inFlight() >= engine.dispatcher().limit()) {
 					this.busy.put(List.of(instance, engine.lane()), this.world.millis());
@@ -184,9 +202,43 @@ final class Rules {
 				.summaryStatistics();
 			require(shares.getMax() - shares.getMin() <= 1, "Shares: instances have %s source partitions", shares);
 		}
-		if (this.world.millis() > this.disturbed + RECOVERY_MILLIS) {
+		if (this.world.millis() > this.disturbed + RECOVERY_MILLIS && !this.world.instances.isEmpty()) {
 			requireNoIdleSlot();
+			requireCounted();
 		}
+	}
+
+	private void requireReason(OpenRecord open) {
+		WaitReason reason = open.waitsFor();
+		require((reason == null) == open.state().equals("IN_FLIGHT"), "Every wait has a reason: %s", open);
+		if (reason != null && open.record().value() != null) {
+			Trip trip = this.world.tripOf(open.record().value());
+			boolean fits = switch (reason) {
+				case PAUSE -> this.world.isPaused(trip) || this.world.millis() < this.disturbed + RECOVERY_MILLIS;
+				case SCHEDULE -> trip.due > 0;
+				case KEY -> orderKey(trip) != null;
+				case RATE -> lane(trip).workers().rate() != null;
+				case RETRY, RETRY_AFTER -> !trip.starts.isEmpty();
+				case FOREIGN_LANE, UNREADABLE -> false;
+				default -> true;
+			};
+			require(fits, "Every wait has a reason: %s does not wait for %s", trip, reason);
+		}
+	}
+
+	/** The views of a consumer are a moment old, so only records that stay count. */
+	private void requireCounted() {
+		long old = this.world.millis() - IDLE_MILLIS;
+		long counted = this.world.instances.stream()
+			.flatMap((instance) -> instance.queue.partitions().stream())
+			.mapToLong((view) -> view.backlog() + view.notDue())
+			.sum();
+		long unfinished = this.world.trips.stream()
+			.filter((trip) -> !trip.isFinished() && !trip.isMerged && trip.sent < old)
+			.count();
+		require(unfinished == 0 || counted > 0 || this.wasCounted, "Accounted for: no figure counts %d records",
+				unfinished);
+		this.wasCounted = counted > 0;
 	}
 
 	private void requireNoIdleSlot() {
@@ -196,7 +248,7 @@ final class Rules {
 			.filter((trip) -> !trip.isFinished() && (!trip.starts.isEmpty() || this.world.down.contains(trip.tenant)))
 			.forEach((trip) -> blocked.add(orderKey(trip)));
 		blocked.remove(null);
-				for (Trip trip : this.world.trips) {
+		for (Trip trip : this.world.trips) {
 			boolean couldRun = trip.starts.isEmpty() && due(trip) + IDLE_MILLIS < now && !this.world.isPaused(trip)
 					&& !blocked.contains(orderKey(trip)) && !isCircuitPaused(trip)
 					&& (this.world.settings.ordering() == Ordering.UNORDERED || !isCramped());

@@ -18,6 +18,9 @@ final class Setup {
 
 	int instances = 1;
 
+	/** Whether the side topic has one partition, as earlier versions created it. */
+	boolean hasNarrowSide;
+
 	Setup with(String key, Object value) {
 		this.keys.put(key, value.toString());
 		return this;

@@ -89,7 +89,7 @@ final class World implements TimeSource {
 		for (String source : this.sources) {
 			this.kafka.create(source, setup.partitions);
 			this.kafka.create(source + "-dlq", setup.partitions);
-			this.kafka.create(source + "-billing-retry", 1);
+			this.kafka.create(source + "-billing-retry", setup.hasNarrowSide ? 1 : setup.partitions);
 			this.kafka.create(source + "-billing-retry-scheduled", Schedule.PARTITIONS);
 		}
 		for (int count = 0; count < setup.instances; count++) {
@@ -205,6 +205,13 @@ final class World implements TimeSource {
 		follow(this.pauses.stream().filter((pause) -> !pause.target().equals(target)));
 	}
 
+	/** Acts on a record that is still in its source partition. */
+	void command(Command.Action action, Trip trip) {
+		Command command = new Command(action, trip.source() + "@" + trip.offset, now(), null, "operator", "test");
+		this.instances.forEach((instance) -> QueueControls.follow(instance.queue,
+				Stream.concat(this.pauses.stream(), Stream.of(command)).toList()));
+	}
+
 	private void follow(Stream<Command> commands) {
 		this.pauses = commands.toList();
 		this.instances.forEach((instance) -> QueueControls.follow(instance.queue, this.pauses));
@@ -214,8 +221,8 @@ final class World implements TimeSource {
 	boolean isPaused(Trip trip) {
 		return this.pauses.stream()
 			.map(Command::target)
-			.anyMatch(
-					(target) -> target.isEmpty() || target.equals(trip.lane) || target.equals(trip.source().toString()));
+			.anyMatch((target) -> target.isEmpty() || target.equals(trip.lane)
+					|| target.equals(trip.source().toString()));
 	}
 
 	/** Repairs the handler, and merges all dead letters through an instance. */
@@ -267,6 +274,7 @@ final class World implements TimeSource {
 	/** One step of all threads but those of the consumers. */
 	void work() {
 		this.clock.advance(Duration.ofMillis(this.step));
+		this.kafka.answer();
 		this.instances.forEach(Instance::work);
 	}
 

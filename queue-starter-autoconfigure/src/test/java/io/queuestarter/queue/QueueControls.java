@@ -2,7 +2,7 @@ package io.queuestarter.queue;
 
 import java.util.List;
 
-import io.queuestarter.settle.SideTopics;
+import io.queuestarter.waiting.SideTopics;
 
 /**
  * Does for a queue without a broker what its background checks do with one.

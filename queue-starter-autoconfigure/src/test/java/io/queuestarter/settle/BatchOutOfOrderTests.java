@@ -28,6 +28,9 @@ import io.queuestarter.test.ManualClock;
 import io.queuestarter.test.ManualTimer;
 import io.queuestarter.testkit.Records;
 import io.queuestarter.testkit.Trust;
+import io.queuestarter.waiting.Routes;
+import io.queuestarter.waiting.SideTopics;
+import io.queuestarter.waiting.WaitingRoom;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -66,15 +69,16 @@ class BatchOutOfOrderTests {
 				new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 1),
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"), (delivery, failure, destination) -> {
 					throw new OutOfMemoryError("test");
-				}, this.dispatcher, new Pace(this.dispatcher, false, 0), new Retries(this.timer, this.dispatcher),
-				overstays, new Outcomes(), this.clock, (error) -> this.dispatcher.stop());
+				}, this.dispatcher, new Pace(this.dispatcher, false, 0),
+				new WaitingRoom(this.timer, this.dispatcher, this.clock), overstays, new Outcomes(), this.clock,
+				(error) -> this.dispatcher.stop());
 		Duration timeout = Duration.ofSeconds(30);
 		this.runner = new BatchHandlerRunner(
 				new RecordDecoder(PartDecoder.single("key", new ByteArrayDeserializer()),
 						PartDecoder.single("value", new ByteArrayDeserializer())),
 				(records, acknowledgment, consumer) -> {
 					throw new QueueBatchException(Map.of(0, new QueueRejectException("bad")));
-				}, new MockConsumer<>("earliest"), new AttemptOpener(settler, this.clock, timeout, Trust.circuits()),
+				}, new MockConsumer<>("earliest"), new AttemptOpener(settler, this.clock, timeout, Trust.gate()),
 				Surroundings.NONE);
 		Delivery first = this.assignment.admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT, 0);
 		Delivery second = this.assignment.admit(Records.record(Records.partition(0), 1, 10), RecordContext.DEFAULT, 0);

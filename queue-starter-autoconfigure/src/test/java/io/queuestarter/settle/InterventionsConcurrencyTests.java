@@ -37,6 +37,9 @@ import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Records;
 import io.queuestarter.testkit.Seeds;
 import io.queuestarter.testkit.Trust;
+import io.queuestarter.waiting.Routes;
+import io.queuestarter.waiting.SideTopics;
+import io.queuestarter.waiting.WaitingRoom;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -79,7 +82,7 @@ class InterventionsConcurrencyTests {
 				new Backoff(Duration.ofMillis(1), 1, Duration.ofMillis(1), () -> 1),
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"),
 				(delivery, failure, destination) -> write(delivery), dispatcher, new Pace(dispatcher, false, 0),
-				new Retries(this.timer, dispatcher),
+				new WaitingRoom(this.timer, dispatcher, TimeSource.SYSTEM),
 				new Overstays(dispatcher, Duration.ofDays(1), 1, TimeSource.SYSTEM), new Outcomes(), TimeSource.SYSTEM,
 				(error) -> this.fault.set("fatal: " + error));
 		Assignment assignment = Records.assignment(dispatcher);

@@ -35,6 +35,9 @@ import io.queuestarter.test.ManualTimer;
 import io.queuestarter.testkit.Records;
 import io.queuestarter.testkit.Seeds;
 import io.queuestarter.testkit.Trust;
+import io.queuestarter.waiting.Routes;
+import io.queuestarter.waiting.SideTopics;
+import io.queuestarter.waiting.WaitingRoom;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -73,7 +76,7 @@ class SettlerConcurrencyTests {
 				new Backoff(Duration.ofDays(1), 1, Duration.ofDays(1), () -> 1),
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"),
 				(delivery, failure, destination) -> this.parked.incrementAndGet(), dispatcher,
-				new Pace(dispatcher, false, 0), new Retries(this.timer, dispatcher),
+				new Pace(dispatcher, false, 0), new WaitingRoom(this.timer, dispatcher, this.clock),
 				new Overstays(dispatcher, Duration.ofDays(1), 1, this.clock), this.outcomes, this.clock, (error) -> {
 				});
 		List<Consumer<Attempt>> answers = List.of(Attempt::ack, (attempt) -> attempt.reject("no"),

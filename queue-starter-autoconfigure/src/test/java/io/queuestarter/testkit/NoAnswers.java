@@ -7,7 +7,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import io.queuestarter.delivery.Answers;
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.Delivery;
-import io.queuestarter.outage.Circuit;
 
 /**
  * Notes every answer and draws no consequence.
@@ -50,11 +49,6 @@ public final class NoAnswers implements Answers {
 	@Override
 	public void rejected(Attempt attempt, String reason) {
 		this.received.add("rejected " + reason);
-	}
-
-	@Override
-	public void refused(Delivery delivery, Circuit circuit) {
-		this.received.add("refused");
 	}
 
 	@Override

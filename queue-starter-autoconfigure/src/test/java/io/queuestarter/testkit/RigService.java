@@ -107,7 +107,12 @@ public record RigService(CompanyRig rig, String name) {
 
 	/** An instance with default settings, and TLS by an SSL bundle. */
 	public QueueApp.Builder app() {
-		return QueueApp.ofDefaults(Charges.class)
+		return app(Charges.class);
+	}
+
+	/** The same with another handler. */
+	public QueueApp.Builder app(Class<?> handler) {
+		return QueueApp.ofDefaults(handler)
 			.with("topic", this.name)
 			.with("spring.kafka.bootstrap-servers", this.rig.bootstrap())
 			.with("spring.kafka.consumer.fetch-max-wait", "500ms")

@@ -2,6 +2,7 @@ package io.queuestarter.testkit;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 
+import io.queuestarter.handler.Gate;
 import io.queuestarter.outage.Circuit;
 import io.queuestarter.outage.Circuits;
 import io.queuestarter.outage.OutageSettings;
@@ -24,6 +25,12 @@ public final class Trust {
 	/** One circuit. */
 	public static Circuit circuit() {
 		return circuits().of(null);
+	}
+
+	/** A gate that lets every record pass. */
+	public static Gate gate() {
+		Circuit circuit = circuit();
+		return (delivery) -> circuit;
 	}
 
 }

@@ -192,12 +192,16 @@ async function overview() {
   ];
 }
 
-const RECORD = { IN_FLIGHT: 'is running', DECIDED: 'is running', BACKOFF: 'waits for its next attempt', QUEUED: 'waits for a slot',
-  DEAD_LETTERING: 'is being dead-lettered', DEAD_LETTER_HELD: 'cannot be dead-lettered yet' };
+/** What a record waits for, by the reason that the queue gives. */
+const WAITS = { SLOT: 'waits for a slot', KEY: 'waits for an earlier record', RATE: 'waits for the rate limit', RETRY: 'waits for its next attempt',
+  RETRY_AFTER: 'waits for its retry delay', OUTAGE: 'waits for the end of an outage', PAUSE: 'waits for the end of the pause',
+  SCHEDULE: 'waits for its scheduled time', ZONE: 'waits for its own zone', FETCH: 'is being fetched again', MOVE: 'is being moved',
+  DEAD_LETTER: 'is being dead-lettered', FOREIGN_LANE: 'waits for an instance that serves its lane', UNREADABLE: 'needs a later version' };
 
 /** What a record is doing, with the stack of its handler. */
-function describe(record, id, isPaused) {
-  const what = isPaused && record.state === 'QUEUED' ? 'waits for the end of the pause' : RECORD[record.state];
+function describe(record, id) {
+  const refused = record.waitsFor === 'MOVE' ? 'cannot be moved yet' : 'cannot be dead-lettered yet';
+  const what = record.state === 'DEAD_LETTER_HELD' ? refused : WAITS[record.waitsFor] ?? 'is running';
   const text = [`Offset ${record.offset} ${what}` + (record.running ? ' for ' + duration(record.running) : ''), record.attempt > 0 ? 'attempt ' + record.attempt : null,
     `read ${duration(record.age)} ago`, record.error, record.nextAttempt ? 'next attempt ' + time(record.nextAttempt) : null].filter(Boolean).join(', ');
   return record.stack.length === 0 ? text : [text, h('details', { id, open: document.getElementById(id)?.open ?? false },
@@ -208,7 +212,7 @@ function describe(record, id, isPaused) {
 /** Pauses of the queue or of one place in it. */
 const pausesOf = (pauses, ...places) => pauses.filter((each) => each.target === '' || places.includes(each.target));
 
-function own(id, partition, pauses) {
+function own(id, partition) {
   const name = `${partition.topic}-${partition.partition}`;
   const done = partition.ledger.acked;
   const open = partition.outstanding;
@@ -216,7 +220,7 @@ function own(id, partition, pauses) {
   return [h('a', { href: link('queue', id, name), id: 'partition-' + name }, name),
     bar(`${number(done)} finished, ${number(open)} unfinished, ${number(rest)} not read`, [['done', done], ['busy', open], ['rest', rest]]),
     number(unfinished(partition)), partition.committed < 0 ? '' : partition.committed,
-    partition.head ? describe(partition.head, 'stack-' + name, pausesOf(pauses, name, partition.head.lane).length > 0) : partition.delayedUntil ? 'Waits until ' + time(partition.delayedUntil) : ''];
+    partition.head ? describe(partition.head, 'stack-' + name) : partition.delayedUntil ? 'Waits until ' + time(partition.delayedUntil) : ''];
 }
 
 function other(partition) {
@@ -268,7 +272,7 @@ async function queue(id, name) {
     ]), '')],
     h('h2', {}, 'Partitions'),
     table('Partitions', ['Partition', 'Progress', '#Unfinished', '#Committed', 'Oldest record'],
-      [...detail.partitionList.map((each) => own(id, each, detail.pauses)), ...others(id, detail.partitionList).map(other)], 'This instance has no partition of this queue.'),
+      [...detail.partitionList.map((each) => own(id, each)), ...others(id, detail.partitionList).map(other)], 'This instance has no partition of this queue.'),
     h('p', { className: 'quiet' }, 'Above the committed offset:', key('done', 'finished'), key('busy', 'unfinished'), key('rest', 'not read yet')),
     h('details', { id: 'settings', open: document.getElementById('settings')?.open ?? false }, h('summary', {}, 'Settings'),
       table('Settings', ['Setting', 'Value', 'From'], Object.entries(detail.settings).sort().map(([name, origin]) => [name, origin.value, origin.source]), 'None'))
@@ -306,7 +310,7 @@ async function partition(id, name) {
       h('p', { className: 'quiet' }, key('done', 'finished'), key('busy', 'running'), key('failed', 'failed, runs again'), key('rest', 'waiting'))],
     h('h2', {}, 'Unfinished records'),
     table('Unfinished records', ['Record', 'Content', 'Control'], found.records.map(({ detail: record, key, payload }) => [
-      describe(record, 'stack-' + record.offset, pausesOf(detail.pauses, name, record.lane).length > 0),
+      describe(record, 'stack-' + record.offset),
       [key, payload].filter((part) => part !== null).join(': '), [
       control(record, 'retry', 'Retry', 'It is processed again at once. A running handler is interrupted.'), ' ',
       control(record, 'dead-letter', 'Dead-letter', 'It goes to the dead-letter topic, from where it can be merged.'), ' ',

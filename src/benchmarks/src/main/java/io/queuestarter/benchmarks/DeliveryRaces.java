@@ -227,11 +227,6 @@ public final class DeliveryRaces {
 		}
 
 		@Override
-		public void refused(Delivery delivery, Circuit circuit) {
-			// There is always a permit.
-		}
-
-		@Override
 		public void notStarted(Delivery queued, Throwable error) {
 			// Nothing throws.
 		}

@@ -16,6 +16,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.admission.Relief;
 import io.queuestarter.consumer.ConsumerGate;
 import io.queuestarter.consumer.ConsumerHost;
 import io.queuestarter.consumer.ConsumerSignal;
@@ -29,8 +30,9 @@ import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.log.LogLimit;
 import io.queuestarter.outage.Circuit;
-import io.queuestarter.settle.Relief;
-import io.queuestarter.settle.SideTopics;
+import io.queuestarter.waiting.Readers;
+import io.queuestarter.waiting.Shelf;
+import io.queuestarter.waiting.SideTopics;
 
 /**
  * The queue's stages without Spring: its side of the consumer, ledger, dispatcher and
@@ -84,9 +86,9 @@ final class EngineArm implements Arm {
 			ConsumerSignal signal = new ConsumerSignal();
 			this.stages = new Stages(scenario.inFlight(), QueueArm.buffer(scenario), workers, timer, this::handle,
 					signal::raise);
-			Relief relief = new Relief(List.of(), () -> false, () -> false, new LogLimit(System::nanoTime), 0);
-			this.consumer = new ConsumerGate(kafka, new QueueConsumer(this, kafka, TimeSource.SYSTEM, signal,
-					this.stages.intake(BYTES, signal::raise), relief, false))
+			Relief relief = new Relief(List.of(), false, Shelf.none(), new LogLimit(System::nanoTime), 0);
+			this.consumer = new ConsumerGate(kafka, new QueueConsumer(this, kafka, Readers.NONE, TimeSource.SYSTEM,
+					signal, this.stages.intake(BYTES, signal::raise), relief, false))
 				.proxy();
 		}
 

@@ -107,7 +107,7 @@ public class HandlerBenchmark {
 		RecordDecoder decoder = new RecordDecoder(PartDecoder.pooled("key", ByteArrayDeserializer::new),
 				PartDecoder.pooled("value", ByteArrayDeserializer::new));
 		AttemptOpener opener = new AttemptOpener(this.stages.settler(), TimeSource.SYSTEM, Stages.TIMEOUT,
-				this.stages.circuits());
+				this.stages.gate());
 		return new HandlerRunner(decoder, listener, new MockConsumer<>("earliest"), opener,
 				new Surroundings("orders", new IdentityRule("group", IdentityRule.RECORD), this.mdc, null));
 	}

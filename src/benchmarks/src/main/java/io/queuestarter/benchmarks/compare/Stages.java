@@ -7,6 +7,7 @@ import java.util.concurrent.ScheduledExecutorService;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 
+import io.queuestarter.admission.StartGate;
 import io.queuestarter.consumer.Intake;
 import io.queuestarter.consumer.IntakeCounts;
 import io.queuestarter.consumer.IntakeLimits;
@@ -24,10 +25,10 @@ import io.queuestarter.settle.ExceptionTypes;
 import io.queuestarter.settle.FailureRule;
 import io.queuestarter.settle.Outcomes;
 import io.queuestarter.settle.Overstays;
-import io.queuestarter.settle.Retries;
-import io.queuestarter.settle.Routes;
 import io.queuestarter.settle.Settler;
-import io.queuestarter.settle.SideTopics;
+import io.queuestarter.waiting.Routes;
+import io.queuestarter.waiting.SideTopics;
+import io.queuestarter.waiting.WaitingRoom;
 
 /**
  * The stages of a queue, wired as the queue wires them, but without dead letters.
@@ -48,6 +49,8 @@ final class Stages {
 
 	private final Settler settler;
 
+	private final StartGate gate;
+
 	Stages(int inFlight, int buffer, Executor workers, ScheduledExecutorService timer, TaskRunner<Delivery> runner,
 			Runnable roomListener) {
 		this.buffer = buffer;
@@ -55,10 +58,12 @@ final class Stages {
 		FailureRule rule = new FailureRule(Handlers.ATTEMPTS, Duration.ofHours(1),
 				new ExceptionTypes(List.of(), List.of()));
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), () -> 0.5);
+		WaitingRoom room = new WaitingRoom(timer, this.dispatcher, TimeSource.SYSTEM);
+		this.gate = new StartGate(this.dispatcher, this.circuits, room, null);
 		this.settler = new Settler("orders", rule, backoff, new Routes(SIDE_TOPICS, null),
 				(delivery, failure, destination) -> {
 					throw new IllegalStateException("There is no dead-letter topic");
-				}, this.dispatcher, new Pace(this.dispatcher, false, 0), new Retries(timer, this.dispatcher),
+				}, this.dispatcher, new Pace(this.dispatcher, false, 0), room,
 				new Overstays(this.dispatcher, Duration.ofSeconds(5), 1, TimeSource.SYSTEM), new Outcomes(),
 				TimeSource.SYSTEM, (error) -> {
 					throw new IllegalStateException(error);
@@ -73,6 +78,10 @@ final class Stages {
 
 	Circuits circuits() {
 		return this.circuits;
+	}
+
+	StartGate gate() {
+		return this.gate;
 	}
 
 	Dispatcher<Delivery> dispatcher() {

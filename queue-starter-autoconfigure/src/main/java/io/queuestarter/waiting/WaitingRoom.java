@@ -1,9 +1,10 @@
-package io.queuestarter.settle;
+package io.queuestarter.waiting;
 
 import java.time.Duration;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Future;
@@ -12,21 +13,25 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.dispatch.TaskQueue;
 import io.queuestarter.outage.Circuit;
 
 /**
- * Holds records until their next attempt: for a retry delay, or until a pause ends. A
- * waiting record uses neither a thread nor a slot. Retried records share the dispatcher
- * with the partitions as if they were one more partition. <em>Thread-safe.</em>
+ * Parks the records of one lane in memory, and wakes them. A parked record uses neither a
+ * thread nor a slot. Retried records share the dispatcher with the partitions as if they
+ * were one more partition. <em>Thread-safe.</em>
  */
-public final class Retries {
+public final class WaitingRoom {
 
 	private final ScheduledExecutorService timer;
 
@@ -34,19 +39,74 @@ public final class Retries {
 
 	private final AtomicInteger waiting = new AtomicInteger();
 
+	private final Timetable timetable;
+
 	/**
 	 * Records by paused dependency: failed records first, then those not yet attempted.
 	 */
 	private final Map<Circuit, Deque<Delivery>> paused = new ConcurrentHashMap<>();
 
+	/** Records that an operator's pause of their source partition has stopped. */
+	private final Map<TopicPartition, Deque<Delivery>> stopped = new ConcurrentHashMap<>();
+
+	/** Volatile; names of the partitions that operators have paused. */
+	private volatile Set<String> pausedPartitions = Set.of();
+
 	/**
-	 * Creates an empty store.
+	 * Creates an empty room.
 	 * @param timer shared timer of the application
-	 * @param dispatcher dispatcher that runs the retries
+	 * @param dispatcher dispatcher that runs the records
+	 * @param time clock
 	 */
-	public Retries(ScheduledExecutorService timer, Dispatcher<Delivery> dispatcher) {
+	public WaitingRoom(ScheduledExecutorService timer, Dispatcher<Delivery> dispatcher, TimeSource time) {
 		this.timer = timer;
 		this.due = dispatcher.openForRetries();
+		this.timetable = new Timetable(timer, time, this::dispatch);
+	}
+
+	/**
+	 * Parks a queued record until a time of day. If that is over, it waits a moment for
+	 * other late records.
+	 * @param delivery the record, on its consumer's thread
+	 * @param reason what it waits for
+	 * @param dueMillis the time
+	 */
+	public void parkUntil(Delivery delivery, WaitReason reason, long dueMillis) {
+		this.timetable.add(delivery, reason, dueMillis);
+	}
+
+	/** Wakes the records whose time has come, so that no later one passes them. */
+	public void wakeDue() {
+		this.timetable.wakeDue();
+	}
+
+	/**
+	 * Sets the partitions that operators have paused.
+	 * @param names their names, such as {@code trips-0}
+	 */
+	public void pause(Set<String> names) {
+		this.pausedPartitions = names;
+	}
+
+	/**
+	 * Whether an operator has paused a partition.
+	 * @param partition the partition
+	 * @return {@code true} if none of its records may start, wherever it waits
+	 */
+	public boolean isPaused(TopicPartition partition) {
+		Set<String> names = this.pausedPartitions;
+		return !names.isEmpty() && names.contains(partition.toString());
+	}
+
+	/**
+	 * Parks a queued record while a partition is paused.
+	 * @param delivery the record
+	 * @param partition the partition
+	 */
+	public void parkWhilePaused(Delivery delivery, TopicPartition partition) {
+		if (delivery.park(DeliveryState.QUEUED, WaitReason.PAUSE, Delivery.NOT_KNOWN)) {
+			this.stopped.computeIfAbsent(partition, (key) -> new ConcurrentLinkedDeque<>()).add(delivery);
+		}
 	}
 
 	/**
@@ -76,8 +136,7 @@ public final class Retries {
 	 * @param delivery record in state {@code BACKOFF}
 	 * @param circuit dependency of the record
 	 */
-	void hold(Delivery delivery, Circuit circuit) {
-		delivery.waitsUntil(Delivery.NOT_KNOWN);
+	public void hold(Delivery delivery, Circuit circuit) {
 		Deque<Delivery> others = this.paused.computeIfAbsent(circuit, (key) -> new ConcurrentLinkedDeque<>());
 		if (delivery.hasFailed()) {
 			others.addFirst(delivery);
@@ -91,7 +150,14 @@ public final class Retries {
 	 * Dispatches one record per pause as a trial, and all records whose pause has ended.
 	 * Must not be called concurrently.
 	 */
-	void look() {
+	public void look() {
+		this.timetable.wakeDue();
+		this.stopped.forEach((partition, records) -> {
+			records.removeIf((delivery) -> delivery.state() != DeliveryState.BACKOFF);
+			while (!isPaused(partition) && !records.isEmpty()) {
+				dispatch(records.remove());
+			}
+		});
 		this.paused.forEach((circuit, records) -> {
 			records.removeIf((delivery) -> delivery.state() != DeliveryState.BACKOFF);
 			boolean ends = !circuit.isPaused();
@@ -114,14 +180,14 @@ public final class Retries {
 		if (delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED)) {
 			((own != null && (isFirst || isPaused)) ? own : this.due).giveBack(delivery);
 		}
-		return !isPaused;
+		return !isPaused && !isPaused(delivery.source());
 	}
 
 	/**
-	 * Records that wait for the end of a pause.
+	 * Records that wait for the end of an outage.
 	 * @return a snapshot
 	 */
-	List<Delivery> paused() {
+	public List<Delivery> paused() {
 		return this.paused.entrySet()
 			.stream()
 			.filter((pause) -> pause.getKey().isPaused())
@@ -130,11 +196,14 @@ public final class Retries {
 	}
 
 	/**
-	 * Number of records waiting for their next attempt.
+	 * Number of parked records, without those that wait for their scheduled time.
 	 * @return the number
 	 */
 	public int waiting() {
-		return this.waiting.get() + this.paused.values().stream().mapToInt(Deque::size).sum();
+		return this.waiting.get() + this.timetable.unscheduled()
+				+ Stream.concat(this.paused.values().stream(), this.stopped.values().stream())
+					.mapToInt(Deque::size)
+					.sum();
 	}
 
 	/** One retry delay. Ends once, by the timer or by a cancellation. */
@@ -149,12 +218,12 @@ public final class Retries {
 
 		Wait(Delivery delivery) {
 			this.delivery = delivery;
-			Retries.this.waiting.incrementAndGet();
+			WaitingRoom.this.waiting.incrementAndGet();
 		}
 
 		private void end() {
 			if (!this.over.getAndSet(true)) {
-				Retries.this.waiting.decrementAndGet();
+				WaitingRoom.this.waiting.decrementAndGet();
 			}
 		}
 

@@ -1,4 +1,4 @@
-package io.queuestarter.queue;
+package io.queuestarter.admission;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -6,7 +6,6 @@ import java.util.concurrent.ConcurrentHashMap;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
-import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.Delivery;
 
@@ -14,7 +13,7 @@ import io.queuestarter.delivery.Delivery;
  * Counts unfinished records by tenant, so that no tenant takes all slots.
  * <em>Thread-safe.</em>
  */
-final class Tenants {
+public final class Tenants {
 
 	private final String header;
 
@@ -28,7 +27,7 @@ final class Tenants {
 	 * @param header header that names the tenant
 	 * @param slots number of slots that the tenants share
 	 */
-	Tenants(String header, int slots) {
+	public Tenants(String header, int slots) {
 		this.header = header;
 		// With some to spare, a single tenant can use all slots.
 		this.most = slots + (slots + 3) / 4;
@@ -36,7 +35,7 @@ final class Tenants {
 
 	/** Counts a record until it is finished. Returns false if its tenant has too many. */
 	boolean admit(Delivery delivery) {
-		String tenant = tenantOf(delivery.record());
+		String tenant = delivery.tenant();
 		if (this.unfinished.merge(tenant, 1, Integer::sum) > this.most) {
 			leave(tenant);
 			return false;
@@ -49,9 +48,13 @@ final class Tenants {
 		this.unfinished.computeIfPresent(tenant, (key, count) -> (count > 1) ? count - 1 : null);
 	}
 
-	private String tenantOf(@Nullable ConsumerRecord<?, ?> record) {
+	/** Reads the tenant of a record that was just polled. */
+	void label(Delivery delivery) {
+		ConsumerRecord<?, ?> record = delivery.record();
 		Header found = (record != null) ? record.headers().lastHeader(this.header) : null;
-		return (found != null && found.value() != null) ? new String(found.value(), StandardCharsets.UTF_8) : "";
+		if (found != null && found.value() != null) {
+			delivery.tenant(new String(found.value(), StandardCharsets.UTF_8));
+		}
 	}
 
 }

@@ -1,4 +1,4 @@
-package io.queuestarter.consumer;
+package io.queuestarter.context;
 
 /**
  * What happens to records whose lane this instance does not serve.

@@ -1,4 +1,4 @@
-package io.queuestarter.consumer;
+package io.queuestarter.context;
 
 import java.time.Duration;
 
@@ -19,7 +19,11 @@ public record ZoneRule(@Nullable String own, Mode mode, Duration failOverAfter) 
 	 */
 	public static final ZoneRule NONE = new ZoneRule(null, Mode.PREFER, Duration.ZERO);
 
-	boolean applies() {
+	/**
+	 * Whether records of other zones are told apart.
+	 * @return {@code false} if this instance has no zone
+	 */
+	public boolean applies() {
 		return this.own != null;
 	}
 

@@ -1,4 +1,4 @@
-package io.queuestarter.settle;
+package io.queuestarter.waiting;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,6 +15,7 @@ import io.queuestarter.context.RecordContext;
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.outage.Circuit;
 import io.queuestarter.outage.Circuits;
@@ -26,7 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * What happens to a record at the very moment it begins to wait.
  */
-class RetriesTests {
+class WaitingRoomTests {
 
 	private final List<Runnable> tasks = new ArrayList<>();
 
@@ -47,15 +48,15 @@ class RetriesTests {
 		@Override
 		public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
 			ScheduledFuture<?> future = super.schedule(task, delay, unit);
-			RetriesTests.this.tasks.add(task);
-			RetriesTests.this.scheduled.add(future);
-			RetriesTests.this.meanwhile.run();
+			WaitingRoomTests.this.tasks.add(task);
+			WaitingRoomTests.this.scheduled.add(future);
+			WaitingRoomTests.this.meanwhile.run();
 			return future;
 		}
 
 	};
 
-	private final Retries retries = new Retries(this.timer, this.dispatcher);
+	private final WaitingRoom room = new WaitingRoom(this.timer, this.dispatcher, TimeSource.SYSTEM);
 
 	@AfterEach
 	void endTimer() {
@@ -67,7 +68,7 @@ class RetriesTests {
 		this.delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
 		this.meanwhile = this.delivery::letGo;
 
-		this.retries.schedule(this.delivery, Duration.ofDays(1));
+		this.room.schedule(this.delivery, Duration.ofDays(1));
 
 		assertNothingWaits();
 	}
@@ -80,7 +81,7 @@ class RetriesTests {
 			this.delivery.cancelBackoff();
 		};
 
-		this.retries.schedule(this.delivery, Duration.ofDays(1));
+		this.room.schedule(this.delivery, Duration.ofDays(1));
 
 		assertNothingWaits();
 	}
@@ -90,7 +91,7 @@ class RetriesTests {
 		this.delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING);
 		this.delivery.cancelBackoff();
 
-		this.retries.schedule(this.delivery, Duration.ofDays(1));
+		this.room.schedule(this.delivery, Duration.ofDays(1));
 
 		assertNothingWaits();
 	}
@@ -107,15 +108,15 @@ class RetriesTests {
 			};
 			this.tasks.get(0).run();
 			this.delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
-			this.retries.schedule(this.delivery, Duration.ofDays(1));
+			this.room.schedule(this.delivery, Duration.ofDays(1));
 		};
-		this.retries.schedule(this.delivery, Duration.ofDays(1));
+		this.room.schedule(this.delivery, Duration.ofDays(1));
 
 		this.delivery.letGo();
 
 		assertThat(this.scheduled).hasSize(2);
 		assertThat(this.scheduled.get(1).isCancelled()).isTrue();
-		assertThat(this.retries.waiting()).isZero();
+		assertThat(this.room.waiting()).isZero();
 	}
 
 	@Test
@@ -130,19 +131,19 @@ class RetriesTests {
 			hold(paused.admit(Records.record(Records.partition(1), offset, 10), RecordContext.DEFAULT, 0), circuit);
 		}
 
-		this.retries.look();
+		this.room.look();
 
 		assertThat(this.delivery.state()).isEqualTo(DeliveryState.QUEUED);
 	}
 
 	private void hold(Delivery held, Circuit circuit) {
 		held.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
-		this.retries.hold(held, circuit);
+		this.room.hold(held, circuit);
 	}
 
 	private void assertNothingWaits() {
 		assertThat(this.scheduled).hasSize(1).allMatch(ScheduledFuture::isCancelled);
-		assertThat(this.retries.waiting()).isZero();
+		assertThat(this.room.waiting()).isZero();
 	}
 
 }

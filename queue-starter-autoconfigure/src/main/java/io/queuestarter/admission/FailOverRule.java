@@ -1,0 +1,38 @@
+package io.queuestarter.admission;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.context.ZoneRule;
+import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.Origin;
+import io.queuestarter.delivery.Schedule;
+import io.queuestarter.delivery.Stage;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.delivery.WaitReason;
+
+/**
+ * Gives the instances of a record's own zone some time to process it. That time counts
+ * from the record's timestamp in its source topic. A schedule that ends later takes its
+ * place.
+ *
+ * @param zone what happens to records of other zones
+ * @param time clock
+ */
+record FailOverRule(ZoneRule zone, TimeSource time) implements Rule {
+
+	@Override
+	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+		Stage stage = delivery.assignment().stage();
+		if (!delivery.context().remote() || this.zone.mode() != ZoneRule.Mode.STRICT || stage.isMerged()
+				|| stage.keepsTime()) {
+			return null;
+		}
+		long now = this.time.now().toEpochMilli();
+		long sent = (stage.isOwn() ? Origin.restore(record) : record).timestamp();
+		long due = Math.min(sent, now) + this.zone.failOverAfter().toMillis();
+		boolean isLast = due > now && due >= Schedule.dueMillis(record, this.time);
+		return isLast ? new Verdict.WaitUntil(WaitReason.ZONE, due) : null;
+	}
+
+}

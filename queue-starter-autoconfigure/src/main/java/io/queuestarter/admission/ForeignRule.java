@@ -1,0 +1,56 @@
+package io.queuestarter.admission;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.context.Foreign;
+import io.queuestarter.context.RecordContext;
+import io.queuestarter.deadletter.DeadLetterReason;
+import io.queuestarter.deadletter.Destination;
+import io.queuestarter.deadletter.Failure;
+import io.queuestarter.delivery.CopyFormat;
+import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.waiting.Routes;
+
+/**
+ * Keeps records from the handlers of lanes to which they do not belong. A record that a
+ * later version has written belongs to none.
+ *
+ * @param foreign what happens to records of lanes that are not served
+ * @param forwardTopic name of the topic for {@link Foreign#FORWARD}, or {@code null}
+ * @param routes their dead-letter topic
+ */
+record ForeignRule(Foreign foreign, @Nullable String forwardTopic, Routes routes) implements Rule {
+
+	@Override
+	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+		RecordContext context = delivery.context();
+		if (context.isServed()) {
+			return null;
+		}
+		if (delivery.assignment().stage().isWaiting() && !CopyFormat.isReadable(record)) {
+			return new Verdict.Keep(WaitReason.UNREADABLE);
+		}
+		return switch (this.foreign) {
+			case SKIP -> new Verdict.Skip();
+			case HOLD -> new Verdict.Keep(WaitReason.FOREIGN_LANE);
+			case DEAD_LETTER, FORWARD -> move(delivery, context.lane());
+		};
+	}
+
+	private Verdict move(Delivery delivery, String lane) {
+		Destination destination = (this.foreign == Foreign.FORWARD && this.forwardTopic != null)
+				? new Destination(Destination.Kind.FORWARD,
+						this.forwardTopic.replace("{topic}", delivery.source().topic()).replace("{lane}", lane))
+				: this.routes.deadLetter(delivery);
+		return (destination != null)
+				? new Verdict.Move(destination,
+						new Failure(DeadLetterReason.FOREIGN_LANE, 0,
+								new QueueException("Lane '" + lane + "' is not served here", null)),
+						Delivery.NOT_KNOWN)
+				: new Verdict.Keep(WaitReason.FOREIGN_LANE);
+	}
+
+}

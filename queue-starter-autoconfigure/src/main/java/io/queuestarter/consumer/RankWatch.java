@@ -1,0 +1,75 @@
+package io.queuestarter.consumer;
+
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.delivery.Assignment;
+import io.queuestarter.delivery.Stage;
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * Finds the highest priority whose records are still to be read. <em>Consumer thread
+ * only.</em>
+ */
+final class RankWatch {
+
+	/** For this long after an assignment, an unknown lag counts as a backlog. */
+	private static final long UNKNOWN_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+	private final Consumer<?, ?> consumer;
+
+	private final Intake intake;
+
+	private final TimeSource time;
+
+	private long assignedNanos;
+
+	RankWatch(Consumer<?, ?> consumer, Intake intake, TimeSource time) {
+		this.consumer = consumer;
+		this.intake = intake;
+		this.time = time;
+	}
+
+	void assigned() {
+		this.assignedNanos = this.time.nanoTime();
+	}
+
+	/**
+	 * The rank that lower ones wait for.
+	 * @param paused partitions that the container has paused
+	 */
+	int floor(Set<TopicPartition> paused) {
+		int floor = Integer.MIN_VALUE;
+		for (OwnedPartition partition : this.intake.partitions()) {
+			Stage stage = partition.assignment().stage();
+			if (stage.rank() > floor && !stage.isOwn() && !paused.contains(partition.id()) && !isBlocked(partition)
+					&& (partition.hasPending() || hasMore(partition.id()))) {
+				floor = stage.rank();
+			}
+		}
+		return floor;
+	}
+
+	/** Whether its further records could not run, even if slots were free. */
+	private boolean isBlocked(OwnedPartition partition) {
+		Assignment assignment = partition.assignment();
+		return assignment.queues().isPaused() || assignment.isFull() || partition.isOverBytes()
+				|| partition.nanosUntilDue(this.time) > 0;
+	}
+
+	private boolean hasMore(TopicPartition partition) {
+		try {
+			long unknown = (this.time.nanoTime() - this.assignedNanos < UNKNOWN_NANOS) ? 1 : 0;
+			return this.consumer.currentLag(partition).orElse(unknown) > 0;
+		}
+		catch (IllegalStateException ex) {
+			// Kafka's client may have removed the partition; the rebalance callback
+			// follows.
+			return false;
+		}
+	}
+
+}

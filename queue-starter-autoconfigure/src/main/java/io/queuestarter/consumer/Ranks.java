@@ -1,0 +1,65 @@
+package io.queuestarter.consumer;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+
+import io.queuestarter.delivery.Assignment;
+import io.queuestarter.delivery.Stage;
+
+/**
+ * Lets the records of a priority into the buffer once all higher ones have caught up.
+ * Lower priorities together use at most half of it, so the highest always has room.
+ * <em>Consumer thread only.</em>
+ */
+final class Ranks {
+
+	private final int buffer;
+
+	/** Records that may still be buffered, by the ranks below 0 that have any. */
+	private final Map<Integer, Integer> rooms = new HashMap<>();
+
+	/** Lower ranks must wait. */
+	private int floor = Integer.MIN_VALUE;
+
+	Ranks(int buffer) {
+		this.buffer = buffer;
+	}
+
+	/** Sets the highest rank that has records to fetch. */
+	void floor(int rank) {
+		this.floor = rank;
+	}
+
+	/** Counts the records that partitions have buffered. */
+	void count(Collection<OwnedPartition> busy) {
+		this.rooms.clear();
+		for (OwnedPartition partition : busy) {
+			Assignment assignment = partition.assignment();
+			if (isLow(partition)) {
+				this.rooms.merge(assignment.stage().rank(),
+						assignment.queues().isPaused() ? 0 : -assignment.queues().waiting(), Integer::sum);
+			}
+		}
+		int each = Math.max(1, this.buffer / 2 / Math.max(2, this.rooms.size()));
+		this.rooms.replaceAll((rank, room) -> (rank < this.floor) ? 0 : each + room);
+	}
+
+	/** Moved records have a buffer of their own, and only the dispatcher ranks them. */
+	static boolean isLow(OwnedPartition partition) {
+		Stage stage = partition.assignment().stage();
+		return stage.rank() < 0 && !stage.isOwn();
+	}
+
+	/** Number of records that a partition may still buffer. */
+	int room(OwnedPartition partition) {
+		return isLow(partition) ? this.rooms.getOrDefault(partition.assignment().stage().rank(), 0) : Integer.MAX_VALUE;
+	}
+
+	void buffered(OwnedPartition partition, int records) {
+		if (isLow(partition)) {
+			this.rooms.merge(partition.assignment().stage().rank(), -records, Integer::sum);
+		}
+	}
+
+}

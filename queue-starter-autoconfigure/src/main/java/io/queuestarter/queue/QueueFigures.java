@@ -1,0 +1,205 @@
+package io.queuestarter.queue;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.consumer.IntakeCounts;
+import io.queuestarter.consumer.OpenRecords;
+import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.deadletter.DeadLetterPublisher;
+import io.queuestarter.delivery.ByteBudget;
+import io.queuestarter.dispatch.LimitReason;
+import io.queuestarter.outage.CircuitState;
+import io.queuestarter.settle.Outcomes;
+
+/**
+ * What operators can read of a queue: sums over its lanes and consumers. Reading changes
+ * nothing. <em>Thread-safe.</em>
+ */
+public abstract class QueueFigures {
+
+	abstract QueueLanes lanes();
+
+	abstract Consumers consumers();
+
+	/**
+	 * Partitions assigned to this instance.
+	 * @return a snapshot
+	 */
+	public List<PartitionView> partitions() {
+		return consumers().partitions();
+	}
+
+	/**
+	 * Polled and unsettled records of this instance.
+	 * @return one element per partition
+	 */
+	public List<OpenRecords> records() {
+		return consumers().records();
+	}
+
+	/**
+	 * Partitions of the consumer that has the most.
+	 * @return the number
+	 */
+	public int partitionsPerConsumer() {
+		return consumers().partitionsPerConsumer();
+	}
+
+	/**
+	 * Time of the last successful poll.
+	 * @return the time, or {@code null} before the first poll
+	 */
+	public @Nullable Instant lastPoll() {
+		return consumers().lastPoll();
+	}
+
+	/**
+	 * Error of the last poll.
+	 * @return the error, or {@code null} if the poll succeeded
+	 */
+	public @Nullable String pollProblem() {
+		return consumers().pollProblem();
+	}
+
+	/**
+	 * Error of the last commit.
+	 * @return the error, or {@code null} if the commit succeeded
+	 */
+	public @Nullable String commitProblem() {
+		return consumers().commitProblem();
+	}
+
+	/**
+	 * Age of the oldest record that holds a watermark.
+	 * @return the age, or zero if there is none
+	 */
+	public Duration headAge() {
+		return consumers().headAge();
+	}
+
+	/**
+	 * Whether topic priorities are suspended, because records of a lower one have waited
+	 * too long.
+	 * @return {@code false} also without priorities
+	 */
+	public boolean isPrioritySuspended() {
+		return consumers().turns().isSuspended();
+	}
+
+	/**
+	 * Whether the queue is paused because record after record failed.
+	 * @return {@code true} during such a pause
+	 */
+	public boolean isPaused() {
+		return lanes().isPaused();
+	}
+
+	/**
+	 * Bytes of unsettled records, over all partitions.
+	 * @return the budget
+	 */
+	public ByteBudget bytes() {
+		return lanes().bytes();
+	}
+
+	/**
+	 * Maximum number of records in flight, over all lanes.
+	 * @return the number
+	 */
+	public int limit() {
+		return lanes().sum((engine) -> engine.dispatcher().limit());
+	}
+
+	/**
+	 * Maximum number of records in flight, over all lanes, if no service is busy.
+	 * @return the configured number
+	 */
+	public int mostInFlight() {
+		return lanes().sum((engine) -> engine.settings().workers().maxInFlight());
+	}
+
+	/**
+	 * Why no more records may be in flight.
+	 * @return the reason for the current limit; with several lanes, the most serious one
+	 */
+	public LimitReason limitReason() {
+		return lanes().limitReason();
+	}
+
+	/**
+	 * Records in flight.
+	 * @return the number
+	 */
+	public int inFlight() {
+		return lanes().sum((engine) -> engine.dispatcher().inFlight());
+	}
+
+	/**
+	 * Buffered records, which wait for a thread.
+	 * @return the number
+	 */
+	public int buffered() {
+		return lanes().sum((engine) -> engine.dispatcher().waiting());
+	}
+
+	/**
+	 * Records that wait for an earlier record of their key or partition.
+	 * @return the number; 0 if the queue is unordered
+	 */
+	public int waitingForTurn() {
+		return lanes().sum((engine) -> engine.dispatcher().waitingForTurn());
+	}
+
+	/**
+	 * Records waiting for retry or for the end of a pause.
+	 * @return the number
+	 */
+	public int retryWaiting() {
+		return lanes().sum((engine) -> engine.room().waiting());
+	}
+
+	/**
+	 * Counters of polled records.
+	 * @return the counters
+	 */
+	public IntakeCounts intakeCounts() {
+		return lanes().intakeCounts();
+	}
+
+	/**
+	 * Circuit breakers of the queue.
+	 * @return one state per circuit breaker
+	 */
+	public List<CircuitState> circuitStates() {
+		return lanes().circuitStates();
+	}
+
+	/**
+	 * Stuck handlers whose slots were released.
+	 * @return the number
+	 */
+	public int leaked() {
+		return lanes().sum((engine) -> engine.overstays().leaked());
+	}
+
+	/**
+	 * Outcomes of the attempts so far.
+	 * @return the counters
+	 */
+	public Outcomes outcomes() {
+		return lanes().outcomes();
+	}
+
+	/**
+	 * Writes records to dead-letter, side and forward topics.
+	 * @return the publisher with its counters
+	 */
+	public DeadLetterPublisher deadLetters() {
+		return lanes().deadLetters();
+	}
+
+}
