@@ -114,7 +114,7 @@ final class Handover {
 			partitions.forEach((partition) -> partition.ledger().forEachOutstanding(Delivery::letGo));
 		}
 		partitions.forEach((partition) -> partition.ledger().advance());
-		this.topics.confirm(Commits.changes(partitions).keySet());
+		this.topics.confirm(partitions, Commits.changes(partitions).keySet());
 		this.topics.stamp(partitions);
 		Map<OwnedPartition, OffsetAndMetadata> changes = Commits.changes(partitions);
 		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));

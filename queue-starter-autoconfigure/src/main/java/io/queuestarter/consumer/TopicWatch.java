@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -149,9 +150,15 @@ final class TopicWatch {
 		return !this.topics.isMissing(partition.id().topic()) && lifeOf(partition.id()) == partition.life();
 	}
 
-	/** Requests the topic ids and waits for them, before the final commit. */
-	void confirm(Collection<OwnedPartition> partitions) {
-		this.topics.await(topicsOf(partitions), LIMIT);
+	/**
+	 * Requests topic ids and waits for them, before the final commit. An unchanged
+	 * partition needs one if it has none yet: the next owner would distrust its last
+	 * stamp.
+	 */
+	void confirm(Collection<OwnedPartition> partitions, Collection<OwnedPartition> changed) {
+		Set<String> names = new HashSet<>(topicsOf(changed));
+		topicsOf(partitions).stream().filter((name) -> this.topics.identity(name).isEmpty()).forEach(names::add);
+		this.topics.await(names, LIMIT);
 	}
 
 	private static Set<String> topicsOf(Collection<OwnedPartition> partitions) {
