@@ -116,8 +116,9 @@ public final class Relief {
 
 	private void look(Assignment assignment, long nowNanos) {
 		boolean isFull = assignment.isNearlyFull();
-		boolean moves = isFull || assignment.isNearlySpent();
 		boolean shelves = this.shelving.helps(assignment);
+		// A dropped record cannot move, so those that can go first.
+		boolean moves = isFull || assignment.isNearlySpent() || (shelves && !this.isOrdered);
 		if ((!moves && !shelves) || assignment.queues().isPaused()) {
 			return;
 		}

@@ -478,6 +478,20 @@ class FeaturePairTests {
 		assertThat(world.instances.get(0).handler.calls).isLessThan(hasBatches ? 200 : 2_000);
 	}
 
+	@Test
+	void longRetryDelaysDoNotHoldTheWindowOfASidePartition() {
+		World world = new Setup().with("dispatch.tenant-header", "tenant").start();
+		world.run(10_000);
+
+		List<Trip> trips = world.send(60_000, (trip, number) -> {
+			trip.retryAfter = (number % 25 == 0) ? 30 * MINUTE : 0;
+			trip.millis = 1;
+		});
+		world.runUntil(2 * MINUTE, () -> world.started.size() >= trips.size());
+
+		assertThat(trips).allMatch((trip) -> trip.starts.size() == 1);
+	}
+
 	private static Setup tenants() {
 		return new Setup().with("dispatch.tenant-header", "tenant").with("dispatch.max-in-flight", 10);
 	}

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.consumer.IntakeLimits;
@@ -48,6 +49,8 @@ final class Rules {
 
 	private long regrouped;
 
+	private long crashed = -1;
+
 	private long disturbed;
 
 	private boolean wasCounted = true;
@@ -61,6 +64,10 @@ final class Rules {
 	void regrouped() {
 		this.regrouped = this.world.millis();
 		disturbed(0);
+	}
+
+	void crashed() {
+		this.crashed = this.world.millis();
 	}
 
 	/** Records may be late from now on, for some time. */
@@ -113,12 +120,16 @@ final class Rules {
 				&& run.attempt().id().equals(trip.id), "Origin: %s has lost its place, lane or id", trip);
 	}
 
-	/** A retry delay that was only in memory ends with the instance's assignment. */
+	/**
+	 * A retry delay that was only in memory ends with the instance's assignment. After a
+	 * crash, a moved record may have a second copy, which knows no delay of the first.
+	 */
 	private void requireDue(Trip trip) {
 		long now = this.world.millis();
 		require(now >= due(trip), "Never early: %s starts", trip);
 		require(trip.failed == Trip.NEVER || trip.failed <= this.regrouped + RECOVERY_MILLIS
-				|| now >= trip.failed + trip.retryAfter, "Never early: %s is retried", trip);
+				|| trip.sent <= this.crashed || now >= trip.failed + trip.retryAfter, "Never early: %s is retried",
+				trip);
 		trip.failed = Trip.NEVER;
 	}
 
@@ -251,13 +262,24 @@ final class Rules {
 		for (Trip trip : this.world.trips) {
 			boolean couldRun = trip.starts.isEmpty() && due(trip) + IDLE_MILLIS < now && !this.world.isPaused(trip)
 					&& !blocked.contains(orderKey(trip)) && !isCircuitPaused(trip)
-					&& (this.world.settings.ordering() == Ordering.UNORDERED || !isCramped());
+					&& (this.world.settings.ordering() == Ordering.UNORDERED || !isCramped()) && !isBehindDropped(trip);
 			if (couldRun) {
 				Instance owner = owner(trip);
 				require(this.busy.getOrDefault(List.of(owner, trip.lane), 0L) + IDLE_MILLIS > now,
 						"No idle slot: %s waits", trip);
 			}
 		}
+	}
+
+	/**
+	 * A dropped record cannot move, so it may keep the window of a side partition full.
+	 */
+	private boolean isBehindDropped(Trip trip) {
+		TopicPartition side = new TopicPartition(trip.topic + "-billing-retry", trip.partition);
+		return owner(trip).queue.partitions()
+			.stream()
+			.anyMatch((view) -> view.partition().equals(side) && view.fill() >= 1 && view.head() != null
+					&& view.head().record().value() == null);
 	}
 
 	private Instance owner(Trip trip) {

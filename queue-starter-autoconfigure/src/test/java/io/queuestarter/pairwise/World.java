@@ -186,6 +186,7 @@ final class World implements TimeSource {
 
 	void crash(Instance instance) {
 		remove(instance);
+		this.rules.crashed();
 		later(SESSION_MILLIS, () -> this.kafka.remove(instance.member));
 	}
 
