@@ -149,7 +149,7 @@ class ScheduleTests {
 		String topic = Broker.newTopic("scheduled", 1);
 		try (QueueApp first = app(topic).start(); QueueApp second = app(topic).with("group", topic + "-b").start()) {
 			Broker.send(QueueSchedule.at(Instant.now().plus(AHEAD), record(topic, "later")));
-			String waiting = topic + "-reminders-retry-scheduled";
+			String waiting = topic + "-reminders-retry";
 			for (String group : List.of(topic, topic + "-b")) {
 				QueueApp.eventually().until(() -> Broker.committedOffset(group, waiting, 0) == 2);
 			}
