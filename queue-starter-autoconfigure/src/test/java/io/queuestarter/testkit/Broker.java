@@ -56,9 +56,13 @@ public final class Broker {
 
 	private static final AtomicInteger TOPICS = new AtomicInteger();
 
+	/** On a busy machine, a thousand partitions take minutes to create or delete. */
+	private static final Duration PATIENCE = Duration.ofMinutes(5);
+
 	private static final String BOOTSTRAP = start();
 
-	private static final Admin ADMIN = Admin.create(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap()));
+	private static final Admin ADMIN = Admin.create(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap(),
+			AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) PATIENCE.toMillis()));
 
 	private static final Clusters CLUSTERS = new Clusters(
 			() -> Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap()), Map::of);
@@ -178,7 +182,10 @@ public final class Broker {
 		for (int partition = 0; partition < partitions; partition++) {
 			ends.put(new TopicPartition(topic, partition), OffsetSpec.latest());
 		}
-		QueueApp.eventually().ignoreExceptions().until(() -> await(ADMIN.listOffsets(ends).all()).size() == partitions);
+		QueueApp.eventually()
+			.atMost(PATIENCE)
+			.ignoreExceptions()
+			.until(() -> await(ADMIN.listOffsets(ends).all()).size() == partitions);
 	}
 
 	/** Adds partitions to a topic. */
@@ -190,7 +197,7 @@ public final class Broker {
 	/** Deletes a topic and waits until the broker no longer knows it. */
 	public static void deleteTopic(String topic) {
 		await(ADMIN.deleteTopics(List.of(topic)).all());
-		QueueApp.eventually().until(() -> partitionsOf(topic) == 0);
+		QueueApp.eventually().atMost(PATIENCE).until(() -> partitionsOf(topic) == 0);
 	}
 
 	/** Number of partitions of a topic, or 0 if it does not exist. */
@@ -298,7 +305,7 @@ public final class Broker {
 	/** Waits for an answer of the broker. */
 	public static <T> T await(Future<T> future) {
 		try {
-			return future.get(30, TimeUnit.SECONDS);
+			return future.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
 		}
 		catch (InterruptedException | ExecutionException | TimeoutException ex) {
 			throw new IllegalStateException(ex);

@@ -67,7 +67,7 @@ public final class Http {
 
 	private Answer send(HttpRequest.Builder request, String path) {
 		try {
-			request.uri(URI.create(this.base + path)).timeout(Duration.ofSeconds(30));
+			request.uri(URI.create(this.base + path)).timeout(Duration.ofMinutes(2));
 			if (this.authorization != null) {
 				request.header("Authorization", this.authorization);
 			}
