@@ -1,15 +1,12 @@
 package io.queuestarter.push;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,6 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.RigService;
 
 /**
  * A server in another language, whose code is in {@code src/test/receivers}. It prints a
@@ -29,7 +27,11 @@ final class Receiver implements AutoCloseable {
 
 	private static final Path SOURCES = Path.of("src", "test", "receivers");
 
-	private final List<String> lines = new CopyOnWriteArrayList<>();
+	/**
+	 * One file for each start. A pipe would lose its last lines when the server is
+	 * killed.
+	 */
+	private final List<Path> outputs = new ArrayList<>();
 
 	private final List<String> command;
 
@@ -105,24 +107,32 @@ final class Receiver implements AutoCloseable {
 
 	private Process launch() {
 		try {
+			Path output = Files.createTempFile(Path.of("target"), "receiver", ".log");
+			this.outputs.add(output);
 			Process started = new ProcessBuilder(this.command).directory(this.folder.toFile())
 				.redirectErrorStream(true)
+				.redirectOutput(output.toFile())
 				.start();
-			BufferedReader output = new BufferedReader(
-					new InputStreamReader(started.getInputStream(), StandardCharsets.UTF_8));
-			String line = output.readLine();
-			while (line != null && !PORT.matcher(line).find()) {
-				line = output.readLine();
-			}
-			Matcher found = PORT.matcher((line != null) ? line : "");
+			RigService.patiently()
+				.pollInterval(Duration.ofMillis(20))
+				.until(() -> !started.isAlive() || linesOf(output).anyMatch(PORT.asPredicate()));
+			Matcher found = PORT.matcher(Files.readString(output));
 			if (!found.find()) {
 				throw new IllegalStateException("Ended at once: " + this.command);
 			}
 			this.port = Integer.parseInt(found.group(1));
-			Thread reader = new Thread(() -> output.lines().forEach(this.lines::add));
-			reader.setDaemon(true);
-			reader.start();
 			return started;
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
+	}
+
+	/** The complete lines of a file. */
+	private static Stream<String> linesOf(Path output) {
+		try {
+			String text = Files.readString(output);
+			return text.substring(0, text.lastIndexOf('\n') + 1).lines();
 		}
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);
@@ -142,13 +152,15 @@ final class Receiver implements AutoCloseable {
 		return "localhost:" + this.port;
 	}
 
-	/** What the server has printed, without its first line. */
+	/** What the server has printed after its port. */
 	List<String> lines() {
-		return this.lines;
+		return this.outputs.stream()
+			.flatMap((output) -> linesOf(output).dropWhile(PORT.asPredicate().negate()).skip(1))
+			.toList();
 	}
 
 	void awaitLines(int count) {
-		QueueApp.eventually().until(() -> this.lines.size() >= count);
+		QueueApp.eventually().until(() -> lines().size() >= count);
 	}
 
 	@Override
