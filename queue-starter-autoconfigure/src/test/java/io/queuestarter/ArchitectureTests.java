@@ -4,6 +4,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaModifier;
@@ -20,6 +21,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
+import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.Ordered;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -56,28 +58,29 @@ class ArchitectureTests {
 		Map.entry("dispatch", Set.of("lock")),
 		Map.entry("log", Set.of()),
 		Map.entry("context", Set.of("", "log")),
+		Map.entry("setting", Set.of("", "context")),
 		Map.entry("outage", Set.of("lock", "log")),
 		Map.entry("delivery", Set.of("", "context", "ledger", "dispatch", "outage", "log")),
 		Map.entry("handler", Set.of("", "context", "delivery", "dispatch", "outage", "log")),
 		Map.entry("inbox", Set.of("", "delivery")),
-		Map.entry("push", Set.of("")),
+		Map.entry("push", Set.of("", "setting")),
 		Map.entry("cluster", Set.of("")),
-		Map.entry("deadletter", Set.of("", "cluster", "delivery", "handler", "log")),
+		Map.entry("deadletter", Set.of("", "setting", "cluster", "delivery", "handler", "log")),
 		Map.entry("waiting", Set.of("context", "delivery", "dispatch", "deadletter", "outage", "log")),
 		Map.entry("settle", Set.of("", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "waiting", "outage", "log")),
-		Map.entry("admission", Set.of("", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "waiting", "settle", "outage", "log")),
+		Map.entry("admission", Set.of("", "setting", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "waiting", "settle", "outage", "log")),
 		Map.entry("consumer", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "waiting", "admission")),
 		Map.entry("browse", Set.of("", "cluster", "context", "ledger", "deadletter")),
-		Map.entry("queue", Set.of("", "cluster", "browse", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "settle",
+		Map.entry("queue", Set.of("", "setting", "cluster", "browse", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "settle",
 				"waiting", "admission", "outage", "log", "consumer")),
-		Map.entry("listener", Set.of("", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "waiting", "consumer", "queue")),
+		Map.entry("listener", Set.of("", "setting", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "waiting", "consumer", "queue")),
 		Map.entry("jobs", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "admission", "browse", "queue")),
-		Map.entry("observe", Set.of("", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue")),
-		Map.entry("actuate", Set.of("", "cluster", "context", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue", "observe")),
-		Map.entry("compat", Set.of("", "deadletter", "settle", "outage", "consumer", "queue", "listener")),
-			Map.entry("autoconfigure", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
+		Map.entry("observe", Set.of("", "setting", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue")),
+		Map.entry("actuate", Set.of("", "setting", "cluster", "context", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue", "observe")),
+		Map.entry("compat", Set.of("", "setting", "deadletter", "settle", "outage", "consumer", "queue", "listener")),
+			Map.entry("autoconfigure", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
 				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "push", "observe", "actuate", "compat")),
-		Map.entry("test", Set.of("", "cluster", "delivery", "handler", "inbox", "deadletter", "waiting", "consumer", "queue", "listener"))
+		Map.entry("test", Set.of("", "setting", "cluster", "delivery", "handler", "inbox", "deadletter", "waiting", "consumer", "queue", "listener"))
 	// @formatter:on
 	);
 
@@ -116,8 +119,8 @@ class ArchitectureTests {
 	static final ArchRule engineKnowsNeitherBootNorMicrometer = noClasses().that()
 		.resideOutsideOfPackages(OUTER_PACKAGES)
 		.should()
-		.dependOnClassesThat()
-		.resideInAnyPackage("org.springframework.boot..", "io.micrometer..");
+		.dependOnClassesThat(JavaClass.Predicates.resideInAnyPackage("org.springframework.boot..", "io.micrometer..")
+			.and(DescribedPredicate.not(JavaClass.Predicates.equivalentTo(DefaultValue.class))));
 
 	@ArchTest
 	static final ArchRule autoConfigurationsAreFinal = classes().that()

@@ -44,10 +44,10 @@ public final class Admission {
 		// @formatter:off
 		this.rules = new Rule[] {
 			new OtherGroupRule(policy.group()),
-			new ForeignRule(policy.foreign(), policy.forwardTopic(), policy.foreignRoutes()),
-			new FailOverRule(policy.zone(), time),
-			new DueRule(policy.isOrdered(), time),
-			new OwnerRule(policy.isOrdered(), policy.hasNoRate(), time),
+			new ForeignRule(policy.settings().lanes(), policy.foreignRoutes()),
+			new FailOverRule(policy.settings().zone(), time),
+			new DueRule(policy.settings().isOrdered(), time),
+			new OwnerRule(policy.settings().isOrdered(), policy.hasNoRate(), time),
 			new TenantRule(copies::isFailing, time) };
 		// @formatter:on
 	}
@@ -88,7 +88,7 @@ public final class Admission {
 	 * @return the relief
 	 */
 	public Relief relief(Shelf shelf, LogLimit moves, long nowNanos) {
-		return new Relief(this.lanes, this.policy.isOrdered(), shelf, moves, nowNanos);
+		return new Relief(this.lanes, this.policy.settings().isOrdered(), shelf, moves, nowNanos);
 	}
 
 	/**

@@ -3,13 +3,14 @@ package io.queuestarter.admission;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.context.ZoneRule;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.Schedule;
 import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.setting.QueueProperties.Zone;
+import io.queuestarter.setting.QueueProperties.ZoneMode;
 
 /**
  * Gives the instances of a record's own zone some time to process it. That time counts
@@ -19,12 +20,12 @@ import io.queuestarter.delivery.WaitReason;
  * @param zone what happens to records of other zones
  * @param time clock
  */
-record FailOverRule(ZoneRule zone, TimeSource time) implements Rule {
+record FailOverRule(Zone zone, TimeSource time) implements Rule {
 
 	@Override
 	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		Stage stage = delivery.assignment().stage();
-		if (!delivery.context().remote() || this.zone.mode() != ZoneRule.Mode.STRICT || stage.isMerged()
+		if (!delivery.context().remote() || this.zone.mode() != ZoneMode.STRICT || stage.isMerged()
 				|| stage.keepsTime()) {
 			return null;
 		}

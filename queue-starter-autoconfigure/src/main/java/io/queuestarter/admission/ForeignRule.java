@@ -12,17 +12,17 @@ import io.queuestarter.deadletter.Failure;
 import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.setting.QueueProperties.Lanes;
 import io.queuestarter.waiting.Routes;
 
 /**
  * Keeps records from the handlers of lanes to which they do not belong. A record that a
  * later version has written belongs to none.
  *
- * @param foreign what happens to records of lanes that are not served
- * @param forwardTopic name of the topic for {@link Foreign#FORWARD}, or {@code null}
+ * @param lanes says what happens to records of lanes that are not served
  * @param routes their dead-letter topic
  */
-record ForeignRule(Foreign foreign, @Nullable String forwardTopic, Routes routes) implements Rule {
+record ForeignRule(Lanes lanes, Routes routes) implements Rule {
 
 	@Override
 	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
@@ -33,7 +33,7 @@ record ForeignRule(Foreign foreign, @Nullable String forwardTopic, Routes routes
 		if (delivery.assignment().stage().isWaiting() && !CopyFormat.isReadable(record)) {
 			return new Verdict.Keep(WaitReason.UNREADABLE);
 		}
-		return switch (this.foreign) {
+		return switch (this.lanes.onForeign()) {
 			case SKIP -> new Verdict.Skip();
 			case HOLD -> new Verdict.Keep(WaitReason.FOREIGN_LANE);
 			case DEAD_LETTER, FORWARD -> move(delivery, context.lane());
@@ -41,9 +41,10 @@ record ForeignRule(Foreign foreign, @Nullable String forwardTopic, Routes routes
 	}
 
 	private Verdict move(Delivery delivery, String lane) {
-		Destination destination = (this.foreign == Foreign.FORWARD && this.forwardTopic != null)
+		String forwardTopic = this.lanes.forwardTopic();
+		Destination destination = (this.lanes.onForeign() == Foreign.FORWARD && forwardTopic != null)
 				? new Destination(Destination.Kind.FORWARD,
-						this.forwardTopic.replace("{topic}", delivery.source().topic()).replace("{lane}", lane))
+						forwardTopic.replace("{topic}", delivery.source().topic()).replace("{lane}", lane))
 				: this.routes.deadLetter(delivery);
 		return (destination != null)
 				? new Verdict.Move(destination,

@@ -2,29 +2,16 @@ package io.queuestarter.admission;
 
 import java.util.function.BooleanSupplier;
 
-import org.jspecify.annotations.Nullable;
-
-import io.queuestarter.Ordering;
-import io.queuestarter.context.Foreign;
-import io.queuestarter.context.ZoneRule;
+import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.waiting.Routes;
 
 /**
- * The settings of a queue that decide whether a record runs.
+ * What the rules know of their queue.
  *
  * @param group its consumer group
- * @param ordering its order
- * @param foreign what happens to records of lanes that are not served
- * @param forwardTopic name of the topic for {@link Foreign#FORWARD}, or {@code null}
- * @param foreignRoutes dead-letter topic of such records
- * @param zone what happens to records of other zones
+ * @param settings its settings
+ * @param foreignRoutes dead-letter topic of the records of lanes that are not served
  * @param hasNoRate whether this instance has no share of the group's rate now
  */
-public record Policy(String group, Ordering ordering, Foreign foreign, @Nullable String forwardTopic,
-		Routes foreignRoutes, ZoneRule zone, BooleanSupplier hasNoRate) {
-
-	boolean isOrdered() {
-		return this.ordering != Ordering.UNORDERED;
-	}
-
+public record Policy(String group, QueueProperties settings, Routes foreignRoutes, BooleanSupplier hasNoRate) {
 }

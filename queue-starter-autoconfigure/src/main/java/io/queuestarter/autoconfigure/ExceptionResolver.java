@@ -1,16 +1,11 @@
 package io.queuestarter.autoconfigure;
 
-import java.util.Arrays;
 import java.util.List;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
-import io.queuestarter.QueueListener;
-import io.queuestarter.autoconfigure.QueueProperties.Retry;
-import io.queuestarter.autoconfigure.SettingLookup.Attribute;
+import io.queuestarter.setting.QueueProperties.Retry;
 import io.queuestarter.settle.ExceptionTypes;
 
 /**
@@ -28,17 +23,12 @@ final class ExceptionResolver {
 		this.classLoader = classLoader;
 	}
 
-	ExceptionTypes resolve(QueueListener annotation) {
-		return new ExceptionTypes(exceptions("retry.outage-for", Retry::outageFor, "outageFor", annotation.outageFor()),
-				exceptions("retry.dlq-for", Retry::dlqFor, "dlqFor", annotation.dlqFor()));
+	ExceptionTypes resolve(Retry retry) {
+		return new ExceptionTypes(exceptions("retry.outage-for", retry.outageFor()),
+				exceptions("retry.dlq-for", retry.dlqFor()));
 	}
 
-	private List<String> exceptions(String key, Function<Retry, @Nullable List<String>> getter, String attribute,
-			Class<?>[] types) {
-		String text = Arrays.stream(types).map(Class::getName).collect(Collectors.joining(","));
-		List<String> names = this.lookup.find(key, QueueSettingsResolver.in(QueueProperties::retry, getter),
-				new Attribute<>(attribute, text, (list) -> List.of(list.split(",")), "a list of exceptions"),
-				List.of());
+	private List<String> exceptions(String key, List<String> names) {
 		return names.stream().map((name) -> binaryName(key, name)).toList();
 	}
 

@@ -14,6 +14,7 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.browse.SearchSettings;
 import io.queuestarter.jobs.MergeRules;
 import io.queuestarter.observe.DoctorSettings;
+import io.queuestarter.setting.QueueProperties;
 
 /**
  * Properties of all queues. Unknown keys fail startup.

@@ -1,27 +1,23 @@
 package io.queuestarter.autoconfigure;
 
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.Ordering;
-import io.queuestarter.autoconfigure.QueueProperties.Lane;
-import io.queuestarter.autoconfigure.QueueProperties.Lanes;
-import io.queuestarter.autoconfigure.QueueProperties.Zone;
 import io.queuestarter.context.ContextRules;
 import io.queuestarter.context.Foreign;
 import io.queuestarter.context.HeaderNames;
 import io.queuestarter.context.RecordContext;
-import io.queuestarter.context.ZoneRule;
 import io.queuestarter.queue.LaneSettings;
 import io.queuestarter.queue.QueueSettings;
+import io.queuestarter.setting.QueueProperties;
+import io.queuestarter.setting.QueueProperties.Lane;
+import io.queuestarter.setting.QueueProperties.Lanes;
 
 /**
  * Resolves the lanes and zones of a queue from its settings.
@@ -32,34 +28,41 @@ final class LaneResolver {
 
 	private final SettingLookup lookup;
 
-	private final String id;
+	private final QueueSettings queue;
 
-	LaneResolver(SettingLookup lookup, String id) {
+	LaneResolver(SettingLookup lookup, QueueSettings queue) {
 		this.lookup = lookup;
-		this.id = id;
+		this.queue = queue;
+	}
+
+	/** If the queue serves all lanes, no other consumer group processes unknown ones. */
+	static Foreign defaultForForeign(SettingLookup lookup) {
+		if (lookup.find("lanes.serve") != null) {
+			return Foreign.SKIP;
+		}
+		return lookup.get("dlq.enabled", Boolean.class) ? Foreign.DEAD_LETTER : Foreign.HOLD;
 	}
 
 	/**
 	 * Resolves the lanes.
-	 * @param ofLane creates the settings of a named lane
-	 * @param queue settings of the default lane
+	 * @param ofLane resolves the settings of a named lane
 	 */
-	LaneSettings resolve(BiFunction<String, Lane, QueueSettings> ofLane, QueueSettings queue) {
-		String header = this.lookup.findOrNull("lanes.header", in(Lanes::header), null, null);
+	LaneSettings resolve(BiFunction<String, Lane, QueueSettings> ofLane) {
+		Lanes lanes = this.queue.properties().lanes();
+		String header = lanes.header();
 		checkHeader("lanes.header", header);
-		String defaultLane = this.lookup.find("lanes.default-lane", in(Lanes::defaultLane), RecordContext.DEFAULT_LANE);
-		Map<String, Lane> named = this.lookup.find("lanes.named", in(Lanes::named), Map.of());
+		String defaultLane = lanes.defaultLane();
+		Map<String, Lane> named = lanes.named();
 		this.lookup.describe("lanes.named", String.join(", ", named.keySet()));
-		List<String> serve = serve();
-		Foreign foreign = this.lookup.find("lanes.on-foreign", in(Lanes::onForeign), byDefault(serve, queue));
-		String forwardTopic = this.lookup.findOrNull("lanes.forward-topic", in(Lanes::forwardTopic), null, null);
+		List<String> serve = serve(lanes.serve());
 		if (header == null) {
 			refuseWithoutHeader("lanes.named", named.isEmpty());
 			refuseWithoutHeader("lanes.serve", serve.isEmpty());
-			return withoutLanes(queue);
+			return withoutLanes();
 		}
 		checkNames(defaultLane, named.keySet(), serve);
-		checkForeign(foreign, forwardTopic, queue);
+		Foreign foreign = lanes.onForeign();
+		checkForeign(foreign, lanes.forwardTopic());
 		this.lookup.require(foreign == Foreign.SKIP || serve.isEmpty() || serve.contains(defaultLane),
 				"lanes.on-foreign", "skip while lanes.serve is without '" + defaultLane
 						+ "', because another consumer group processes these records");
@@ -68,37 +71,41 @@ final class LaneResolver {
 		known.addAll(named.keySet());
 		Map<String, QueueSettings> served = new LinkedHashMap<>();
 		for (String lane : serve.isEmpty() ? known : new LinkedHashSet<>(serve)) {
-			served.put(lane, named.containsKey(lane) ? ofLane.apply(lane, named.get(lane)) : queue);
+			served.put(lane, named.containsKey(lane) ? ofLane.apply(lane, named.get(lane)) : this.queue);
 		}
-		ZoneRule zone = zone(queue);
 		ContextRules rules = new ContextRules(names(header, known, named), known, defaultLane,
-				List.copyOf(served.keySet()), zones(), zone.own());
-		return new LaneSettings(rules, defaultLane, served, foreign, forwardTopic, zone);
+				List.copyOf(served.keySet()), zones(), this.queue.properties().zone().own());
+		return new LaneSettings(rules, defaultLane, served, foreign, lanes.forwardTopic());
 	}
 
 	private void refuseWithoutHeader(String key, boolean unset) {
 		if (!unset) {
-			throw this.lookup.superfluous(key, "no lanes.header is set", "Set kafka-queue.listeners." + this.id
+			throw this.lookup.superfluous(key, "no lanes.header is set", "Set kafka-queue.listeners." + this.queue.id()
 					+ ".lanes.header to the name of the header with the lane, or remove the setting.");
 		}
 	}
 
-	private LaneSettings withoutLanes(QueueSettings queue) {
-		ZoneRule zone = zone(queue);
+	private LaneSettings withoutLanes() {
 		HeaderNames zones = zones();
 		if (zones == null) {
-			return (zone == ZoneRule.NONE) ? LaneSettings.NONE : new LaneSettings(ContextRules.NONE,
-					RecordContext.DEFAULT_LANE, Map.of(), Foreign.HOLD, null, zone);
+			return LaneSettings.NONE;
 		}
 		List<String> lanes = List.of(RecordContext.DEFAULT_LANE);
-		return new LaneSettings(new ContextRules(null, lanes, lanes.get(0), lanes, zones, zone.own()), lanes.get(0),
-				Map.of(), Foreign.HOLD, null, zone);
+		return new LaneSettings(
+				new ContextRules(null, lanes, lanes.get(0), lanes, zones, this.queue.properties().zone().own()),
+				lanes.get(0), Map.of(), Foreign.HOLD, null);
 	}
 
 	private @Nullable HeaderNames zones() {
-		String header = this.lookup.findOrNull("zone.header", ofZone(Zone::header), null, null);
+		QueueProperties values = this.queue.properties();
+		String header = values.zone().header();
 		checkHeader("zone.header", header);
-		return (header != null) ? new HeaderNames(header, Map.of(), null) : null;
+		if (header == null) {
+			return null;
+		}
+		this.lookup.require(values.zone().own() == null || !values.isOrdered(), "zone.own", "unset while ordering is "
+				+ values.ordering() + ", because zones change the order; or unset zone.header");
+		return new HeaderNames(header, Map.of(), null);
 	}
 
 	/** With a blank name, all records would silently belong to the default lane. */
@@ -106,39 +113,14 @@ final class LaneResolver {
 		this.lookup.require(header == null || !header.isBlank(), key, "the name of a header, or unset");
 	}
 
-	private ZoneRule zone(QueueSettings queue) {
-		String own = this.lookup.findOrNull("zone.own", ofZone(Zone::own), null, null);
-		ZoneRule.Mode mode = this.lookup.find("zone.mode", ofZone(Zone::mode), ZoneRule.Mode.PREFER);
-		Duration failOver = this.lookup.find("zone.fail-over-after", ofZone(Zone::failOverAfter),
-				Duration.ofSeconds(30));
-		this.lookup.require(!failOver.isNegative() && failOver.compareTo(Duration.ofDays(1)) <= 0,
-				"zone.fail-over-after", "between 0 and a day");
-		if (own == null) {
-			return ZoneRule.NONE;
-		}
-		this.lookup.require(zones() == null || queue.ordering() == Ordering.UNORDERED, "zone.own",
-				"unset while ordering is " + queue.ordering()
-						+ ", because zones change the order; or unset zone.header");
-		return new ZoneRule(own, mode, failOver);
-	}
-
 	/**
 	 * Lanes to serve; empty for all of them. An empty list is rejected: it may come from
 	 * an unset placeholder and must not select all lanes.
 	 */
-	private List<String> serve() {
-		List<String> serve = this.lookup.findOrNull("lanes.serve", in(Lanes::serve), null, null);
+	private List<String> serve(@Nullable List<String> serve) {
 		this.lookup.require(serve == null || !serve.isEmpty(), "lanes.serve",
 				"a non-empty list of lanes, or unset for all of them");
 		return (serve != null) ? serve : List.of();
-	}
-
-	/** If the queue serves all lanes, no other consumer group processes unknown ones. */
-	private static Foreign byDefault(List<String> serve, QueueSettings queue) {
-		if (!serve.isEmpty()) {
-			return Foreign.SKIP;
-		}
-		return queue.deadLetters().enabled() ? Foreign.DEAD_LETTER : Foreign.HOLD;
 	}
 
 	private void checkNames(String defaultLane, Set<String> named, List<String> serve) {
@@ -153,9 +135,9 @@ final class LaneResolver {
 				"a list of '" + defaultLane + "', lanes in lanes.named, or 'unknown'; '" + lane + "' is none of them"));
 	}
 
-	private void checkForeign(Foreign foreign, @Nullable String forwardTopic, QueueSettings queue) {
-		this.lookup.require(foreign != Foreign.DEAD_LETTER || queue.deadLetters().enabled(), "lanes.on-foreign",
-				"skip, hold or forward while dlq.enabled is false");
+	private void checkForeign(Foreign foreign, @Nullable String forwardTopic) {
+		this.lookup.require(foreign != Foreign.DEAD_LETTER || this.queue.properties().dlq().enabled(),
+				"lanes.on-foreign", "skip, hold or forward while dlq.enabled is false");
 		this.lookup.require(foreign != Foreign.FORWARD || forwardTopic != null, "lanes.on-foreign",
 				"skip, hold or dead_letter while there is no lanes.forward-topic");
 		if (forwardTopic != null) {
@@ -180,14 +162,6 @@ final class LaneResolver {
 		catch (IllegalArgumentException ex) {
 			throw this.lookup.refusal("lanes.named", "lanes with distinct header values, but " + ex.getMessage());
 		}
-	}
-
-	private static <T> Function<QueueProperties, @Nullable T> ofZone(Function<Zone, @Nullable T> value) {
-		return (properties) -> (properties.zone() != null) ? value.apply(properties.zone()) : null;
-	}
-
-	private static <T> Function<QueueProperties, @Nullable T> in(Function<Lanes, @Nullable T> value) {
-		return (properties) -> (properties.lanes() != null) ? value.apply(properties.lanes()) : null;
 	}
 
 }

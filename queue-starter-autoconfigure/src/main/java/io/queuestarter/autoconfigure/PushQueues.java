@@ -29,7 +29,6 @@ import org.springframework.util.ReflectionUtils;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
-import io.queuestarter.autoconfigure.QueueProperties.Push;
 import io.queuestarter.listener.QueueDefinition;
 import io.queuestarter.listener.QueueDefinitions;
 import io.queuestarter.listener.QueueListenerContainerFactory;
@@ -38,6 +37,8 @@ import io.queuestarter.push.Outgoing;
 import io.queuestarter.push.PushExtension;
 import io.queuestarter.push.PushHandler;
 import io.queuestarter.push.RequestAddition;
+import io.queuestarter.setting.QueueProperties;
+import io.queuestarter.setting.QueueProperties.Push;
 
 /**
  * Registers the queues that deliver to an endpoint.

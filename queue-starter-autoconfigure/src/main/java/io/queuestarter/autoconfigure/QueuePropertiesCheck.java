@@ -19,6 +19,7 @@ import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.browse.Spelling;
 import io.queuestarter.listener.QueueDefinitions;
+import io.queuestarter.setting.QueueProperties;
 
 /**
  * Rejects settings of queues that do not exist. Logs which settings of

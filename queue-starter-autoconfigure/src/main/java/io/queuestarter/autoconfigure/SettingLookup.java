@@ -1,23 +1,33 @@
 package io.queuestarter.autoconfigure;
 
+import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.Locale;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.convert.ConversionException;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.listener.QueueDefinition;
 import io.queuestarter.queue.QueueSettings.Origin;
+import io.queuestarter.setting.QueueProperties;
+import io.queuestarter.setting.QueueProperties.Lane;
 
 /**
  * Looks up the settings of one queue and records the source of each. The first value
@@ -32,6 +42,10 @@ final class SettingLookup {
 
 	private static final String BUILT_IN = "built-in default";
 
+	private static final Map<String, SettingKey> KEYS = SettingKey.allOf(QueueProperties.class)
+		.stream()
+		.collect(Collectors.toUnmodifiableMap(SettingKey::name, Function.identity()));
+
 	private final QueueDefinition definition;
 
 	private final KafkaQueueProperties properties;
@@ -42,10 +56,12 @@ final class SettingLookup {
 
 	private final Map<String, Origin> origins = new LinkedHashMap<>();
 
+	private final Map<String, Object> values = new HashMap<>();
+
 	/** Name of the lane, or null for the queue. */
 	private final @Nullable String lane;
 
-	private final @Nullable QueueProperties laneProperties;
+	private final @Nullable Lane laneProperties;
 
 	SettingLookup(QueueDefinition definition, KafkaQueueProperties properties, Environment environment,
 			UnaryOperator<String> resolver) {
@@ -53,7 +69,7 @@ final class SettingLookup {
 	}
 
 	private SettingLookup(QueueDefinition definition, KafkaQueueProperties properties, Environment environment,
-			UnaryOperator<String> resolver, @Nullable String lane, @Nullable QueueProperties laneProperties) {
+			UnaryOperator<String> resolver, @Nullable String lane, @Nullable Lane laneProperties) {
 		this.lane = lane;
 		this.laneProperties = laneProperties;
 		this.definition = definition;
@@ -63,7 +79,7 @@ final class SettingLookup {
 	}
 
 	/** Lookup for a lane, whose settings override those of the queue. */
-	SettingLookup lane(String name, QueueProperties ofLane) {
+	SettingLookup lane(String name, Lane ofLane) {
 		return new SettingLookup(this.definition, this.properties, this.environment, this.resolver, name, ofLane);
 	}
 
@@ -81,69 +97,130 @@ final class SettingLookup {
 		this.origins.computeIfPresent(key, (same, origin) -> new Origin(text, origin.source()));
 	}
 
-	/** Names the source of a value, if it is a default. */
-	void explainDefault(String key, String source) {
-		this.origins.computeIfPresent(key,
-				(same, origin) -> origin.source().equals(BUILT_IN) ? new Origin(origin.value(), source) : origin);
+	/** Lowers the built-in default of a number to a limit, if that is lower. */
+	void lowerDefault(String key, int limit, String source) {
+		if (get(key, Integer.class) > limit
+				&& BUILT_IN.equals(Objects.requireNonNull(this.origins.get(key)).source())) {
+			use(key, note(key, limit, source));
+		}
 	}
 
 	Map<String, Origin> origins() {
 		return this.origins;
 	}
 
-	/** Looks up a setting without an annotation attribute. */
-	<T> T find(String key, Function<QueueProperties, @Nullable T> getter, T builtIn) {
-		T value = findOrNull(key, getter, null, builtIn);
-		return (value != null) ? value : builtIn;
+	/**
+	 * The values in effect. Defaults that follow from other settings must be derived
+	 * first.
+	 * @param omitted groups that do not apply, and stay null
+	 */
+	QueueProperties resolve(Set<String> omitted) {
+		return resolve(QueueProperties.class, new SettingKey("", List.of()), omitted);
 	}
 
-	/** Looks up a setting with an annotation attribute. */
-	<T> T find(String key, Function<QueueProperties, @Nullable T> getter, Attribute<T> attribute, T builtIn) {
-		T value = findOrNull(key, getter, attribute, builtIn);
-		return (value != null) ? value : builtIn;
+	private <T> T resolve(Class<T> type, SettingKey group, Set<String> omitted) {
+		@Nullable Object[] arguments = Stream.of(type.getRecordComponents()).map(group::child).map((key) -> {
+			if (omitted.contains(key.name())) {
+				return null;
+			}
+			Object value = key.type().isRecord() ? resolve(key.type(), key, omitted) : find(key.name());
+			return key.isOptional() ? value : Objects.requireNonNull(value, () -> key.name() + " has no default");
+		}).toArray();
+		return BeanUtils.instantiateClass(BeanUtils.getResolvableConstructor(type), arguments);
 	}
 
-	/** Looks up an optional setting. */
-	<T> @Nullable T findOrNull(String key, Function<QueueProperties, @Nullable T> getter,
-			@Nullable Attribute<T> attribute, @Nullable T builtIn) {
-		T value = (this.laneProperties != null) ? getter.apply(this.laneProperties) : null;
+	/** The value of a setting, or null if it has none. */
+	@Nullable Object find(String key) {
+		return find(key, keyOf(key).builtIn());
+	}
+
+	/** The value of a setting whose default follows from other settings. */
+	@SuppressWarnings("unchecked")
+	<T> T derive(String key, T builtIn) {
+		return (T) Objects.requireNonNull(find(key, builtIn));
+	}
+
+	/** The value of a setting that has a default. */
+	<T> T get(String key, Class<T> type) {
+		return type.cast(Objects.requireNonNull(find(key)));
+	}
+
+	/** Changes the value in effect, but not the one that is displayed. */
+	void use(String key, Object value) {
+		this.values.put(key, value);
+	}
+
+	private @Nullable Object find(String key, @Nullable Object builtIn) {
+		return this.values.computeIfAbsent(key, (same) -> {
+			Object value = first(keyOf(key), builtIn);
+			String limits = (value != null) ? keyOf(key).brokenLimits(value) : null;
+			if (limits != null) {
+				throw refusal(key, limits);
+			}
+			return value;
+		});
+	}
+
+	private static SettingKey keyOf(String name) {
+		return Objects.requireNonNull(KEYS.get(name), name);
+	}
+
+	private @Nullable Object first(SettingKey setting, @Nullable Object builtIn) {
+		String key = setting.name();
+		Object value = setting.valueIn(this.laneProperties);
 		if (value != null) {
 			String source = source(laneName(key));
 			note(key, value, source);
 			return note(LANES + this.lane + "." + key, value, source);
 		}
-		QueueProperties own = this.properties.listener(this.definition.id());
-		value = (own != null) ? getter.apply(own) : null;
+		value = setting.valueIn(this.properties.listener(this.definition.id()));
 		if (value != null) {
 			return note(key, value, source(own(key)));
 		}
-		String text = (attribute != null) ? this.resolver.apply(attribute.text()) : "";
-		if (attribute != null && StringUtils.hasText(text)) {
-			return note(key, parse(attribute, text),
-					"'" + attribute.name() + "' of @QueueListener on " + this.definition.methodName());
+		value = annotated(setting);
+		if (value != null) {
+			return value;
 		}
-		QueueProperties defaults = this.properties.defaults();
-		value = (defaults != null) ? getter.apply(defaults) : null;
+		value = setting.valueIn(this.properties.defaults());
 		if (value != null) {
 			return note(key, value, source(PREFIX.append("defaults").append(key)));
 		}
 		return (builtIn != null) ? note(key, builtIn, BUILT_IN) : null;
 	}
 
-	private <T> T parse(Attribute<T> attribute, String text) {
-		try {
-			return attribute.parser().apply(text);
+	/** The attribute {@code dlq} sets two keys. */
+	private @Nullable Object annotated(SettingKey setting) {
+		if (setting.name().equals("dlq.enabled")) {
+			return attribute("dlq").equalsIgnoreCase("none") ? note(setting.name(), false, placeOf("dlq")) : null;
 		}
-		catch (RuntimeException ex) {
-			throw new QueueConfigurationException("'" + attribute.name() + "' of @QueueListener on "
-					+ this.definition.methodName() + " is '" + text + "', which is not " + attribute.expected() + ".",
+		String attribute = setting.definition().attribute();
+		String text = attribute.isEmpty() ? "" : attribute(attribute);
+		if (!StringUtils.hasText(text)) {
+			return null;
+		}
+		try {
+			return note(setting.name(), setting.parse(text), placeOf(attribute));
+		}
+		catch (ConversionException ex) {
+			throw new QueueConfigurationException(
+					placeOf(attribute) + " is '" + text + "', which is not " + setting.format() + ".",
 					"Correct the attribute, or remove it.");
 		}
 	}
 
-	private <T> T note(String key, T value, String source) {
-		String text = (value instanceof Enum<?> constant) ? constant.name().toLowerCase(Locale.ROOT) : value.toString();
-		this.origins.put(key, new Origin(text, source));
+	private String attribute(String name) {
+		Object value = AnnotationUtils.getValue(this.definition.annotation(), name);
+		return (value instanceof Class<?>[] types)
+				? Stream.of(types).map(Class::getName).collect(Collectors.joining(","))
+				: this.resolver.apply(String.valueOf(Objects.requireNonNull(value, name)));
+	}
+
+	private String placeOf(String attribute) {
+		return "'" + attribute + "' of @QueueListener on " + this.definition.methodName();
+	}
+
+	private Object note(String key, Object value, String source) {
+		this.origins.put(key, new Origin(SettingKey.text(value), source));
 		return value;
 	}
 
@@ -179,7 +256,7 @@ final class SettingLookup {
 		return name.toString();
 	}
 
-	/** The lane if it sets one of the keys looked up with a prefix, otherwise "". */
+	/** The lane if it sets one of the keys found with a prefix, otherwise "". */
 	String laneThatSets(String prefix) {
 		return (this.lane != null
 				&& this.origins.keySet().stream().anyMatch((key) -> key.startsWith(LANES + this.lane + "." + prefix)))
@@ -213,19 +290,6 @@ final class SettingLookup {
 		Origin origin = this.origins.get(key);
 		return "Queue '" + this.definition.id() + "'" + ((this.lane != null) ? ", lane '" + this.lane + "'" : "") + ": "
 				+ key + " is " + ((origin != null) ? origin.value() + ", set by " + origin.source() : "not set");
-	}
-
-	/**
-	 * An attribute of the annotation.
-	 *
-	 * @param <T> type of the value
-	 * @param name name of the attribute
-	 * @param text text with unresolved placeholders
-	 * @param parser parses the resolved text
-	 * @param expected description of valid texts, for error messages
-	 */
-	record Attribute<T>(String name, String text, Function<String, T> parser, String expected) {
-
 	}
 
 }

@@ -1,13 +1,10 @@
 package io.queuestarter.autoconfigure;
 
-import java.lang.reflect.RecordComponent;
 import java.util.Collection;
-import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
@@ -17,6 +14,7 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 
 import io.queuestarter.browse.Spelling;
+import io.queuestarter.setting.QueueProperties;
 
 /**
  * Reports an unknown key under {@code kafka-queue} and suggests the closest valid one.
@@ -43,8 +41,12 @@ final class UnknownQueuePropertyFailureAnalyzer
 	private static FailureAnalysis analyze(ConfigurationProperty property, Throwable cause) {
 		String key = keyOf(property.getName());
 		Matcher ofLane = LANE.matcher(key);
-		Collection<String> known = new TreeSet<>();
-		collect("", ofLane.matches() ? QueueProperties.Lane.class : QueueProperties.class, known);
+		Collection<String> known = SettingKey
+			.allOf(ofLane.matches() ? QueueProperties.Lane.class : QueueProperties.class)
+			.stream()
+			.map(SettingKey::name)
+			.sorted()
+			.toList();
 		return new FailureAnalysis(
 				property.getName() + " is set to '" + property.getValue() + "' (" + property.getOrigin()
 						+ "), but there is no such setting" + (ofLane.matches() ? " of a lane." : "."),
@@ -61,18 +63,6 @@ final class UnknownQueuePropertyFailureAnalyzer
 		boolean listener = name.getNumberOfElements() > 3
 				&& name.getElement(1, ConfigurationPropertyName.Form.UNIFORM).equals("listeners");
 		return name.subName(Math.min(listener ? 3 : 2, name.getNumberOfElements() - 1)).toString();
-	}
-
-	private static void collect(String path, Class<?> type, Collection<String> keys) {
-		for (RecordComponent component : type.getRecordComponents()) {
-			String key = path + DataObjectPropertyName.toDashedForm(component.getName());
-			if (component.getType().isRecord()) {
-				collect(key + ".", component.getType(), keys);
-			}
-			else {
-				keys.add(key);
-			}
-		}
 	}
 
 }

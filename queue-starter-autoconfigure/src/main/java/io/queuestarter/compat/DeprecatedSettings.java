@@ -72,8 +72,8 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 								.orElse(breaker + lane.outage().name().substring(queue.id().length())))));
 		QueueSettings changed = apply(queue, definition, scopes, breaker);
 		addOrigins(changed, scopes);
-		return served.isEmpty() ? changed : changed.with(new LaneSettings(lanes.rules(), lanes.defaultLane(), served,
-				lanes.foreign(), lanes.forwardTopic(), lanes.zone()));
+		return served.isEmpty() ? changed : changed
+			.with(new LaneSettings(lanes.rules(), lanes.defaultLane(), served, lanes.foreign(), lanes.forwardTopic()));
 	}
 
 	private static List<String> before(@Nullable String scope, List<String> others) {
@@ -143,7 +143,7 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 	private boolean deadLettersBlocking(QueueSettings settings, List<String> scopes) {
 		return this.keys.value(scopes, ACTION, Bindable.of(Action.class)).orElse(Action.PARK) == Action.DLQ
 				&& isOn(scopes, "blocking.enabled") && this.keys.find(scopes, TIERS).isEmpty()
-				&& settings.workers().tenantHeader() == null
+				&& settings.properties().dispatch().tenantHeader() == null
 				&& !Objects.requireNonNull(settings.origins().get("retry.side-topic"))
 					.source()
 					.startsWith("kafka-queue");

@@ -31,6 +31,7 @@ import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.log.Errors;
 import io.queuestarter.log.LogLimit;
+import io.queuestarter.setting.TooLarge;
 
 /**
  * Writes the dead letters of one queue, and its records for side topics and other lanes.

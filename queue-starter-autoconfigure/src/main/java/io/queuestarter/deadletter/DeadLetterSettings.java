@@ -7,6 +7,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.Delivery;
+import io.queuestarter.setting.TooLarge;
 
 /**
  * Settings for the dead letters of one queue.

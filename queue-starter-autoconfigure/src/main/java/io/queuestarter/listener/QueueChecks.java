@@ -68,8 +68,8 @@ final class QueueChecks {
 		// Only the prefix is compared, since an id with dots is written in brackets.
 		boolean isOwn = origin != null && origin.source().startsWith("kafka-queue.listeners");
 		String annotated = this.endpoint.getGroupId();
-		String group = (StringUtils.hasText(settings.group()) && (isOwn || !StringUtils.hasText(annotated)))
-				? settings.group() : annotated;
+		String group = (StringUtils.hasText(settings.properties().group())
+				&& (isOwn || !StringUtils.hasText(annotated))) ? settings.properties().group() : annotated;
 		group = (group != null) ? group : property(ConsumerConfig.GROUP_ID_CONFIG);
 		if (!StringUtils.hasText(group)) {
 			throw new QueueConfigurationException(
@@ -129,7 +129,7 @@ final class QueueChecks {
 
 	/** A pattern may match any topic later. */
 	void priorities(QueueSettings settings) {
-		Set<String> unknown = new TreeSet<>(settings.priorities().topics().keySet());
+		Set<String> unknown = new TreeSet<>(settings.properties().priority().topics().keySet());
 		subscription().forEach(unknown::remove);
 		if (!unknown.isEmpty() && this.endpoint.getTopicPattern() == null) {
 			throw new QueueConfigurationException(
@@ -170,8 +170,8 @@ final class QueueChecks {
 			writing.add(settings);
 		}
 		for (QueueSettings lane : writing) {
-			if (lane.deadLetters().enabled()) {
-				refuseReading(lane.deadLetters().topic(), subscription, "its dead letters", "dlq.topic");
+			if (lane.properties().dlq().enabled()) {
+				refuseReading(lane.properties().dlq().topic(), subscription, "its dead letters", "dlq.topic");
 			}
 		}
 		String forward = settings.lanes().forwardTopic();
@@ -251,11 +251,11 @@ final class QueueChecks {
 		String configured = property(name);
 		Duration interval = Duration
 			.ofMillis(Long.parseLong((configured != null) ? configured : DEFAULT_MAX_POLL_INTERVAL_MS));
-		if (settings.drainTimeout().compareTo(interval) >= 0) {
+		if (settings.properties().shutdown().drainTimeout().compareTo(interval) >= 0) {
 			throw new QueueConfigurationException(
-					"shutdown.drain-timeout of queue '" + id() + "' is " + settings.drainTimeout()
-							+ ", but must be less than " + name + ", which is " + interval
-							+ "; otherwise its partitions are reassigned while they drain.",
+					"shutdown.drain-timeout of queue '" + id() + "' is "
+							+ settings.properties().shutdown().drainTimeout() + ", but must be less than " + name
+							+ ", which is " + interval + "; otherwise its partitions are reassigned while they drain.",
 					"Lower shutdown.drain-timeout or raise " + name + ".");
 		}
 	}

@@ -117,7 +117,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 			properties.setProperty(ConsumerConfig.FETCH_MAX_BYTES_CONFIG,
 					Long.toString(Math.min(bytes, ConsumerConfig.DEFAULT_FETCH_MAX_BYTES)));
 		}
-		String zone = this.queue.settings().lanes().zone().own();
+		String zone = this.queue.settings().properties().zone().own();
 		if (zone != null && settings.get(ConsumerConfig.CLIENT_RACK_CONFIG) == null) {
 			properties.setProperty(ConsumerConfig.CLIENT_RACK_CONFIG, zone);
 		}

@@ -171,7 +171,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		checks.topicNames(queue);
 		checks.sharing(queue, this.queues.all());
 		methodEndpoint.setGroupId(group);
-		methodEndpoint.setBatchListener(queueSettings.workers().batch() != null);
+		methodEndpoint.setBatchListener(queueSettings.properties().batch() != null);
 		prepare(methodEndpoint, definition.method());
 		this.current = queue;
 		try {
@@ -254,7 +254,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 							+ Spelling.suggestion(handler.lane(), lanes));
 		}
 		QueueChecks.inbox(queue.settings(), handler.method());
-		if (QueueDefinition.takesBatch(handler.method()) != (queue.settings().workers().batch() != null)) {
+		if (QueueDefinition.takesBatch(handler.method()) != (queue.settings().properties().batch() != null)) {
 			throw new QueueConfigurationException(handler.methodName() + " and the method of queue '" + handler.queue()
 					+ "' must both take a List, or both take one record.", "Change one of them.");
 		}

@@ -53,7 +53,8 @@ final class QueueMessageListenerContainer extends ConcurrentMessageListenerConta
 		properties.setKafkaAwareTransactionManager(null);
 		properties.setMicrometerEnabled(false);
 		properties.setObservationEnabled(false);
-		properties.setShutdownTimeout(this.queue.settings().drainTimeout().plus(CLOSE_MARGIN).toMillis());
+		properties.setShutdownTimeout(
+				this.queue.settings().properties().shutdown().drainTimeout().plus(CLOSE_MARGIN).toMillis());
 		if (properties.getAuthExceptionRetryInterval() == null) {
 			properties.setAuthExceptionRetryInterval(AUTHORIZATION_PAUSE);
 		}

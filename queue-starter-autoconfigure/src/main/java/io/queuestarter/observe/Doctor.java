@@ -192,7 +192,7 @@ public final class Doctor implements AutoCloseable {
 								+ ". Use the version of Queue Starter that wrote it, or skip the record if it is damaged."));
 			}
 			Duration retention = view.log().retention();
-			Duration delay = queue.settings().delay();
+			Duration delay = queue.settings().properties().delay();
 			if (retention != null && delay.compareTo(scaled(retention, this.settings)) > 0) {
 				findings.add(finding(Kind.RETENTION, view, Math.max(view.committed(), 0), now,
 						"the queue's delay of " + delay + " is close to the retention of " + retention

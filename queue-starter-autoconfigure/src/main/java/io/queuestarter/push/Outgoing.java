@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.KafkaUtils;
 
 import io.queuestarter.QueueContext;
+import io.queuestarter.setting.PushFormat;
 
 /**
  * Turns the headers of a record into those of a request.

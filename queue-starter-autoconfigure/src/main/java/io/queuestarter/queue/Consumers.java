@@ -91,7 +91,7 @@ final class Consumers implements ConsumerHost {
 		this.commands = queue.commands();
 		this.upkeep = upkeep;
 		this.troubles = queue.troubles();
-		this.turns = new TopicTurns(settings.id(), settings.priorities(), this::stageOf, lanes.engines());
+		this.turns = new TopicTurns(settings.id(), settings.properties().priority(), this::stageOf, lanes.engines());
 	}
 
 	/** Adds a consumer; {@link #closed} removes it. */
@@ -109,7 +109,8 @@ final class Consumers implements ConsumerHost {
 
 	private Stage stageOf(String topic) {
 		Stage stage = this.topics.sideTopics().stage(topic);
-		return stage.with(this.settings.delay(), this.settings.priorities().rankOf(stage.source()));
+		return stage.with(this.settings.properties().delay(),
+				this.settings.properties().priority().rankOf(stage.source()));
 	}
 
 	TopicTurns turns() {
@@ -186,17 +187,17 @@ final class Consumers implements ConsumerHost {
 
 	@Override
 	public Duration commitInterval() {
-		return this.settings.commitInterval();
+		return this.settings.properties().ledger().commitInterval();
 	}
 
 	@Override
 	public Duration drainTimeout() {
-		return this.settings.drainTimeout();
+		return this.settings.properties().shutdown().drainTimeout();
 	}
 
 	@Override
 	public boolean isRanked() {
-		return this.settings.priorities().exist() && !this.turns.isSuspended();
+		return this.settings.properties().priority().applies() && !this.turns.isSuspended();
 	}
 
 	@Override

@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.context.ContextRules;
 import io.queuestarter.context.Foreign;
 import io.queuestarter.context.RecordContext;
-import io.queuestarter.context.ZoneRule;
 
 /**
  * Lane settings of a queue: how records are assigned to lanes, and the settings of each
@@ -26,16 +25,15 @@ import io.queuestarter.context.ZoneRule;
  * @param forwardTopic name of the target topic of {@link Foreign#FORWARD}, or
  * {@code null}; {@code {topic}} is replaced by the source topic and {@code {lane}} by the
  * lane
- * @param zone what happens to records of other zones
  */
 public record LaneSettings(ContextRules rules, String defaultLane, Map<String, QueueSettings> served, Foreign foreign,
-		@Nullable String forwardTopic, ZoneRule zone) {
+		@Nullable String forwardTopic) {
 
 	/**
 	 * Settings of a queue without lanes.
 	 */
 	public static final LaneSettings NONE = new LaneSettings(ContextRules.NONE, RecordContext.DEFAULT_LANE, Map.of(),
-			Foreign.HOLD, null, ZoneRule.NONE);
+			Foreign.HOLD, null);
 
 	/**
 	 * Suffix of the consumer group's name. An instance that does not serve the default

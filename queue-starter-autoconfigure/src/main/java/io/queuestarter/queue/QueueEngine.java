@@ -27,6 +27,7 @@ import io.queuestarter.dispatch.Taken;
 import io.queuestarter.dispatch.TaskRunner;
 import io.queuestarter.handler.AttemptOpener;
 import io.queuestarter.outage.Circuits;
+import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.settle.Outcomes;
 import io.queuestarter.settle.Overstays;
 import io.queuestarter.settle.Settler;
@@ -109,32 +110,32 @@ public final class QueueEngine {
 		this.runtime = runtime;
 		this.workers = runtime.workers(settings);
 		this.standstill = new Standstill(runtime.time(), this.workers);
-		DeliveryOrder order = DeliveryOrder.of(settings.ordering());
-		this.dispatcher = new Dispatcher<>(settings.workers().maxInFlight(), settings.limits().records() / 2,
-				(worker) -> this.workers.execute(() -> runIn(group, worker)), this::run, roomListener, order,
-				batching());
-		QueueSettings.Rate rate = settings.workers().rate();
-		this.refill = (rate != null) ? rates.limit(this.dispatcher, rate) : null;
-		this.pace = new Pace(this.dispatcher, settings.workers().adaptive(), runtime.time().nanoTime());
+		DeliveryOrder order = DeliveryOrder.of(settings.properties().ordering());
+		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),
+				settings.limits().records() / 2, (worker) -> this.workers.execute(() -> runIn(group, worker)),
+				this::run, roomListener, order, batching());
+		this.refill = rates.limit(this.dispatcher, settings);
+		this.pace = new Pace(this.dispatcher, settings.properties().dispatch().adaptive().enabled(),
+				runtime.time().nanoTime());
 		this.room = new WaitingRoom(runtime.timer(), this.dispatcher, runtime.time());
 		this.circuits = runtime.circuits(settings);
 		QueueSettings.Retry retry = settings.retry();
-		this.overstays = new Overstays(this.dispatcher, settings.workers().grace(), settings.workers().maxLeaked(),
-				runtime.time());
+		this.overstays = new Overstays(this.dispatcher, settings.properties().dispatch().grace(),
+				settings.properties().dispatch().maxLeaked(), runtime.time());
 		this.settler = new Settler(settings.id(), retry.rule(), retry.backoff(), routes, deadLetters, this.dispatcher,
 				this.pace, this.room, this.overstays, this.outcomes, runtime.time(), fatal);
-		this.parts = new Lane(this.dispatcher, this.circuits, this.room, routes, this.settler, settings.timeout(),
-				tenants());
+		this.parts = new Lane(this.dispatcher, this.circuits, this.room, routes, this.settler,
+				settings.properties().timeout(), tenants());
 		this.gate = new StartGate(this.dispatcher, this.circuits, this.room, order);
 	}
 
 	private @Nullable Tenants tenants() {
-		String header = this.settings.workers().tenantHeader();
+		String header = this.settings.properties().dispatch().tenantHeader();
 		if (header == null) {
 			return null;
 		}
 		this.dispatcher.groupBy(Delivery::tenant);
-		return new Tenants(header, this.settings.workers().maxInFlight());
+		return new Tenants(header, this.settings.properties().dispatch().maxInFlight());
 	}
 
 	private boolean run(Delivery delivery, int slot) {
@@ -164,7 +165,7 @@ public final class QueueEngine {
 	}
 
 	private @Nullable Batching<Delivery> batching() {
-		QueueSettings.Batch batch = this.settings.workers().batch();
+		QueueProperties.Batch batch = this.settings.properties().batch();
 		return (batch != null) ? new Batching<>(batch.size(), batch.linger().toNanos(), this::runBatch) : null;
 	}
 
@@ -215,8 +216,9 @@ public final class QueueEngine {
 		stopTimeouts();
 		this.standstill.restart();
 		long longest = (this.refill != null) ? REFILL_NANOS
-				: this.settings.workers().adaptive() ? ADAPTIVE_LOOK_NANOS : LONGEST_LOOK_NANOS;
-		long period = Math.max(SHORTEST_LOOK_NANOS, Math.min(this.settings.timeout().toNanos() / 10, longest));
+				: this.settings.properties().dispatch().adaptive().enabled() ? ADAPTIVE_LOOK_NANOS : LONGEST_LOOK_NANOS;
+		long period = Math.max(SHORTEST_LOOK_NANOS,
+				Math.min(this.settings.properties().timeout().toNanos() / 10, longest));
 		this.timeouts = this.workers.look(this::look, period);
 		this.dispatcher.start();
 	}
@@ -295,7 +297,7 @@ public final class QueueEngine {
 	 * @return the opener
 	 */
 	public AttemptOpener opener() {
-		return new AttemptOpener(this.settler, this.runtime.time(), this.settings.timeout(), this.gate);
+		return new AttemptOpener(this.settler, this.runtime.time(), this.settings.properties().timeout(), this.gate);
 	}
 
 	Outcomes outcomes() {

@@ -119,7 +119,7 @@ public abstract class QueueFigures {
 	 * @return the configured number
 	 */
 	public int mostInFlight() {
-		return lanes().sum((engine) -> engine.settings().workers().maxInFlight());
+		return lanes().sum((engine) -> engine.settings().properties().dispatch().maxInFlight());
 	}
 
 	/**

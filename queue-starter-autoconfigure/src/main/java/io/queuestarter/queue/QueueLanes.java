@@ -23,6 +23,7 @@ import io.queuestarter.delivery.ByteBudget;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.outage.CircuitState;
+import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.settle.Interventions;
 import io.queuestarter.settle.Outcomes;
 import io.queuestarter.waiting.Routes;
@@ -69,16 +70,14 @@ final class QueueLanes {
 			this.engines.add(new QueueEngine(lane.getKey(), lane.getValue(), group, own, this.deadLetters, runtime,
 					roomListener, this.rates, fatal));
 		}
-		LaneSettings lanes = settings.lanes();
-		this.admission = new Admission(
-				this.engines.stream().map(QueueEngine::parts).toList(), new Policy(group, settings.ordering(),
-						lanes.foreign(), lanes.forwardTopic(), this.foreign, lanes.zone(), this.rates::hasNoShare),
-				deadLetters, runtime.time());
+		this.admission = new Admission(this.engines.stream().map(QueueEngine::parts).toList(),
+				new Policy(group, settings.properties(), this.foreign, this.rates::hasNoShare), deadLetters,
+				runtime.time());
 		this.outcomes = new Outcomes(this.engines.stream().map(QueueEngine::outcomes).toList());
 	}
 
 	private static Routes routes(QueueSettings lane, SideTopics sideTopics) {
-		return new Routes(sideTopics, lane.deadLetters().enabled() ? lane.deadLetters().topic() : null);
+		return new Routes(sideTopics, lane.properties().dlq().enabled() ? lane.properties().dlq().topic() : null);
 	}
 
 	private Routes routes(Delivery delivery) {
@@ -95,8 +94,8 @@ final class QueueLanes {
 		Stream<QueueSettings> foreign = (this.settings.lanes().foreign() == Foreign.DEAD_LETTER)
 				? Stream.of(this.settings) : Stream.empty();
 		return Stream.concat(this.engines.stream().map(QueueEngine::settings), foreign)
-			.map(QueueSettings::deadLetters)
-			.filter(QueueSettings.DeadLetterTopic::enabled)
+			.map((lane) -> lane.properties().dlq())
+			.filter(QueueProperties.Dlq::enabled)
 			.map((letters) -> letters.topic().replace("{topic}", source))
 			.distinct();
 	}
@@ -110,7 +109,7 @@ final class QueueLanes {
 	LaneSorter intake(Relief relief) {
 		LaneSettings lanes = this.settings.lanes();
 		return new LaneSorter(lanes.rules(), this.engines.stream().map(QueueEngine::dispatcher).toList(),
-				lanes.zone().applies(), this.admission::admits, relief::follow);
+				this.settings.properties().zone().own() != null, this.admission::admits, relief::follow);
 	}
 
 	Admission admission() {

@@ -63,8 +63,7 @@ public final class QueueRuntime implements AutoCloseable {
 	 */
 	public QueueRuntime(TimeSource time, Clusters clusters, CircuitBreakerRegistry breakers,
 			@Nullable QueueCircuitKey circuitKey) {
-		this(time, newTimer(), (settings) -> WorkerThreads.of(settings.id(), settings.workers()), clusters, null,
-				breakers, circuitKey);
+		this(time, newTimer(), (settings) -> WorkerThreads.of(settings), clusters, null, breakers, circuitKey);
 	}
 
 	QueueRuntime(TimeSource time, ScheduledExecutorService timer, Function<QueueSettings, WorkerThreads> workers,
@@ -144,8 +143,8 @@ public final class QueueRuntime implements AutoCloseable {
 			Function<Delivery, @Nullable Destination> fallback, Consumer<String> written, ClusterLink cluster,
 			DeadLetterTopics topics) {
 		return new DeadLetterPublisher(
-				new DeadLetterSettings(settings.id(), group, fallback, written, settings.deadLetters().onTooLarge(),
-						FIRST_PAUSE, MAX_PAUSE),
+				new DeadLetterSettings(settings.id(), group, fallback, written,
+						settings.properties().dlq().onTooLarge(), FIRST_PAUSE, MAX_PAUSE),
 				(this.simulated != null) ? this.simulated : cluster, hasBroker() ? topics : DeadLetterTopics.NONE,
 				this.time::nanoTime, hasBroker() ? null : this.timer);
 	}

@@ -167,7 +167,7 @@ final class QueueTopics {
 
 	/** Whether missing targets are created. */
 	boolean creates() {
-		return this.settings.deadLetters().create();
+		return this.settings.properties().dlq().create();
 	}
 
 	/**
@@ -175,7 +175,7 @@ final class QueueTopics {
 	 * @return the consequence, or {@code null} if it hardly matters
 	 */
 	@Nullable String costOfFewSidePartitions() {
-		if (this.settings.ordering() != Ordering.UNORDERED) {
+		if (this.settings.properties().ordering() != Ordering.UNORDERED) {
 			return "with several instances, scheduled and merged records can run beside others of their key";
 		}
 		return this.lanes.engines().stream().anyMatch((engine) -> engine.parts().tenants() != null)

@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.delivery.Stage;
+import io.queuestarter.setting.QueueProperties.Priority;
 
 /**
  * Suspends the priorities of topics while records of a lower priority wait too long.
@@ -29,7 +30,7 @@ final class TopicTurns {
 
 	private final String queue;
 
-	private final Priorities priorities;
+	private final Priority priorities;
 
 	private final Function<String, Stage> stages;
 
@@ -40,12 +41,12 @@ final class TopicTurns {
 
 	private volatile boolean suspended;
 
-	TopicTurns(String queue, Priorities priorities, Function<String, Stage> stages, List<QueueEngine> engines) {
+	TopicTurns(String queue, Priority priorities, Function<String, Stage> stages, List<QueueEngine> engines) {
 		this.queue = queue;
 		this.priorities = priorities;
 		this.stages = stages;
 		this.engines = engines;
-		rank(this.priorities.exist());
+		rank(this.priorities.applies());
 	}
 
 	private void rank(boolean isRanked) {
@@ -58,7 +59,7 @@ final class TopicTurns {
 	}
 
 	void lookIfDue(Instant now, long nowNanos, Supplier<List<PartitionView>> partitions) {
-		if (this.priorities.exist() && isDue(nowNanos)) {
+		if (this.priorities.applies() && isDue(nowNanos)) {
 			look(now, partitions.get());
 		}
 	}

@@ -40,14 +40,14 @@ final class WorkerThreads implements Executor, AutoCloseable {
 		this.close = close;
 	}
 
-	static WorkerThreads of(String id, QueueSettings.Workers workers) {
-		String prefix = "queue-" + id + "-";
+	static WorkerThreads of(QueueSettings settings) {
+		String prefix = "queue-" + settings.id() + "-";
 		ScheduledExecutorService lookout = Executors.newSingleThreadScheduledExecutor((task) -> {
 			Thread thread = new Thread(task, prefix + "timeouts");
 			thread.setDaemon(true);
 			return thread;
 		});
-		if (workers.virtual()) {
+		if (settings.isVirtual()) {
 			SimpleAsyncTaskExecutor executor = new SimpleAsyncTaskExecutor(prefix);
 			executor.setVirtualThreads(true);
 			return new WorkerThreads(executor, lookout, WorkerThreads::park, executor::close);
@@ -55,7 +55,7 @@ final class WorkerThreads implements Executor, AutoCloseable {
 		AtomicInteger count = new AtomicInteger();
 		// Never more workers than this, so almost nothing waits in the executor's
 		// queue.
-		int most = workers.maxInFlight() + workers.maxLeaked();
+		int most = settings.properties().dispatch().maxInFlight() + settings.properties().dispatch().maxLeaked();
 		ThreadPoolExecutor pool = new ThreadPoolExecutor(most, most, KEEP_ALIVE_SECONDS, TimeUnit.SECONDS,
 				new LinkedBlockingQueue<>(), (task) -> {
 					Thread thread = new Thread(task, prefix + count.incrementAndGet());

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -22,6 +23,7 @@ import tools.jackson.databind.json.JsonMapper;
 import io.queuestarter.QueueListener;
 import io.queuestarter.queue.QueueSettings.Origin;
 import io.queuestarter.queue.Queues;
+import io.queuestarter.setting.QueueProperties;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -31,6 +33,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 class PropertiesMetadataTests {
 
 	private static final Path PAGE = Path.of("../src/docs/guide/configuration.md");
+
+	private static final Path ADDITIONS = Path
+		.of("src/main/resources/META-INF/additional-spring-configuration-metadata.json");
 
 	private static final String OF_QUEUE = "kafka-queue.defaults.";
 
@@ -81,6 +86,27 @@ class PropertiesMetadataTests {
 
 	private static String valueOf(Origin origin) {
 		return origin.value();
+	}
+
+	/** With -Ddocs.update=true the defaults are written, not checked. */
+	@Test
+	void editorsKnowEveryDefault() throws IOException {
+		List<String> defaults = SettingKey.allOf(QueueProperties.class)
+			.stream()
+			.filter((key) -> !key.definition().builtIn().isEmpty())
+			.map((key) -> "    {\"name\": \"%s%s\", \"defaultValue\": %s}".formatted(OF_QUEUE, key.name(),
+					(key.builtIn() instanceof Number || key.builtIn() instanceof Boolean) ? key.builtIn()
+							: '"' + key.definition().builtIn() + '"'))
+			.toList();
+		String expected = Files.readString(ADDITIONS)
+			.replaceFirst("(?s)    \\{\"name\": \"[\\w.-]+\", \"defaultValue\".*?\\n  ],",
+					Matcher.quoteReplacement(String.join(",\n", defaults) + "\n  ],"));
+
+		if (Boolean.getBoolean("docs.update")) {
+			Files.writeString(ADDITIONS, expected);
+		}
+		assertThat(Files.readString(ADDITIONS)).as("mvn ... -Ddocs.update=true writes the defaults")
+			.isEqualTo(expected);
 	}
 
 	/** With -Ddocs.update=true the table is written, not checked. */

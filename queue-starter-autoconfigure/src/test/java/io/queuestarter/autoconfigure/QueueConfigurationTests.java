@@ -36,8 +36,8 @@ import io.queuestarter.listener.QueueListenerContainerFactory;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.queue.QueueSettings.Origin;
-import io.queuestarter.queue.QueueSettings.Workers;
 import io.queuestarter.queue.Queues;
+import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.testkit.KafkaBasics;
 import io.queuestarter.testkit.LogLines;
 
@@ -59,15 +59,15 @@ class QueueConfigurationTests {
 		this.billing.run((context) -> {
 			QueueSettings settings = settings(context.getBean(Queues.class));
 
-			assertThat(settings.workers().maxInFlight()).isEqualTo(250);
+			assertThat(settings.properties().dispatch().maxInFlight()).isEqualTo(250);
 			assertThat(settings.limits().capacity()).isEqualTo(Integer.MAX_VALUE);
 			assertThat(settings.limits().records()).isEqualTo(1000);
 			assertThat(settings.limits().bytes()).isEqualTo(10 << 20);
 			assertThat(settings.limits().partitionRecords()).isEqualTo(500);
 			assertThat(value(settings, "retry.initial-interval")).isEqualTo("PT0.1S");
-			assertThat(settings.commitInterval()).hasMillis(500);
-			assertThat(settings.drainTimeout()).hasSeconds(10);
-			assertThat(settings.deadLetters().topic()).isEqualTo("{topic}-dlq");
+			assertThat(settings.properties().ledger().commitInterval()).hasMillis(500);
+			assertThat(settings.properties().shutdown().drainTimeout()).hasSeconds(10);
+			assertThat(settings.properties().dlq().topic()).isEqualTo("{topic}-dlq");
 			assertThat(source(settings, "dispatch.max-in-flight")).isEqualTo("built-in default");
 		});
 	}
@@ -83,9 +83,9 @@ class QueueConfigurationTests {
 				assertThat(settings.retry().rule().maxAttempts()).isEqualTo(7);
 				assertThat(source(settings, "retry.max-attempts"))
 					.startsWith("kafka-queue.listeners.billing.retry.max-attempts");
-				assertThat(settings.timeout()).isEqualTo(Duration.ofSeconds(20));
+				assertThat(settings.properties().timeout()).isEqualTo(Duration.ofSeconds(20));
 				assertThat(source(settings, "timeout")).isEqualTo("'timeout' of @QueueListener on Billing.charge");
-				assertThat(settings.deadLetters().topic()).isEqualTo("all.dlq");
+				assertThat(settings.properties().dlq().topic()).isEqualTo("all.dlq");
 			});
 	}
 
@@ -106,7 +106,7 @@ class QueueConfigurationTests {
 		this.runner.withBean(Dynamic.class)
 			.withPropertyValues("q.id=dynamic", "q.topic=trips", "q.group=g", "q.limit=64", "q.dlq=none")
 			.run((context) -> assertThat(
-					context.getBean(Queues.class).find("dynamic").orElseThrow().settings().deadLetters().enabled())
+					context.getBean(Queues.class).find("dynamic").orElseThrow().settings().properties().dlq().enabled())
 				.isFalse());
 	}
 
@@ -117,9 +117,9 @@ class QueueConfigurationTests {
 			.run((context) -> {
 				QueueSettings settings = context.getBean(Queues.class).find("dynamic").orElseThrow().settings();
 
-				assertThat(settings.workers().maxInFlight()).isEqualTo(128);
-				assertThat(settings.deadLetters().topic()).isEqualTo("graves");
-				assertThat(settings.timeout()).hasSeconds(3);
+				assertThat(settings.properties().dispatch().maxInFlight()).isEqualTo(128);
+				assertThat(settings.properties().dlq().topic()).isEqualTo("graves");
+				assertThat(settings.properties().timeout()).hasSeconds(3);
 			});
 	}
 
@@ -138,10 +138,12 @@ class QueueConfigurationTests {
 				Queues queues = context.getBean(Queues.class);
 
 				assertThat(queues.find("orders.v1").orElseThrow().group()).isEqualTo("own");
-				assertThat(queues.find("orders.v1").orElseThrow().settings().workers().maxInFlight()).isEqualTo(3);
+				assertThat(queues.find("orders.v1").orElseThrow().settings().properties().dispatch().maxInFlight())
+					.isEqualTo(3);
 				assertThat(source(queues.find("orders.v1").orElseThrow().settings(), "dispatch.max-in-flight"))
 					.startsWith("kafka-queue.listeners[orders.v1].dispatch.max-in-flight");
-				assertThat(queues.find("a/b").orElseThrow().settings().workers().maxInFlight()).isEqualTo(4);
+				assertThat(queues.find("a/b").orElseThrow().settings().properties().dispatch().maxInFlight())
+					.isEqualTo(4);
 			});
 	}
 
@@ -216,7 +218,7 @@ class QueueConfigurationTests {
 			"timeout,0s,between 1ms and", "timeout,-1s,between 1ms and", "retry.max-attempts,0,between 1 and",
 			"retry.initial-interval,-1ms,between 0ms and", "retry.multiplier,0.5,between 1 and 100",
 			"ledger.capacity,0,at least 1", "ledger.commit-interval,0ms,between 10ms and",
-			"buffer.max-records,0,between 1 and", "buffer.max-size,0B,above 0B",
+			"buffer.max-records,0,between 1 and", "buffer.max-size,0B,at least 1B",
 			"buffer.partition.max-records,2000,between 1 and 1000", "shutdown.drain-timeout,-1s,between 0ms and",
 			"shutdown.drain-timeout,45s,at most spring.lifecycle.timeout-per-shutdown-phase",
 			"dlq.topic,bad topic,a topic name", "dlq.topic,{topic},another topic" })
@@ -341,7 +343,7 @@ class QueueConfigurationTests {
 		ordered.run((context) -> assertThat(context).hasNotFailed());
 		this.billing.withPropertyValues("kafka-queue.listeners.billing.zone.fail-over-after=-1s")
 			.run((context) -> refused(context.getStartupFailure()).hasMessageContaining("zone.fail-over-after is ")
-				.hasMessageContaining("between 0 and a day"));
+				.hasMessageContaining("between 0ms and 1d"));
 	}
 
 	@ParameterizedTest
@@ -427,7 +429,7 @@ class QueueConfigurationTests {
 			.run((context) -> {
 				QueueSettings settings = settings(context.getBean(Queues.class));
 
-				assertThat(settings.drainTimeout()).hasMillis(500);
+				assertThat(settings.properties().shutdown().drainTimeout()).hasMillis(500);
 				assertThat(settings.retry().rule().maxAttempts()).isEqualTo(1);
 				assertThat(settings.retry().backoff().after(1)).isZero();
 				assertThat(settings.limits().bytes()).isEqualTo(5L << 30);
@@ -514,23 +516,26 @@ class QueueConfigurationTests {
 	@Test
 	void methodWithAListTakesBatches() {
 		this.runner.withBean(Batch.class)
-			.run((context) -> assertThat(context.getBean(Queues.class).find("batch").orElseThrow().settings().workers())
-				.extracting(Workers::batch)
-				.isEqualTo(new QueueSettings.Batch(100, Duration.ofMillis(10))));
+			.run((context) -> assertThat(
+					context.getBean(Queues.class).find("batch").orElseThrow().settings().properties())
+				.extracting(QueueProperties::batch)
+				.isEqualTo(new QueueProperties.Batch(100, Duration.ofMillis(10))));
 		this.runner.withBean(Batch.class)
 			.withPropertyValues("kafka-queue.defaults.batch.size=7", "kafka-queue.listeners.batch.batch.linger=1s")
-			.run((context) -> assertThat(context.getBean(Queues.class).find("batch").orElseThrow().settings().workers())
-				.extracting(Workers::batch)
-				.isEqualTo(new QueueSettings.Batch(7, Duration.ofSeconds(1))));
+			.run((context) -> assertThat(
+					context.getBean(Queues.class).find("batch").orElseThrow().settings().properties())
+				.extracting(QueueProperties::batch)
+				.isEqualTo(new QueueProperties.Batch(7, Duration.ofSeconds(1))));
 	}
 
 	@Test
 	void batchIsNoLargerThanWhatMayBeInFlight() {
 		this.runner.withBean(Batch.class)
 			.withPropertyValues("kafka-queue.listeners.batch.dispatch.max-in-flight=8")
-			.run((context) -> assertThat(context.getBean(Queues.class).find("batch").orElseThrow().settings().workers())
-				.extracting(Workers::batch)
-				.isEqualTo(new QueueSettings.Batch(8, Duration.ofMillis(10))));
+			.run((context) -> assertThat(
+					context.getBean(Queues.class).find("batch").orElseThrow().settings().properties())
+				.extracting(QueueProperties::batch)
+				.isEqualTo(new QueueProperties.Batch(8, Duration.ofMillis(10))));
 		this.runner.withBean(Batch.class)
 			.withPropertyValues("kafka-queue.listeners.batch.batch.size=251")
 			.run((context) -> refused(context.getStartupFailure())
@@ -546,9 +551,9 @@ class QueueConfigurationTests {
 					"kafka-queue.listeners.batch.lanes.named.test.dispatch.max-in-flight=4")
 			.run((context) -> {
 				QueueSettings settings = context.getBean(Queues.class).find("batch").orElseThrow().settings();
-				assertThat(settings.lanes().served().values()).extracting((lane) -> lane.workers().batch())
-					.containsExactly(new QueueSettings.Batch(50, Duration.ofMillis(10)),
-							new QueueSettings.Batch(4, Duration.ofMillis(10)));
+				assertThat(settings.lanes().served().values()).extracting((lane) -> lane.properties().batch())
+					.containsExactly(new QueueProperties.Batch(50, Duration.ofMillis(10)),
+							new QueueProperties.Batch(4, Duration.ofMillis(10)));
 			});
 	}
 

@@ -26,9 +26,9 @@ public final class Settings {
 	}
 
 	/** Resolves keys such as {@code dispatch.max-in-flight}. */
-	public static QueueSettings of(Map<String, String> keys, boolean takesBatch) {
+	public static QueueSettings of(Map<String, ?> keys, boolean takesBatch) {
 		MapConfigurationPropertySource source = new MapConfigurationPropertySource();
-		keys.forEach((key, value) -> source.put("kafka-queue.listeners." + ID + "." + key, value));
+		keys.forEach((key, value) -> source.put("kafka-queue.listeners." + ID + "." + key, value.toString()));
 		KafkaQueueProperties properties = new Binder(source).bindOrCreate("kafka-queue", KafkaQueueProperties.class);
 		Method method = ReflectionUtils.findMethod(Handlers.class, "handle", takesBatch ? List.class : String.class);
 		return new QueueSettingsResolver(properties, new StandardEnvironment(), UnaryOperator.identity(), null,

@@ -93,8 +93,8 @@ class DeprecatedKeysTests {
 			Queue queue = queue(runner);
 			QueueSettings settings = queue.settings();
 
-			assertThat(settings.timeout()).hasSeconds(7);
-			assertThat(settings.workers().grace()).hasSeconds(2);
+			assertThat(settings.properties().timeout()).hasSeconds(7);
+			assertThat(settings.properties().dispatch().grace()).hasSeconds(2);
 			assertThat(Stream.of("initial-interval", "multiplier", "max-interval"))
 				.map((key) -> settings.origins().get("retry." + key).value())
 				.containsExactly("PT1S", "3.0", "PT9S");
@@ -119,7 +119,7 @@ class DeprecatedKeysTests {
 						OWN + "timeout=1s", OWN + "retry.local.maxAttempts=5", OWN + "retry.max-attempts=6"))
 			.settings();
 
-		assertThat(settings.timeout()).hasSeconds(9);
+		assertThat(settings.properties().timeout()).hasSeconds(9);
 		assertThat(settings.origins().get("timeout").source()).contains("TIMEOUT_INITIAL");
 		assertThat(settings.retry().rule().maxAttempts()).isEqualTo(6);
 	}
@@ -133,7 +133,7 @@ class DeprecatedKeysTests {
 
 		assertThat(queue.circuitStates()).map(CircuitState::name)
 			.containsExactlyInAnyOrder("visa", "visa-test", "own", "visa-slow");
-		assertThat(queue.settings().lanes().served().get("slow").timeout()).hasMinutes(2);
+		assertThat(queue.settings().lanes().served().get("slow").properties().timeout()).hasMinutes(2);
 		assertThat(Stream.of("test", "bulk"))
 			.map((value) -> queue.settings()
 				.lanes()

@@ -18,22 +18,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 
-import io.queuestarter.Ordering;
-import io.queuestarter.deadletter.TooLarge;
+import io.queuestarter.autoconfigure.Settings;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.outage.OutageSettings;
-import io.queuestarter.queue.LaneSettings;
 import io.queuestarter.queue.ManualRuntime;
-import io.queuestarter.queue.Priorities;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.QueueSettings;
-import io.queuestarter.queue.QueueSettings.DeadLetterTopic;
-import io.queuestarter.queue.QueueSettings.Retry;
-import io.queuestarter.queue.QueueSettings.Workers;
-import io.queuestarter.settle.Backoff;
-import io.queuestarter.settle.ExceptionTypes;
-import io.queuestarter.settle.FailureRule;
 import io.queuestarter.waiting.Readers;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -159,7 +149,7 @@ class ConsumerGateTests {
 		assign(P0);
 
 		assertThatIllegalStateException().isThrownBy(this.consumer::commitSync)
-			.withMessageContaining("Queue 'gate' commits its offsets itself");
+			.withMessageContaining("Queue 'billing' commits its offsets itself");
 		assertThatIllegalStateException().isThrownBy(this.consumer::commitAsync);
 	}
 
@@ -207,14 +197,10 @@ class ConsumerGateTests {
 	}
 
 	private static QueueSettings settings() {
-		return new QueueSettings("gate", null, null, Ordering.UNORDERED,
-				new Workers(false, 1, false, 1, Duration.ZERO, null, null, null),
-				new IntakeLimits(100, 100, 1 << 20, 100, 1 << 20), Duration.ZERO, Priorities.NONE,
-				Duration.ofSeconds(30), new OutageSettings("gate", null),
-				new Retry(new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
-						new Backoff(Duration.ZERO, 1, Duration.ZERO, () -> 1), null),
-				Duration.ofSeconds(1), new DeadLetterTopic(false, "{topic}-dlq", false, TooLarge.HOLD), Duration.ZERO,
-				LaneSettings.NONE, Map.of());
+		return Settings.of(Map.of("dispatch.max-in-flight", "1", "dispatch.grace", "0s", "ledger.capacity", "100",
+				"buffer.max-records", "100", "buffer.partition.max-records", "100", "retry.side-topic", "none",
+				"retry.initial-interval", "0s", "ledger.commit-interval", "1s", "dlq.enabled", "false",
+				"shutdown.drain-timeout", "0s"), false);
 	}
 
 	/** Tells who listens to rebalances, and denies that a partition is assigned. */

@@ -93,7 +93,7 @@ final class SimulatedProcess {
 	private void bind(QueueEngine engine) {
 		PartDecoder bytes = PartDecoder.single("value", new ByteArrayDeserializer());
 		RecordDecoder decoder = new RecordDecoder(bytes, bytes);
-		if (engine.settings().workers().batch() != null) {
+		if (engine.settings().properties().batch() != null) {
 			BatchRunner<Delivery> runner = new BatchHandlerRunner(decoder,
 					(records, acknowledgment, consumer) -> watch(
 							() -> handle(records, (HandlerCall) Objects.requireNonNull(acknowledgment))),
@@ -222,7 +222,7 @@ final class SimulatedProcess {
 		Ownership ownership = owner(attempt.delivery().assignment());
 		assertThat(ownership).as("Owner of %s, which is handled", attempt).isNotNull();
 		ownership.delivers(attempt.delivery().offset(), attempt.attempt(),
-				this.queue.settings().workers().batch() != null);
+				this.queue.settings().properties().batch() != null);
 		Object key = orderKey(attempt.record());
 		if (key != null) {
 			List<ConsumerRecord<byte[], byte[]>> inFront = batch.subList(0, batch.indexOf(attempt))
@@ -246,7 +246,7 @@ final class SimulatedProcess {
 	private @Nullable Object orderKey(ConsumerRecord<byte[], byte[]> record) {
 		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
 		String lane = this.queue.settings().lanes().rules().of(record.headers()).lane();
-		return switch (this.queue.settings().ordering()) {
+		return switch (this.queue.settings().properties().ordering()) {
 			case UNORDERED -> null;
 			case PARTITION -> List.of(partition, lane);
 			case KEY -> (record.key() != null) ? List.of(partition, record.key()[0]) : null;
@@ -274,7 +274,8 @@ final class SimulatedProcess {
 	void check() {
 		assertThat(this.queue.failure()).isNull();
 		for (QueueEngine engine : this.queue.engines()) {
-			assertThat(engine.dispatcher().inFlight()).isLessThanOrEqualTo(engine.settings().workers().maxInFlight());
+			assertThat(engine.dispatcher().inFlight())
+				.isLessThanOrEqualTo(engine.settings().properties().dispatch().maxInFlight());
 		}
 	}
 

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,25 +15,15 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.Ordering;
+import io.queuestarter.autoconfigure.Settings;
 import io.queuestarter.context.ContextRules;
 import io.queuestarter.context.Foreign;
 import io.queuestarter.context.HeaderNames;
 import io.queuestarter.context.HeaderNames.Values;
 import io.queuestarter.context.RecordContext;
-import io.queuestarter.context.ZoneRule;
-import io.queuestarter.deadletter.TooLarge;
 import io.queuestarter.ledger.OffsetRanges;
-import io.queuestarter.outage.OutageSettings;
 import io.queuestarter.queue.LaneSettings;
-import io.queuestarter.queue.Priorities;
 import io.queuestarter.queue.QueueSettings;
-import io.queuestarter.queue.QueueSettings.Batch;
-import io.queuestarter.queue.QueueSettings.DeadLetterTopic;
-import io.queuestarter.queue.QueueSettings.Retry;
-import io.queuestarter.queue.QueueSettings.Workers;
-import io.queuestarter.settle.Backoff;
-import io.queuestarter.settle.ExceptionTypes;
-import io.queuestarter.settle.FailureRule;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Records;
 
@@ -92,24 +83,30 @@ final class Simulation {
 	}
 
 	private QueueSettings settings() {
-		IntakeLimits limits = new IntakeLimits(oneOf(1, 2, 5, 64, 130), oneOf(2, 10, 100), oneOf(50, 500, 1 << 20),
-				oneOf(2, 10, 100), oneOf(50, 500, 1 << 20));
-		QueueSettings queue = new QueueSettings("simulated", null, null,
-				Ordering.values()[this.random.nextInt(Ordering.values().length)],
-				new Workers(false, oneOf(1, 3, 16), false, oneOf(0, 1, 4), Duration.ofSeconds(1), null, null, batch()),
-				limits, Duration.ZERO, Priorities.NONE, Duration.ofMillis(oneOf(200, 5_000)),
-				new OutageSettings("simulated", null),
-				new Retry(new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
-						new Backoff(Duration.ZERO, 1, Duration.ZERO, () -> 1), null),
-				Duration.ofMillis(oneOf(10, 200, 1_000)),
-				new DeadLetterTopic(false, "{topic}-dlq", false, TooLarge.HOLD), Duration.ofMillis(oneOf(0, 20, 500)),
-				LaneSettings.NONE, Map.of());
+		Map<String, Object> keys = new HashMap<>(Map.of("dispatch.mode", "platform", "dispatch.grace", "1s",
+				"retry.initial-interval", "0s", "retry.side-topic", "none", "dlq.enabled", false, "dlq.create", false));
+		keys.put("ledger.capacity", oneOf(1, 2, 5, 64, 130));
+		int records = oneOf(2, 10, 100);
+		int bytes = oneOf(50, 500, 1 << 20);
+		keys.put("buffer.max-records", records);
+		keys.put("buffer.max-size", bytes);
+		keys.put("buffer.partition.max-records", Math.min(records, oneOf(2, 10, 100)));
+		keys.put("buffer.partition.max-size", Math.min(bytes, oneOf(50, 500, 1 << 20)));
+		keys.put("ordering", Ordering.values()[this.random.nextInt(Ordering.values().length)]);
+		int slots = oneOf(1, 3, 16);
+		keys.put("dispatch.max-in-flight", slots);
+		keys.put("dispatch.max-leaked", oneOf(0, 1, 4));
+		boolean takesBatch = happens(33);
+		if (takesBatch) {
+			keys.put("batch.size", Math.min(slots, oneOf(1, 2, 5, 20)));
+			// Nobody submits while a worker lingers here: it soon takes what there is.
+			keys.put("batch.linger", oneOf(0, 1) + "ns");
+		}
+		keys.put("timeout", oneOf(200, 5_000));
+		keys.put("ledger.commit-interval", oneOf(10, 200, 1_000));
+		keys.put("shutdown.drain-timeout", oneOf(0, 20, 500));
+		QueueSettings queue = Settings.of(keys, takesBatch);
 		return happens(50) ? queue.with(lanes(queue)) : queue;
-	}
-
-	/** Nobody submits while a worker lingers here: it soon takes what there is. */
-	private @Nullable Batch batch() {
-		return happens(33) ? new Batch(oneOf(1, 2, 5, 20), Duration.ofNanos(oneOf(0, 1))) : null;
 	}
 
 	private static LaneSettings lanes(QueueSettings queue) {
@@ -119,7 +116,7 @@ final class Simulation {
 		Map<String, QueueSettings> served = new LinkedHashMap<>();
 		lanes.forEach((lane) -> served.put(lane, queue));
 		return new LaneSettings(new ContextRules(names, lanes, lanes.get(0), lanes, null, null), lanes.get(0), served,
-				Foreign.HOLD, null, ZoneRule.NONE);
+				Foreign.HOLD, null);
 	}
 
 	private int oneOf(int... values) {

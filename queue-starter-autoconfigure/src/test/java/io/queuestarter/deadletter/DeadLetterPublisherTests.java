@@ -13,6 +13,7 @@ import io.queuestarter.context.RecordContext;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.dispatch.Dispatcher;
+import io.queuestarter.setting.TooLarge;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Records;
 

@@ -58,7 +58,7 @@ class InboxTests {
 		}
 		try (QueueApp app = app(topic, url, Booking.class).start()) {
 			QueueApp.eventually().until(() -> bookings(app).size() == 40);
-			assertThat(app.queue("payments").settings().workers().maxInFlight()).isEqualTo(9);
+			assertThat(app.queue("payments").settings().properties().dispatch().maxInFlight()).isEqualTo(9);
 		}
 		Broker.await(Broker.admin().deleteConsumerGroups(List.of(topic)).all());
 		try (QueueApp app = app(topic, url, Booking.class).start()) {

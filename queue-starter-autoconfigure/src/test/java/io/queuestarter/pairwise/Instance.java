@@ -109,7 +109,7 @@ final class Instance {
 		PartDecoder bytes = PartDecoder.single("value", new ByteArrayDeserializer());
 		RecordDecoder decoder = new RecordDecoder(bytes, bytes);
 		Consumer<?, ?> none = this.member.proxy();
-		if (engine.settings().workers().batch() != null) {
+		if (engine.settings().properties().batch() != null) {
 			engine.bind(new BatchHandlerRunner(decoder,
 					(records, call, unused) -> this.handler.handle(records, (HandlerCall) call), none, engine.opener(),
 					Surroundings.NONE));

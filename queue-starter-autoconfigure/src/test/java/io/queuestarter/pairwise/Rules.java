@@ -17,11 +17,11 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.Ordering;
 import io.queuestarter.consumer.IntakeLimits;
 import io.queuestarter.consumer.OpenRecord;
-import io.queuestarter.context.ZoneRule;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueSettings;
+import io.queuestarter.setting.QueueProperties;
 
 /**
  * The rules that hold for every combination of settings, checked on what handlers and
@@ -134,22 +134,21 @@ final class Rules {
 	}
 
 	private long due(Trip trip) {
-		ZoneRule zone = this.world.settings.lanes().zone();
-		long failOver = ("west".equals(trip.zone) && zone.mode() == ZoneRule.Mode.STRICT)
+		QueueProperties.Zone zone = this.world.settings.properties().zone();
+		long failOver = ("west".equals(trip.zone) && zone.mode() == QueueProperties.ZoneMode.STRICT)
 				? zone.failOverAfter().toMillis() : 0;
-		return Math.max(trip.due, trip.sent + Math.max(failOver, this.world.settings.delay().toMillis()));
+		return Math.max(trip.due, trip.sent + Math.max(failOver, this.world.settings.properties().delay().toMillis()));
 	}
 
 	/** Each instance saves a quarter of a second, and at least one record. */
 	private void requireRate(Trip trip) {
-		QueueSettings.Rate rate = lane(trip).workers().rate();
+		Integer rate = lane(trip).properties().dispatch().rate().records();
 		if (rate != null) {
-			boolean isOwn = !rate.equals(this.world.settings.workers().rate());
-			Deque<Long> times = this.starts.computeIfAbsent(isOwn ? trip.lane : "", (lane) -> new ArrayDeque<>());
+			Deque<Long> times = this.starts.computeIfAbsent(lane(trip).rateOwner(), (lane) -> new ArrayDeque<>());
 			times.add(this.world.millis());
 			times.removeIf((time) -> time <= this.world.millis() - RATE_MILLIS);
-			require(times.size() <= rate.limits().records() * (RATE_MILLIS / 1000.0 + 0.75) + 3,
-					"Origin: %d records start in %d ms", times.size(), RATE_MILLIS);
+			require(times.size() <= rate * (RATE_MILLIS / 1000.0 + 0.75) + 3, "Origin: %d records start in %d ms",
+					times.size(), RATE_MILLIS);
 		}
 	}
 
@@ -158,7 +157,7 @@ final class Rules {
 	}
 
 	private List<Object> orderKey(Trip trip) {
-		return switch (this.world.settings.ordering()) {
+		return switch (this.world.settings.properties().ordering()) {
 			case UNORDERED -> null;
 			case KEY -> (trip.key != null) ? List.of(trip.source(), trip.lane, trip.key) : null;
 			case PARTITION -> List.of(trip.source(), trip.lane);
@@ -228,7 +227,7 @@ final class Rules {
 				case PAUSE -> this.world.isPaused(trip) || this.world.millis() < this.disturbed + RECOVERY_MILLIS;
 				case SCHEDULE -> trip.due > 0;
 				case KEY -> orderKey(trip) != null;
-				case RATE -> lane(trip).workers().rate() != null;
+				case RATE -> lane(trip).properties().dispatch().rate().records() != null;
 				case RETRY, RETRY_AFTER -> !trip.starts.isEmpty();
 				case FOREIGN_LANE, UNREADABLE -> false;
 				default -> true;
@@ -262,7 +261,8 @@ final class Rules {
 		for (Trip trip : this.world.trips) {
 			boolean couldRun = trip.starts.isEmpty() && due(trip) + IDLE_MILLIS < now && !this.world.isPaused(trip)
 					&& !blocked.contains(orderKey(trip)) && !isCircuitPaused(trip)
-					&& (this.world.settings.ordering() == Ordering.UNORDERED || !isCramped()) && !isBehindDropped(trip);
+					&& (this.world.settings.properties().ordering() == Ordering.UNORDERED || !isCramped())
+					&& !isBehindDropped(trip);
 			if (couldRun) {
 				Instance owner = owner(trip);
 				require(this.busy.getOrDefault(List.of(owner, trip.lane), 0L) + IDLE_MILLIS > now,

@@ -106,8 +106,7 @@ final class World implements TimeSource {
 		return settings
 			.with(settings.outage(),
 					new QueueSettings.Retry(settings.retry().rule(), backoff, settings.retry().sideTopic()))
-			.with(new LaneSettings(lanes.rules(), lanes.defaultLane(), served, lanes.foreign(), lanes.forwardTopic(),
-					lanes.zone()));
+			.with(new LaneSettings(lanes.rules(), lanes.defaultLane(), served, lanes.foreign(), lanes.forwardTopic()));
 	}
 
 	@Override

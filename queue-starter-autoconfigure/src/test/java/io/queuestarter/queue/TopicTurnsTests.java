@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import io.queuestarter.consumer.LogBounds;
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.delivery.Stage;
+import io.queuestarter.setting.QueueProperties;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,7 +23,7 @@ class TopicTurnsTests {
 	private static final Instant NOW = Instant.parse("2026-12-21T12:00:00Z");
 
 	private final TopicTurns turns = new TopicTurns("previews",
-			new Priorities(Map.of("high", 10, "low", 1), Duration.ofMinutes(5)),
+			new QueueProperties.Priority(Map.of("high", 10, "low", 1), Duration.ofMinutes(5)),
 			(topic) -> topic.endsWith("retry") ? new Stage("high", Stage.Kind.SIDE)
 					: Stage.source(topic).with(Duration.ZERO, topic.equals("low") ? -9 : 0),
 			List.of());

@@ -30,7 +30,7 @@ import org.springframework.util.ReflectionUtils;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.autoconfigure.QueueProperties;
+import io.queuestarter.setting.QueueProperties;
 
 /**
  * The public types, keys and routes of the version on the class path, one to a line.

@@ -1,4 +1,4 @@
-package io.queuestarter.push;
+package io.queuestarter.setting;
 
 /**
  * How a record is sent.

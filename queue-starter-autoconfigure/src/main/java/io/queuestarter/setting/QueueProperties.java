@@ -1,7 +1,8 @@
-package io.queuestarter.autoconfigure;
+package io.queuestarter.setting;
 
 import java.net.URI;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -12,13 +13,13 @@ import org.springframework.util.unit.DataSize;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.context.Foreign;
-import io.queuestarter.context.ZoneRule;
-import io.queuestarter.deadletter.TooLarge;
-import io.queuestarter.push.PushFormat;
 
 /**
- * Settings of a queue. If a value is not set, the annotation, the defaults or the
- * built-in value applies.
+ * Settings of a queue. Each is defined once, by its component and its {@link Setting}.
+ * Binding, checks, the endpoint and the guide's table follow from that.
+ * <p>
+ * The null-safety annotations describe the values in effect. In an instance that Spring
+ * Boot binds from one prefix, every unset value is {@code null}.
  *
  * @param group Consumer group of the queue. Defaults to 'spring.kafka.consumer.group-id'.
  * @param inbox What identifies a record that was already processed: 'record', 'key', or
@@ -42,11 +43,21 @@ import io.queuestarter.push.PushFormat;
  * @param push Endpoint to which the queue delivers its records. Such a queue needs no
  * method.
  */
-public record QueueProperties(@Nullable String group, @Nullable String inbox, @Nullable Ordering ordering,
-		@Nullable Dispatch dispatch, @Nullable Batch batch, @Nullable Buffer buffer, @Nullable Duration delay,
-		@Nullable Priority priority, @Nullable Duration timeout, @Nullable Retry retry, @Nullable Ledger ledger,
-		@Nullable Dlq dlq, @Nullable CircuitBreaker circuitBreaker, @Nullable Shutdown shutdown, @Nullable Lanes lanes,
-		@Nullable Zone zone, @Nullable Push push) {
+public record QueueProperties(@Nullable String group, @Setting(builtIn = "none", attribute = "inbox") String inbox,
+		@Setting(builtIn = "unordered", attribute = "ordering") Ordering ordering, Dispatch dispatch,
+		@Nullable Batch batch, Buffer buffer,
+		@Setting(builtIn = "0s", min = "0ms", max = "365d", attribute = "delay") Duration delay, Priority priority,
+		@Setting(builtIn = "30s", min = "1ms", max = "1d", attribute = "timeout") Duration timeout, Retry retry,
+		Ledger ledger, Dlq dlq, CircuitBreaker circuitBreaker, Shutdown shutdown, Lanes lanes, Zone zone,
+		@Nullable Push push) {
+
+	/**
+	 * Whether records wait for earlier ones of their key or partition.
+	 * @return {@code false} if they run in any order
+	 */
+	public boolean isOrdered() {
+		return this.ordering != Ordering.UNORDERED;
+	}
 
 	/**
 	 * Thread type of handlers.
@@ -82,8 +93,11 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * @param rate Limits of the records that start per second.
 	 * @param adaptive Search for the best number of records in flight.
 	 */
-	public record Dispatch(@Nullable Mode mode, @Nullable Integer maxInFlight, @Nullable Integer maxLeaked,
-			@Nullable Duration grace, @Nullable String tenantHeader, @Nullable Rate rate, @Nullable Adaptive adaptive) {
+	public record Dispatch(@Setting(builtIn = "auto") Mode mode,
+			@Setting(builtIn = "250", min = "1", max = "100000", attribute = "maxInFlight") Integer maxInFlight,
+			@Setting(min = "0", max = "100000") Integer maxLeaked,
+			@Setting(builtIn = "5s", min = "0ms", max = "1d") Duration grace, @Nullable String tenantHeader, Rate rate,
+			Adaptive adaptive) {
 
 	}
 
@@ -95,7 +109,8 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * @param scope Whether the limits apply to the whole consumer group or to each
 	 * instance. In a group, each instance gets a share that matches its partitions.
 	 */
-	public record Rate(@Nullable Integer records, @Nullable DataSize size, @Nullable Scope scope) {
+	public record Rate(@Setting(min = "1") @Nullable Integer records, @Setting(min = "1B") @Nullable DataSize size,
+			@Setting(builtIn = "group") Scope scope) {
 
 	}
 
@@ -118,7 +133,7 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * @param enabled Whether the queue searches for the number of records in flight with
 	 * the highest throughput, up to 'max-in-flight'.
 	 */
-	public record Adaptive(@Nullable Boolean enabled) {
+	public record Adaptive(@Setting(builtIn = "false") Boolean enabled) {
 
 	}
 
@@ -129,7 +144,8 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * 100, or to 'max-in-flight' if that is lower.
 	 * @param linger Maximum time that an incomplete batch waits for more records.
 	 */
-	public record Batch(@Nullable Integer size, @Nullable Duration linger) {
+	public record Batch(@Setting(min = "1", attribute = "batchSize") Integer size,
+			@Setting(builtIn = "10ms", min = "0ms", max = "1m") Duration linger) {
 
 	}
 
@@ -143,7 +159,8 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * partitions.
 	 * @param partition Limits of a single partition.
 	 */
-	public record Buffer(@Nullable Integer maxRecords, @Nullable DataSize maxSize, @Nullable Partition partition) {
+	public record Buffer(@Setting(builtIn = "1000", min = "1", max = "1000000") Integer maxRecords,
+			@Setting(builtIn = "10MB", min = "1B") DataSize maxSize, Partition partition) {
 
 	}
 
@@ -155,7 +172,7 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * @param maxSize Maximum size of the records of one partition polled but not settled.
 	 * Defaults to half of 'buffer.max-size'.
 	 */
-	public record Partition(@Nullable Integer maxRecords, @Nullable DataSize maxSize) {
+	public record Partition(Integer maxRecords, @Setting(min = "1B") DataSize maxSize) {
 
 	}
 
@@ -167,7 +184,26 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * @param maxDelta Maximum time that records of a lower priority may wait longer than
 	 * others. After that, all topics take turns until half of it is left.
 	 */
-	public record Priority(@Nullable Map<String, Integer> topics, @Nullable Duration maxDelta) {
+	public record Priority(Map<String, Integer> topics,
+			@Setting(builtIn = "5m", min = "1s", max = "365d") Duration maxDelta) {
+
+		/**
+		 * Whether any topic has a priority.
+		 * @return {@code false} if all are equal
+		 */
+		public boolean applies() {
+			return !this.topics.isEmpty();
+		}
+
+		/**
+		 * Priority of a source topic, relative to the highest one.
+		 * @param topic its name
+		 * @return 0 for the highest priority, less for lower ones
+		 */
+		public int rankOf(String topic) {
+			return applies() ? this.topics.getOrDefault(topic, 0) - Math.max(0, Collections.max(this.topics.values()))
+					: 0;
+		}
 
 	}
 
@@ -190,9 +226,15 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * partition. '{topic}' is replaced by the source topic, '{id}' by the queue id. With
 	 * 'none', such records are dead-lettered.
 	 */
-	public record Retry(@Nullable Integer maxAttempts, @Nullable Duration initialInterval, @Nullable Double multiplier,
-			@Nullable Duration maxInterval, @Nullable Duration giveUpAfter, @Nullable List<String> outageFor,
-			@Nullable List<String> dlqFor, @Nullable String sideTopic) {
+	public record Retry(
+			@Setting(builtIn = "3", min = "1", max = "1000000", attribute = "maxAttempts") Integer maxAttempts,
+			@Setting(builtIn = "100ms", min = "0ms", max = "1d") Duration initialInterval,
+			@Setting(builtIn = "2.0", min = "1", max = "100") Double multiplier,
+			@Setting(builtIn = "5m", min = "0ms", max = "1d") Duration maxInterval,
+			@Setting(builtIn = "1h", min = "0ms", max = "365d") Duration giveUpAfter,
+			@Setting(attribute = "outageFor") List<String> outageFor,
+			@Setting(attribute = "dlqFor") List<String> dlqFor,
+			@Setting(builtIn = "{topic}-{id}-retry") String sideTopic) {
 
 	}
 
@@ -203,7 +245,8 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * unsettled one on. By default, only the size of the commit metadata limits it.
 	 * @param commitInterval Time between two commits.
 	 */
-	public record Ledger(@Nullable Integer capacity, @Nullable Duration commitInterval) {
+	public record Ledger(@Setting(min = "1") Integer capacity,
+			@Setting(builtIn = "500ms", min = "10ms", max = "1m") Duration commitInterval) {
 
 	}
 
@@ -219,8 +262,9 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * @param onTooLarge Action for records that are too large for the dead-letter topic.
 	 * 'hold' keeps retrying the write, 'stub' writes the record without its value.
 	 */
-	public record Dlq(@Nullable Boolean enabled, @Nullable String topic, @Nullable Boolean create,
-			@Nullable TooLarge onTooLarge) {
+	public record Dlq(@Setting(builtIn = "true") Boolean enabled,
+			@Setting(builtIn = "{topic}-dlq", attribute = "dlq") String topic,
+			@Setting(builtIn = "true") Boolean create, @Setting(builtIn = "hold") TooLarge onTooLarge) {
 
 	}
 
@@ -241,7 +285,7 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * @param drainTimeout Maximum time to wait for records in flight before partitions
 	 * are revoked or the queue stops. With 0, there is no wait.
 	 */
-	public record Shutdown(@Nullable Duration drainTimeout) {
+	public record Shutdown(@Setting(builtIn = "10s", min = "0ms", max = "1h") Duration drainTimeout) {
 
 	}
 
@@ -255,8 +299,21 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * record of the own zone waits. With 'strict', they also wait for 'fail-over-after'.
 	 * @param failOverAfter Age from which 'strict' processes records from other zones.
 	 */
-	public record Zone(@Nullable String header, @Nullable String own, ZoneRule.@Nullable Mode mode,
-			@Nullable Duration failOverAfter) {
+	public record Zone(@Nullable String header, @Nullable String own, @Setting(builtIn = "prefer") ZoneMode mode,
+			@Setting(builtIn = "30s", min = "0ms", max = "1d") Duration failOverAfter) {
+
+	}
+
+	/**
+	 * Order in which records of different zones run.
+	 */
+	public enum ZoneMode {
+
+		/** Records of other zones run when no record of the own zone waits. */
+		PREFER,
+
+		/** In addition, records of other zones have to reach a minimum age. */
+		STRICT
 
 	}
 
@@ -276,8 +333,8 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	 * @param forwardTopic Name of the topic for 'on-foreign: forward'. '{topic}' is
 	 * replaced by the source topic, '{lane}' by the lane.
 	 */
-	public record Lanes(@Nullable String header, @Nullable String defaultLane, @Nullable Map<String, Lane> named,
-			@Nullable List<String> serve, @Nullable Foreign onForeign, @Nullable String forwardTopic) {
+	public record Lanes(@Nullable String header, @Setting(builtIn = "default") String defaultLane,
+			Map<String, Lane> named, @Nullable List<String> serve, Foreign onForeign, @Nullable String forwardTopic) {
 
 	}
 
@@ -301,12 +358,6 @@ public record QueueProperties(@Nullable String group, @Nullable String inbox, @N
 	public record Lane(@Nullable List<String> values, @Nullable Pattern pattern, @Nullable Dispatch dispatch,
 			@Nullable Duration timeout, @Nullable Retry retry, @Nullable Dlq dlq,
 			@Nullable CircuitBreaker circuitBreaker, @Nullable URI pushUrl) {
-
-		QueueProperties asQueue() {
-			return new QueueProperties(null, null, null, this.dispatch, null, null, null, null, this.timeout,
-					this.retry, null, this.dlq, this.circuitBreaker, null, null, null, null);
-		}
-
 	}
 
 	/**

@@ -1,4 +1,4 @@
-package io.queuestarter.deadletter;
+package io.queuestarter.setting;
 
 /**
  * Action for a record that is too large for its dead-letter topic.

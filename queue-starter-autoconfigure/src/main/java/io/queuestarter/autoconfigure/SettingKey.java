@@ -1,0 +1,123 @@
+package io.queuestarter.autoconfigure;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
+import org.springframework.boot.convert.ApplicationConversionService;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.util.ReflectionUtils;
+
+import io.queuestarter.setting.QueueProperties;
+import io.queuestarter.setting.Setting;
+
+/**
+ * One setting of a queue, as {@link QueueProperties} defines it.
+ *
+ * @param name its key below the prefix of a queue, such as {@code dispatch.grace}
+ * @param path the components that lead to it, from the outermost
+ */
+record SettingKey(String name, List<RecordComponent> path) {
+
+	private static final Setting PLAIN = AnnotationUtils.synthesizeAnnotation(Setting.class);
+
+	/** All settings of a record type, in the order of their definition. */
+	static List<SettingKey> allOf(Class<?> type) {
+		return new SettingKey("", List.of()).below(type).toList();
+	}
+
+	private Stream<SettingKey> below(Class<?> type) {
+		return Stream.of(type.getRecordComponents())
+			.map(this::child)
+			.flatMap((key) -> key.type().isRecord() ? key.below(key.type()) : Stream.of(key));
+	}
+
+	/** The key of a component of this group. */
+	SettingKey child(RecordComponent component) {
+		return new SettingKey(
+				(this.name.isEmpty() ? "" : this.name + ".") + DataObjectPropertyName.toDashedForm(component.getName()),
+				Stream.concat(this.path.stream(), Stream.of(component)).toList());
+	}
+
+	Class<?> type() {
+		return component().getType();
+	}
+
+	Setting definition() {
+		return Objects.requireNonNullElse(component().getAnnotation(Setting.class), PLAIN);
+	}
+
+	boolean isOptional() {
+		return component().getAnnotatedType().isAnnotationPresent(Nullable.class);
+	}
+
+	private RecordComponent component() {
+		return this.path.get(this.path.size() - 1);
+	}
+
+	/** Its value in the properties of a queue or lane; null if it is not set there. */
+	@Nullable Object valueIn(@Nullable Record properties) {
+		Object value = properties;
+		for (RecordComponent step : this.path) {
+			Method accessor = (value != null) ? ReflectionUtils.findMethod(value.getClass(), step.getName()) : null;
+			value = (accessor != null) ? ReflectionUtils.invokeMethod(accessor, value) : null;
+		}
+		return value;
+	}
+
+	/** Its built-in default. That of a required list or map is empty. */
+	@Nullable Object builtIn() {
+		if (!definition().builtIn().isEmpty()) {
+			return parse(definition().builtIn());
+		}
+		if (isOptional()) {
+			return null;
+		}
+		return (type() == List.class) ? List.of() : (type() == Map.class) ? Map.of() : null;
+	}
+
+	/** Reads a value as Spring Boot does. */
+	Object parse(String text) {
+		return Objects.requireNonNull(ApplicationConversionService.getSharedInstance().convert(text, type()));
+	}
+
+	/** The texts that {@link #parse} accepts, for error messages. */
+	String format() {
+		if (type().isEnum()) {
+			return Stream.of(type().getEnumConstants())
+				.map(SettingKey::text)
+				.collect(Collectors.joining(", "))
+				.replaceFirst(", (\\w+)$", " or $1");
+		}
+		return (type() == Duration.class) ? "a duration such as 500ms or 30s" : "a whole number";
+	}
+
+	/** The limits that a value breaks, for error messages; null if it is within them. */
+	@Nullable String brokenLimits(Object value) {
+		String min = definition().min();
+		String max = definition().max();
+		if ((min.isEmpty() || compare(value, min) >= 0) && (max.isEmpty() || compare(value, max) <= 0)) {
+			return null;
+		}
+		return max.isEmpty() ? "at least " + min : "between " + min + " and " + max;
+	}
+
+	@SuppressWarnings("unchecked")
+	private int compare(Object value, String limit) {
+		return ((Comparable<Object>) value).compareTo(parse(limit));
+	}
+
+	/** A value as the endpoint shows it. */
+	static String text(Object value) {
+		return (value instanceof Enum<?> constant) ? constant.name().toLowerCase(Locale.ROOT) : value.toString();
+	}
+
+}
