@@ -24,6 +24,8 @@ import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.Ordered;
 
+import io.queuestarter.delivery.Stage;
+
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.constructors;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
@@ -74,7 +76,7 @@ class ArchitectureTests {
 		Map.entry("queue", Set.of("", "setting", "cluster", "browse", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "settle",
 				"waiting", "admission", "outage", "log", "consumer")),
 		Map.entry("listener", Set.of("", "setting", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "waiting", "consumer", "queue")),
-		Map.entry("jobs", Set.of("", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "admission", "browse", "queue")),
+		Map.entry("jobs", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "admission", "browse", "queue")),
 		Map.entry("observe", Set.of("", "setting", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue")),
 		Map.entry("actuate", Set.of("", "setting", "cluster", "context", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue", "observe")),
 		Map.entry("compat", Set.of("", "setting", "deadletter", "settle", "outage", "consumer", "queue", "listener")),
@@ -106,6 +108,13 @@ class ArchitectureTests {
 		.should()
 		.onlyDependOnClassesThat()
 		.resideInAnyPackage("java..", "org.jspecify..", "com.google.errorprone.annotations..", ROOT + ".ledger..");
+
+	@ArchTest
+	static final ArchRule fourClassesKnowTheKindsOfTopics = noClasses().that()
+		.haveNameNotMatching(".*\\.(Stage|Admission|Relief|SideTopics)(\\$.*)?")
+		.should()
+		.dependOnClassesThat()
+		.belongToAnyOf(Stage.Kind.class);
 
 	@ArchTest
 	static final ArchRule dispatchIsPureJava = classes().that()

@@ -156,7 +156,7 @@ class LaneTests {
 			assertThat(test.text("tenancy")).isEqualTo("test");
 			assertThat(prod.value()).isEqualTo("bad prod");
 			assertThat(prod.attempts()).isEqualTo(3);
-			assertThat(app.queue("lanes").deadLetterTopics()).containsExactlyInAnyOrder(topic + "-dlq",
+			assertThat(app.queue("lanes").topics().deadLetters()).containsExactlyInAnyOrder(topic + "-dlq",
 					topic + "-test-dlq");
 		}
 	}
@@ -246,7 +246,7 @@ class LaneTests {
 			.with("kafka-queue.listeners.lanes.lanes.named.test.dlq.enabled", true)
 			.with("kafka-queue.listeners.lanes.lanes.named.test.dlq.topic", "{topic}-test-dlq")
 			.start()) {
-			assertThat(app.queue("lanes").deadLetterTopics()).containsExactly(topic + "-test-dlq");
+			assertThat(app.queue("lanes").topics().deadLetters()).containsExactly(topic + "-test-dlq");
 			QueueApp.eventually().until(() -> Broker.partitionsOf(topic + "-test-dlq") == 1);
 			assertThat(Broker.partitionsOf(topic + "-dlq")).isZero();
 		}

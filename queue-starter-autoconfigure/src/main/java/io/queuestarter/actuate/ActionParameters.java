@@ -107,8 +107,9 @@ final class ActionParameters {
 			conditions.put(condition, text(parameter(condition)));
 		}
 		String topic = conditions.get("topic");
-		if (topic != null && !queue.deadLetterTopics().contains(topic)) {
-			throw new InvalidParameterException("topic", topic, List.copyOf(new TreeSet<>(queue.deadLetterTopics())));
+		if (topic != null && !queue.topics().deadLetters().contains(topic)) {
+			throw new InvalidParameterException("topic", topic,
+					List.copyOf(new TreeSet<>(queue.topics().deadLetters())));
 		}
 		try {
 			return LetterFilter.parse(conditions, queue.settings().lanes().rules());
@@ -125,9 +126,9 @@ final class ActionParameters {
 	void requireOneLetter(Queue queue) {
 		String offsets = text("offsets", "").trim();
 		boolean named = text("topic") != null || offsets.lastIndexOf('-') > 0;
-		if (!ONE_LETTER.matcher(offsets).matches() || (!named && queue.deadLetterTopics().size() > 1)) {
+		if (!ONE_LETTER.matcher(offsets).matches() || (!named && queue.topics().deadLetters().size() > 1)) {
 			throw new InvalidParameterException("offsets", offsets,
-					new TreeSet<>(queue.deadLetterTopics()).stream()
+					new TreeSet<>(queue.topics().deadLetters()).stream()
 						.map((topic) -> "one dead letter, such as " + topic + "-0@88")
 						.toList());
 		}

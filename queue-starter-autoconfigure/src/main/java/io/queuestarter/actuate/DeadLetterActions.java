@@ -161,7 +161,7 @@ public final class DeadLetterActions {
 			case "handler" -> JobTarget.HANDLER;
 			case "source" -> JobTarget.SOURCE;
 			default -> {
-				if (action == JobAction.REPLAY || queue.deadLetterTopics().contains(text)
+				if (action == JobAction.REPLAY || queue.topics().deadLetters().contains(text)
 						|| !TOPIC.matcher(text).matches() || !queue.cluster().writtenTopics().state(text).exists()) {
 					throw new InvalidParameterException("target", text,
 							(action == JobAction.REPLAY) ? List.of("handler", "source") : List.of("handler", "source",
@@ -192,7 +192,7 @@ public final class DeadLetterActions {
 	 */
 	private static String confirmation(Queue queue, JobRequest request) {
 		String topic = request.filter().topic();
-		Set<String> topics = queue.deadLetterTopics();
+		Set<String> topics = queue.topics().deadLetters();
 		String name = (topic != null) ? topic : (topics.size() == 1) ? topics.iterator().next() : queue.id();
 		return request.isPurgeOfAll() ? "delete " + name : name;
 	}

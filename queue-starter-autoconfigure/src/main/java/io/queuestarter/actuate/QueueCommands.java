@@ -94,7 +94,7 @@ record QueueCommands(QueueAudit audit) {
 
 	/** Whether the queue reads a partition, here or on another instance. */
 	private static boolean reads(Queue queue, TopicPartition partition) {
-		return queue.consumes(partition.topic()) || queue.sidePartitions().containsKey(partition)
+		return queue.topics().consumes(partition.topic()) || queue.topics().sidePartitions().containsKey(partition)
 				|| queue.records().stream().anyMatch((records) -> records.partition().equals(partition));
 	}
 
@@ -104,7 +104,7 @@ record QueueCommands(QueueAudit audit) {
 		if (partition == null || !command.target().matches(".+@\\d{1,18}") || !reads(queue, partition)) {
 			throw new InvalidParameterException("target", command.target(), List.of("a record, such as trips-0@1042"));
 		}
-		if (command.action() == Action.DEAD_LETTER && !queue.writesDeadLetters()) {
+		if (command.action() == Action.DEAD_LETTER && !queue.topics().writesDeadLetters()) {
 			return Problem.of("queue/no-dead-letters", "No dead-letter topic", 409,
 					"Queue '" + queue.id() + "' writes no dead letters.", "Use action 'skip' to drop the record.");
 		}

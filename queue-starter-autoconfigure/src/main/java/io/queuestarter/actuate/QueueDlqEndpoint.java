@@ -139,7 +139,7 @@ public class QueueDlqEndpoint {
 			@Nullable String topic, SecurityContext securityContext) {
 		return withLetters(id, (queue) -> {
 			String chosen = known(queue, topic);
-			Set<String> topics = new TreeSet<>(queue.deadLetterTopics());
+			Set<String> topics = new TreeSet<>(queue.topics().deadLetters());
 			if (chosen == null && topics.size() != 1) {
 				return new Problem("queue/ambiguous-topic", "Topic is ambiguous", 400,
 						"Queue '" + id + "' has " + topics.size() + " dead-letter topics.",
@@ -223,7 +223,7 @@ public class QueueDlqEndpoint {
 		if (queue.isEmpty()) {
 			return Problem.unknownQueue(id, this.queues.all().stream().map(Queue::id).toList()).response();
 		}
-		if (!queue.get().writesDeadLetters()) {
+		if (!queue.get().topics().writesDeadLetters()) {
 			return Problem
 				.of("queue/no-dead-letters", "No dead letters", 404,
 						"Queue '" + id + "' writes no dead letters: dlq.enabled is false.", null)
@@ -238,8 +238,9 @@ public class QueueDlqEndpoint {
 
 	private static @Nullable String known(Queue queue, @Nullable String topic) {
 		String chosen = given(topic);
-		if (chosen != null && !queue.deadLetterTopics().contains(chosen)) {
-			throw new InvalidParameterException("topic", chosen, List.copyOf(new TreeSet<>(queue.deadLetterTopics())));
+		if (chosen != null && !queue.topics().deadLetters().contains(chosen)) {
+			throw new InvalidParameterException("topic", chosen,
+					List.copyOf(new TreeSet<>(queue.topics().deadLetters())));
 		}
 		return chosen;
 	}

@@ -30,6 +30,7 @@ import io.queuestarter.queue.Command;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueLane;
 import io.queuestarter.queue.QueueSettings.Origin;
+import io.queuestarter.queue.QueueState;
 import io.queuestarter.queue.Queues;
 
 /**
@@ -93,7 +94,8 @@ public class QueuesEndpoint {
 		return this.queues.find(id)
 			.map((queue) -> QueueDetail.of(queue, summary(queue), this.doctor.findings(queue),
 					Boolean.TRUE.equals(group)
-							? GroupPartition.all(queue.cluster(), queue.group(), queue.sidePartitions()) : null))
+							? GroupPartition.all(queue.cluster(), queue.group(), queue.topics().sidePartitions())
+							: null))
 			.orElse(null);
 	}
 
@@ -183,7 +185,7 @@ public class QueuesEndpoint {
 
 		static QueueSummary of(Queue queue, @Nullable Long dlqDepth) {
 			List<PartitionView> partitions = queue.partitions();
-			return new QueueSummary(queue.id(), queue.subscription(), queue.group(), queue.state().name(),
+			return new QueueSummary(queue.id(), queue.topics().subscription(), queue.group(), queue.state().name(),
 					partitions.size(), partitions.stream().mapToLong(PartitionView::backlog).sum(),
 					partitions.stream().mapToLong(PartitionView::notDue).sum(),
 					partitions.stream().mapToInt(PartitionView::outstanding).sum(), queue.inFlight(), queue.limit(),
@@ -210,18 +212,25 @@ public class QueuesEndpoint {
 	 * @param settings value and source of each setting
 	 * @param partitionList partitions assigned to this instance
 	 * @param group partitions of all instances, or {@code null} unless asked for
+	 * @param waiting polled records that wait, by reason
 	 */
 	public record QueueDetail(QueueSummary summary, @Nullable String failure, @Nullable String deadLetterProblem,
 			@Nullable String pollProblem, @Nullable String commitProblem, List<Command> pauses, List<Finding> findings,
 			List<CircuitState> circuits, List<LaneDetail> lanes, int leaked, Map<String, Origin> settings,
-			List<PartitionDetail> partitionList, @Nullable List<GroupPartition> group) {
+			List<PartitionDetail> partitionList, @Nullable List<GroupPartition> group,
+			Map<WaitReason, Integer> waiting) {
 
 		static QueueDetail of(Queue queue, QueueSummary summary, List<Finding> findings,
 				@Nullable List<GroupPartition> group) {
 			return new QueueDetail(summary, QueuesHealth.failure(queue), queue.deadLetters().problem(),
 					queue.pollProblem(), queue.commitProblem(), queue.commands().pauses(), findings,
 					queue.circuitStates(), queue.servedLanes().stream().map(LaneDetail::of).toList(), queue.leaked(),
-					queue.settings().origins(), queue.partitions().stream().map(PartitionDetail::of).toList(), group);
+					queue.settings().origins(),
+					queue.partitions()
+						.stream()
+						.map((view) -> PartitionDetail.of(view, queue.state() == QueueState.PAUSED))
+						.toList(),
+					group, queue.waiting());
 		}
 
 	}
@@ -254,8 +263,8 @@ public class QueuesEndpoint {
 	 *
 	 * @param topic topic of the partition
 	 * @param partition number of the partition
-	 * @param state {@code RUNNING}, or {@code PAUSED} while a full buffer or ledger
-	 * pauses fetching
+	 * @param state {@code RUNNING}, {@code DELAYED}, or {@code PAUSED} while it or its
+	 * queue is paused, or a full buffer or ledger pauses fetching
 	 * @param committed committed offset, -1 if unknown
 	 * @param watermark lowest unsettled offset
 	 * @param highestSeen highest tracked offset
@@ -271,10 +280,11 @@ public class QueuesEndpoint {
 			long highestSeen, long end, long lag, int outstanding, LedgerDetail ledger, @Nullable RecordDetail head,
 			@Nullable Instant delayedUntil, @Nullable Instant restsUntil) {
 
-		static PartitionDetail of(PartitionView view) {
+		static PartitionDetail of(PartitionView view, boolean isQueuePaused) {
 			OpenRecord head = view.head();
-			return new PartitionDetail(view.partition().topic(), view.partition().partition(), stateOf(view),
-					view.committed(), view.watermark(), view.next() - 1, view.end(), view.lag(), view.outstanding(),
+			return new PartitionDetail(view.partition().topic(), view.partition().partition(),
+					(isQueuePaused || view.held()) ? "PAUSED" : stateOf(view), view.committed(), view.watermark(),
+					view.next() - 1, view.end(), view.lag(), view.outstanding(),
 					new LedgerDetail(view.tracked(), view.fill(), view.settled(), view.commit().metadataLength(),
 							view.window(), view.commit().truncated()),
 					(head != null) ? RecordDetail.of(head) : null, view.delayedUntil(), view.delayedUntil());

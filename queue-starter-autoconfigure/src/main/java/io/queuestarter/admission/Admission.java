@@ -1,15 +1,24 @@
 package io.queuestarter.admission;
 
+import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.context.RecordContext;
 import io.queuestarter.deadletter.DeadLetterPublisher;
 import io.queuestarter.deadletter.DeadLetters;
+import io.queuestarter.deadletter.Destination;
 import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.Stage.Kind;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.log.LogLimit;
+import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.waiting.Shelf;
 
 /**
@@ -28,7 +37,8 @@ public final class Admission {
 
 	private final LongAdder skipped = new LongAdder();
 
-	private final Rule[] rules;
+	/** The rules for each kind of topic, in their order. */
+	private final Map<Kind, List<Rule>> rules = new EnumMap<>(Kind.class);
 
 	/**
 	 * Creates the rules of a queue.
@@ -41,15 +51,27 @@ public final class Admission {
 		this.lanes = lanes;
 		this.policy = policy;
 		this.copies = copies;
+		QueueProperties settings = policy.settings();
+		boolean isOrdered = settings.isOrdered();
 		// @formatter:off
-		this.rules = new Rule[] {
-			new OtherGroupRule(policy.group()),
-			new ForeignRule(policy.settings().lanes(), policy.foreignRoutes()),
-			new FailOverRule(policy.settings().zone(), time),
-			new DueRule(policy.settings().isOrdered(), time),
-			new OwnerRule(policy.settings().isOrdered(), policy.hasNoRate(), time),
-			new TenantRule(copies::isFailing, time) };
+		add(new OtherGroupRule(policy.group()),                                  Kind.SIDE, Kind.SCHEDULED);
+		add(new UnreadableRule(),                                                Kind.SIDE, Kind.SCHEDULED);
+		add(new ForeignRule(settings.lanes(), policy.foreignRoutes()),           Kind.values());
+		add(new FailOverRule(settings.zone(), time),                             Kind.SOURCE, Kind.SIDE);
+		add(new ScheduleRule(isOrdered, time),                                   Kind.SOURCE);
+		add(new CountdownRule(isOrdered, time),                                  Kind.SCHEDULED);
+		add(new DueRule(isOrdered, time),                                        Kind.SIDE);
+		add(new DueRule(false, time),                                            Kind.SCHEDULED, Kind.DEAD_LETTER);
+		add(new OwnerRule(() -> true, !isOrdered, time),                         Kind.SCHEDULED);
+		add(new OwnerRule(() -> isOrdered || policy.hasNoRate().getAsBoolean(), false, time), Kind.DEAD_LETTER);
+		add(new TenantRule(copies::isFailing, time),                             Kind.SOURCE);
 		// @formatter:on
+	}
+
+	private void add(Rule rule, Kind... kinds) {
+		for (Kind kind : kinds) {
+			this.rules.computeIfAbsent(kind, (same) -> new ArrayList<>()).add(rule);
+		}
 	}
 
 	/**
@@ -69,7 +91,7 @@ public final class Admission {
 		if (lane.tenants() != null) {
 			lane.tenants().label(delivery);
 		}
-		for (Rule rule : this.rules) {
+		for (Rule rule : Objects.requireNonNull(this.rules.get(delivery.assignment().stage().kind()))) {
 			Verdict verdict = rule.check(delivery, record, lane);
 			if (verdict != null) {
 				this.skipped.add((verdict instanceof Verdict.Skip) ? 1 : 0);
@@ -78,6 +100,17 @@ public final class Admission {
 			}
 		}
 		return true;
+	}
+
+	/**
+	 * The dead-letter topic of a record, also if its lane is not served.
+	 * @param delivery the record
+	 * @return the topic, or {@code null} if it has none
+	 */
+	public @Nullable Destination deadLetterOf(Delivery delivery) {
+		RecordContext context = delivery.context();
+		return (context.isServed() ? this.lanes.get(context.index()).routes() : this.policy.foreignRoutes())
+			.deadLetter(delivery);
 	}
 
 	/**

@@ -4,9 +4,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.Delivery;
-import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.Schedule;
-import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.setting.QueueProperties.Zone;
@@ -24,13 +22,11 @@ record FailOverRule(Zone zone, TimeSource time) implements Rule {
 
 	@Override
 	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
-		Stage stage = delivery.assignment().stage();
-		if (!delivery.context().remote() || this.zone.mode() != ZoneMode.STRICT || stage.isMerged()
-				|| stage.keepsTime()) {
+		if (!delivery.context().remote() || this.zone.mode() != ZoneMode.STRICT) {
 			return null;
 		}
 		long now = this.time.now().toEpochMilli();
-		long sent = (stage.isOwn() ? Origin.restore(record) : record).timestamp();
+		long sent = delivery.assignment().stage().original(record).timestamp();
 		long due = Math.min(sent, now) + this.zone.failOverAfter().toMillis();
 		boolean isLast = due > now && due >= Schedule.dueMillis(record, this.time);
 		return isLast ? new Verdict.WaitUntil(WaitReason.ZONE, due) : null;

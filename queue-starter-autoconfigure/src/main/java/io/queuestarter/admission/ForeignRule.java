@@ -9,15 +9,13 @@ import io.queuestarter.context.RecordContext;
 import io.queuestarter.deadletter.DeadLetterReason;
 import io.queuestarter.deadletter.Destination;
 import io.queuestarter.deadletter.Failure;
-import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.setting.QueueProperties.Lanes;
 import io.queuestarter.waiting.Routes;
 
 /**
- * Keeps records from the handlers of lanes to which they do not belong. A record that a
- * later version has written belongs to none.
+ * Keeps records from the handlers of lanes to which they do not belong.
  *
  * @param lanes says what happens to records of lanes that are not served
  * @param routes their dead-letter topic
@@ -29,9 +27,6 @@ record ForeignRule(Lanes lanes, Routes routes) implements Rule {
 		RecordContext context = delivery.context();
 		if (context.isServed()) {
 			return null;
-		}
-		if (delivery.assignment().stage().isWaiting() && !CopyFormat.isReadable(record)) {
-			return new Verdict.Keep(WaitReason.UNREADABLE);
 		}
 		return switch (this.lanes.onForeign()) {
 			case SKIP -> new Verdict.Skip();

@@ -32,8 +32,7 @@ final class OtherGroupRule implements Rule {
 
 	@Override
 	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
-		Header writer = delivery.assignment().stage().isWaiting()
-				? record.headers().lastHeader(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP) : null;
+		Header writer = record.headers().lastHeader(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP);
 		if (writer == null || writer.value() == null || Arrays.equals(this.group, writer.value())) {
 			return null;
 		}

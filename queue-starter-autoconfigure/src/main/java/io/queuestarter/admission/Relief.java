@@ -15,6 +15,7 @@ import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.Schedule;
+import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.log.LogLimit;
 import io.queuestarter.waiting.Routes;
@@ -177,7 +178,7 @@ public final class Relief {
 		Lane lane = lane(delivery);
 		Routes routes = lane.routes();
 		Attempt attempt = delivery.attempt();
-		boolean isSource = !delivery.assignment().stage().isOwn();
+		boolean isSource = !isMoved(delivery.assignment());
 		if (!routes.sideTopics().exist()) {
 			boolean mayGiveUp = attempt != null && !attempt.circuit().isPaused() && !lane.dispatcher().isPaused();
 			return (isSource && mayGiveUp) ? routes.deadLetter(delivery) : null;
@@ -205,6 +206,11 @@ public final class Relief {
 
 	private Lane lane(Delivery delivery) {
 		return this.lanes.get(delivery.context().index()).lane();
+	}
+
+	/** Whether the records of a partition have left their source topic already. */
+	static boolean isMoved(Assignment assignment) {
+		return assignment.stage().kind() != Stage.Kind.SOURCE;
 	}
 
 }

@@ -38,7 +38,7 @@ final class Shelving {
 
 	/** Whether dropping records would let a partition be read further. */
 	boolean helps(Assignment assignment) {
-		boolean isMoved = assignment.stage().isOwn();
+		boolean isMoved = Relief.isMoved(assignment);
 		boolean hidesOthers = this.isOrdered ? this.lanes.size() > 1 : isMoved;
 		return (this.isOrdered || isMoved) && (assignment.isNearlySpent() || (hidesOthers && assignment.isCrowded()));
 	}
@@ -48,7 +48,7 @@ final class Shelving {
 	 * keeps its first records in memory.
 	 */
 	Predicate<Delivery> surplus(Assignment assignment, List<Delivery> held) {
-		if (!assignment.stage().isWaiting() || (this.lanes.size() == 1 && this.lanes.get(0).tenants() == null)) {
+		if (!Relief.isMoved(assignment) || (this.lanes.size() == 1 && this.lanes.get(0).tenants() == null)) {
 			return (delivery) -> false;
 		}
 		Function<Delivery, Object> line = (delivery) -> Map.entry(delivery.context().index(), delivery.tenant());
@@ -80,7 +80,7 @@ final class Shelving {
 		}
 		delivery.orderKey();
 		return this.shelf.put(delivery,
-				!delivery.assignment().stage().isOwn() && this.lanes.get(0).routes().sideTopics().exist());
+				!Relief.isMoved(delivery.assignment()) && this.lanes.get(0).routes().sideTopics().exist());
 	}
 
 }

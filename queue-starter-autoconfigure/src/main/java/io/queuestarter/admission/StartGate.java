@@ -26,12 +26,14 @@ import io.queuestarter.waiting.WaitingRoom;
  * @param circuits its circuit breakers
  * @param room parks its records
  * @param order its order, or {@code null}
+ * @param standstill delays starts after the JVM was frozen
  */
 public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, WaitingRoom room,
-		@Nullable DeliveryOrder order) implements Gate {
+		@Nullable DeliveryOrder order, Standstill standstill) implements Gate {
 
 	@Override
 	public @Nullable Circuit pass(Delivery delivery) {
+		this.standstill.hold();
 		Circuit circuit = check(delivery);
 		if (circuit == null) {
 			this.dispatcher.refund(delivery);

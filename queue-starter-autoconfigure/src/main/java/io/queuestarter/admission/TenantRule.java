@@ -22,8 +22,7 @@ record TenantRule(Predicate<String> isFailing, TimeSource time) implements Rule 
 	@Override
 	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		Tenants tenants = lane.tenants();
-		if (tenants == null || delivery.assignment().stage().isOwn() || tenants.admit(delivery) || lane.isPaused()
-				|| lane.room().isPaused(delivery.source())) {
+		if (tenants == null || tenants.admit(delivery) || lane.isPaused() || lane.room().isPaused(delivery.source())) {
 			return null;
 		}
 		Destination side = lane.routes().side(delivery);

@@ -116,7 +116,11 @@ public final class Intake {
 	 */
 	OwnedPartition begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed, int life) {
 		Stage stage = this.stages.apply(partition.topic()).at(partition.partition());
-		ByteBudget budget = stage.keepsTime() ? this.scheduled : stage.isOwn() ? this.aside : this.common;
+		ByteBudget budget = switch (stage.buffer()) {
+			case COMMON -> this.common;
+			case ASIDE -> this.aside;
+			case NOT_DUE -> this.scheduled;
+		};
 		Assignment assignment = new Assignment(partition, stage, progress, this.limits.capacity(), this.codec,
 				this.lanes.open(this.limits.partitionRecords() / 2, stage), budget,
 				new ByteBudget(this.limits.partitionBytes(), this.roomListener), this.roomListener);
@@ -269,8 +273,9 @@ public final class Intake {
 	}
 
 	private boolean admit(OwnedPartition partition, int share) {
-		int room = isMoved(partition) ? Integer.MAX_VALUE : Math.min(Math.min(share, this.ranks.room(partition)), Math
-			.min(this.limits.records() - this.lanes.waiting(), this.limits.partitionRecords() - waiting(partition)));
+		int room = partition.isBuffered() ? Math.min(Math.min(share, this.ranks.room(partition)), Math
+			.min(this.limits.records() - this.lanes.waiting(), this.limits.partitionRecords() - waiting(partition)))
+				: Integer.MAX_VALUE;
 		if (room <= 0) {
 			return false;
 		}
@@ -281,14 +286,9 @@ public final class Intake {
 		return partition.ledger().next() != before;
 	}
 
-	/** Only bytes limit the records of side and schedule topics. */
-	private static boolean isMoved(OwnedPartition partition) {
-		return partition.assignment().stage().isOwn();
-	}
-
 	/** Records that count towards the partition's limit. */
 	private static int waiting(OwnedPartition partition) {
-		return isMoved(partition) ? 0 : partition.assignment().queues().waiting();
+		return partition.isBuffered() ? partition.assignment().queues().waiting() : 0;
 	}
 
 	private boolean isFull(OwnedPartition partition) {
@@ -359,7 +359,7 @@ public final class Intake {
 	 * @return {@code true} if it is paused by a limit
 	 */
 	boolean isPaused(OwnedPartition partition) {
-		return (isMoved(partition) ? isOverPending() : isClosed()) || partition.isPaused();
+		return (partition.isBuffered() ? isClosed() : isOverPending()) || partition.isPaused();
 	}
 
 	/**

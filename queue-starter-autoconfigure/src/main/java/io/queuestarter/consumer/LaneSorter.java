@@ -16,7 +16,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import io.queuestarter.context.ContextRules;
 import io.queuestarter.context.RecordContext;
 import io.queuestarter.delivery.Assignment;
-import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.PartitionTasks;
 import io.queuestarter.delivery.Stage;
@@ -73,10 +72,10 @@ public final class LaneSorter {
 
 	/** Moved records have a buffer of their own, so they stop no source partition. */
 	PartitionTasks open(int lowMark, Stage stage) {
+		boolean isMoved = stage.buffer() != Stage.Buffer.COMMON;
 		return new PartitionTasks(
-				open(true,
-						(lane) -> stage.isOwn() ? lane.openUnbuffered(stage.rank()) : lane.open(lowMark, stage.rank())),
-				open(this.hasZones, (lane) -> lane.openAside(0)), open(stage.isOwn(), Dispatcher::openForRetries));
+				open(true, (lane) -> isMoved ? lane.openUnbuffered(stage.rank()) : lane.open(lowMark, stage.rank())),
+				open(this.hasZones, (lane) -> lane.openAside(0)), open(isMoved, Dispatcher::openForRetries));
 	}
 
 	private List<TaskQueue<Delivery>> open(boolean isNeeded,
@@ -85,8 +84,7 @@ public final class LaneSorter {
 	}
 
 	RecordContext contextOf(ConsumerRecord<?, ?> record, Stage stage) {
-		return (stage.isOwn() && !CopyFormat.isReadable(record)) ? RecordContext.UNREADABLE
-				: this.rules.of(record.headers());
+		return stage.canRead(record) ? this.rules.of(record.headers()) : RecordContext.UNREADABLE;
 	}
 
 	boolean admits(Delivery delivery) {
@@ -102,7 +100,7 @@ public final class LaneSorter {
 	 * were queued.
 	 */
 	void submit(Assignment assignment, List<Delivery> admitted) {
-		if (this.rules == ContextRules.NONE && !assignment.stage().isOwn()) {
+		if (this.rules == ContextRules.NONE && assignment.queues().failed().isEmpty()) {
 			assignment.queues().own().get(0).submit(admitted);
 			return;
 		}

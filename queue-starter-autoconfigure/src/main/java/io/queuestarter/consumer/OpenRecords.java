@@ -3,6 +3,7 @@ package io.queuestarter.consumer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 import org.apache.kafka.common.TopicPartition;
@@ -12,6 +13,7 @@ import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.delivery.WaitReason;
 
 /**
  * The records of one partition that are polled and not settled, as they are at the time
@@ -66,6 +68,19 @@ public final class OpenRecords {
 			}
 		});
 		return first.stream().map((delivery) -> OpenRecord.of(delivery, this.time)).filter(Objects::nonNull).toList();
+	}
+
+	/**
+	 * Counts the records that wait.
+	 * @param counts numbers by reason, to which they are added
+	 */
+	public void countWaiting(Map<WaitReason, Integer> counts) {
+		this.assignment.ledger().forEachOutstanding((delivery) -> {
+			WaitReason reason = delivery.waitsFor();
+			if (reason != null) {
+				counts.merge(reason, 1, Integer::sum);
+			}
+		});
 	}
 
 	/**

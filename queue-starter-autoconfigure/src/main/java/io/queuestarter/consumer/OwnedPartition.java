@@ -16,6 +16,7 @@ import io.queuestarter.context.RecordContext;
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
+import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.ledger.PartitionLedger;
 
@@ -77,6 +78,13 @@ final class OwnedPartition {
 
 	TopicPartition id() {
 		return this.assignment.partition();
+	}
+
+	/**
+	 * Whether its records count towards the limits and priorities of the queue's buffer.
+	 */
+	boolean isBuffered() {
+		return this.assignment.stage().buffer() == Stage.Buffer.COMMON;
 	}
 
 	PartitionLedger<Delivery> ledger() {

@@ -29,13 +29,14 @@ import io.queuestarter.delivery.WaitReason;
  * @param outstandingByLane outstanding records of each served lane, by index
  * @param head record that holds the watermark, or {@code null} if none does
  * @param waitsSince timestamp of the record that has waited longest for a slot, or
- * {@code null} if none waits
+ * {@code null} if none waits or it is no source partition
  * @param delayedUntil when the next record may run, or {@code null} if it need not wait
+ * @param held whether an operator has paused it
  */
 public record PartitionView(TopicPartition partition, boolean scheduled, int scheduledInMemory, boolean paused,
 		Commit commit, long watermark, Instant unmovedSince, long next, LogBounds log, int window, int tracked,
 		int settled, int outstanding, List<Integer> outstandingByLane, @Nullable OpenRecord head,
-		@Nullable Instant waitsSince, @Nullable Instant delayedUntil) {
+		@Nullable Instant waitsSince, @Nullable Instant delayedUntil, boolean held) {
 
 	/**
 	 * Last committed offset.

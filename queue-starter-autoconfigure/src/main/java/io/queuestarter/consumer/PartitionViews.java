@@ -37,7 +37,7 @@ final class PartitionViews {
 
 	/** Source partitions first. */
 	private static final Comparator<OwnedPartition> ORDER = Comparator
-		.<OwnedPartition, Boolean>comparing((partition) -> partition.assignment().stage().isOwn())
+		.<OwnedPartition, Boolean>comparing((partition) -> !partition.isBuffered())
 		.thenComparing((partition) -> partition.id().topic())
 		.thenComparingInt((partition) -> partition.id().partition());
 
@@ -103,13 +103,14 @@ final class PartitionViews {
 		boolean isBehind = ledger.tracked() > 0 || (log.end() > next && delay == 0);
 		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), assignment.isTruncated(),
 				this.commits.failingSince());
-		return new PartitionView(partition.id(), assignment.stage().keepsTime(), assignment.scheduled().get(),
-				this.intake.isPaused(partition), commit, ledger.watermark(),
+		return new PartitionView(partition.id(), this.queue.sideTopics().keepsTime(partition.id().topic()),
+				assignment.scheduled().get(), this.intake.isPaused(partition), commit, ledger.watermark(),
 				partition.standsSince(isBehind, this.time.now()), ledger.next(), log, assignment.window(),
 				ledger.tracked(), ledger.settled(), assignment.outstanding(), outstandingByLane(assignment),
 				headOf(assignment),
-				assignment.queues().isPaused() ? null : waitsSince(partition, isBehind && delay == 0),
-				delayedUntil(partition, delay));
+				(assignment.queues().isPaused() || !partition.isBuffered()) ? null
+						: waitsSince(partition, isBehind && delay == 0),
+				delayedUntil(partition, delay), assignment.queues().isPaused());
 	}
 
 	/**

@@ -367,7 +367,7 @@ public final class QueueConsumer {
 	void restart(Collection<TopicPartition> partitions) {
 		List<TopicPartition> all = this.intake.partitions()
 			.stream()
-			.filter((partition) -> !partition.assignment().stage().isOwn())
+			.filter((partition) -> partition.assignment().stage().allowsSkipping())
 			.map(OwnedPartition::id)
 			.toList();
 		(partitions.isEmpty() ? all : partitions).forEach(this.takeover::restart);

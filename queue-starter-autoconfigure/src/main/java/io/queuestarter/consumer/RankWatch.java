@@ -45,8 +45,8 @@ final class RankWatch {
 		int floor = Integer.MIN_VALUE;
 		for (OwnedPartition partition : this.intake.partitions()) {
 			Stage stage = partition.assignment().stage();
-			if (stage.rank() > floor && !stage.isOwn() && !paused.contains(partition.id()) && !isBlocked(partition)
-					&& (partition.hasPending() || hasMore(partition.id()))) {
+			if (stage.rank() > floor && partition.isBuffered() && !paused.contains(partition.id())
+					&& !isBlocked(partition) && (partition.hasPending() || hasMore(partition.id()))) {
 				floor = stage.rank();
 			}
 		}

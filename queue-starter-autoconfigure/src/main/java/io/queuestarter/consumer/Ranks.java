@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.Map;
 
 import io.queuestarter.delivery.Assignment;
-import io.queuestarter.delivery.Stage;
 
 /**
  * Lets the records of a priority into the buffer once all higher ones have caught up.
@@ -47,8 +46,7 @@ final class Ranks {
 
 	/** Moved records have a buffer of their own, and only the dispatcher ranks them. */
 	static boolean isLow(OwnedPartition partition) {
-		Stage stage = partition.assignment().stage();
-		return stage.rank() < 0 && !stage.isOwn();
+		return partition.assignment().stage().rank() < 0 && partition.isBuffered();
 	}
 
 	/** Number of records that a partition may still buffer. */

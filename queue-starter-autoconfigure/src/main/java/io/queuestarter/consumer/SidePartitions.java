@@ -68,7 +68,7 @@ final class SidePartitions {
 	List<TopicPartition> pausedWith(Set<TopicPartition> paused) {
 		List<TopicPartition> all = with(paused);
 		if (!paused.containsAll(this.sources)) {
-			all.removeIf((partition) -> this.queue.sideTopics().stage(partition.topic()).keepsTime());
+			all.removeIf((partition) -> this.queue.sideTopics().keepsTime(partition.topic()));
 		}
 		return all;
 	}

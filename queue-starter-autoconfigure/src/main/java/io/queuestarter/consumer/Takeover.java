@@ -105,7 +105,7 @@ final class Takeover {
 			Progress before = progress.getOrDefault(partition, Progress.UNKNOWN);
 			restored += before.above().settled().count();
 			OffsetAndMetadata commit = committed.get(partition);
-			boolean isOwn = begin(partition, before, commit).stage().isOwn();
+			boolean isOwn = !begin(partition, before, commit).stage().allowsSkipping();
 			if (commit != null && isOwn) {
 				// Its reader is no member, and starts nowhere by itself.
 				this.consumer.seek(partition, commit);

@@ -287,7 +287,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			send(letter.to(fallback, DeadLetterReason.TOO_LARGE));
 			return;
 		}
-		boolean merged = letter.delivery().assignment().stage().isMerged();
+		boolean merged = letter.delivery().assignment().stage().isSecondChance();
 		if (form == Form.BRIEF && dead && !merged && this.settings.onTooLarge() == TooLarge.STUB) {
 			send(letter, Form.STUB);
 			return;

@@ -15,6 +15,7 @@ import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.Provenance;
 import io.queuestarter.delivery.Schedule;
+import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.log.LogContext;
 
@@ -114,8 +115,8 @@ record Letter(Delivery delivery, Failure failure, Destination destination, LogCo
 	 */
 	ProducerRecord<byte[], byte[]> write(ConsumerRecord<byte[], byte[]> record, Form form, DeadLetterSettings settings,
 			IntSupplier partitions, long nowNanos) {
-		Passage passage = new Passage(record, this.delivery.assignment().stage().isOwn(), this.failure,
-				this.delivery.history().mergesOf(record));
+		Passage passage = new Passage(record, this.delivery.assignment().stage().marks() != Stage.Marks.NONE,
+				this.failure, this.delivery.history().mergesOf(record));
 		if (this.destination.kind() == Destination.Kind.FORWARD) {
 			return new Provenance(Origin.of(record, passage.isFromOwnTopic()), passage.merges()).copy(record,
 					this.destination.topic(), null, DeadLetterHeaders.forwarded(record));
@@ -136,7 +137,8 @@ record Letter(Delivery delivery, Failure failure, Destination destination, LogCo
 			return DeadLetterHeaders.of(passage, form, settings.listener(), settings.group());
 		}
 		// A copy already has its origin, and perhaps an earlier failure.
-		return this.delivery.assignment().stage().isWaiting() ? new RecordHeaders(passage.record().headers().toArray())
+		return (this.delivery.assignment().stage().marks() == Stage.Marks.CURRENT)
+				? new RecordHeaders(passage.record().headers().toArray())
 				: DeadLetterHeaders.healthy(passage, settings.group());
 	}
 

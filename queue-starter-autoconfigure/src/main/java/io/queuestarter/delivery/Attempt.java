@@ -1,20 +1,16 @@
 package io.queuestarter.delivery;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.header.Headers;
-import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.Acknowledgment;
 
-import io.queuestarter.QueueContext;
 import io.queuestarter.outage.Circuit;
 
 /**
- * One attempt to process a record, and the {@link QueueContext} of its handler.
+ * One attempt to process a record. It takes the first result, and holds a slot.
  * <em>Thread-safe.</em>
  */
 /*
@@ -25,22 +21,14 @@ import io.queuestarter.outage.Circuit;
  * sides check for the other, and a compare-and-set ensures that only one of them releases
  * the slot.
  */
-public final class Attempt extends Interruptible implements HandlerCall, QueueContext, Acknowledgment {
+public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	private static final AtomicIntegerFieldUpdater<Attempt> FREED = AtomicIntegerFieldUpdater.newUpdater(Attempt.class,
 			"freed");
 
-	private final Delivery delivery;
-
-	private final ConsumerRecord<byte[], byte[]> record;
-
-	private final int number;
-
 	private final Answers answers;
 
 	private final int slot;
-
-	private final TimeSource time;
 
 	private final Circuit circuit;
 
@@ -66,21 +54,11 @@ public final class Attempt extends Interruptible implements HandlerCall, QueueCo
 	/** Volatile; set by the worker before the handler runs. */
 	private volatile boolean shared;
 
-	/** Volatile; set by the worker before the handler is called. */
-	private volatile AttemptScope scope = AttemptScope.NONE;
-
-	/** Volatile; set once, by the deciding thread. */
-	private volatile @Nullable AttemptOutcome outcome;
-
 	Attempt(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number, Answers answers, int slot,
 			TimeSource time, long timeoutNanos, Circuit circuit) {
-		super(time.nanoTime(), timeoutNanos);
-		this.delivery = delivery;
-		this.record = record;
-		this.number = number;
+		super(delivery, record, number, time, timeoutNanos);
 		this.answers = answers;
 		this.slot = slot;
-		this.time = time;
 		this.circuit = circuit;
 	}
 
@@ -89,7 +67,7 @@ public final class Attempt extends Interruptible implements HandlerCall, QueueCo
 	 * @return {@code false} if the result was already decided
 	 */
 	public boolean claim() {
-		return this.delivery.claim(this);
+		return delivery().claim(this);
 	}
 
 	/**
@@ -98,7 +76,7 @@ public final class Attempt extends Interruptible implements HandlerCall, QueueCo
 	 * @return {@code false} if the result was already decided
 	 */
 	public boolean cutOff() {
-		if (!this.delivery.claim(this)) {
+		if (!delivery().claim(this)) {
 			return false;
 		}
 		this.cutOff = true;
@@ -110,7 +88,7 @@ public final class Attempt extends Interruptible implements HandlerCall, QueueCo
 	 * @return {@code false} while a result is awaited
 	 */
 	public boolean isDecided() {
-		return !this.delivery.isOpen(this);
+		return !delivery().isOpen(this);
 	}
 
 	/**
@@ -148,37 +126,6 @@ public final class Attempt extends Interruptible implements HandlerCall, QueueCo
 	 */
 	public boolean isAwaited() {
 		return this.awaited;
-	}
-
-	/**
-	 * Attaches the logging and observation scope. Worker thread only, once.
-	 * @param attemptScope the scope; notified at once if the attempt already has an
-	 * outcome
-	 */
-	public void carry(AttemptScope attemptScope) {
-		this.scope = attemptScope;
-		AttemptOutcome concluded = this.outcome;
-		if (concluded != null) {
-			attemptScope.concluded(concluded, null);
-		}
-	}
-
-	@Override
-	public void run(Runnable task) {
-		this.scope.run(task);
-	}
-
-	/**
-	 * Records the outcome of the attempt. Called by the deciding thread; only the first
-	 * outcome counts.
-	 * @param attemptOutcome the outcome
-	 * @param error the failure, or {@code null}
-	 */
-	public void concluded(AttemptOutcome attemptOutcome, @Nullable Throwable error) {
-		if (this.outcome == null) {
-			this.outcome = attemptOutcome;
-			this.scope.concluded(attemptOutcome, error);
-		}
 	}
 
 	@Override
@@ -269,67 +216,11 @@ public final class Attempt extends Interruptible implements HandlerCall, QueueCo
 	}
 
 	/**
-	 * The delivery that this attempt is for.
-	 * @return the delivery
-	 */
-	public Delivery delivery() {
-		return this.delivery;
-	}
-
-	/**
-	 * The record as polled.
-	 * @return the record
-	 */
-	public ConsumerRecord<byte[], byte[]> record() {
-		return this.record;
-	}
-
-	/**
 	 * The slot that the attempt occupies.
 	 * @return number of the slot
 	 */
 	public int slot() {
 		return this.slot;
-	}
-
-	@Override
-	public String id() {
-		return this.scope.identities().of(this);
-	}
-
-	@Override
-	public int attempt() {
-		return this.number;
-	}
-
-	@Override
-	public String lane() {
-		return this.delivery.context().lane();
-	}
-
-	@Override
-	public @Nullable String zone() {
-		return this.delivery.context().zone();
-	}
-
-	@Override
-	public void copyTo(Headers headers) {
-		this.delivery.context().copy(this.record.headers(), headers);
-	}
-
-	@Override
-	public int mergeCount() {
-		return this.delivery.history().mergesOf(this.record);
-	}
-
-	@Override
-	public Instant deadline() {
-		return this.time.now().plusNanos(nanosLeft(this.time.nanoTime()));
-	}
-
-	@Override
-	public Duration remaining() {
-		return Duration.ofNanos(Math.max(0, nanosLeft(this.time.nanoTime())));
 	}
 
 	@Override
@@ -355,12 +246,6 @@ public final class Attempt extends Interruptible implements HandlerCall, QueueCo
 	/** The record must run in a later call. */
 	public void postpone() {
 		this.answers.notReached(this);
-	}
-
-	@Override
-	public boolean isRefused() {
-		AttemptOutcome decided = this.outcome;
-		return decided != null && decided != AttemptOutcome.ACKED;
 	}
 
 	@Override
@@ -425,11 +310,6 @@ public final class Attempt extends Interruptible implements HandlerCall, QueueCo
 	@Override
 	public void reject(String reason) {
 		run(() -> this.answers.rejected(this, reason));
-	}
-
-	@Override
-	public String toString() {
-		return this.delivery + " attempt " + this.number;
 	}
 
 }

@@ -11,7 +11,8 @@ import io.queuestarter.dispatch.TaskQueue;
 import io.queuestarter.outage.Circuit;
 
 /**
- * One record, from the time it is polled until it is settled. <em>Thread-safe.</em>
+ * The state of one record, from the time it is polled until it is settled.
+ * <em>Thread-safe.</em>
  * <p>
  * Every state change is a compare-and-set. So if a result, a timeout and a revocation
  * race, exactly one of them takes effect. A settled delivery drops its record at once, to
@@ -28,17 +29,8 @@ public final class Delivery extends PolledRecord {
 	private static final AtomicReferenceFieldUpdater<Delivery, @Nullable Runnable> LET_GO_ACTION = AtomicReferenceFieldUpdater
 		.newUpdater(Delivery.class, Runnable.class, "letGoAction");
 
-	private final RecordContext context;
-
-	private final long admittedNanos;
-
-	private final History history;
-
 	/** Set once by the consumer thread, before the delivery is dispatched. */
 	long sequence;
-
-	/** Computed on first use; threads that race compute equal values. */
-	private @Nullable Object orderKey;
 
 	/**
 	 * The open attempt, or else a {@link DeliveryState}. Any thread, by compare-and-set.
@@ -60,9 +52,6 @@ public final class Delivery extends PolledRecord {
 	/** Set once by the consumer thread, before the delivery is dispatched. */
 	private @Nullable Runnable endAction;
 
-	/** Set once by the consumer thread, before the delivery is dispatched. */
-	private String tenant = "";
-
 	/** Volatile; set before the state that it explains. */
 	private volatile @Nullable WaitReason reason;
 
@@ -71,10 +60,7 @@ public final class Delivery extends PolledRecord {
 
 	Delivery(Assignment assignment, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
-		super(assignment, record, size);
-		this.context = context;
-		this.admittedNanos = admittedNanos;
-		this.history = History.of(assignment.stage(), record);
+		super(assignment, record, context, size, admittedNanos);
 	}
 
 	/**
@@ -89,7 +75,7 @@ public final class Delivery extends PolledRecord {
 	public @Nullable Attempt start(Answers answers, int slot, TimeSource time, Duration timeout, Circuit circuit) {
 		Attempt before = this.attempt;
 		FailedAttempts failed = this.failures;
-		int number = ((before != null) ? before.attempt() : this.history.attempts())
+		int number = ((before != null) ? before.attempt() : history().attempts())
 				+ ((failed != null && failed.takeUncounted()) ? 0 : 1);
 		ConsumerRecord<byte[], byte[]> current = record();
 		if (current == null) {
@@ -307,18 +293,6 @@ public final class Delivery extends PolledRecord {
 	}
 
 	/**
-	 * The key by which records are ordered. Call it before the content is dropped.
-	 * @return the key within its source partition, or {@code null} if the record has none
-	 */
-	public @Nullable Object orderKey() {
-		ConsumerRecord<byte[], byte[]> current = record();
-		if (this.orderKey == null && current != null) {
-			this.orderKey = DeliveryOrder.keyOf(source(), current.key());
-		}
-		return this.orderKey;
-	}
-
-	/**
 	 * Sets the action that cancels the next retry. It runs when the record is released,
 	 * and replaces the previous action.
 	 * @param action the action; runs at once if the record is already released
@@ -368,38 +342,6 @@ public final class Delivery extends PolledRecord {
 	}
 
 	/**
-	 * Queue in which the record waits for a slot.
-	 * @return the queue, or {@code null} if this instance does not serve its lane
-	 */
-	public @Nullable TaskQueue<Delivery> queue() {
-		return assignment().queues().of(this.context, this.history.attempts() > 0);
-	}
-
-	/**
-	 * Lane and zone of the record.
-	 * @return the context
-	 */
-	public RecordContext context() {
-		return this.context;
-	}
-
-	/**
-	 * Earlier attempts and merges of the record.
-	 * @return its history
-	 */
-	public History history() {
-		return this.history;
-	}
-
-	/**
-	 * When the record was polled, in {@link TimeSource#nanoTime()}.
-	 * @return the nanoseconds
-	 */
-	public long admittedNanos() {
-		return this.admittedNanos;
-	}
-
-	/**
 	 * Failure of the last attempt.
 	 * @return exception class and location, or {@code null} if no attempt failed
 	 */
@@ -424,7 +366,7 @@ public final class Delivery extends PolledRecord {
 	public FailedAttempts failed() {
 		FailedAttempts current = this.failures;
 		if (current == null) {
-			current = new FailedAttempts(assignment().stage().isWaiting() ? RetryState.of(record()) : null);
+			current = new FailedAttempts(assignment().stage().retryState(record()));
 			this.failures = current;
 		}
 		return current;
@@ -472,19 +414,12 @@ public final class Delivery extends PolledRecord {
 	}
 
 	/**
-	 * Sets the tenant. Must be called before the record is dispatched.
-	 * @param name its name
+	 * Since when a queued record could run, in {@link TimeSource#nanoTime()}.
+	 * @return the end of its last timed wait, or the time at which it was polled
 	 */
-	public void tenant(String name) {
-		this.tenant = name;
-	}
-
-	/**
-	 * Tenant of the record.
-	 * @return its name; empty if it has none
-	 */
-	public String tenant() {
-		return this.tenant;
+	public long readyNanos() {
+		long until = this.untilNanos;
+		return (this.reason != null && until != NOT_KNOWN && until - admittedNanos() > 0) ? until : admittedNanos();
 	}
 
 }

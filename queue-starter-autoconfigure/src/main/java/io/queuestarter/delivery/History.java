@@ -25,18 +25,6 @@ public record History(int attempts, int merges) {
 	static final History NONE = new History(0, 0);
 
 	/**
-	 * Records that have not run yet have no attempts, whatever their headers say. Merged
-	 * dead letters restart with 0 attempts.
-	 */
-	static History of(Stage stage, ConsumerRecord<?, ?> record) {
-		return switch (stage.kind()) {
-			case SOURCE -> NONE;
-			case SIDE, SCHEDULED -> new History(number(record, ATTEMPTS), number(record, MERGES));
-			case DEAD_LETTER -> new History(0, number(record, MERGES) + 1);
-		};
-	}
-
-	/**
 	 * How often a record was merged. Read on demand, because most handlers never ask.
 	 * @param record the record with this history
 	 * @return the count

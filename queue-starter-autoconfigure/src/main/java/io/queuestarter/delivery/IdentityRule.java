@@ -54,7 +54,7 @@ public record IdentityRule(String group, String part, String lane) {
 	 * @param attempt an attempt to process it
 	 * @return a UUID
 	 */
-	public String of(Attempt attempt) {
+	public String of(AttemptContext attempt) {
 		return of(attempt.record(), attempt.delivery().assignment().stage());
 	}
 
@@ -62,7 +62,7 @@ public record IdentityRule(String group, String part, String lane) {
 		byte[] named = named(record);
 		return (named != null)
 				? hash(this.part + "\n" + stage.source() + (this.lane.isEmpty() ? "" : "\n" + this.lane), named, null)
-				: hash(Origin.of(record, stage.isOwn()).text(), record.key(), record.value());
+				: hash(stage.origin(record).text(), record.key(), record.value());
 	}
 
 	private byte @Nullable [] named(ConsumerRecord<byte[], byte[]> record) {

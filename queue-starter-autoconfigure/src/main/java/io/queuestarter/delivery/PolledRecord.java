@@ -7,9 +7,13 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.context.RecordContext;
+import io.queuestarter.dispatch.TaskQueue;
+
 /**
- * The place of a record in its partition, and its content. While the record waits for its
- * first attempt, the content can be dropped and fetched again. <em>Thread-safe.</em>
+ * What is known of a record once it is polled: place, origin, lane and content. While the
+ * record waits for its first attempt, the content can be dropped and fetched again.
+ * <em>Thread-safe.</em>
  */
 /*
  * The byte budgets include the record exactly while its content is set. Whoever sets or
@@ -31,17 +35,31 @@ public abstract class PolledRecord {
 
 	private final int size;
 
+	private final RecordContext context;
+
+	private final long admittedNanos;
+
+	private final History history;
+
+	/** Computed on first use; threads that race compute equal values. */
+	private @Nullable Object orderKey;
+
+	/** Set once by the consumer thread, before the delivery is dispatched. */
+	private String tenant = "";
+
 	/** Volatile; null once the record has ended, and while it is dropped. */
 	private volatile @Nullable ConsumerRecord<byte[], byte[]> record;
 
 	@GuardedBy("this")
 	private @Nullable Runnable onRestore;
 
-	PolledRecord(Assignment assignment, ConsumerRecord<byte[], byte[]> record, int size) {
+	PolledRecord(Assignment assignment, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
+			long admittedNanos) {
 		this.assignment = assignment;
-		this.source = assignment.stage().isOwn()
-				? new TopicPartition(assignment.stage().source(), Origin.written(record).partition())
-				: assignment.partition();
+		this.source = assignment.stage().sourceOf(assignment.partition(), record);
+		this.history = assignment.stage().history(record);
+		this.context = context;
+		this.admittedNanos = admittedNanos;
 		this.offset = record.offset();
 		this.timestamp = record.timestamp();
 		this.size = size;
@@ -166,6 +184,66 @@ public abstract class PolledRecord {
 	 */
 	public int size() {
 		return this.size;
+	}
+
+	/**
+	 * The key by which records are ordered. Call it before the content is dropped.
+	 * @return the key within its source partition, or {@code null} if the record has none
+	 */
+	public @Nullable Object orderKey() {
+		ConsumerRecord<byte[], byte[]> current = record();
+		if (this.orderKey == null && current != null) {
+			this.orderKey = DeliveryOrder.keyOf(source(), current.key());
+		}
+		return this.orderKey;
+	}
+
+	/**
+	 * Queue in which the record waits for a slot.
+	 * @return the queue, or {@code null} if this instance does not serve its lane
+	 */
+	public @Nullable TaskQueue<Delivery> queue() {
+		return assignment().queues().of(this.context, this.history.attempts() > 0);
+	}
+
+	/**
+	 * Lane and zone of the record.
+	 * @return the context
+	 */
+	public RecordContext context() {
+		return this.context;
+	}
+
+	/**
+	 * Earlier attempts and merges of the record.
+	 * @return its history
+	 */
+	public History history() {
+		return this.history;
+	}
+
+	/**
+	 * When the record was polled, in {@link TimeSource#nanoTime()}.
+	 * @return the nanoseconds
+	 */
+	public long admittedNanos() {
+		return this.admittedNanos;
+	}
+
+	/**
+	 * Sets the tenant. Must be called before the record is dispatched.
+	 * @param name its name
+	 */
+	public void tenant(String name) {
+		this.tenant = name;
+	}
+
+	/**
+	 * Tenant of the record.
+	 * @return its name; empty if it has none
+	 */
+	public String tenant() {
+		return this.tenant;
 	}
 
 	@Override

@@ -8,8 +8,8 @@ import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workers of a {@link Dispatcher} that run tasks in batches. Tasks of uncounted queues
- * run alone. The dispatcher's lock guards all state.
+ * Workers of a {@link Dispatcher} that run tasks in batches. Retries run alone. The
+ * dispatcher's lock guards all state.
  *
  * @param <T> type of the tasks
  */
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Batches<T> {
 
-	private final Dispatcher<T> dispatcher;
+	private final Roster<T> roster;
 
 	private final int size;
 
@@ -38,11 +38,11 @@ final class Batches<T> {
 	/** Number of tasks that lingering workers can still add to their batches. */
 	private int open;
 
-	Batches(Dispatcher<T> dispatcher, Batching<T> batching, Condition more) {
+	Batches(Roster<T> roster, Batching<T> batching, Condition more) {
 		if (batching.size() < 1) {
 			throw new IllegalArgumentException("'size' must be at least 1: " + batching.size());
 		}
-		this.dispatcher = dispatcher;
+		this.roster = roster;
 		this.size = batching.size();
 		this.lingerNanos = batching.lingerNanos();
 		this.runner = batching.runner();
@@ -78,7 +78,7 @@ final class Batches<T> {
 			return this.runner.run(batch);
 		}
 		catch (Throwable ex) {
-			batch.forEach((taken) -> this.dispatcher.release(taken.slot()));
+			batch.forEach((taken) -> this.roster.release(taken.slot()));
 			throw ex;
 		}
 	}
@@ -89,22 +89,25 @@ final class Batches<T> {
 		boolean room = false;
 		boolean lingers = false;
 		int start;
-		this.dispatcher.lock.lock();
+		this.roster.lock.lock();
 		try {
-			this.dispatcher.ended(ended, reservations);
-			TaskQueue<T> queue = this.dispatcher.mayTake() ? this.dispatcher.queues.nextBeside(this.open) : null;
+			this.roster.ended(ended, reservations);
+			TaskQueue<T> queue = this.roster.mayTake() ? this.roster.queues.nextBeside(this.open) : null;
 			if (queue != null) {
 				room = take(queue, batch);
 				room |= queue.counted && fill(batch);
+				while (queue.batched && hasPlace(batch) && this.roster.queues.again(queue)) {
+					take(queue, batch);
+				}
 				lingers = queue.counted && waits(batch, this.lingerNanos);
 				this.open += lingers ? this.size - batch.size() : 0;
 			}
-			start = this.dispatcher.reserve();
+			start = this.roster.reserve();
 		}
 		finally {
-			this.dispatcher.lock.unlock();
+			this.roster.lock.unlock();
 		}
-		this.dispatcher.tell(room, start);
+		this.roster.tell(room, start);
 		if (lingers) {
 			linger(batch);
 		}
@@ -118,7 +121,7 @@ final class Batches<T> {
 		while (waits) {
 			boolean room;
 			int start;
-			this.dispatcher.lock.lock();
+			this.roster.lock.lock();
 			try {
 				int before = batch.size();
 				room = fill(batch);
@@ -128,17 +131,17 @@ final class Batches<T> {
 				}
 				waits = waits(batch, left);
 				this.open -= (waits ? batch.size() : this.size) - before;
-				start = this.dispatcher.reserve();
+				start = this.roster.reserve();
 			}
 			finally {
-				this.dispatcher.lock.unlock();
+				this.roster.lock.unlock();
 			}
-			this.dispatcher.tell(room, start);
+			this.roster.tell(room, start);
 		}
 	}
 
 	private boolean waits(List<Taken<T>> batch, long nanos) {
-		return nanos > 0 && batch.size() < this.size && !this.dispatcher.isStopped();
+		return nanos > 0 && batch.size() < this.size && !this.roster.isStopped();
 	}
 
 	/** Returns the remaining time; zero or less if the wait is over. */
@@ -158,22 +161,22 @@ final class Batches<T> {
 		for (int member = 0; member < batch.size(); member++) {
 			follow(batch, batch.get(member).task());
 		}
-		TaskQueue<T> queue = hasPlace(batch) ? this.dispatcher.queues.nextCounted() : null;
+		TaskQueue<T> queue = hasPlace(batch) ? this.roster.queues.nextCounted() : null;
 		while (queue != null) {
 			room |= take(queue, batch);
 			follow(batch, batch.get(batch.size() - 1).task());
-			queue = hasPlace(batch) ? this.dispatcher.queues.nextCounted() : null;
+			queue = hasPlace(batch) ? this.roster.queues.nextCounted() : null;
 		}
 		return room;
 	}
 
 	private boolean hasPlace(List<Taken<T>> batch) {
-		return batch.size() < this.size && this.dispatcher.mayTake();
+		return batch.size() < this.size && this.roster.mayTake();
 	}
 
 	private boolean take(TaskQueue<T> queue, List<Taken<T>> batch) {
-		batch.add(taken(this.dispatcher.take(queue)));
-		return this.dispatcher.queues.isRoom(queue);
+		batch.add(taken(this.roster.take(queue)));
+		return this.roster.queues.isRoom(queue);
 	}
 
 	private void follow(List<Taken<T>> batch, T task) {
@@ -185,12 +188,12 @@ final class Batches<T> {
 	}
 
 	private @Nullable Taken<T> follower(T task) {
-		int slot = this.dispatcher.takeBehind(task);
+		int slot = this.roster.takeBehind(task);
 		return (slot != Slots.NONE) ? taken(slot) : null;
 	}
 
 	private Taken<T> taken(int slot) {
-		return new Taken<>(this.dispatcher.slots.task(slot), slot);
+		return new Taken<>(this.roster.slots.task(slot), slot);
 	}
 
 }

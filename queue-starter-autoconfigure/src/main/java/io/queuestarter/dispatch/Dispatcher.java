@@ -1,15 +1,11 @@
 package io.queuestarter.dispatch;
 
-import java.util.Collection;
 import java.util.concurrent.Executor;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
+import java.util.function.ObjIntConsumer;
 
 import org.jspecify.annotations.Nullable;
-
-import io.queuestarter.lock.BriefLock;
 
 /**
  * Runs tasks of several queues on worker threads, with a fixed maximum in flight. Queues
@@ -18,15 +14,6 @@ import io.queuestarter.lock.BriefLock;
  *
  * @param <T> type of the tasks
  */
-/*
- * A slot is the right to run one task. A worker runs one task after the other and ends
- * when no task waits. New workers start when tasks wait and slots are free, so no idle
- * thread waits for work.
- *
- * Submitting a task, taking the next one and releasing a slot happen under one lock, so
- * no task is missed. The lock is held for a few instructions only. It is never held while
- * a task runs, a thread starts or a listener is called.
- */
 public final class Dispatcher<T> {
 
 	/**
@@ -34,29 +21,9 @@ public final class Dispatcher<T> {
 	 */
 	private static final int RETRY_SHARE = 8;
 
-	final ReentrantLock lock = new BriefLock();
-
-	final QueuesInTurn<T> queues;
-
-	final Slots<T> slots;
-
-	final Workers workers;
+	final Roster<T> roster;
 
 	private final Share retries;
-
-	/** Guarded by the lock. */
-	private boolean stopped;
-
-	/** Guarded by the lock. */
-	private boolean paused;
-
-	private final Runnable roomListener;
-
-	/** Guarded by the lock; null if tasks are not ordered. */
-	private final @Nullable KeyTurns<T> turns;
-
-	/** Null if every task runs alone. */
-	private final @Nullable Batches<T> batches;
 
 	/**
 	 * Creates a dispatcher for unordered tasks without batches.
@@ -90,14 +57,8 @@ public final class Dispatcher<T> {
 		if (maxInFlight < 1) {
 			throw new IllegalArgumentException("'maxInFlight' must be at least 1: " + maxInFlight);
 		}
-		this.slots = new Slots<>(maxInFlight);
+		this.roster = new Roster<>(maxInFlight, lowMark, workers, runner, roomListener, order, batching);
 		this.retries = new Share(Math.max(1, maxInFlight / RETRY_SHARE));
-		this.queues = new QueuesInTurn<>(lowMark);
-		this.roomListener = roomListener;
-		this.turns = (order != null) ? new KeyTurns<>(order, this.queues) : null;
-		this.batches = (batching != null) ? new Batches<>(this, batching, this.lock.newCondition()) : null;
-		this.workers = new Workers(this.lock, workers,
-				(this.batches != null) ? this.batches::work : new Singles<>(this, runner));
 	}
 
 	/**
@@ -116,7 +77,7 @@ public final class Dispatcher<T> {
 	 * @return the queue, for this dispatcher only
 	 */
 	public TaskQueue<T> open(int queueLowMark, int rank) {
-		return new TaskQueue<>(this, queueLowMark, true, true, new Share(Integer.MAX_VALUE), rank);
+		return new TaskQueue<>(this.roster, queueLowMark, true, true, new Share(Integer.MAX_VALUE), rank);
 	}
 
 	/**
@@ -125,7 +86,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openUnbuffered(int rank) {
-		return new TaskQueue<>(this, -1, true, false, new Share(Integer.MAX_VALUE), rank);
+		return new TaskQueue<>(this.roster, -1, true, false, new Share(Integer.MAX_VALUE), rank);
 	}
 
 	/**
@@ -133,7 +94,7 @@ public final class Dispatcher<T> {
 	 * @param isRanked {@code false} to let all queues take turns
 	 */
 	public void rank(boolean isRanked) {
-		change(() -> this.queues.rank(isRanked));
+		this.roster.change(() -> this.roster.queues.rank(isRanked));
 	}
 
 	/**
@@ -141,7 +102,7 @@ public final class Dispatcher<T> {
 	 * @param groupOf the group of a task; called under the lock
 	 */
 	public void groupBy(Function<? super T, Object> groupOf) {
-		change(() -> this.queues.groupBy(groupOf));
+		this.roster.change(() -> this.roster.queues.groupBy(groupOf));
 	}
 
 	/**
@@ -149,7 +110,7 @@ public final class Dispatcher<T> {
 	 * @param task a task that has a slot
 	 */
 	public void refund(T task) {
-		this.slots.refund(task);
+		this.roster.slots.refund(task);
 	}
 
 	/**
@@ -160,7 +121,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openAside(int share) {
-		return new TaskQueue<>(this, -1, false, false, new Share(share), 0);
+		return new TaskQueue<>(this.roster, -1, false, false, new Share(share), 0);
 	}
 
 	/**
@@ -168,64 +129,19 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openForRetries() {
-		return new TaskQueue<>(this, -1, false, false, this.retries, 0);
-	}
-
-	/** Drops the waiting tasks of a queue; running tasks continue. */
-	void close(TaskQueue<T> queue) {
-		boolean room;
-		this.lock.lock();
-		try {
-			if (this.turns != null) {
-				this.turns.closed(queue);
-			}
-			queue.closed = true;
-			room = this.queues.clear(queue);
-		}
-		finally {
-			this.lock.unlock();
-		}
-		if (room) {
-			this.roomListener.run();
-		}
-	}
-
-	/** Adds tasks. Called under the lock. */
-	void add(TaskQueue<T> queue, Collection<? extends T> tasks) {
-		if (this.turns == null) {
-			this.queues.add(queue, tasks);
-		}
-		else {
-			this.turns.enter(queue, tasks);
-			signalFollowers();
-		}
+		return new TaskQueue<>(this.roster, -1, false, false, this.retries, 0);
 	}
 
 	/**
-	 * Wakes lingering workers, which may now find a task with the same key or a free
-	 * slot.
+	 * Opens an uncounted queue that shares the slots of retries, but has a priority. Its
+	 * tasks form batches of their own, if they are submitted together.
+	 * @param rank its priority
+	 * @return the queue
 	 */
-	private void signalFollowers() {
-		if (this.batches != null && this.turns != null) {
-			this.batches.signal();
-		}
-	}
-
-	void ended(T task) {
-		KeyTurns<T> order = this.turns;
-		if (order == null) {
-			return;
-		}
-		int start;
-		this.lock.lock();
-		try {
-			order.ended(task);
-			start = reserve();
-		}
-		finally {
-			this.lock.unlock();
-		}
-		this.workers.tryStart(start);
+	public TaskQueue<T> openForReruns(int rank) {
+		TaskQueue<T> queue = new TaskQueue<>(this.roster, -1, false, false, this.retries, rank);
+		queue.batched = true;
+		return queue;
 	}
 
 	/**
@@ -234,30 +150,14 @@ public final class Dispatcher<T> {
 	 * @param slot the slot of a run that returned {@code false}; release it only once
 	 */
 	public void release(int slot) {
-		int start;
-		this.lock.lock();
-		try {
-			free(slot);
-			signalFollowers();
-			start = reserve();
-		}
-		finally {
-			this.lock.unlock();
-		}
-		this.workers.tryStart(start);
+		this.roster.release(slot);
 	}
 
 	/**
 	 * Resumes after {@link #stop()}.
 	 */
 	public void start() {
-		this.lock.lock();
-		try {
-			this.stopped = false;
-		}
-		finally {
-			this.lock.unlock();
-		}
+		this.roster.change(() -> this.roster.stop(false));
 		catchUp();
 	}
 
@@ -267,31 +167,14 @@ public final class Dispatcher<T> {
 	 * handler.
 	 */
 	public void catchUp() {
-		int start;
-		this.lock.lock();
-		try {
-			start = reserve();
-		}
-		finally {
-			this.lock.unlock();
-		}
-		this.workers.start(start);
+		this.roster.workers.start(this.roster.locked(this.roster::reserve));
 	}
 
 	/**
 	 * Stops taking tasks. Running tasks continue and waiting tasks are kept.
 	 */
 	public void stop() {
-		this.lock.lock();
-		try {
-			this.stopped = true;
-			if (this.batches != null) {
-				this.batches.signal();
-			}
-		}
-		finally {
-			this.lock.unlock();
-		}
+		this.roster.change(() -> this.roster.stop(true));
 	}
 
 	/**
@@ -300,12 +183,7 @@ public final class Dispatcher<T> {
 	 * @param isPaused whether to take no tasks
 	 */
 	public void pause(boolean isPaused) {
-		change(() -> {
-			this.paused = isPaused;
-			if (this.batches != null) {
-				this.batches.signal();
-			}
-		});
+		this.roster.change(() -> this.roster.pause(isPaused));
 	}
 
 	/**
@@ -313,7 +191,7 @@ public final class Dispatcher<T> {
 	 * @return {@code true} after {@link #pause(boolean)} with {@code true}
 	 */
 	public boolean isPaused() {
-		return locked(() -> this.paused ? 1 : 0) == 1;
+		return this.roster.locked(() -> this.roster.isPaused() ? 1 : 0) == 1;
 	}
 
 	/**
@@ -321,7 +199,7 @@ public final class Dispatcher<T> {
 	 * @return the number; may be slightly outdated
 	 */
 	public int waiting() {
-		return this.queues.counted();
+		return this.roster.queues.counted();
 	}
 
 	/**
@@ -329,29 +207,7 @@ public final class Dispatcher<T> {
 	 * @return the number; may be slightly outdated
 	 */
 	public int buffered() {
-		return this.queues.buffered();
-	}
-
-	/** What a task of a running queue waits for. Called under the lock. */
-	Obstacle obstacle(T task) {
-		if (this.paused) {
-			return Obstacle.PAUSE;
-		}
-		if (this.turns != null && this.turns.isFollower(task)) {
-			return Obstacle.KEY;
-		}
-		return this.slots.isThrottled() ? Obstacle.RATE : Obstacle.SLOT;
-	}
-
-	/** Reads a number under the lock. */
-	int locked(IntSupplier number) {
-		this.lock.lock();
-		try {
-			return number.getAsInt();
-		}
-		finally {
-			this.lock.unlock();
-		}
+		return this.roster.queues.buffered();
 	}
 
 	/**
@@ -359,14 +215,12 @@ public final class Dispatcher<T> {
 	 * @return the number, 0 if tasks are not ordered
 	 */
 	public int waitingForTurn() {
-		KeyTurns<T> order = this.turns;
-		return (order != null) ? locked(order::waiting) : 0;
+		return this.roster.ofTurns(KeyTurns::waiting);
 	}
 
 	/** Number of keys with an unfinished task. */
 	int keysInTurn() {
-		KeyTurns<T> order = this.turns;
-		return (order != null) ? locked(order::keys) : 0;
+		return this.roster.ofTurns(KeyTurns::keys);
 	}
 
 	/**
@@ -374,7 +228,7 @@ public final class Dispatcher<T> {
 	 * @return the number of tasks in flight
 	 */
 	public int inFlight() {
-		return locked(this.slots::occupied);
+		return this.roster.locked(this.roster.slots::occupied);
 	}
 
 	/**
@@ -382,7 +236,7 @@ public final class Dispatcher<T> {
 	 * @return the number; never changes
 	 */
 	public int size() {
-		return this.slots.size();
+		return this.roster.slots.size();
 	}
 
 	/**
@@ -390,7 +244,7 @@ public final class Dispatcher<T> {
 	 * @return the number
 	 */
 	public int limit() {
-		return locked(this.slots::limit);
+		return this.roster.locked(this.roster.slots::limit);
 	}
 
 	/**
@@ -398,21 +252,7 @@ public final class Dispatcher<T> {
 	 * @param limit from 1 to the number of slots
 	 */
 	public void limit(int limit) {
-		change(() -> this.slots.limit(limit));
-	}
-
-	/** Changes state under the lock, then starts workers for tasks that may run now. */
-	void change(Runnable change) {
-		int start;
-		this.lock.lock();
-		try {
-			change.run();
-			start = reserve();
-		}
-		finally {
-			this.lock.unlock();
-		}
-		this.workers.tryStart(start);
+		this.roster.change(() -> this.roster.slots.limit(limit));
 	}
 
 	/**
@@ -420,87 +260,15 @@ public final class Dispatcher<T> {
 	 * @param visitor called for each task
 	 */
 	public void forEachInFlight(Consumer<? super T> visitor) {
-		this.slots.forEach(visitor);
-	}
-
-	/** Whether it takes no tasks. */
-	boolean isStopped() {
-		return this.stopped || this.paused;
-	}
-
-	boolean mayTake() {
-		return !isStopped() && this.slots.available() > 0;
-	}
-
-	/** Releases the slot of a finished task, if any. Its worker is new or continues. */
-	void ended(int slot, int reservations) {
-		this.workers.arrived(reservations);
-		if (slot != Slots.NONE) {
-			free(slot);
-		}
-	}
-
-	/** Releases the slots of several finished tasks. */
-	void ended(Collection<Taken<T>> runs, int reservations) {
-		this.workers.arrived(reservations);
-		runs.forEach((run) -> free(run.slot()));
+		this.roster.slots.forEach(visitor);
 	}
 
 	/**
-	 * Calls the listener and starts workers, as decided under the lock. Called without
-	 * it.
+	 * Visits the next task of each queue that waits for a slot.
+	 * @param visitor gets the task and the rank of its queue; called under the lock
 	 */
-	void tell(boolean room, int start) {
-		if (room) {
-			this.roomListener.run();
-		}
-		this.workers.tryStart(start);
-	}
-
-	/**
-	 * Takes the next task with the same key, if it may join the batch of the given task.
-	 */
-	int takeBehind(T task) {
-		KeyTurns.Follower<T> next = (this.turns != null) ? this.turns.join(task) : null;
-		return (next != null) ? occupy(next.queue(), next.task()) : Slots.NONE;
-	}
-
-	/** Takes the next task of a queue and occupies a slot. */
-	int take(TaskQueue<T> queue) {
-		return occupy(queue, this.queues.take(queue));
-	}
-
-	private int occupy(TaskQueue<T> queue, T task) {
-		int slot = this.slots.occupy(queue, task);
-		if (this.turns != null) {
-			this.turns.taken(task);
-		}
-		return slot;
-	}
-
-	private void free(int slot) {
-		T task = this.slots.free(slot);
-		if (this.turns != null) {
-			this.turns.freed(task);
-		}
-	}
-
-	/** Reserves workers for waiting tasks, as far as slots are free. */
-	int reserve() {
-		return isStopped() ? 0 : this.workers.reserve(workersWanted());
-	}
-
-	private int workersWanted() {
-		int free = this.slots.available();
-		Batches<T> together = this.batches;
-		if (together == null) {
-			return Math.min(this.queues.waiting(), free);
-		}
-		int counted = this.queues.counted();
-		if (counted > 0 && free > 0) {
-			together.signal();
-		}
-		return together.workers(this.queues.waiting() - counted, counted, free);
+	public void forEachNext(ObjIntConsumer<? super T> visitor) {
+		this.roster.change(() -> this.roster.queues.forEachNext(visitor));
 	}
 
 }

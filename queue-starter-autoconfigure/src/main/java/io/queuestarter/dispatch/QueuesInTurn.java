@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
@@ -193,6 +194,17 @@ final class QueuesInTurn<T> {
 
 	void rank(boolean isRanked) {
 		this.ranked = isRanked;
+	}
+
+	void forEachNext(ObjIntConsumer<? super T> visitor) {
+		this.turn.forEach((queue) -> visitor.accept(queue.tasks.element(), queue.rank));
+	}
+
+	/**
+	 * Gives the queue whose task was just taken another turn, if its share allows that.
+	 */
+	boolean again(TaskQueue<T> queue) {
+		return (this.counted == 0 || !queue.share.isUsedUp()) && this.turn.removeLastOccurrence(queue);
 	}
 
 	/** Takes the first task of a queue and moves the queue to the end of the ring. */

@@ -7,12 +7,12 @@ package io.queuestarter.dispatch;
  */
 final class Singles<T> implements Runnable {
 
-	private final Dispatcher<T> dispatcher;
+	private final Roster<T> roster;
 
 	private final TaskRunner<T> runner;
 
-	Singles(Dispatcher<T> dispatcher, TaskRunner<T> runner) {
-		this.dispatcher = dispatcher;
+	Singles(Roster<T> roster, TaskRunner<T> runner) {
+		this.roster = roster;
 		this.runner = runner;
 	}
 
@@ -27,10 +27,10 @@ final class Singles<T> implements Runnable {
 
 	private boolean ends(int slot) {
 		try {
-			return this.runner.run(this.dispatcher.slots.task(slot), slot);
+			return this.runner.run(this.roster.slots.task(slot), slot);
 		}
 		catch (Throwable ex) {
-			this.dispatcher.release(slot);
+			this.roster.release(slot);
 			throw ex;
 		}
 	}
@@ -40,18 +40,18 @@ final class Singles<T> implements Runnable {
 		int slot;
 		int start;
 		boolean room;
-		this.dispatcher.lock.lock();
+		this.roster.lock.lock();
 		try {
-			this.dispatcher.ended(ended, reservations);
-			TaskQueue<T> queue = this.dispatcher.mayTake() ? this.dispatcher.queues.next() : null;
-			slot = (queue != null) ? this.dispatcher.take(queue) : Slots.NONE;
-			start = this.dispatcher.reserve();
-			room = queue != null && this.dispatcher.queues.isRoom(queue);
+			this.roster.ended(ended, reservations);
+			TaskQueue<T> queue = this.roster.mayTake() ? this.roster.queues.next() : null;
+			slot = (queue != null) ? this.roster.take(queue) : Slots.NONE;
+			start = this.roster.reserve();
+			room = queue != null && this.roster.queues.isRoom(queue);
 		}
 		finally {
-			this.dispatcher.lock.unlock();
+			this.roster.lock.unlock();
 		}
-		this.dispatcher.tell(room, start);
+		this.roster.tell(room, start);
 		return slot;
 	}
 

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TaskQueue<T> {
 
-	private final Dispatcher<T> dispatcher;
+	private final Roster<T> roster;
 
 	final java.util.Queue<T> tasks;
 
@@ -38,6 +38,12 @@ public final class TaskQueue<T> {
 	/** Whether its tasks may share a batch, and limit the slots of uncounted queues. */
 	final boolean counted;
 
+	/**
+	 * Whether its tasks share batches with each other, although it is not counted. Set
+	 * before its first task.
+	 */
+	boolean batched;
+
 	/** Limits its slots while counted tasks wait. */
 	final Share share;
 
@@ -47,9 +53,9 @@ public final class TaskQueue<T> {
 	/** Number of its tasks that wait for their key. */
 	int following;
 
-	TaskQueue(Dispatcher<T> dispatcher, int lowMark, boolean counted, boolean buffered, Share share, int rank) {
-		this.dispatcher = dispatcher;
-		this.tasks = dispatcher.queues.newTasks();
+	TaskQueue(Roster<T> roster, int lowMark, boolean counted, boolean buffered, Share share, int rank) {
+		this.roster = roster;
+		this.tasks = roster.queues.newTasks();
 		this.lowMark = lowMark;
 		this.counted = counted;
 		this.buffered = buffered;
@@ -64,18 +70,18 @@ public final class TaskQueue<T> {
 	 */
 	public void submit(Collection<? extends T> added) {
 		int start;
-		this.dispatcher.lock.lock();
+		this.roster.lock.lock();
 		try {
 			if (this.closed || added.isEmpty()) {
 				return;
 			}
-			this.dispatcher.add(this, added);
-			start = this.dispatcher.reserve();
+			this.roster.add(this, added);
+			start = this.roster.reserve();
 		}
 		finally {
-			this.dispatcher.lock.unlock();
+			this.roster.lock.unlock();
 		}
-		this.dispatcher.workers.start(start);
+		this.roster.workers.start(start);
 	}
 
 	/**
@@ -106,7 +112,7 @@ public final class TaskQueue<T> {
 	 * @param task the task
 	 */
 	public void ended(T task) {
-		this.dispatcher.ended(task);
+		this.roster.ended(task);
 	}
 
 	/**
@@ -114,12 +120,12 @@ public final class TaskQueue<T> {
 	 * @return the task, or {@code null} if none waits
 	 */
 	public @Nullable T first() {
-		this.dispatcher.lock.lock();
+		this.roster.lock.lock();
 		try {
 			return this.tasks.peek();
 		}
 		finally {
-			this.dispatcher.lock.unlock();
+			this.roster.lock.unlock();
 		}
 	}
 
@@ -128,7 +134,7 @@ public final class TaskQueue<T> {
 	 * @return the number of tasks
 	 */
 	public int waiting() {
-		return this.dispatcher.locked(this.tasks::size);
+		return this.roster.locked(this.tasks::size);
 	}
 
 	/**
@@ -137,12 +143,12 @@ public final class TaskQueue<T> {
 	 * @return the first obstacle that applies
 	 */
 	public Obstacle obstacle(T task) {
-		this.dispatcher.lock.lock();
+		this.roster.lock.lock();
 		try {
-			return this.paused ? Obstacle.PAUSE : this.dispatcher.obstacle(task);
+			return this.paused ? Obstacle.PAUSE : this.roster.obstacle(task);
 		}
 		finally {
-			this.dispatcher.lock.unlock();
+			this.roster.lock.unlock();
 		}
 	}
 
@@ -151,7 +157,7 @@ public final class TaskQueue<T> {
 	 * @param over selects the tasks to drop; called under the lock
 	 */
 	public void drop(Predicate<? super T> over) {
-		this.dispatcher.locked(() -> this.dispatcher.queues.drop(this, over));
+		this.roster.locked(() -> this.roster.queues.drop(this, over));
 	}
 
 	/**
@@ -160,7 +166,7 @@ public final class TaskQueue<T> {
 	 */
 	public void pause(boolean isPaused) {
 		if (isPaused != this.paused) {
-			this.dispatcher.change(() -> this.dispatcher.queues.pause(this, isPaused));
+			this.roster.change(() -> this.roster.queues.pause(this, isPaused));
 		}
 	}
 
@@ -176,7 +182,7 @@ public final class TaskQueue<T> {
 	 * Closes the queue and drops its waiting tasks. Running tasks continue.
 	 */
 	public void close() {
-		this.dispatcher.close(this);
+		this.roster.close(this);
 	}
 
 }

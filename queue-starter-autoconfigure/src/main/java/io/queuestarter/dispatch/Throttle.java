@@ -60,7 +60,7 @@ public final class Throttle<T> {
 	 * @param dispatcher the dispatcher, before it gets tasks
 	 */
 	public void limit(Dispatcher<T> dispatcher) {
-		dispatcher.change(() -> dispatcher.slots.throttle(this));
+		dispatcher.roster.change(() -> dispatcher.roster.slots.throttle(this));
 		this.dispatchers.add(dispatcher);
 	}
 
@@ -90,7 +90,7 @@ public final class Throttle<T> {
 	public void refill(double share, long nowNanos) {
 		int first = fill(share, nowNanos);
 		for (int index = 0; index < this.dispatchers.size(); index++) {
-			this.dispatchers.get((first + index) % this.dispatchers.size()).change(() -> {
+			this.dispatchers.get((first + index) % this.dispatchers.size()).roster.change(() -> {
 			});
 		}
 	}

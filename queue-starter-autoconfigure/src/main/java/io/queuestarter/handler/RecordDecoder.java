@@ -6,7 +6,6 @@ import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 
 import io.queuestarter.delivery.Attempt;
-import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.Schedule;
 
 /**
@@ -50,7 +49,7 @@ public final class RecordDecoder {
 
 	/** The record of an attempt, at the place to which it was sent. */
 	static ConsumerRecord<byte[], byte[]> asSent(Attempt attempt) {
-		return attempt.delivery().assignment().stage().isOwn() ? Origin.restore(attempt.record()) : attempt.record();
+		return attempt.delivery().assignment().stage().original(attempt.record());
 	}
 
 }

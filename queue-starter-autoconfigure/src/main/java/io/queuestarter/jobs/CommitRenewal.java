@@ -54,7 +54,7 @@ public final class CommitRenewal implements AutoCloseable {
 
 	private static void renew(Queue queue, ResolvedKeeper keeper) {
 		RuntimeException commands = failureOf(queue, queue::renewCommits);
-		RuntimeException letters = queue.writesDeadLetters() ? failureOf(queue, keeper::keep) : null;
+		RuntimeException letters = queue.topics().writesDeadLetters() ? failureOf(queue, keeper::keep) : null;
 		RuntimeException failure = (commands != null) ? commands : letters;
 		if (failure != null) {
 			queue.troubles()

@@ -49,6 +49,7 @@ final class HandlerMover implements Mover {
 
 	@Override
 	public void collect(BiConsumer<DeadLetter, MoveResult> sink) {
+		this.redelivery.flush();
 		Iterator<Pending> iterator = this.pending.iterator();
 		while (iterator.hasNext()) {
 			Pending next = iterator.next();

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -206,13 +207,21 @@ final class Job {
 				rate(now), eta(now), this.waitsFor, this.lastError);
 	}
 
-	/** Progress for the log. */
+	/** Progress for the log, without the counts that are 0. */
 	String summary() {
 		JobView view = view(Instant.now());
-		return String.format(Locale.ROOT,
-				"%s, %d of %d offsets scanned, %d moved (%d failed again), skipped %s, %d failed, %.1f/s",
-				view.status(), view.scanned(), view.toScan(), view.moved(), view.failedAgain(), view.skipped(),
-				view.failed(), view.ratePerSecond());
+		StringJoiner text = new StringJoiner(", ");
+		text.add(view.moved()
+				+ ((this.request.action() == JobAction.PURGE) ? " dead letters purged" : " dead letters moved"));
+		if (view.failedAgain() > 0) {
+			text.add(view.failedAgain() + " of them failed again");
+		}
+		if (view.failed() > 0) {
+			text.add(view.failed() + " failed");
+		}
+		view.skipped().forEach((reason, count) -> text.add(count + " skipped (" + reason + ")"));
+		return String.format(Locale.ROOT, "%s; %d of %d offsets scanned, %.1f dead letters per second", text,
+				view.scanned(), view.toScan(), view.ratePerSecond());
 	}
 
 	private double rate(Instant now) {

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
@@ -64,15 +65,12 @@ final class JobRun implements Runnable {
 
 	@Override
 	public void run() {
-		// Filter values and the reason may contain record data, so they are not logged.
-		JobRequest request = this.job.request();
-		LOGGER.info("{} starting: filter on {}, target {}, maximum rate {}/s (0 = unlimited), requested by {}",
-				this.job, request.filter().understood().keySet(),
-				(request.action() != JobAction.PURGE) ? request.target() : "none", request.rate(), request.by());
+		LOGGER.info("{} starts, requested by {}: {}", this.job, this.job.request().by(), describe(this.job.request()));
 		try {
 			work();
 			this.job.end(this.job.isCancelled() ? JobStatus.CANCELLED : JobStatus.COMPLETED, Instant.now(), null);
-			LOGGER.info("{} ended: {}", this.job, this.job.summary());
+			LOGGER.info("{} {}: {}", this.job, this.job.isCancelled() ? "was cancelled" : "completed",
+					this.job.summary());
 		}
 		catch (Throwable ex) {
 			this.job.end(JobStatus.FAILED, Instant.now(),
@@ -81,13 +79,21 @@ final class JobRun implements Runnable {
 		}
 	}
 
+	/** Filter values and the reason may contain record data, so they are left out. */
+	private static String describe(JobRequest request) {
+		Set<String> filters = request.filter().understood().keySet();
+		return (filters.isEmpty() ? "all dead letters" : "dead letters filtered by " + String.join(", ", filters))
+				+ ((request.action() != JobAction.PURGE) ? ", to " + request.target() : "")
+				+ ((request.rate() > 0) ? ", at most " + request.rate() + " per second" : "");
+	}
+
 	private void work() {
 		checkTarget();
 		Collection<String> topics = topics();
 		Ownership ownership = new Ownership(this.job, group(), topics, this.cluster);
 		try (Consumer<byte[], byte[]> consumer = this.clients.consumer(this.cluster,
 				JobLock.settings(group(), this.job.id(), this.instance, this.job.created().toEpochMilli()))) {
-			consumer.subscribe(JobLock.subscription(this.cluster, group(), this.queue.deadLetterTopics()),
+			consumer.subscribe(JobLock.subscription(this.cluster, group(), this.queue.topics().deadLetters()),
 					ownership.lock());
 			if (!ownership.await(consumer)) {
 				return;
@@ -126,7 +132,8 @@ final class JobRun implements Runnable {
 
 	private Collection<String> topics() {
 		String topic = this.job.request().filter().topic();
-		return this.queue.deadLetterTopics()
+		return this.queue.topics()
+			.deadLetters()
 			.stream()
 			.filter((candidate) -> topic == null || topic.equals(candidate))
 			.toList();

@@ -144,7 +144,7 @@ final class LetterJudge {
 		if (origin == null) {
 			return SkipReason.NO_ORIGIN;
 		}
-		if (!this.queue.isSource(origin) && !this.queue.consumes(origin)) {
+		if (!this.queue.topics().isSource(origin) && !this.queue.topics().consumes(origin)) {
 			return SkipReason.FOREIGN_ORIGIN;
 		}
 		if (this.request.target().kind() == JobTarget.Kind.SOURCE && !this.existing.computeIfAbsent(origin,

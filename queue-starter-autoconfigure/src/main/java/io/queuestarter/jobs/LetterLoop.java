@@ -240,7 +240,7 @@ final class LetterLoop {
 		long now = System.nanoTime();
 		if (now - this.nextLog >= 0) {
 			this.nextLog = now + LOG_INTERVAL.toNanos();
-			LOGGER.info("{}: {}", this.job, this.job.summary());
+			LOGGER.info("{} so far: {}", this.job, this.job.summary());
 		}
 	}
 

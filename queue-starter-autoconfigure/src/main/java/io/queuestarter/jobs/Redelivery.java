@@ -1,6 +1,8 @@
 package io.queuestarter.jobs;
 
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -18,18 +20,18 @@ import io.queuestarter.delivery.PartitionTasks;
 import io.queuestarter.delivery.Progress;
 import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.dispatch.TaskQueue;
 import io.queuestarter.ledger.AckedSet;
 import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.PartitionLedger;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueState;
+import io.queuestarter.setting.QueueProperties;
 
 /**
- * Delivers dead letters to a queue's handler. They take turns with the queue's partitions
- * and use only a share of the slots while new records wait. Their offsets are tracked for
- * this job only and never committed. <em>Job thread only.</em>
+ * Delivers dead letters to a queue's handler. They take turns with the partitions of
+ * their priority, and use only a share of the slots while new records wait. Their offsets
+ * are tracked for this job only and never committed. <em>Job thread only.</em>
  */
 final class Redelivery implements AutoCloseable {
 
@@ -45,15 +47,17 @@ final class Redelivery implements AutoCloseable {
 
 	private final AckedSetCodec codec = new AckedSetCodec();
 
-	/** By lane index. */
-	private final List<TaskQueue<Delivery>> tasks;
+	/** By priority, and then by lane index. */
+	private final Map<Integer, List<TaskQueue<Delivery>>> tasks = new HashMap<>();
+
+	/** Dead letters that wait for others, so that they form a batch. */
+	private final Map<TaskQueue<Delivery>, List<Delivery>> gathered = new LinkedHashMap<>();
 
 	private final Map<Stage, Map<TopicPartition, Assignment>> assignments = new HashMap<>();
 
 	Redelivery(Queue queue) {
 		this.queue = queue;
 		this.time = queue.time();
-		this.tasks = queue.engines().stream().map((engine) -> engine.dispatcher().openForRetries()).toList();
 	}
 
 	/** Why the handler cannot be called now, or null if it can. */
@@ -78,10 +82,11 @@ final class Redelivery implements AutoCloseable {
 	 * slot and the offsets tracked per partition.
 	 */
 	boolean hasRoom() {
-		for (int lane = 0; lane < this.tasks.size(); lane++) {
-			Dispatcher<Delivery> dispatcher = this.queue.engines().get(lane).dispatcher();
-			if (this.tasks.get(lane).waiting() >= dispatcher.limit()) {
-				return false;
+		for (List<TaskQueue<Delivery>> lanes : this.tasks.values()) {
+			for (int lane = 0; lane < lanes.size(); lane++) {
+				if (lanes.get(lane).waiting() >= this.queue.engines().get(lane).dispatcher().limit()) {
+					return false;
+				}
 			}
 		}
 		return !this.queue.bytes().isSpent() && assignments().allMatch(Redelivery::hasRoom);
@@ -116,8 +121,7 @@ final class Redelivery implements AutoCloseable {
 	 * @return the delivery, whose state shows the result
 	 */
 	Delivery deliver(ConsumerRecord<byte[], byte[]> letter, String source) {
-		Assignment assignment = this.assignments
-			.computeIfAbsent(new Stage(source, Stage.Kind.DEAD_LETTER), (stage) -> new HashMap<>())
+		Assignment assignment = this.assignments.computeIfAbsent(Stage.merge(source), (stage) -> new HashMap<>())
 			.computeIfAbsent(new TopicPartition(letter.topic(), letter.partition()),
 					(partition) -> assignment(partition, source, letter.offset()));
 		assignment.ledger().advance();
@@ -127,15 +131,40 @@ final class Redelivery implements AutoCloseable {
 		}
 		Delivery delivery = assignment.admit(letter, context, this.time.nanoTime());
 		if (this.queue.admission().admits(delivery)) {
-			this.tasks.get(context.index()).submit(delivery);
+			gather(delivery);
 		}
 		return delivery;
 	}
 
+	private void gather(Delivery delivery) {
+		int lane = delivery.context().index();
+		QueueProperties.Batch batch = this.queue.engines().get(lane).settings().properties().batch();
+		List<Delivery> together = this.gathered.computeIfAbsent(delivery.assignment().queues().own().get(lane),
+				(same) -> new ArrayList<>());
+		together.add(delivery);
+		if (batch == null || together.size() >= batch.size()) {
+			flush();
+		}
+	}
+
+	/**
+	 * Submits the dead letters whose batch is not full. Call it when no further one can
+	 * be delivered now.
+	 */
+	void flush() {
+		this.gathered.forEach(TaskQueue::submit);
+		this.gathered.clear();
+	}
+
 	private Assignment assignment(TopicPartition partition, String source, long offset) {
-		return new Assignment(partition, new Stage(source, Stage.Kind.DEAD_LETTER),
-				new Progress(offset, AckedSet.EMPTY, -1), WINDOW, this.codec,
-				new PartitionTasks(this.tasks, List.of(), List.of()), this.queue.bytes(),
+		List<TaskQueue<Delivery>> lanes = this.tasks.computeIfAbsent(
+				this.queue.settings().properties().priority().rankOf(source),
+				(rank) -> this.queue.engines()
+					.stream()
+					.map((engine) -> engine.dispatcher().openForReruns(rank))
+					.toList());
+		return new Assignment(partition, Stage.merge(source), new Progress(offset, AckedSet.EMPTY, -1), WINDOW,
+				this.codec, new PartitionTasks(lanes, List.of(), List.of()), this.queue.bytes(),
 				new ByteBudget(Long.MAX_VALUE, NOBODY), NOBODY);
 	}
 
@@ -143,14 +172,14 @@ final class Redelivery implements AutoCloseable {
 	 * Cancels all dead letters that are not being processed, and starts no others.
 	 */
 	void letGoIdle() {
-		this.tasks.forEach(TaskQueue::close);
+		this.tasks.values().forEach((lanes) -> lanes.forEach(TaskQueue::close));
 		forEachOutstanding(Delivery::letGoIfIdle);
 	}
 
 	/** Cancels all dead letters, including those being processed. */
 	@Override
 	public void close() {
-		this.tasks.forEach(TaskQueue::close);
+		this.tasks.values().forEach((lanes) -> lanes.forEach(TaskQueue::close));
 		forEachOutstanding(Delivery::letGo);
 	}
 

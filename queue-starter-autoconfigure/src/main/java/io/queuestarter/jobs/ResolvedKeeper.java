@@ -74,7 +74,7 @@ final class ResolvedKeeper {
 		// A member subscribes to the topics of the group's other queues, too.
 		Collection<TopicState> committed = admin.states(commits.keySet().stream().map(TopicPartition::topic).toList())
 			.values();
-		return admin.states(this.queue.deadLetterTopics())
+		return admin.states(this.queue.topics().deadLetters())
 			.values()
 			.stream()
 			.anyMatch((topic) -> topic.isDenied() || (topic.exists() && !topic.allows(AclOperation.READ)))

@@ -104,7 +104,8 @@ final class QueueChecks {
 	void topicNames(Queue queue) {
 		try {
 			if (this.endpoint.getTopicPattern() == null) {
-				queue.targets()
+				queue.topics()
+					.targets()
 					.stream()
 					.filter((target) -> !target.kind().isRead())
 					.forEach(TargetTopic::requireLegalName);
@@ -212,16 +213,16 @@ final class QueueChecks {
 			if (!other.group().equals(group) || !other.cluster().address().equals(queue.cluster().address())) {
 				continue;
 			}
-			List<String> common = new ArrayList<>(queue.subscription());
-			common.retainAll(other.subscription());
+			List<String> common = new ArrayList<>(queue.topics().subscription());
+			common.retainAll(other.topics().subscription());
 			if (!common.isEmpty()) {
 				throw new QueueConfigurationException(
 						"Queues '" + other.id() + "' and '" + id() + "' (method " + method() + ") both consume "
 								+ common + " in group '" + group + "'; each would get only some of the records.",
 						"Give one of them another 'groupId'. To add consumers to a queue, raise its 'concurrency'.");
 			}
-			List<String> letters = new ArrayList<>(queue.deadLetterTopics());
-			letters.retainAll(other.deadLetterTopics());
+			List<String> letters = new ArrayList<>(queue.topics().deadLetters());
+			letters.retainAll(other.topics().deadLetters());
 			if (!letters.isEmpty()) {
 				throw new QueueConfigurationException(
 						"Queues '" + other.id() + "' and '" + id() + "' (method " + method()

@@ -166,8 +166,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		Queue queue = new Queue(queueSettings, group, checks.subscription(), checks.listenerProperties(), this.runtime);
 		QueueChecks.inbox(queueSettings, definition.method());
 		checks.priorities(queueSettings);
-		checks.deadLetters(queueSettings, queue.subscription());
-		checks.sideTopics(queueSettings, queue.subscription());
+		checks.deadLetters(queueSettings, queue.topics().subscription());
+		checks.sideTopics(queueSettings, queue.topics().subscription());
 		checks.topicNames(queue);
 		checks.sharing(queue, this.queues.all());
 		methodEndpoint.setGroupId(group);
@@ -296,14 +296,16 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		Surroundings surroundings = new Surroundings(id, identities, this.mdc, this.observer);
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
 			var batches = (BatchAcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
-			engine.bind(
-					new BatchHandlerRunner(decoder, (own != null) ? own.guard(batches, identities, isolation) : batches,
-							guard(id), engine.opener(), surroundings));
+			engine.runners()
+				.bind(new BatchHandlerRunner(decoder,
+						(own != null) ? own.guard(batches, identities, isolation) : batches, guard(id), engine.opener(),
+						surroundings));
 		}
 		else {
 			var records = (AcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
-			engine.bind(new HandlerRunner(decoder, (own != null) ? own.guard(records, identities, isolation) : records,
-					guard(id), engine.opener(), surroundings));
+			engine.runners()
+				.bind(new HandlerRunner(decoder, (own != null) ? own.guard(records, identities, isolation) : records,
+						guard(id), engine.opener(), surroundings));
 		}
 	}
 
@@ -328,8 +330,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		Queue queue = Objects.requireNonNull(this.current, "Only createListenerContainer creates queues");
 		Collection<String> topics = endpoint.getTopics();
 		ContainerProperties properties = (topics != null && !topics.isEmpty())
-				? new ContainerProperties(queue.subscription().toArray(new String[0]))
-				: new ContainerProperties(queue.sourcesOf(Objects.requireNonNull(endpoint.getTopicPattern())));
+				? new ContainerProperties(queue.topics().subscription().toArray(new String[0]))
+				: new ContainerProperties(queue.topics().sourcesOf(Objects.requireNonNull(endpoint.getTopicPattern())));
 		return new QueueMessageListenerContainer(
 				new QueueConsumerFactory(this.consumerFactory, queue, this.isolationLevel), properties, queue);
 	}

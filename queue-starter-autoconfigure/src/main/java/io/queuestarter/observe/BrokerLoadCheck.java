@@ -86,11 +86,11 @@ public final class BrokerLoadCheck {
 	}
 
 	private void countTopics(Queue queue, KafkaCluster cluster, Instant now) {
-		if (queue.hasPattern()) {
+		if (queue.topics().hasPattern()) {
 			TopicGrowth growth = this.patterns.computeIfAbsent(queue.id(),
-					(id) -> new TopicGrowth(queue.subscription().get(0)));
+					(id) -> new TopicGrowth(queue.topics().subscription().get(0)));
 			if (growth.isDue(now)) {
-				growth.add(cluster.topics().names().stream().filter(queue::consumes).count(), now);
+				growth.add(cluster.topics().names().stream().filter(queue.topics()::consumes).count(), now);
 			}
 		}
 	}

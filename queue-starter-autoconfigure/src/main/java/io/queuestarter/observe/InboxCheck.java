@@ -39,7 +39,7 @@ record InboxCheck(Duration retention) {
 		}
 		try {
 			TopicAdmin admin = queue.cluster().topics().quietly();
-			Map<String, Config> configs = admin.configs(admin.states(queue.deadLetterTopics()).values());
+			Map<String, Config> configs = admin.configs(admin.states(queue.topics().deadLetters()).values());
 			List<Trouble> troubles = new ArrayList<>();
 			for (TopicOverview topic : letters.topics()) {
 				excess(topic, configs.get(topic.topic())).ifPresent((excess) -> troubles.add(new Trouble(

@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 
 import io.queuestarter.deadletter.DeadLetterReason;
 import io.queuestarter.deadletter.Destination.Kind;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.JobAction;
 import io.queuestarter.jobs.JobTotals;
@@ -25,6 +26,7 @@ import io.queuestarter.queue.Queues;
  * <li>{@value #RECORDS}: counter of settled records. The tag {@code outcome} is
  * {@code acked}, {@code dlq}, {@code side_topic}, {@code forwarded} or {@code skipped}.
  * The tag {@code reason} says why a record was dead-lettered, else {@code none}.</li>
+ * <li>{@value #WAITING}: gauge of polled records that wait, by {@code reason}.</li>
  * <li>{@value #FINDINGS}: gauge of current findings by {@code kind}.</li>
  * <li>{@value #WANTED_CONCURRENCY}: gauge of the records that should be in flight, so
  * that the backlog is gone within a minute; {@value #WANTED_INSTANCES}: the same in
@@ -43,6 +45,11 @@ public final class QueueMeters implements MeterBinder {
 	 * Counter of settled records.
 	 */
 	public static final String RECORDS = "kafka.queue.records";
+
+	/**
+	 * Gauge of polled records that wait.
+	 */
+	public static final String WAITING = "kafka.queue.waiting";
 
 	/**
 	 * Gauge of current findings.
@@ -122,6 +129,12 @@ public final class QueueMeters implements MeterBinder {
 		for (DeadLetterReason reason : DeadLetterReason.values()) {
 			FunctionCounter.builder(RECORDS, queue, (current) -> current.deadLetters().published(reason))
 				.tags("queue", queue.id(), "outcome", "dlq", "reason", reason.tag())
+				.register(registry);
+		}
+		WaitingCounts waiting = new WaitingCounts();
+		for (WaitReason reason : WaitReason.values()) {
+			Gauge.builder(WAITING, queue, (current) -> waiting.of(current, reason))
+				.tags("queue", queue.id(), "reason", reason.name().toLowerCase(Locale.ROOT))
 				.register(registry);
 		}
 		Gauge.builder(WANTED_CONCURRENCY, queue, this.doctor::wanted).tag("queue", queue.id()).register(registry);

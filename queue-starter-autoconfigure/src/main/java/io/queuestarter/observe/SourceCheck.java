@@ -75,14 +75,15 @@ public final class SourceCheck {
 
 	/** Subscribed topics that do not exist, or the pattern if it matches none. */
 	private static List<String> missing(Queue queue, KafkaCluster cluster) {
-		if (!queue.hasPattern()) {
-			return queue.subscription()
+		if (!queue.topics().hasPattern()) {
+			return queue.topics()
+				.subscription()
 				.stream()
 				.filter((topic) -> !cluster.topics().quietly().state(topic).exists())
 				.toList();
 		}
-		return (queue.partitions().isEmpty() && cluster.topics().names().stream().noneMatch(queue::consumes))
-				? queue.subscription() : List.of();
+		return (queue.partitions().isEmpty() && cluster.topics().names().stream().noneMatch(queue.topics()::consumes))
+				? queue.topics().subscription() : List.of();
 	}
 
 	/** A spare instance has no partitions either, but others of its group have them. */

@@ -111,20 +111,19 @@ final class FormerTopicSearch {
 	Optional<Stage> stageOf(TopicState topic) {
 		TopicSample sample = this.catalog.sample(this.cluster, topic).orElse(null);
 		if (sample == null) {
-			return Optional.ofNullable(this.retired.get(topic.name()))
-				.map((source) -> new Stage(source, Stage.Kind.SIDE));
+			return Optional.ofNullable(this.retired.get(topic.name())).map(Stage::side);
 		}
 		boolean isNamed = this.named.contains(topic.name());
 		boolean isCommitted = this.committed.contains(topic.name());
 		if (!isNamed && !sample.isOnlyWaiting(isCommitted)) {
 			return Optional.empty();
 		}
-		Predicate<TopicSample.Copy> isOwn = (copy) -> this.queue.consumes(copy.source())
+		Predicate<TopicSample.Copy> isOwn = (copy) -> this.queue.topics().consumes(copy.source())
 				&& copy.group().equals(this.queue.group());
 		Optional<TopicSample.Copy> own = sample.copies().stream().filter(isOwn).findAny();
 		// Groups may share a topic, and the sample may have missed this one's records.
 		if (own.isEmpty() && isLikely(topic.name())
-				&& sample.copies().stream().anyMatch((copy) -> this.queue.consumes(copy.source()))) {
+				&& sample.copies().stream().anyMatch((copy) -> this.queue.topics().consumes(copy.source()))) {
 			own = TopicSample.findUncommitted(this.cluster, topic, this.commits, isOwn);
 		}
 		return own.map(TopicSample.Copy::stage);

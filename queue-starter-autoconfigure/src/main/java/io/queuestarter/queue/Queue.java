@@ -3,7 +3,6 @@ package io.queuestarter.queue;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -13,7 +12,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
-import io.queuestarter.admission.Admission;
 import io.queuestarter.browse.LetterSource;
 import io.queuestarter.cluster.ClusterLink;
 import io.queuestarter.cluster.KafkaCluster;
@@ -22,11 +20,8 @@ import io.queuestarter.consumer.ConsumerSignal;
 import io.queuestarter.consumer.LogBounds;
 import io.queuestarter.consumer.QueueConsumer;
 import io.queuestarter.consumer.StaticMembers;
-import io.queuestarter.consumer.TopicLives;
 import io.queuestarter.deadletter.DeadLetterPublisher;
 import io.queuestarter.deadletter.Destination;
-import io.queuestarter.deadletter.TargetTopic;
-import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.waiting.Readers;
 import io.queuestarter.waiting.SideTopics;
@@ -82,9 +77,9 @@ public final class Queue extends QueueFigures {
 		this.cluster = new ClusterLink(() -> runtime.clusters().of(properties));
 		this.troubles = new Troubles(settings.id());
 		this.life = new QueueLife(settings.id(), group, this::stopWorkers);
-		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), this::consumes);
-		DeadLetterPublisher publisher = runtime.deadLetters(settings, group, this::deadLetterOf, sideTopics::read,
-				this.cluster, this::ensure);
+		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
+		DeadLetterPublisher publisher = runtime.deadLetters(settings, group,
+				(delivery) -> admission().deadLetterOf(delivery), sideTopics::read, this.cluster, this::ensure);
 		this.lanes = new QueueLanes(settings, group, sideTopics, runtime, publisher, this::raise, this::share,
 				this.life::fail);
 		this.topics = new QueueTopics(settings, sources, sideTopics, this.lanes, this.life::fail);
@@ -96,19 +91,6 @@ public final class Queue extends QueueFigures {
 					.mapToObj((index) -> new QueueLane(this, this.lanes.engines().get(index), index))
 					.toList();
 		runtime.catalog().add(this);
-	}
-
-	/**
-	 * Whether the subscription includes a topic.
-	 * @param topic name of a topic
-	 * @return {@code false} also for side topics of the queue
-	 */
-	public boolean consumes(String topic) {
-		return this.topics.consumes(topic);
-	}
-
-	private @Nullable Destination deadLetterOf(Delivery delivery) {
-		return this.lanes.deadLetterOf(delivery);
 	}
 
 	private void ensure(String source, String topic, Destination.Kind kind) {
@@ -133,24 +115,6 @@ public final class Queue extends QueueFigures {
 	 */
 	public StaticMembers staticMembers() {
 		return this.life.staticMembers();
-	}
-
-	/**
-	 * Engines of the lanes that this instance serves, in index order. A queue without
-	 * lanes has one.
-	 * @return one engine per lane
-	 */
-	public List<QueueEngine> engines() {
-		return this.lanes.engines();
-	}
-
-	/**
-	 * Excludes from a topic pattern the topics that the queue writes to.
-	 * @param topics pattern of the subscription
-	 * @return pattern of the source topics
-	 */
-	public Pattern sourcesOf(Pattern topics) {
-		return this.topics.sourcesOf(topics);
 	}
 
 	/**
@@ -224,7 +188,11 @@ public final class Queue extends QueueFigures {
 		this.lanes.close();
 	}
 
-	QueueTopics topics() {
+	/**
+	 * Topics that the queue reads and writes.
+	 * @return the topics
+	 */
+	public QueueTopics topics() {
 		return this.topics;
 	}
 
@@ -236,23 +204,6 @@ public final class Queue extends QueueFigures {
 	@Override
 	Consumers consumers() {
 		return this.consumers;
-	}
-
-	/**
-	 * Whether a topic is a source topic of this queue.
-	 * @param topic name of a topic
-	 * @return {@code false} also for side topics of the queue
-	 */
-	public boolean isSource(String topic) {
-		return this.topics.isSource(topic);
-	}
-
-	/**
-	 * Topic ids, which reveal topics that were deleted and created again.
-	 * @return the topic ids
-	 */
-	public TopicLives topicLives() {
-		return this.consumers.topicLives();
 	}
 
 	/**
@@ -297,36 +248,11 @@ public final class Queue extends QueueFigures {
 	}
 
 	/**
-	 * Subscription of the queue.
-	 * @return topics, or one pattern
-	 */
-	public List<String> subscription() {
-		return this.topics.subscription();
-	}
-
-	/**
-	 * Whether the queue subscribes to a pattern.
-	 * @return {@code false} if it names its topics
-	 */
-	public boolean hasPattern() {
-		return this.topics.hasPattern();
-	}
-
-	/**
-	 * Dead-letter topics of the queue. With a topic pattern, these cover the source
-	 * topics found in rebalances since startup.
-	 * @return the topics, whether they exist or not; empty if dead-lettering is disabled
-	 */
-	public Set<String> deadLetterTopics() {
-		return this.topics.deadLetters();
-	}
-
-	/**
 	 * Where the dead letters of this queue are, and which they are.
 	 * @return their current topics and cluster
 	 */
 	public LetterSource letters() {
-		return new LetterSource(cluster(), deadLetterTopics(), this.group, id(), this::consumes);
+		return new LetterSource(cluster(), this.topics.deadLetters(), this.group, id(), this.topics::consumes);
 	}
 
 	/**
@@ -335,14 +261,6 @@ public final class Queue extends QueueFigures {
 	 */
 	public Set<String> sharedDeadLetterTopics() {
 		return this.runtime.catalog().sharedDeadLetterTopics(this);
-	}
-
-	/**
-	 * Whether the queue or one of its lanes writes dead letters.
-	 * @return {@code false} if dead-lettering is disabled everywhere
-	 */
-	public boolean writesDeadLetters() {
-		return this.lanes.deadLetterTopics("").findAny().isPresent();
 	}
 
 	/**
@@ -367,22 +285,6 @@ public final class Queue extends QueueFigures {
 	 */
 	public Troubles troubles() {
 		return this.troubles;
-	}
-
-	/**
-	 * Topics that the queue may write to.
-	 * @return the topics, for all known source topics
-	 */
-	public List<TargetTopic> targets() {
-		return this.topics.targets();
-	}
-
-	/**
-	 * Side and schedule partitions that the instances of the group read.
-	 * @return for each, the source partition whose owner reads it
-	 */
-	public Map<TopicPartition, TopicPartition> sidePartitions() {
-		return this.topics.sideTopics().places();
 	}
 
 	/**
@@ -426,14 +328,6 @@ public final class Queue extends QueueFigures {
 	 */
 	public List<QueueLane> servedLanes() {
 		return this.servedLanes;
-	}
-
-	/**
-	 * Decides whether a record runs.
-	 * @return the rules of the queue
-	 */
-	public Admission admission() {
-		return this.lanes.admission();
 	}
 
 }

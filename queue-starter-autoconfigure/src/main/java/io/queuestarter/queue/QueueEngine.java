@@ -1,8 +1,5 @@
 package io.queuestarter.queue;
 
-import java.util.Collection;
-import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -13,19 +10,18 @@ import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.KafkaUtils;
 
 import io.queuestarter.admission.Lane;
+import io.queuestarter.admission.Standstill;
 import io.queuestarter.admission.StartGate;
 import io.queuestarter.admission.Tenants;
 import io.queuestarter.deadletter.DeadLetterPublisher;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryOrder;
-import io.queuestarter.dispatch.BatchRunner;
 import io.queuestarter.dispatch.Batching;
 import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.dispatch.Pace;
-import io.queuestarter.dispatch.Taken;
-import io.queuestarter.dispatch.TaskRunner;
 import io.queuestarter.handler.AttemptOpener;
+import io.queuestarter.handler.Runners;
 import io.queuestarter.outage.Circuits;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.settle.Outcomes;
@@ -81,11 +77,7 @@ public final class QueueEngine {
 
 	private final Settler settler;
 
-	/** Set once before the container starts, unless the handler takes batches. */
-	private volatile @Nullable TaskRunner<Delivery> runner;
-
-	/** Set once before the container starts, if the handler takes batches. */
-	private volatile @Nullable BatchRunner<Delivery> batchRunner;
+	private final Runners runners = new Runners();
 
 	/** Start of the last pause by an operator. */
 	private long pausedNanos;
@@ -109,11 +101,11 @@ public final class QueueEngine {
 		this.settings = settings;
 		this.runtime = runtime;
 		this.workers = runtime.workers(settings);
-		this.standstill = new Standstill(runtime.time(), this.workers);
+		this.standstill = new Standstill(runtime.time(), this.workers::pause);
 		DeliveryOrder order = DeliveryOrder.of(settings.properties().ordering());
 		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),
 				settings.limits().records() / 2, (worker) -> this.workers.execute(() -> runIn(group, worker)),
-				this::run, roomListener, order, batching());
+				this.runners, roomListener, order, batching());
 		this.refill = rates.limit(this.dispatcher, settings);
 		this.pace = new Pace(this.dispatcher, settings.properties().dispatch().adaptive().enabled(),
 				runtime.time().nanoTime());
@@ -126,7 +118,7 @@ public final class QueueEngine {
 				this.pace, this.room, this.overstays, this.outcomes, runtime.time(), fatal);
 		this.parts = new Lane(this.dispatcher, this.circuits, this.room, routes, this.settler,
 				settings.properties().timeout(), tenants());
-		this.gate = new StartGate(this.dispatcher, this.circuits, this.room, order);
+		this.gate = new StartGate(this.dispatcher, this.circuits, this.room, order, this.standstill);
 	}
 
 	private @Nullable Tenants tenants() {
@@ -138,35 +130,9 @@ public final class QueueEngine {
 		return new Tenants(header, this.settings.properties().dispatch().maxInFlight());
 	}
 
-	private boolean run(Delivery delivery, int slot) {
-		this.standstill.hold();
-		return Objects.requireNonNull(this.runner).run(delivery, slot);
-	}
-
-	/**
-	 * Sets the runner for single records. Call once, before the container starts.
-	 * @param taskRunner processes one record at a time
-	 */
-	public void bind(TaskRunner<Delivery> taskRunner) {
-		this.runner = taskRunner;
-	}
-
-	private Collection<Taken<Delivery>> runBatch(List<Taken<Delivery>> batch) {
-		this.standstill.hold();
-		return Objects.requireNonNull(this.batchRunner).run(batch);
-	}
-
-	/**
-	 * Sets the runner for batches. Call once, before the container starts.
-	 * @param taskRunner processes several records in one call
-	 */
-	public void bind(BatchRunner<Delivery> taskRunner) {
-		this.batchRunner = taskRunner;
-	}
-
 	private @Nullable Batching<Delivery> batching() {
 		QueueProperties.Batch batch = this.settings.properties().batch();
-		return (batch != null) ? new Batching<>(batch.size(), batch.linger().toNanos(), this::runBatch) : null;
+		return (batch != null) ? new Batching<>(batch.size(), batch.linger().toNanos(), this.runners) : null;
 	}
 
 	/**
@@ -189,6 +155,14 @@ public final class QueueEngine {
 	 */
 	public String lane() {
 		return this.lane;
+	}
+
+	/**
+	 * Takes the handler of the lane.
+	 * @return the runners
+	 */
+	public Runners runners() {
+		return this.runners;
 	}
 
 	/**

@@ -2,15 +2,20 @@ package io.queuestarter.queue;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.admission.Admission;
 import io.queuestarter.consumer.IntakeCounts;
 import io.queuestarter.consumer.OpenRecords;
 import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.consumer.TopicLives;
 import io.queuestarter.deadletter.DeadLetterPublisher;
 import io.queuestarter.delivery.ByteBudget;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.outage.CircuitState;
 import io.queuestarter.settle.Outcomes;
@@ -39,6 +44,16 @@ public abstract class QueueFigures {
 	 */
 	public List<OpenRecords> records() {
 		return consumers().records();
+	}
+
+	/**
+	 * Polled records that wait. Looks at each of them.
+	 * @return their number by reason, without reasons for which none waits
+	 */
+	public Map<WaitReason, Integer> waiting() {
+		Map<WaitReason, Integer> counts = new EnumMap<>(WaitReason.class);
+		records().forEach((partition) -> partition.countWaiting(counts));
+		return counts;
 	}
 
 	/**
@@ -200,6 +215,31 @@ public abstract class QueueFigures {
 	 */
 	public DeadLetterPublisher deadLetters() {
 		return lanes().deadLetters();
+	}
+
+	/**
+	 * Topic ids, which reveal topics that were deleted and created again.
+	 * @return the topic ids
+	 */
+	public TopicLives topicLives() {
+		return consumers().topicLives();
+	}
+
+	/**
+	 * Decides whether a record runs.
+	 * @return the rules of the queue
+	 */
+	public Admission admission() {
+		return lanes().admission();
+	}
+
+	/**
+	 * Engines of the lanes that this instance serves, in index order. A queue without
+	 * lanes has one.
+	 * @return one engine per lane
+	 */
+	public List<QueueEngine> engines() {
+		return lanes().engines();
 	}
 
 }

@@ -9,8 +9,6 @@ import java.util.function.DoubleSupplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
-import org.jspecify.annotations.Nullable;
-
 import io.queuestarter.admission.Admission;
 import io.queuestarter.admission.Policy;
 import io.queuestarter.admission.Relief;
@@ -40,11 +38,6 @@ final class QueueLanes {
 
 	private final List<QueueEngine> engines = new ArrayList<>();
 
-	private final List<Routes> routes = new ArrayList<>();
-
-	/** Routes of records whose lane is not served. */
-	private final Routes foreign;
-
 	private final DeadLetterPublisher deadLetters;
 
 	private final ByteBudget bytes;
@@ -63,30 +56,19 @@ final class QueueLanes {
 		this.rates = new Rates(share, runtime.time());
 		this.bytes = new ByteBudget(settings.limits().bytes(), roomListener);
 		this.deadLetters = deadLetters;
-		this.foreign = routes(settings, sideTopics);
 		for (Map.Entry<String, QueueSettings> lane : settings.lanes().settings(settings).entrySet()) {
 			Routes own = routes(lane.getValue(), sideTopics);
-			this.routes.add(own);
 			this.engines.add(new QueueEngine(lane.getKey(), lane.getValue(), group, own, this.deadLetters, runtime,
 					roomListener, this.rates, fatal));
 		}
 		this.admission = new Admission(this.engines.stream().map(QueueEngine::parts).toList(),
-				new Policy(group, settings.properties(), this.foreign, this.rates::hasNoShare), deadLetters,
-				runtime.time());
+				new Policy(group, settings.properties(), routes(settings, sideTopics), this.rates::hasNoShare),
+				deadLetters, runtime.time());
 		this.outcomes = new Outcomes(this.engines.stream().map(QueueEngine::outcomes).toList());
 	}
 
 	private static Routes routes(QueueSettings lane, SideTopics sideTopics) {
 		return new Routes(sideTopics, lane.properties().dlq().enabled() ? lane.properties().dlq().topic() : null);
-	}
-
-	private Routes routes(Delivery delivery) {
-		return delivery.context().isServed() ? this.routes.get(delivery.context().index()) : this.foreign;
-	}
-
-	/** Dead-letter topic of a record, or null if it has none. */
-	@Nullable Destination deadLetterOf(Delivery delivery) {
-		return routes(delivery).deadLetter(delivery);
 	}
 
 	/** Dead-letter topics of all lanes and of records whose lane is not served. */
@@ -139,7 +121,7 @@ final class QueueLanes {
 		QueueEngine engine = this.engines.get(Math.max(0, delivery.context().index()));
 		Interventions interventions = engine.settler().interventions();
 		String why = command.toString();
-		Destination letters = deadLetterOf(delivery);
+		Destination letters = this.admission.deadLetterOf(delivery);
 		return switch (command.action()) {
 			case RETRY -> interventions.retry(delivery, why);
 			case DEAD_LETTER -> letters != null && interventions.deadLetter(delivery, letters, why);

@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +31,7 @@ import io.queuestarter.waiting.SideTopics;
  * Topics of one queue: its sources, and the targets that it writes copies to.
  * <em>Thread-safe.</em>
  */
-final class QueueTopics {
+public final class QueueTopics {
 
 	private static final String SOURCE = "{topic}";
 
@@ -75,16 +76,21 @@ final class QueueTopics {
 		this.fatal = fatal;
 	}
 
-	/** Subscription: topics, or one pattern. */
-	List<String> subscription() {
+	/**
+	 * Subscription of the queue.
+	 * @return topics, or one pattern
+	 */
+	public List<String> subscription() {
 		return this.sources;
 	}
 
 	/**
-	 * Excludes from a pattern the topics that the queue writes to, since it would consume
-	 * its own records in a loop.
+	 * Excludes from a topic pattern the topics that the queue writes to, since it would
+	 * consume its own records in a loop.
+	 * @param topics pattern of the subscription
+	 * @return pattern of the source topics
 	 */
-	Pattern sourcesOf(Pattern topics) {
+	public Pattern sourcesOf(Pattern topics) {
 		// A name must be unique in the whole pattern, and more text follows an anchor.
 		String source = "(?:" + ANCHOR.matcher(NAMED_GROUP.matcher(topics.pattern()).replaceAll("(")).replaceAll("")
 				+ ")";
@@ -115,12 +121,20 @@ final class QueueTopics {
 		return this.sideTopics;
 	}
 
-	boolean hasPattern() {
+	/**
+	 * Whether the queue subscribes to a pattern.
+	 * @return {@code false} if it names its topics
+	 */
+	public boolean hasPattern() {
 		return this.pattern != null;
 	}
 
-	/** Whether the subscription includes a topic. */
-	boolean consumes(String topic) {
+	/**
+	 * Whether the subscription includes a topic.
+	 * @param topic name of a topic
+	 * @return {@code false} also for side topics of the queue
+	 */
+	public boolean consumes(String topic) {
 		Pattern current = this.pattern;
 		return (current != null) ? current.matcher(topic).matches() : this.sources.contains(topic);
 	}
@@ -144,8 +158,11 @@ final class QueueTopics {
 		});
 	}
 
-	/** Topics that the queue may write to, for all known source topics. */
-	List<TargetTopic> targets() {
+	/**
+	 * Topics that the queue may write to.
+	 * @return the topics, for all known source topics
+	 */
+	public List<TargetTopic> targets() {
 		List<TargetTopic> targets = new ArrayList<>();
 		for (Destination.Kind kind : Destination.Kind.values()) {
 			Map<String, List<String>> sourcesByName = new TreeMap<>();
@@ -247,8 +264,12 @@ final class QueueTopics {
 		return source.contains(written.replace(source, ""));
 	}
 
-	/** Whether a topic is a source topic, not a side topic. */
-	boolean isSource(String topic) {
+	/**
+	 * Whether a topic is a source topic of this queue.
+	 * @param topic name of a topic
+	 * @return {@code false} also for side topics of the queue
+	 */
+	public boolean isSource(String topic) {
 		return sources().contains(topic);
 	}
 
@@ -266,9 +287,29 @@ final class QueueTopics {
 		return (this.pattern != null) ? this.seen : this.sources;
 	}
 
-	/** Dead-letter topics of all known source topics. */
-	Set<String> deadLetters() {
+	/**
+	 * Dead-letter topics of the queue. With a topic pattern, these cover the source
+	 * topics found in rebalances since startup.
+	 * @return the topics, whether they exist or not; empty if dead-lettering is disabled
+	 */
+	public Set<String> deadLetters() {
 		return sources().stream().flatMap(this.lanes::deadLetterTopics).collect(Collectors.toUnmodifiableSet());
+	}
+
+	/**
+	 * Whether the queue or one of its lanes writes dead letters.
+	 * @return {@code false} if dead-lettering is disabled everywhere
+	 */
+	public boolean writesDeadLetters() {
+		return this.lanes.deadLetterTopics("").findAny().isPresent();
+	}
+
+	/**
+	 * Side and schedule partitions that the instances of the group read.
+	 * @return for each, the source partition whose owner reads it
+	 */
+	public Map<TopicPartition, TopicPartition> sidePartitions() {
+		return this.sideTopics.places();
 	}
 
 }

@@ -133,7 +133,11 @@ final class SidePlacement {
 					topic.name(), this.queue.id(), lost);
 		}
 		if (this.queue.deadLetters().moving() > 0) {
-			this.queue.targets().stream().filter((target) -> target.name().equals(topic.name())).forEach(this::create);
+			this.queue.topics()
+				.targets()
+				.stream()
+				.filter((target) -> target.name().equals(topic.name()))
+				.forEach(this::create);
 		}
 	}
 

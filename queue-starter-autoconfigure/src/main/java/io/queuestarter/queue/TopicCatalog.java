@@ -44,10 +44,10 @@ final class TopicCatalog {
 			.filter((queue) -> queue.group().equals(group) && queue.cluster().address().equals(cluster.address()))
 			.toList();
 		Set<String> targets = own.stream()
-			.flatMap((queue) -> queue.targets().stream())
+			.flatMap((queue) -> queue.topics().targets().stream())
 			.map(TargetTopic::name)
 			.collect(Collectors.toSet());
-		return (topic) -> targets.contains(topic) || own.stream().anyMatch((queue) -> queue.consumes(topic));
+		return (topic) -> targets.contains(topic) || own.stream().anyMatch((queue) -> queue.topics().consumes(topic));
 	}
 
 	/**
@@ -56,8 +56,8 @@ final class TopicCatalog {
 	Set<String> sharedDeadLetterTopics(Queue queue) {
 		return this.queues.stream()
 			.filter((other) -> other != queue && other.cluster().address().equals(queue.cluster().address()))
-			.flatMap((other) -> other.deadLetterTopics().stream())
-			.filter(queue.deadLetterTopics()::contains)
+			.flatMap((other) -> other.topics().deadLetters().stream())
+			.filter(queue.topics().deadLetters()::contains)
 			.collect(Collectors.toSet());
 	}
 

@@ -155,7 +155,7 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 		}
 
 		Stage stage() {
-			return new Stage(this.source, (this.shape == Shape.SCHEDULED) ? Stage.Kind.SCHEDULED : Stage.Kind.SIDE);
+			return (this.shape == Shape.SCHEDULED) ? Stage.schedule(this.source) : Stage.side(this.source);
 		}
 
 	}

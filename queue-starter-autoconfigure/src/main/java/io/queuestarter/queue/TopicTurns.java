@@ -2,11 +2,13 @@ package io.queuestarter.queue;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -27,6 +29,8 @@ final class TopicTurns {
 	private static final Logger LOGGER = LoggerFactory.getLogger(TopicTurns.class);
 
 	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+	private static final BinaryOperator<Instant> EARLIER = BinaryOperator.minBy(Comparator.naturalOrder());
 
 	private final String queue;
 
@@ -60,7 +64,7 @@ final class TopicTurns {
 
 	void lookIfDue(Instant now, long nowNanos, Supplier<List<PartitionView>> partitions) {
 		if (this.priorities.applies() && isDue(nowNanos)) {
-			look(now, partitions.get());
+			look(now, nowNanos, partitions.get());
 		}
 	}
 
@@ -72,14 +76,20 @@ final class TopicTurns {
 		return true;
 	}
 
-	private void look(Instant now, List<PartitionView> partitions) {
+	private void look(Instant now, long nowNanos, List<PartitionView> partitions) {
 		NavigableMap<Integer, Instant> oldest = new TreeMap<>();
 		for (PartitionView view : partitions) {
 			Stage stage = this.stages.apply(view.partition().topic());
-			if (view.waitsSince() != null && !stage.isOwn()) {
-				oldest.merge(stage.rank(), view.waitsSince(), (one, other) -> one.isBefore(other) ? one : other);
+			if (view.waitsSince() != null) {
+				oldest.merge(stage.rank(), view.waitsSince(), EARLIER);
 			}
 		}
+		// Moved and merged records wait from the time at which they came back.
+		this.engines.forEach((engine) -> engine.dispatcher().forEachNext((delivery, rank) -> {
+			if (rank < 0) {
+				oldest.merge(rank, now.minusNanos(nowNanos - delivery.readyNanos()), EARLIER);
+			}
+		}));
 		// Each priority is compared with those above it.
 		Duration delta = Duration.ZERO;
 		Instant higher = now;

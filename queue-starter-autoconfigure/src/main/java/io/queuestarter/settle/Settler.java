@@ -315,7 +315,7 @@ public final class Settler implements Answers {
 		FailedAttempts failures = delivery.failed();
 		// A merged record goes back to the dead-letter topic without waiting for an
 		// outage to end.
-		boolean merged = delivery.assignment().stage().isMerged();
+		boolean merged = delivery.assignment().stage().isSecondChance();
 		DeadLetterReason reason = (merged && supposed == DeadLetterReason.OUTAGE) ? DeadLetterReason.RETRIES_EXHAUSTED
 				: supposed;
 		if (!failures.isCounted() && delivery.history().attempts() == 0 && !isWish(cause) && !merged) {

@@ -220,7 +220,7 @@ public final class QueueSimulator implements AutoCloseable {
 		Running(Queue queue, TimeSource clock) {
 			this.queue = queue;
 			this.clock = clock;
-			this.partition = new TopicPartition(queue.subscription().get(0), 0);
+			this.partition = new TopicPartition(queue.topics().subscription().get(0), 0);
 			this.consumer = queue.gate(this.kafka, Readers.NONE, false);
 			this.consumer.subscribe(List.of(this.partition.topic()), new ConsumerRebalanceListener() {
 

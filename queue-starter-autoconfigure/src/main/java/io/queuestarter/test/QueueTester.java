@@ -82,6 +82,7 @@ public final class QueueTester implements AutoCloseable {
 	private String topicOf(String queue) {
 		return this.queues.find(queue)
 			.orElseThrow(() -> new IllegalArgumentException("There is no queue '" + queue + "'"))
+			.topics()
 			.subscription()
 			.get(0);
 	}
@@ -134,7 +135,7 @@ public final class QueueTester implements AutoCloseable {
 			Map<String, List<PartitionInfo>> topics = reader.listTopics();
 			List<TopicPartition> partitions = QueueTester.this.queues.all()
 				.stream()
-				.flatMap((queue) -> queue.deadLetterTopics().stream())
+				.flatMap((queue) -> queue.topics().deadLetters().stream())
 				.distinct()
 				.flatMap((topic) -> topics.getOrDefault(topic, List.of()).stream())
 				.map((partition) -> new TopicPartition(partition.topic(), partition.partition()))

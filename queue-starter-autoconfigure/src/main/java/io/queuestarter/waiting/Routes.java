@@ -5,7 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.deadletter.Destination;
 import io.queuestarter.delivery.Delivery;
-import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
 
 /**
@@ -46,10 +45,8 @@ public record Routes(SideTopics sideTopics, @Nullable String deadLetterTopic) {
 	public @Nullable Destination side(Delivery delivery) {
 		TopicPartition source = delivery.source();
 		int partitions = this.sideTopics.partitions(source.topic());
-		return (partitions > 0 && delivery.assignment().stage().kind() != Stage.Kind.SIDE)
-				? new Destination(Destination.Kind.SIDE, this.sideTopics.nameFor(source.topic()),
-						Math.floorMod(source.partition(), partitions), 0)
-				: null;
+		return (partitions > 0) ? new Destination(Destination.Kind.SIDE, this.sideTopics.nameFor(source.topic()),
+				Math.floorMod(source.partition(), partitions), 0) : null;
 	}
 
 }

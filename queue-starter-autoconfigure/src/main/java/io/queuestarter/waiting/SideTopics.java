@@ -144,9 +144,22 @@ public final class SideTopics {
 	}
 
 	private void readSideOf(Stage stage) {
-		if (stage.keepsTime() && exist()) {
+		if (keepsTime(stage) && exist()) {
 			this.read.add(nameFor(stage.source()));
 		}
+	}
+
+	private static boolean keepsTime(Stage stage) {
+		return stage.kind() == Stage.Kind.SCHEDULED;
+	}
+
+	/**
+	 * Whether a topic only keeps time, for all partitions of its source.
+	 * @param topic its name
+	 * @return {@code true} for a schedule topic
+	 */
+	public boolean keepsTime(String topic) {
+		return keepsTime(stage(topic));
 	}
 
 	/**
@@ -218,7 +231,7 @@ public final class SideTopics {
 			int sources = partitionsOf.applyAsInt(source);
 			int partitions = (sources > 0) ? partitionsOf.applyAsInt(topic) : 0;
 			for (int number = 0; number < partitions; number++) {
-				int owner = (stage.keepsTime() ? number / Schedule.PARTITIONS : number) % sources;
+				int owner = (keepsTime(stage) ? number / Schedule.PARTITIONS : number) % sources;
 				found.put(new TopicPartition(topic, number), new TopicPartition(source, owner));
 			}
 		}
@@ -262,11 +275,10 @@ public final class SideTopics {
 	public Stage stage(String topic) {
 		String scheduled = sourceOf(topic, SCHEDULED);
 		if (scheduled != null) {
-			return new Stage(scheduled, Stage.Kind.SCHEDULED);
+			return Stage.schedule(scheduled);
 		}
 		String aside = sourceOf(topic, "");
-		return (aside != null) ? new Stage(aside, Stage.Kind.SIDE)
-				: this.former.getOrDefault(topic, Stage.source(topic));
+		return (aside != null) ? Stage.side(aside) : this.former.getOrDefault(topic, Stage.source(topic));
 	}
 
 	private @Nullable String sourceOf(String topic, String end) {

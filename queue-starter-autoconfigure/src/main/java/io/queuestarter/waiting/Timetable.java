@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
-import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.delivery.WaitReason;
 
@@ -80,7 +79,7 @@ final class Timetable {
 				this.time.nanoTime() + TimeUnit.MILLISECONDS.toNanos(left))) {
 			return;
 		}
-		long offset = delivery.assignment().stage().isOwn() ? Origin.restore(record).offset() : record.offset();
+		long offset = delivery.assignment().stage().original(record).offset();
 		Entry entry = new Entry(dueMillis, offset, this.number++, delivery, reason == WaitReason.SCHEDULE);
 		if (left <= 0) {
 			this.gatherSince = (this.gatherSince > 0) ? this.gatherSince : now;

@@ -286,7 +286,7 @@ class QueueDlqEndpointTests {
 			.with("management.endpoints.web.exposure.include", "queuedlq")
 			.start()) {
 			QueueApp.eventually()
-				.until(() -> matching.queue("matching").deadLetterTopics().equals(Set.of(topic + "-dlq")));
+				.until(() -> matching.queue("matching").topics().deadLetters().equals(Set.of(topic + "-dlq")));
 
 			assertThat(Http.actuator(matching).get("queuedlq").at("/queues/0/topics/0/topic"))
 				.isEqualTo(topic + "-dlq");

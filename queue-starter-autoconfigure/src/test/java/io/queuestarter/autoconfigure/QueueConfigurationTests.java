@@ -360,11 +360,13 @@ class QueueConfigurationTests {
 	void deadLetterTopicsAreThoseOfTheSources() {
 		this.runner.withBean(Billing.class)
 			.withPropertyValues("kafka-queue.listeners.billing.dlq.topic=parked-{topic}")
-			.run((context) -> assertThat(context.getBean(Queues.class).find("billing").orElseThrow().deadLetterTopics())
+			.run((context) -> assertThat(
+					context.getBean(Queues.class).find("billing").orElseThrow().topics().deadLetters())
 				.containsExactly("parked-trips"));
 		this.runner.withBean(Billing.class)
 			.withPropertyValues("kafka-queue.listeners.billing.dlq.enabled=false")
-			.run((context) -> assertThat(context.getBean(Queues.class).find("billing").orElseThrow().deadLetterTopics())
+			.run((context) -> assertThat(
+					context.getBean(Queues.class).find("billing").orElseThrow().topics().deadLetters())
 				.isEmpty());
 	}
 

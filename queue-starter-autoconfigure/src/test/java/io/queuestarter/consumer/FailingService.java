@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.admission.Lane;
 import io.queuestarter.admission.Relief;
+import io.queuestarter.admission.Standstill;
 import io.queuestarter.admission.StartGate;
 import io.queuestarter.deadletter.Destination;
 import io.queuestarter.deadletter.Failure;
@@ -175,8 +176,9 @@ final class FailingService {
 				new RecordDecoder(PartDecoder.single("key", new ByteArrayDeserializer()),
 						PartDecoder.single("value", new ByteArrayDeserializer())),
 				(record, acknowledgment, consumer) -> call((Attempt) acknowledgment), new MockConsumer<>("earliest"),
-				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30),
-						new StartGate(this.dispatcher, this.circuits, room, null)),
+				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30), new StartGate(this.dispatcher,
+						this.circuits, room, null, new Standstill(this.clock, (nanos) -> {
+						}))),
 				Surroundings.NONE);
 		ByteBudget bytes = new ByteBudget(10 << 20, () -> {
 		});

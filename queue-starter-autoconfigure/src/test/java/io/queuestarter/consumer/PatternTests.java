@@ -96,8 +96,8 @@ class PatternTests {
 				.until(() -> Stream.of(one, other)
 					.allMatch((instance) -> instance.queue("matching").partitions().size() == 1));
 
-			assertThat(one.queue("matching").deadLetterTopics()).isEqualTo(expected);
-			assertThat(other.queue("matching").deadLetterTopics()).isEqualTo(expected);
+			assertThat(one.queue("matching").topics().deadLetters()).isEqualTo(expected);
+			assertThat(other.queue("matching").topics().deadLetters()).isEqualTo(expected);
 		}
 	}
 

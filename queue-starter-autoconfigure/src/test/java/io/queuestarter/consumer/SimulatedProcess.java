@@ -98,16 +98,17 @@ final class SimulatedProcess {
 					(records, acknowledgment, consumer) -> watch(
 							() -> handle(records, (HandlerCall) Objects.requireNonNull(acknowledgment))),
 					CONSUMER, engine.opener(), Surroundings.NONE);
-			engine.bind((batch) -> {
+			engine.runners().bind((batch) -> {
 				this.taken = batch;
 				return runner.run(batch);
 			});
 		}
 		else {
-			engine.bind(new HandlerRunner(decoder,
-					(record, acknowledgment,
-							consumer) -> watch(() -> handle((Attempt) Objects.requireNonNull(acknowledgment))),
-					CONSUMER, engine.opener(), Surroundings.NONE));
+			engine.runners()
+				.bind(new HandlerRunner(decoder,
+						(record, acknowledgment,
+								consumer) -> watch(() -> handle((Attempt) Objects.requireNonNull(acknowledgment))),
+						CONSUMER, engine.opener(), Surroundings.NONE));
 		}
 	}
 

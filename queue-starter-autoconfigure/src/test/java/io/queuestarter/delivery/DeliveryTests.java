@@ -264,8 +264,8 @@ class DeliveryTests {
 
 	@Test
 	void recordOfAnOwnTopicGoesOnWithItsCounts() {
-		Assignment own = new Assignment(Records.partition(0), new Stage("orders", Stage.Kind.SIDE), Progress.UNKNOWN,
-				10, new AckedSetCodec(), this.assignment.queues(), this.common, this.common, () -> {
+		Assignment own = new Assignment(Records.partition(0), Stage.side("orders"), Progress.UNKNOWN, 10,
+				new AckedSetCodec(), this.assignment.queues(), this.common, this.common, () -> {
 				});
 
 		Delivery delivery = own.admit(withCounts(), RecordContext.DEFAULT, 0);

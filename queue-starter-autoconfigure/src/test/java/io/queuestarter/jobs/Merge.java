@@ -34,6 +34,7 @@ public final class Merge {
 			ConsumerRecord<byte[], byte[]> letter = this.letters.remove();
 			this.open.put(this.redelivery.deliver(letter, Origin.of(letter, true).topic()), letter);
 		}
+		this.redelivery.flush();
 		this.open.keySet().removeIf(Delivery::isEnded);
 	}
 

@@ -112,7 +112,7 @@ class CompanyPairTests {
 					.until(() -> Stream.of(first, second)
 						.allMatch((app) -> app.queue(Charges.ID).partitions().size() == 2));
 				assertThat(GroupPartition.all(first.queue(Charges.ID).cluster(), this.service.name(),
-						first.queue(Charges.ID).sidePartitions()))
+						first.queue(Charges.ID).topics().sidePartitions()))
 					.hasSize(4)
 					.allMatch((each) -> each.reader() != null);
 			}

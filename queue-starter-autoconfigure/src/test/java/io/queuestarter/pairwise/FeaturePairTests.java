@@ -15,7 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.deadletter.DeadLetterHeaders;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.queue.Command;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.testkit.Effort;
@@ -330,6 +332,82 @@ class FeaturePairTests {
 	}
 
 	@Test
+	void mergedRecordsRunInBatches() {
+		World world = new Setup().withBatches(100).start();
+		deadLetter(world, 1_000 * SCALE);
+		Instance instance = world.instances.get(0);
+		instance.handler.calls = 0;
+
+		world.merge(instance);
+		world.finish(MINUTE);
+
+		assertThat(instance.handler.calls).isBetween(10 * SCALE, 15 * SCALE);
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void mergedRecordsLeaveMostSlotsToNewOnes(boolean hasBatches) {
+		Setup setup = new Setup().with("dispatch.max-in-flight", 80);
+		World world = (hasBatches ? setup.withBatches(20) : setup).start();
+		List<Trip> merged = deadLetter(world, 200);
+		merged.forEach((trip) -> trip.millis = 20_000);
+		world.send(20_000, (trip, number) -> trip.millis = 100);
+		world.run(1_000);
+
+		world.merge(world.instances.get(0));
+		world.run(10_000);
+
+		assertThat(merged).filteredOn((trip) -> trip.starts.get(trip.starts.size() - 1) > world.millis() - 10_000)
+			.hasSize(10);
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void recordThatComesBackWaitsForHigherPrioritiesUpToTheirLimit(boolean isMerged) {
+		World world = new Setup().withPriorities()
+			.with("priority.max-delta", "30s")
+			.with("dispatch.max-in-flight", 10)
+			.start();
+		Trip low = world.send(1, (trip, number) -> {
+			trip.isPoison = isMerged;
+			trip.due = isMerged ? 0 : 20_000;
+		}).get(0);
+		world.run(15_000);
+
+		for (int second = 15; second < 70; second++) {
+			if (isMerged && second == 20) {
+				world.merge(world.instances.get(0));
+			}
+			// The slots are never free, but these records are never old.
+			world.send((second == 15) ? 300 : 100, (trip, number) -> {
+				trip.topic = "high";
+				trip.millis = 100;
+			});
+			world.run(1_000);
+		}
+
+		assertThat(low.processed).isBetween(50_000L, 56_000L);
+	}
+
+	@Test
+	void waitingRecordsAreCountedByTheirReason() {
+		World world = new Setup().on(1, 2).with("ordering", "key").with("dispatch.max-in-flight", 1).start();
+		world.pause("trips-1");
+		world.send(3, (trip, number) -> trip.partition = 1);
+		world.send(6, (trip, number) -> {
+			trip.partition = 0;
+			trip.key = "card" + number % 2;
+			trip.millis = 20_000;
+		});
+
+		world.run(3_000);
+
+		Queue queue = world.instances.get(0).queue;
+		assertThat(queue.waiting()).isEqualTo(Map.of(WaitReason.PAUSE, 3, WaitReason.KEY, 4, WaitReason.SLOT, 1));
+		assertThat(queue.partitions()).extracting(PartitionView::held).containsExactly(false, true);
+	}
+
+	@Test
 	void movesGiveARecordNoFurtherAttempts() {
 		World world = new Setup().with("ledger.capacity", 20).start();
 		world.run(10_000);
@@ -494,6 +572,13 @@ class FeaturePairTests {
 
 	private static Setup tenants() {
 		return new Setup().with("dispatch.tenant-header", "tenant").with("dispatch.max-in-flight", 10);
+	}
+
+	/** Healthy records between them keep the queue from pausing. */
+	private static List<Trip> deadLetter(World world, int count) {
+		List<Trip> trips = world.send(10 * count, (trip, number) -> trip.isPoison = number % 10 == 0);
+		world.finish(10 * MINUTE);
+		return trips.stream().filter((trip) -> trip.isPoison).toList();
 	}
 
 	private static long finished(List<Trip> trips) {

@@ -110,14 +110,16 @@ final class Instance {
 		RecordDecoder decoder = new RecordDecoder(bytes, bytes);
 		Consumer<?, ?> none = this.member.proxy();
 		if (engine.settings().properties().batch() != null) {
-			engine.bind(new BatchHandlerRunner(decoder,
-					(records, call, unused) -> this.handler.handle(records, (HandlerCall) call), none, engine.opener(),
-					Surroundings.NONE));
+			engine.runners()
+				.bind(new BatchHandlerRunner(decoder,
+						(records, call, unused) -> this.handler.handle(records, (HandlerCall) call), none,
+						engine.opener(), Surroundings.NONE));
 		}
 		else {
-			engine.bind(new HandlerRunner(decoder,
-					(record, call, unused) -> this.handler.handle(List.of(record), (HandlerCall) call), none,
-					engine.opener(), Surroundings.NONE));
+			engine.runners()
+				.bind(new HandlerRunner(decoder,
+						(record, call, unused) -> this.handler.handle(List.of(record), (HandlerCall) call), none,
+						engine.opener(), Surroundings.NONE));
 		}
 	}
 
@@ -163,7 +165,10 @@ final class Instance {
 	}
 
 	long sourcePartitions() {
-		return this.queue.partitions().stream().filter((view) -> this.queue.isSource(view.partition().topic())).count();
+		return this.queue.partitions()
+			.stream()
+			.filter((view) -> this.queue.topics().isSource(view.partition().topic()))
+			.count();
 	}
 
 	/** While the consumer thread drains, time passes for all other threads. */

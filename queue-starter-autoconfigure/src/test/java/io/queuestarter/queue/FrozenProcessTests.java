@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.admission.Standstill;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Deliveries;
 import io.queuestarter.testkit.DiskJournal;

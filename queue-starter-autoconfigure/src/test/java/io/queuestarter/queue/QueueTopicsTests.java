@@ -27,9 +27,9 @@ class QueueTopicsTests {
 			.start()) {
 			Queue queue = app.queue(Charges.ID);
 
-			assertThat(queue.sourcesOf(Pattern.compile("trips.*")).asMatchPredicate()).accepts("trips")
+			assertThat(queue.topics().sourcesOf(Pattern.compile("trips.*")).asMatchPredicate()).accepts("trips")
 				.rejects("trips-test", "trips-default");
-			assertThat(queue.targets()).extracting(TargetTopic::name)
+			assertThat(queue.topics().targets()).extracting(TargetTopic::name)
 				.contains(topic + "-test")
 				.doesNotContain(topic + "-default");
 		}

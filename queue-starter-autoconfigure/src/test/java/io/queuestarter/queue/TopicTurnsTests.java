@@ -24,9 +24,7 @@ class TopicTurnsTests {
 
 	private final TopicTurns turns = new TopicTurns("previews",
 			new QueueProperties.Priority(Map.of("high", 10, "low", 1), Duration.ofMinutes(5)),
-			(topic) -> topic.endsWith("retry") ? new Stage("high", Stage.Kind.SIDE)
-					: Stage.source(topic).with(Duration.ZERO, topic.equals("low") ? -9 : 0),
-			List.of());
+			(topic) -> Stage.source(topic).with(Duration.ZERO, topic.equals("low") ? -9 : 0), List.of());
 
 	private long nanos;
 
@@ -45,13 +43,6 @@ class TopicTurnsTests {
 		assertThat(isSuspended(null, null)).isFalse();
 	}
 
-	@Test
-	void recordsThatWaitForTheirRetryDoNotCount() {
-		this.turns.lookIfDue(NOW, SECOND, () -> List.of(view("high-retry", NOW.minusSeconds(3600))));
-
-		assertThat(this.turns.isSuspended()).isFalse();
-	}
-
 	private boolean isSuspended(@Nullable Instant high, @Nullable Instant low) {
 		this.nanos += SECOND;
 		this.turns.lookIfDue(NOW, this.nanos, () -> List.of(view("high", high), view("low", low)));
@@ -61,7 +52,7 @@ class TopicTurnsTests {
 	private static PartitionView view(String topic, @Nullable Instant waitsSince) {
 		return new PartitionView(new TopicPartition(topic, 0), false, 0, false,
 				new PartitionView.Commit(0, 0, false, null), 0, NOW, 1, LogBounds.UNKNOWN, 0, 1, 0, 1, List.of(1), null,
-				waitsSince, null);
+				waitsSince, null, false);
 	}
 
 }

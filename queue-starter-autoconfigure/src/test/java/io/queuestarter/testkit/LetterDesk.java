@@ -75,7 +75,7 @@ public record LetterDesk(QueueApp app) implements AutoCloseable {
 					(answer) -> !answer.at("/plan/complete").equals("false"));
 		assertThat(plan.status()).as(plan.body()).isEqualTo(200);
 		String confirm = (plan.at("/deletes").equals("true") ? "delete " : "")
-				+ this.app.queue(Charges.ID).deadLetterTopics().iterator().next();
+				+ this.app.queue(Charges.ID).topics().deadLetters().iterator().next();
 		Http.Answer started = http.post("queuedlq/" + Charges.ID, Map.of("action", plan.at("/action"), "planId",
 				plan.at("/planId"), "dryRun", false, "confirm", confirm));
 		assertThat(started.status()).as(started.body()).isEqualTo(202);

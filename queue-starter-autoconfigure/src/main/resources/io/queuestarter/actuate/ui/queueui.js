@@ -274,6 +274,8 @@ async function queue(id, name) {
     table('Partitions', ['Partition', 'Progress', '#Unfinished', '#Committed', 'Oldest record'],
       [...detail.partitionList.map((each) => own(id, each)), ...others(id, detail.partitionList).map(other)], 'This instance has no partition of this queue.'),
     h('p', { className: 'quiet' }, 'Above the committed offset:', key('done', 'finished'), key('busy', 'unfinished'), key('rest', 'not read yet')),
+    h('h2', {}, 'Waiting records'),
+    table('Waiting records', ['Reason', '#Records in memory'], Object.entries(detail.waiting).map(([reason, count]) => [WAITS[reason], number(count)]), 'No record waits in memory.'),
     h('details', { id: 'settings', open: document.getElementById('settings')?.open ?? false }, h('summary', {}, 'Settings'),
       table('Settings', ['Setting', 'Value', 'From'], Object.entries(detail.settings).sort().map(([name, origin]) => [name, origin.value, origin.source]), 'None'))
   ];

@@ -1,11 +1,10 @@
-package io.queuestarter.queue;
+package io.queuestarter.admission;
 
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 import org.junit.jupiter.api.Test;
-import org.mockito.Mockito;
 
 import io.queuestarter.test.ManualClock;
 
@@ -21,9 +20,7 @@ class StandstillTests {
 
 	private final List<Long> paused = new ArrayList<>();
 
-	private final Standstill standstill = new Standstill(this.clock,
-			new WorkerThreads(Runnable::run, Mockito.mock(), this.paused::add, () -> {
-			}));
+	private final Standstill standstill = new Standstill(this.clock, this.paused::add);
 
 	@Test
 	void nothingIsHeldWhileTicksCome() {

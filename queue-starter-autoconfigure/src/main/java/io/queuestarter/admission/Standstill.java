@@ -1,6 +1,7 @@
-package io.queuestarter.queue;
+package io.queuestarter.admission;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 
 import io.queuestarter.delivery.TimeSource;
 
@@ -18,17 +19,17 @@ import io.queuestarter.delivery.TimeSource;
  * it themselves, because they may run before the timer does. If only the timer hangs,
  * they wait once.
  */
-final class Standstill {
+public final class Standstill {
 
 	/** A longer gap between two ticks counts as a freeze. */
 	static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
 	/** How long workers wait after a freeze. */
-	static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
+	public static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	private final TimeSource time;
 
-	private final WorkerThreads workers;
+	private final LongConsumer pause;
 
 	private volatile long lastTick;
 
@@ -37,21 +38,26 @@ final class Standstill {
 	/** Last tick before the freeze that workers have already waited for. */
 	private volatile long heldFor;
 
-	Standstill(TimeSource time, WorkerThreads workers) {
+	/**
+	 * Starts to watch.
+	 * @param time clock
+	 * @param pause blocks the calling worker for some nanoseconds
+	 */
+	public Standstill(TimeSource time, LongConsumer pause) {
 		this.time = time;
-		this.workers = workers;
+		this.pause = pause;
 		restart();
 	}
 
 	/** Resets the state before the first tick. */
-	void restart() {
+	public void restart() {
 		this.lastTick = this.time.nanoTime();
 		this.heldUntil = this.lastTick;
 		this.heldFor = this.lastTick - 1;
 	}
 
 	/** Called by one thread, much more often than the limit. */
-	void tick() {
+	public void tick() {
 		long now = this.time.nanoTime();
 		if (now - this.lastTick > LIMIT_NANOS) {
 			this.heldUntil = now + HOLD_NANOS;
@@ -73,7 +79,7 @@ final class Standstill {
 		if (nanos <= 0) {
 			return;
 		}
-		this.workers.pause(nanos);
+		this.pause.accept(nanos);
 		this.heldFor = tick;
 	}
 

@@ -1,0 +1,138 @@
+package io.queuestarter.delivery;
+
+import java.time.Duration;
+import java.time.Instant;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Headers;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueContext;
+
+/**
+ * What a handler, its log and its observation know of an attempt. <em>Thread-safe.</em>
+ */
+public abstract class AttemptContext extends Interruptible implements HandlerCall, QueueContext {
+
+	private final Delivery delivery;
+
+	private final ConsumerRecord<byte[], byte[]> record;
+
+	private final int number;
+
+	private final TimeSource time;
+
+	/** Volatile; set by the worker before the handler is called. */
+	private volatile AttemptScope scope = AttemptScope.NONE;
+
+	/** Volatile; set once, by the deciding thread. */
+	private volatile @Nullable AttemptOutcome outcome;
+
+	AttemptContext(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number, TimeSource time,
+			long timeoutNanos) {
+		super(time.nanoTime(), timeoutNanos);
+		this.delivery = delivery;
+		this.record = record;
+		this.number = number;
+		this.time = time;
+	}
+
+	/**
+	 * Attaches the logging and observation scope. Worker thread only, once.
+	 * @param attemptScope the scope; notified at once if the attempt already has an
+	 * outcome
+	 */
+	public void carry(AttemptScope attemptScope) {
+		this.scope = attemptScope;
+		AttemptOutcome concluded = this.outcome;
+		if (concluded != null) {
+			attemptScope.concluded(concluded, null);
+		}
+	}
+
+	@Override
+	public void run(Runnable task) {
+		this.scope.run(task);
+	}
+
+	/**
+	 * Records the outcome of the attempt. Called by the deciding thread; only the first
+	 * outcome counts.
+	 * @param attemptOutcome the outcome
+	 * @param error the failure, or {@code null}
+	 */
+	public void concluded(AttemptOutcome attemptOutcome, @Nullable Throwable error) {
+		if (this.outcome == null) {
+			this.outcome = attemptOutcome;
+			this.scope.concluded(attemptOutcome, error);
+		}
+	}
+
+	@Override
+	public boolean isRefused() {
+		AttemptOutcome decided = this.outcome;
+		return decided != null && decided != AttemptOutcome.ACKED;
+	}
+
+	/**
+	 * The delivery that this attempt is for.
+	 * @return the delivery
+	 */
+	public Delivery delivery() {
+		return this.delivery;
+	}
+
+	/**
+	 * The record as polled.
+	 * @return the record
+	 */
+	public ConsumerRecord<byte[], byte[]> record() {
+		return this.record;
+	}
+
+	@Override
+	public String id() {
+		return this.scope.identities().of(this);
+	}
+
+	@Override
+	public int attempt() {
+		return this.number;
+	}
+
+	@Override
+	public String lane() {
+		return this.delivery.context().lane();
+	}
+
+	@Override
+	public @Nullable String zone() {
+		return this.delivery.context().zone();
+	}
+
+	@Override
+	public void copyTo(Headers headers) {
+		this.delivery.context().copy(this.record.headers(), headers);
+	}
+
+	@Override
+	public int mergeCount() {
+		return this.delivery.history().mergesOf(this.record);
+	}
+
+	@Override
+	public Instant deadline() {
+		return this.time.now().plusNanos(nanosLeft(this.time.nanoTime()));
+	}
+
+	@Override
+	public Duration remaining() {
+		return Duration.ofNanos(Math.max(0, nanosLeft(this.time.nanoTime())));
+	}
+
+	@Override
+	public String toString() {
+		return this.delivery + " attempt " + this.number;
+	}
+
+}

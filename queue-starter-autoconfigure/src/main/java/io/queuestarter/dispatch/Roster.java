@@ -1,0 +1,270 @@
+package io.queuestarter.dispatch;
+
+import java.util.Collection;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.IntSupplier;
+import java.util.function.ToIntFunction;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.lock.BriefLock;
+
+/**
+ * Gives the slots of a {@link Dispatcher} to its waiting tasks, and starts workers for
+ * them. Unless a method takes the lock or says otherwise, the caller must hold it.
+ *
+ * @param <T> type of the tasks
+ */
+/*
+ * A slot is the right to run one task. A worker runs one task after the other and ends
+ * when no task waits. New workers start when tasks wait and slots are free, so no idle
+ * thread waits for work.
+ *
+ * Submitting a task, taking the next one and releasing a slot happen under one lock, so
+ * no task is missed. The lock is held for a few instructions only. It is never held while
+ * a task runs, a thread starts or a listener is called.
+ */
+final class Roster<T> {
+
+	final ReentrantLock lock = new BriefLock();
+
+	final QueuesInTurn<T> queues;
+
+	final Slots<T> slots;
+
+	final Workers workers;
+
+	/** Guarded by the lock. */
+	private boolean stopped;
+
+	/** Guarded by the lock. */
+	private boolean paused;
+
+	private final Runnable roomListener;
+
+	/** Guarded by the lock; null if tasks are not ordered. */
+	private final @Nullable KeyTurns<T> turns;
+
+	/** Null if every task runs alone. */
+	private final @Nullable Batches<T> batches;
+
+	Roster(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable roomListener,
+			@Nullable TaskOrder<T> order, @Nullable Batching<T> batching) {
+		this.slots = new Slots<>(maxInFlight);
+		this.queues = new QueuesInTurn<>(lowMark);
+		this.roomListener = roomListener;
+		this.turns = (order != null) ? new KeyTurns<>(order, this.queues) : null;
+		this.batches = (batching != null) ? new Batches<>(this, batching, this.lock.newCondition()) : null;
+		this.workers = new Workers(this.lock, workers,
+				(this.batches != null) ? this.batches::work : new Singles<>(this, runner));
+	}
+
+	void stop(boolean isStopped) {
+		this.stopped = isStopped;
+		signalLingering();
+	}
+
+	void pause(boolean isPaused) {
+		this.paused = isPaused;
+		signalLingering();
+	}
+
+	boolean isPaused() {
+		return this.paused;
+	}
+
+	private void signalLingering() {
+		if (this.batches != null) {
+			this.batches.signal();
+		}
+	}
+
+	/** Releases a slot. Takes the lock. */
+	void release(int slot) {
+		int start;
+		this.lock.lock();
+		try {
+			free(slot);
+			signalFollowers();
+			start = reserve();
+		}
+		finally {
+			this.lock.unlock();
+		}
+		this.workers.tryStart(start);
+	}
+
+	/**
+	 * Reads a number of the keys' turns, or 0 if tasks are not ordered. Takes the lock.
+	 */
+	int ofTurns(ToIntFunction<KeyTurns<T>> number) {
+		KeyTurns<T> order = this.turns;
+		return (order != null) ? locked(() -> number.applyAsInt(order)) : 0;
+	}
+
+	/** Drops the waiting tasks of a queue; running tasks continue. Takes the lock. */
+	void close(TaskQueue<T> queue) {
+		boolean room;
+		this.lock.lock();
+		try {
+			if (this.turns != null) {
+				this.turns.closed(queue);
+			}
+			queue.closed = true;
+			room = this.queues.clear(queue);
+		}
+		finally {
+			this.lock.unlock();
+		}
+		if (room) {
+			this.roomListener.run();
+		}
+	}
+
+	/** Adds tasks. */
+	void add(TaskQueue<T> queue, Collection<? extends T> tasks) {
+		if (this.turns == null) {
+			this.queues.add(queue, tasks);
+		}
+		else {
+			this.turns.enter(queue, tasks);
+			signalFollowers();
+		}
+	}
+
+	/**
+	 * Wakes lingering workers, which may now find a task with the same key or a free
+	 * slot.
+	 */
+	private void signalFollowers() {
+		if (this.turns != null) {
+			signalLingering();
+		}
+	}
+
+	/** Lets the next task with the same key run. Takes the lock. */
+	void ended(T task) {
+		KeyTurns<T> order = this.turns;
+		if (order != null) {
+			change(() -> order.ended(task));
+		}
+	}
+
+	/** What a task of a running queue waits for. */
+	Obstacle obstacle(T task) {
+		if (this.paused) {
+			return Obstacle.PAUSE;
+		}
+		if (this.turns != null && this.turns.isFollower(task)) {
+			return Obstacle.KEY;
+		}
+		return this.slots.isThrottled() ? Obstacle.RATE : Obstacle.SLOT;
+	}
+
+	/** Reads a number under the lock. */
+	int locked(IntSupplier number) {
+		this.lock.lock();
+		try {
+			return number.getAsInt();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** Changes state under the lock, then starts workers for tasks that may run now. */
+	void change(Runnable change) {
+		int start;
+		this.lock.lock();
+		try {
+			change.run();
+			start = reserve();
+		}
+		finally {
+			this.lock.unlock();
+		}
+		this.workers.tryStart(start);
+	}
+
+	/** Whether it takes no tasks. */
+	boolean isStopped() {
+		return this.stopped || this.paused;
+	}
+
+	boolean mayTake() {
+		return !isStopped() && this.slots.available() > 0;
+	}
+
+	/** Releases the slot of a finished task, if any. Its worker is new or continues. */
+	void ended(int slot, int reservations) {
+		this.workers.arrived(reservations);
+		if (slot != Slots.NONE) {
+			free(slot);
+		}
+	}
+
+	/** Releases the slots of several finished tasks. */
+	void ended(Collection<Taken<T>> runs, int reservations) {
+		this.workers.arrived(reservations);
+		runs.forEach((run) -> free(run.slot()));
+	}
+
+	/**
+	 * Calls the listener and starts workers, as decided under the lock. Called without
+	 * it.
+	 */
+	void tell(boolean room, int start) {
+		if (room) {
+			this.roomListener.run();
+		}
+		this.workers.tryStart(start);
+	}
+
+	/**
+	 * Takes the next task with the same key, if it may join the batch of the given task.
+	 */
+	int takeBehind(T task) {
+		KeyTurns.Follower<T> next = (this.turns != null) ? this.turns.join(task) : null;
+		return (next != null) ? occupy(next.queue(), next.task()) : Slots.NONE;
+	}
+
+	/** Takes the next task of a queue and occupies a slot. */
+	int take(TaskQueue<T> queue) {
+		return occupy(queue, this.queues.take(queue));
+	}
+
+	private int occupy(TaskQueue<T> queue, T task) {
+		int slot = this.slots.occupy(queue, task);
+		if (this.turns != null) {
+			this.turns.taken(task);
+		}
+		return slot;
+	}
+
+	private void free(int slot) {
+		T task = this.slots.free(slot);
+		if (this.turns != null) {
+			this.turns.freed(task);
+		}
+	}
+
+	/** Reserves workers for waiting tasks, as far as slots are free. */
+	int reserve() {
+		return isStopped() ? 0 : this.workers.reserve(workersWanted());
+	}
+
+	private int workersWanted() {
+		int free = this.slots.available();
+		Batches<T> together = this.batches;
+		if (together == null) {
+			return Math.min(this.queues.waiting(), free);
+		}
+		int counted = this.queues.counted();
+		if (counted > 0 && free > 0) {
+			together.signal();
+		}
+		return together.workers(this.queues.waiting() - counted, counted, free);
+	}
+
+}
