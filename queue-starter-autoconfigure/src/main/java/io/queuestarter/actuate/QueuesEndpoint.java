@@ -283,8 +283,9 @@ public class QueuesEndpoint {
 		static PartitionDetail of(PartitionView view, boolean isQueuePaused) {
 			OpenRecord head = view.head();
 			return new PartitionDetail(view.partition().topic(), view.partition().partition(),
-					(isQueuePaused || view.held()) ? "PAUSED" : stateOf(view), view.committed(), view.watermark(),
-					view.next() - 1, view.end(), view.lag(), view.outstanding(),
+					(isQueuePaused || view.held() || (head != null && head.waitsFor() == WaitReason.PAUSE)) ? "PAUSED"
+							: stateOf(view),
+					view.committed(), view.watermark(), view.next() - 1, view.end(), view.lag(), view.outstanding(),
 					new LedgerDetail(view.tracked(), view.fill(), view.settled(), view.commit().metadataLength(),
 							view.window(), view.commit().truncated()),
 					(head != null) ? RecordDetail.of(head) : null, view.delayedUntil(), view.delayedUntil());

@@ -1,6 +1,7 @@
 package io.queuestarter.autoconfigure;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -12,8 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
+import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
+import io.queuestarter.Ordering;
 import io.queuestarter.listener.QueueDefinition;
 import io.queuestarter.listener.QueueSettingsSource;
 import io.queuestarter.outage.OutageSettings;
@@ -37,6 +40,8 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 	private static final Logger LOGGER = LoggerFactory.getLogger(QueueSettingsResolver.class);
 
 	private static final String SIDE_TOPIC = "retry.side-topic";
+
+	private static final String TENANT_HEADER = "dispatch.tenant-header";
 
 	private static final String TOPIC = "[a-zA-Z0-9._-]+";
 
@@ -80,7 +85,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		deriveSlots(lookup, definition);
 		deriveBuffers(lookup);
 		lookup.derive("lanes.on-foreign", LaneResolver.defaultForForeign(lookup));
-		QueueProperties values = lookup.resolve(definition.takesBatch() ? Set.of("push") : Set.of("push", "batch"));
+		QueueProperties values = lookup.resolve(omitted(lookup, definition));
 		lookup.require(values.dispatch().mode() != Mode.VIRTUAL || QueueSettings.HAS_VIRTUAL_THREADS, "dispatch.mode",
 				"auto or platform before Java 21");
 		String letters = values.dlq().topic();
@@ -92,13 +97,25 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins);
 	}
 
+	private static Set<String> omitted(SettingLookup lookup, QueueDefinition definition) {
+		Set<String> omitted = new HashSet<>(definition.takesBatch() ? Set.of("push") : Set.of("push", "batch"));
+		if (lookup.isOfLane() && lookup.get("ordering", Ordering.class) != Ordering.UNORDERED
+				&& lookup.find(TENANT_HEADER) != null) {
+			LOGGER.warn(
+					"Queue '{}' ignores {} of lane '{}', because tenants would break its ordering; remove the setting",
+					definition.id(), TENANT_HEADER, lookup.laneThatSets(TENANT_HEADER));
+			omitted.add(TENANT_HEADER);
+		}
+		return omitted;
+	}
+
 	private void checkQueue(SettingLookup lookup, QueueSettings queue) {
 		QueueProperties values = queue.properties();
 		lookup.require(values.inbox().matches("none|record|key|header:.+"), "inbox",
 				"'record', 'key', 'header:' and the name of a header, or 'none'");
 		lookup.require(
 				values.dispatch().tenantHeader() == null || (!values.isOrdered() && queue.retry().sideTopic() != null),
-				"dispatch.tenant-header", "unset if ordering is not 'unordered', or if there is no side topic");
+				TENANT_HEADER, "unset if ordering is not 'unordered', or if there is no side topic");
 		String phase = "spring.lifecycle.timeout-per-shutdown-phase";
 		Duration limit = Binder.get(this.environment).bind(phase, Duration.class).orElse(Duration.ofSeconds(30));
 		lookup.require(values.shutdown().drainTimeout().compareTo(limit) <= 0, "shutdown.drain-timeout",
@@ -119,7 +136,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 	private void refuseBatchOfOne(SettingLookup lookup, QueueDefinition definition) {
 		QueueProperties own = this.properties.listener(definition.id());
 		Batch batch = (own != null) ? own.batch() : null;
-		boolean isAnnotated = !definition.annotation().batchSize().isEmpty();
+		boolean isAnnotated = StringUtils.hasText(this.resolver.apply(definition.annotation().batchSize()));
 		if (definition.takesBatch() || (!isAnnotated && batch == null)) {
 			return;
 		}

@@ -112,7 +112,7 @@ final class SettingLookup {
 	/**
 	 * The values in effect. Defaults that follow from other settings must be derived
 	 * first.
-	 * @param omitted groups that do not apply, and stay null
+	 * @param omitted keys and groups that do not apply, and stay null
 	 */
 	QueueProperties resolve(Set<String> omitted) {
 		return resolve(QueueProperties.class, new SettingKey("", List.of()), omitted);

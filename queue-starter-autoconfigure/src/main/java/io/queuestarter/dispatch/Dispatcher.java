@@ -264,11 +264,12 @@ public final class Dispatcher<T> {
 	}
 
 	/**
-	 * Visits the next task of each queue that waits for a slot.
+	 * Visits the next task of each queue that waits for a slot. During a pause, none
+	 * does.
 	 * @param visitor gets the task and the rank of its queue; called under the lock
 	 */
 	public void forEachNext(ObjIntConsumer<? super T> visitor) {
-		this.roster.change(() -> this.roster.queues.forEachNext(visitor));
+		this.roster.forEachNext(visitor);
 	}
 
 }

@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntSupplier;
+import java.util.function.ObjIntConsumer;
 import java.util.function.ToIntFunction;
 
 import org.jspecify.annotations.Nullable;
@@ -101,6 +102,19 @@ final class Roster<T> {
 	int ofTurns(ToIntFunction<KeyTurns<T>> number) {
 		KeyTurns<T> order = this.turns;
 		return (order != null) ? locked(() -> number.applyAsInt(order)) : 0;
+	}
+
+	/** Takes the lock. */
+	void forEachNext(ObjIntConsumer<? super T> visitor) {
+		this.lock.lock();
+		try {
+			if (!isStopped()) {
+				this.queues.forEachNext(visitor);
+			}
+		}
+		finally {
+			this.lock.unlock();
+		}
 	}
 
 	/** Drops the waiting tasks of a queue; running tasks continue. Takes the lock. */

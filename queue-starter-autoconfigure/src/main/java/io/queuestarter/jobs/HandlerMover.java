@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -18,11 +19,16 @@ import io.queuestarter.delivery.WaitReason;
  */
 final class HandlerMover implements Mover {
 
+	private static final long HELD_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
+
 	private final Redelivery redelivery;
 
 	private final @Nullable Edit edit;
 
 	private final List<Pending> pending = new ArrayList<>();
+
+	/** Time of the last result, or at which none was expected. */
+	private long movedNanos = System.nanoTime();
 
 	HandlerMover(Redelivery redelivery, @Nullable Edit edit) {
 		this.redelivery = redelivery;
@@ -32,6 +38,15 @@ final class HandlerMover implements Mover {
 	@Override
 	public @Nullable String obstacle() {
 		return this.redelivery.obstacle();
+	}
+
+	@Override
+	public @Nullable String holdUp() {
+		if (this.pending.isEmpty() || System.nanoTime() - this.movedNanos < HELD_UP_NANOS) {
+			return null;
+		}
+		WaitReason reason = this.pending.get(0).delivery().waitsFor();
+		return (reason != null) ? reason.text() : null;
 	}
 
 	@Override
@@ -50,6 +65,7 @@ final class HandlerMover implements Mover {
 	@Override
 	public void collect(BiConsumer<DeadLetter, MoveResult> sink) {
 		this.redelivery.flush();
+		int before = this.pending.size();
 		Iterator<Pending> iterator = this.pending.iterator();
 		while (iterator.hasNext()) {
 			Pending next = iterator.next();
@@ -58,6 +74,9 @@ final class HandlerMover implements Mover {
 				iterator.remove();
 				sink.accept(next.letter(), result);
 			}
+		}
+		if (before == 0 || this.pending.size() < before) {
+			this.movedNanos = System.nanoTime();
 		}
 	}
 

@@ -68,9 +68,9 @@ final class JobRun implements Runnable {
 		LOGGER.info("{} starts, requested by {}: {}", this.job, this.job.request().by(), describe(this.job.request()));
 		try {
 			work();
-			this.job.end(this.job.isCancelled() ? JobStatus.CANCELLED : JobStatus.COMPLETED, Instant.now(), null);
-			LOGGER.info("{} {}: {}", this.job, this.job.isCancelled() ? "was cancelled" : "completed",
-					this.job.summary());
+			boolean isCancelled = this.job.isCancelled();
+			this.job.end(isCancelled ? JobStatus.CANCELLED : JobStatus.COMPLETED, Instant.now(), null);
+			LOGGER.info("{} {}: {}", this.job, isCancelled ? "was cancelled" : "completed", this.job.summary());
 		}
 		catch (Throwable ex) {
 			this.job.end(JobStatus.FAILED, Instant.now(),

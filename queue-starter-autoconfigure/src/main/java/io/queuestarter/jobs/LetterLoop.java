@@ -114,7 +114,8 @@ final class LetterLoop {
 			collect();
 			String obstacle = this.job.isPaused() ? "action resume" : this.mover.obstacle();
 			boolean more = obstacle == null && takeAll();
-			this.job.progress(this.feed.positions(), this.mover.inFlight(), obstacle);
+			this.job.progress(this.feed.positions(), this.mover.inFlight(),
+					(obstacle != null) ? obstacle : this.mover.holdUp());
 			commitIfDue();
 			logIfDue();
 			boolean busy = more || this.mover.inFlight() > 0 || this.resolved.unsaved() > 0;

@@ -14,6 +14,14 @@ interface Mover extends AutoCloseable {
 	/** What currently blocks all moves, or null. */
 	@Nullable String obstacle();
 
+	/**
+	 * What the oldest dead letter in flight waits for, if no result has come for a while;
+	 * or null.
+	 */
+	default @Nullable String holdUp() {
+		return null;
+	}
+
 	/** Whether another dead letter can be moved now. */
 	boolean hasRoom();
 

@@ -19,7 +19,6 @@ import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.PartitionTasks;
 import io.queuestarter.delivery.Progress;
 import io.queuestarter.delivery.Stage;
-import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.dispatch.TaskQueue;
 import io.queuestarter.ledger.AckedSet;
 import io.queuestarter.ledger.AckedSetCodec;
@@ -43,7 +42,11 @@ final class Redelivery implements AutoCloseable {
 
 	private final Queue queue;
 
-	private final TimeSource time;
+	/**
+	 * The job reads only a few letters ahead. For {@code priority.max-delta}, all wait
+	 * since its start.
+	 */
+	private final long startedNanos;
 
 	private final AckedSetCodec codec = new AckedSetCodec();
 
@@ -57,7 +60,7 @@ final class Redelivery implements AutoCloseable {
 
 	Redelivery(Queue queue) {
 		this.queue = queue;
-		this.time = queue.time();
+		this.startedNanos = queue.time().nanoTime();
 	}
 
 	/** Why the handler cannot be called now, or null if it can. */
@@ -129,7 +132,7 @@ final class Redelivery implements AutoCloseable {
 		if (!context.isServed()) {
 			throw new IllegalArgumentException("Lane of " + letter + " is not served");
 		}
-		Delivery delivery = assignment.admit(letter, context, this.time.nanoTime());
+		Delivery delivery = assignment.admit(letter, context, this.startedNanos);
 		if (this.queue.admission().admits(delivery)) {
 			gather(delivery);
 		}

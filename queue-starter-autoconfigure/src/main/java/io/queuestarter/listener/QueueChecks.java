@@ -203,6 +203,16 @@ final class QueueChecks {
 		String sideTopic = settings.retry().sideTopic();
 		if (sideTopic != null) {
 			refuseReading(sideTopic, subscription, "records that would block a partition", "retry.side-topic");
+			if (settings.lanes()
+				.settings(settings)
+				.values()
+				.stream()
+				.map((lane) -> lane.properties().dlq())
+				.anyMatch((dlq) -> dlq.enabled() && dlq.topic().equals(sideTopic))) {
+				throw new QueueConfigurationException("Queue '" + id() + "' (method " + method() + ") has '" + sideTopic
+						+ "' as side topic and as dead-letter topic, so its dead letters would run again forever.",
+						"Change retry.side-topic or dlq.topic.");
+			}
 		}
 	}
 

@@ -39,8 +39,9 @@ public record Routes(SideTopics sideTopics, @Nullable String deadLetterTopic) {
 
 	/**
 	 * Destination from which the owner of a record's source partition runs it.
-	 * @param delivery the record
-	 * @return its side partition, or {@code null} if it is there or that cannot be used
+	 * @param delivery a record that is not in a side topic, or it would go round and
+	 * round
+	 * @return its side partition, or {@code null} if that cannot be used
 	 */
 	public @Nullable Destination side(Delivery delivery) {
 		TopicPartition source = delivery.source();

@@ -318,6 +318,13 @@ class QueueConfigurationTests {
 	}
 
 	@Test
+	void sideTopicMustNotBeTheDeadLetterTopic() {
+		this.billing.withPropertyValues("kafka-queue.listeners.billing.retry.side-topic={topic}-dlq")
+			.run((context) -> refused(context.getStartupFailure())
+				.hasMessageContaining("as side topic and as dead-letter topic"));
+	}
+
+	@Test
 	void foreignRecordsAreNotDeadLetteredWithoutADeadLetterTopic() {
 		this.billing
 			.withPropertyValues("kafka-queue.listeners.billing.lanes.header=tenancy",

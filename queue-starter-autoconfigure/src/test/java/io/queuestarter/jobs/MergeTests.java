@@ -33,6 +33,8 @@ import io.queuestarter.browse.Resolved;
 import io.queuestarter.delivery.History;
 import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.Provenance;
+import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.queue.Command;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.LogLines;
@@ -309,6 +311,28 @@ class MergeTests {
 			container.start();
 			assertThat(await(app, waiting).moved()).isEqualTo(2);
 			QueueApp.eventually().until(() -> Set.copyOf(app.bean(Handler.class).handled).size() == 4);
+		}
+	}
+
+	@Test
+	void mergeSaysThatItsLettersWaitAndThatItWasCancelled() {
+		String topic = Broker.newTopic("merge-held", 1);
+		Broker.send(topic, null, "order");
+		try (QueueApp app = app(topic).start(); LogLines lines = LogLines.of("io.queuestarter.jobs", Level.INFO)) {
+			breakUntilDeadLettered(app, topic, 1);
+			app.queue("merge")
+				.commands()
+				.give(new Command(Command.Action.PAUSE, topic + "-0", Instant.now(), null, "ana", "INC-7"));
+			DeadLetterJobs jobs = app.bean(DeadLetterJobs.class);
+
+			String id = start(app, LetterFilter.NONE, JobTarget.HANDLER, 0).id();
+			QueueApp.eventually().until(() -> WaitReason.PAUSE.text().equals(jobs.find(id).orElseThrow().waitsFor()));
+			jobs.cancel(id, "ana");
+
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(lines.texts(Level.INFO))
+					.anyMatch((line) -> line.contains("was cancelled: 0 dead letters moved")));
+			assertThat(app.bean(Handler.class).handled).isEmpty();
 		}
 	}
 

@@ -368,11 +368,8 @@ class FeaturePairTests {
 			.with("priority.max-delta", "30s")
 			.with("dispatch.max-in-flight", 10)
 			.start();
-		Trip low = world.send(1, (trip, number) -> {
-			trip.isPoison = isMerged;
-			trip.due = isMerged ? 0 : 20_000;
-		}).get(0);
-		world.run(15_000);
+		List<Trip> low = isMerged ? deadLetter(world, 100) : world.send(100, (trip, number) -> trip.due = 20_000);
+		world.run(15_000 - world.millis());
 
 		for (int second = 15; second < 70; second++) {
 			if (isMerged && second == 20) {
@@ -386,7 +383,7 @@ class FeaturePairTests {
 			world.run(1_000);
 		}
 
-		assertThat(low.processed).isBetween(50_000L, 56_000L);
+		assertThat(low).allSatisfy((trip) -> assertThat(trip.processed).isBetween(50_000L, 65_000L));
 	}
 
 	@Test
@@ -451,6 +448,40 @@ class FeaturePairTests {
 		world.run(2_000);
 
 		assertThat(low).allMatch(Trip::isFinished);
+	}
+
+	@Test
+	void recordOfAPausedLaneDoesNotSuspendPriorities() {
+		World world = new Setup().withPriorities().withLanes().with("priority.max-delta", "5s").start();
+		world.send(1, (trip, number) -> {
+			trip.lane = "test";
+			trip.due = 20_000;
+		});
+		world.run(15_000);
+
+		world.pause("test");
+		world.run(30_000);
+
+		assertThat(world.instances.get(0).queue.isPrioritySuspended()).isFalse();
+	}
+
+	@Test
+	void tenantsOfALaneDoNotBreakTheOrder() {
+		World world = new Setup().withLanes()
+			.with("ordering", "key")
+			.with("dispatch.max-in-flight", 4)
+			.with("lanes.named.test.dispatch.tenant-header", "tenant")
+			.start();
+
+		List<Trip> trips = world.send(1_500, (trip, number) -> {
+			trip.lane = "test";
+			trip.key = "card" + number % 8;
+			trip.millis = 10;
+		});
+		world.finish(2 * MINUTE);
+
+		assertThat(world.kafka.records(World.SIDE)).isEmpty();
+		assertThat(trips).allMatch((trip) -> trip.starts.size() == 1);
 	}
 
 	@Test

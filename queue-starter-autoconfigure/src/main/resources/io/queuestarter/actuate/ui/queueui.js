@@ -161,7 +161,9 @@ function withCommands(text) {
 const link = (...parts) => '#/' + parts.map(encodeURIComponent).join('/');
 
 /** Records of a partition that are not finished, here or in Kafka. */
-const unfinished = (partition) => partition.outstanding + Math.max(0, partition.end - partition.highestSeen - 1);
+const unfinished = (partition) => partition.outstanding + unread(partition);
+
+const unread = (partition) => Math.max(0, partition.end - Math.max(0, partition.highestSeen + 1));
 
 /** The age of the oldest unfinished record, as a link to its partition. */
 function oldest(detail) {
@@ -216,7 +218,7 @@ function own(id, partition) {
   const name = `${partition.topic}-${partition.partition}`;
   const done = partition.ledger.acked;
   const open = partition.outstanding;
-  const rest = Math.max(0, partition.end - partition.highestSeen - 1);
+  const rest = unread(partition);
   return [h('a', { href: link('queue', id, name), id: 'partition-' + name }, name),
     bar(`${number(done)} finished, ${number(open)} unfinished, ${number(rest)} not read`, [['done', done], ['busy', open], ['rest', rest]]),
     number(unfinished(partition)), partition.committed < 0 ? '' : partition.committed,
@@ -266,7 +268,7 @@ async function queue(id, name) {
       h('a', { href: link('letters', id), id: 'letters' }, 'Dead letters')),
     h('ul', { className: 'problems', ariaLabel: 'Problems' }, problems(detail)),
     pause(id, detail.pauses, ''),
-    detail.circuits.some((circuit) => circuit.paused) && giveUp(id, summary.retryWaiting),
+    detail.circuits.some((circuit) => circuit.paused) && giveUp(id, detail.waiting.OUTAGE ?? 0),
     detail.lanes.length > 0 && [h('h2', {}, 'Lanes'), table('Lanes', ['Lane', 'Running', '#Unfinished', '#Processed', 'Control'], detail.lanes.map((lane) => [
       lane.name, `${number(lane.inFlight)} of ${number(lane.limit)}`, number(lane.outstanding), number(lane.acked), pause(id, detail.pauses, lane.name)
     ]), '')],

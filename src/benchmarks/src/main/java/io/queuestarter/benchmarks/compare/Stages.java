@@ -7,6 +7,7 @@ import java.util.concurrent.ScheduledExecutorService;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 
+import io.queuestarter.admission.Standstill;
 import io.queuestarter.admission.StartGate;
 import io.queuestarter.consumer.Intake;
 import io.queuestarter.consumer.IntakeCounts;
@@ -59,7 +60,9 @@ final class Stages {
 				new ExceptionTypes(List.of(), List.of()));
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), () -> 0.5);
 		WaitingRoom room = new WaitingRoom(timer, this.dispatcher, TimeSource.SYSTEM);
-		this.gate = new StartGate(this.dispatcher, this.circuits, room, null);
+		this.gate = new StartGate(this.dispatcher, this.circuits, room, null,
+				new Standstill(TimeSource.SYSTEM, (nanos) -> {
+				}));
 		this.settler = new Settler("orders", rule, backoff, new Routes(SIDE_TOPICS, null),
 				(delivery, failure, destination) -> {
 					throw new IllegalStateException("There is no dead-letter topic");
