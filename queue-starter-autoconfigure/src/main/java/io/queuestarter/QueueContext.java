@@ -80,6 +80,19 @@ public interface QueueContext {
 	Duration remaining();
 
 	/**
+	 * Asks for more time: moves the {@link #deadline()} to {@code time} from now. It
+	 * never moves back, and an attempt lasts at most {@code max-timeout}. A long job can
+	 * call this after each step.
+	 * @param time how long the attempt should still be able to run
+	 * @return {@code false} if less time remains, because the limit is reached or the
+	 * attempt is cancelled
+	 * @throws IllegalArgumentException if {@code time} is negative
+	 */
+	default boolean extend(Duration time) {
+		return remaining().compareTo(time) >= 0;
+	}
+
+	/**
 	 * Whether the handler should stop. Handlers with long loops should check this.
 	 * <p>
 	 * An attempt is cancelled if it times out, if its partition is revoked or if its

@@ -162,6 +162,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 */
 	public void enterBatch(Runnable cancellation, boolean others) {
 		this.shared = others;
+		enteredBatch();
 		onCancel(cancellation);
 		this.answers.entered(this);
 	}

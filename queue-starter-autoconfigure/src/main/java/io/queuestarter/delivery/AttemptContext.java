@@ -2,6 +2,7 @@ package io.queuestarter.delivery;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Headers;
@@ -21,6 +22,9 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 	private final int number;
 
 	private final TimeSource time;
+
+	/** Set by the worker before the handler is called. */
+	private Duration longest = Duration.ZERO;
 
 	/** Volatile; set by the worker before the handler is called. */
 	private volatile AttemptScope scope = AttemptScope.NONE;
@@ -128,6 +132,23 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 	@Override
 	public Duration remaining() {
 		return Duration.ofNanos(Math.max(0, nanosLeft(this.time.nanoTime())));
+	}
+
+	/**
+	 * Sets the limit of {@link #extend(Duration)}. Worker thread only, before the handler
+	 * is called.
+	 * @param maxTimeout maximum duration of the attempt
+	 */
+	public void limit(Duration maxTimeout) {
+		this.longest = maxTimeout;
+	}
+
+	@Override
+	public boolean extend(Duration needed) {
+		if (needed.isNegative()) {
+			throw new IllegalArgumentException("'time' must not be negative: " + needed);
+		}
+		return extend(this.time.nanoTime(), TimeUnit.NANOSECONDS.convert(needed), this.longest.toNanos());
 	}
 
 	@Override

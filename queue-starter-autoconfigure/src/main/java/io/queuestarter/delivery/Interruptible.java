@@ -33,12 +33,16 @@ public abstract class Interruptible {
 
 	private final long startedNanos;
 
-	private final long deadlineNanos;
+	/** Volatile; only moves forward. */
+	private volatile long deadlineNanos;
 
 	/** Set by the worker; removed by worker or canceller, by compare-and-set. */
 	private volatile @Nullable Object runner;
 
 	private volatile boolean cancelled;
+
+	/** Set by the worker while it runs the batch that contains this task. */
+	private volatile @Nullable Thread batchRunner;
 
 	/** Set by the worker. */
 	private volatile boolean left;
@@ -62,6 +66,20 @@ public abstract class Interruptible {
 	/** Time until the deadline. */
 	long nanosLeft(long nowNanos) {
 		return this.deadlineNanos - nowNanos;
+	}
+
+	/**
+	 * Moves the deadline, unless it has passed. Returns whether it is at least that far
+	 * away now.
+	 */
+	synchronized boolean extend(long nowNanos, long nanos, long mostNanos) {
+		long left = nanosLeft(nowNanos);
+		if (left <= 0 || this.cancelled) {
+			return false;
+		}
+		long granted = Math.max(left, Math.min(nanos, mostNanos - (nowNanos - this.startedNanos)));
+		this.deadlineNanos = nowNanos + granted;
+		return granted >= nanos;
 	}
 
 	/**
@@ -96,6 +114,11 @@ public abstract class Interruptible {
 		}
 		Thread.interrupted();
 		leftBatch();
+	}
+
+	/** The calling thread starts the batch that contains this task. */
+	void enteredBatch() {
+		this.batchRunner = Thread.currentThread();
 	}
 
 	/** The thread has finished the batch that contains this task. */
@@ -160,7 +183,8 @@ public abstract class Interruptible {
 	 * @return stack frames, the innermost first; empty if no thread runs the task
 	 */
 	public List<StackTraceElement> stack() {
-		if (!(this.runner instanceof Thread worker)) {
+		Thread worker = (this.runner instanceof Thread own) ? own : this.batchRunner;
+		if (worker == null || this.left) {
 			return List.of();
 		}
 		List<StackTraceElement> frames = Arrays.stream(worker.getStackTrace())
@@ -171,7 +195,7 @@ public abstract class Interruptible {
 					frame.getLineNumber()))
 			.toList();
 		// Meanwhile the thread may have begun another task.
-		return (this.runner == worker) ? frames : List.of();
+		return this.left ? List.of() : frames;
 	}
 
 	/**

@@ -23,7 +23,8 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 
 	@Override
 	public InvocableHandlerMethod createInvocableHandlerMethod(Object bean, Method method) {
-		return new AnsweringHandlerMethod(this.delegate.createInvocableHandlerMethod(bean, method),
+		return new AnsweringHandlerMethod(
+				NullablePayloads.allow(this.delegate.createInvocableHandlerMethod(bean, method)),
 				ResultKind.of(method));
 	}
 

@@ -16,9 +16,21 @@ import io.queuestarter.outage.Circuit;
  * @param answers receives the results
  * @param time the clock
  * @param timeout maximum duration of an attempt
+ * @param maxTimeout the same if its handler asks for more time
  * @param gate decides whether a record starts
  */
-public record AttemptOpener(Answers answers, TimeSource time, Duration timeout, Gate gate) {
+public record AttemptOpener(Answers answers, TimeSource time, Duration timeout, Duration maxTimeout, Gate gate) {
+
+	/**
+	 * Creates an opener whose attempts cannot be extended.
+	 * @param answers receives their results
+	 * @param time the clock
+	 * @param timeout maximum duration of an attempt
+	 * @param gate decides whether a record starts
+	 */
+	public AttemptOpener(Answers answers, TimeSource time, Duration timeout, Gate gate) {
+		this(answers, time, timeout, timeout, gate);
+	}
 
 	/**
 	 * Starts an attempt. Circuit breakers and circuit keys are user code and may throw.
@@ -27,7 +39,12 @@ public record AttemptOpener(Answers answers, TimeSource time, Duration timeout, 
 	@Nullable Attempt open(Delivery delivery, int slot) {
 		try {
 			Circuit circuit = this.gate.pass(delivery);
-			return (circuit != null) ? delivery.start(this.answers, slot, this.time, this.timeout, circuit) : null;
+			Attempt attempt = (circuit != null) ? delivery.start(this.answers, slot, this.time, this.timeout, circuit)
+					: null;
+			if (attempt != null) {
+				attempt.limit(this.maxTimeout);
+			}
+			return attempt;
 		}
 		catch (Throwable ex) {
 			this.answers.notStarted(delivery, ex);

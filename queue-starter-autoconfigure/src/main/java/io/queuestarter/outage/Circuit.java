@@ -1,5 +1,6 @@
 package io.queuestarter.outage;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,6 +48,8 @@ public final class Circuit {
 	private final LogLimit faults;
 
 	private final AtomicInteger failedInARow = new AtomicInteger();
+
+	private final Silence silence = new Silence();
 
 	/** Volatile; exception of the last failed record. */
 	private volatile @Nullable Throwable lastError;
@@ -106,6 +109,7 @@ public final class Circuit {
 	 */
 	public void succeeded(long startedNanos, long nowNanos) {
 		this.lastUsed = nowNanos;
+		this.silence.end();
 		if (!isPaused()) {
 			if (this.failedInARow.get() != 0) {
 				this.failedInARow.set(0);
@@ -142,6 +146,46 @@ public final class Circuit {
 			tell(() -> this.breaker.onError(nowNanos - startedNanos, TimeUnit.NANOSECONDS, error));
 		}
 		isPaused();
+	}
+
+	/**
+	 * Reports that any attempt of a record met an outage.
+	 * @param record identifies the record
+	 * @param nowNanos current time
+	 * @return for how long several records have done so without any success; zero if it
+	 * fails alone
+	 */
+	public Duration lookedDown(Object record, long nowNanos) {
+		return Duration.ofNanos(this.silence.failed(record, workingNanos(nowNanos)));
+	}
+
+	/**
+	 * Starts a pause.
+	 * @param error the exception that operators see
+	 * @return {@code false} if the circuit breaker is disabled
+	 */
+	public boolean pause(Throwable error) {
+		this.lastError = error;
+		if (this.breaker.getState() == State.CLOSED) {
+			tell(this.breaker::transitionToOpenState);
+		}
+		return isPaused();
+	}
+
+	/**
+	 * Reports that a record is dead-lettered.
+	 * @param record identifies the record
+	 */
+	public void gaveUp(Object record) {
+		this.silence.gone(record);
+	}
+
+	/**
+	 * Permits the next attempt of a pause at once, because the last one did not reach the
+	 * service.
+	 */
+	public void repeatTrial() {
+		this.lastTrial.set(this.nanoTime.getAsLong() - TRIAL_INTERVAL_NANOS);
 	}
 
 	/**
@@ -202,6 +246,7 @@ public final class Circuit {
 				return;
 			}
 			this.lastTrial.set(now);
+			this.silence.end();
 			this.failedInARow.set(0);
 			this.seen = new Sight(before.pausedNanos + (paused ? 0 : now - before.sinceNanos), now, next);
 		}

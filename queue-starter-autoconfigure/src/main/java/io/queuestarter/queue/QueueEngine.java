@@ -271,7 +271,8 @@ public final class QueueEngine {
 	 * @return the opener
 	 */
 	public AttemptOpener opener() {
-		return new AttemptOpener(this.settler, this.runtime.time(), this.settings.properties().timeout(), this.gate);
+		return new AttemptOpener(this.settler, this.runtime.time(), this.settings.properties().timeout(),
+				this.settings.properties().maxTimeout(), this.gate);
 	}
 
 	Outcomes outcomes() {

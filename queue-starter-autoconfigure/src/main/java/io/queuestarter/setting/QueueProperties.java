@@ -33,6 +33,8 @@ import io.queuestarter.context.Foreign;
  * @param delay Minimum age at which records are processed, counted from their timestamp.
  * @param priority Priorities of topics.
  * @param timeout Maximum duration of an attempt. After that, the attempt has failed.
+ * @param maxTimeout Maximum duration of an attempt whose handler asks for more time with
+ * 'QueueContext.extend'.
  * @param retry Retries of failed records.
  * @param ledger Tracking and committing of settled records.
  * @param dlq Dead-letter topic for failed records.
@@ -47,9 +49,9 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 		@Setting(builtIn = "unordered", attribute = "ordering") Ordering ordering, Dispatch dispatch,
 		@Nullable Batch batch, Buffer buffer,
 		@Setting(builtIn = "0s", min = "0ms", max = "365d", attribute = "delay") Duration delay, Priority priority,
-		@Setting(builtIn = "30s", min = "1ms", max = "1d", attribute = "timeout") Duration timeout, Retry retry,
-		Ledger ledger, Dlq dlq, CircuitBreaker circuitBreaker, Shutdown shutdown, Lanes lanes, Zone zone,
-		@Nullable Push push) {
+		@Setting(builtIn = "30s", min = "1ms", max = "1d", attribute = "timeout") Duration timeout,
+		@Setting(builtIn = "1h", min = "0ms", max = "1d") Duration maxTimeout, Retry retry, Ledger ledger, Dlq dlq,
+		CircuitBreaker circuitBreaker, Shutdown shutdown, Lanes lanes, Zone zone, @Nullable Push push) {
 
 	/**
 	 * Whether records wait for earlier ones of their key or partition.
@@ -347,6 +349,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * whole value.
 	 * @param dispatch Threads and concurrency of the lane's handlers.
 	 * @param timeout Maximum duration of an attempt. After that, the attempt has failed.
+	 * @param maxTimeout Maximum duration of an attempt whose handler asks for more time
+	 * with 'QueueContext.extend'.
 	 * @param retry Retries of failed records. The side topic can only be set for the
 	 * queue.
 	 * @param dlq Dead-letter topic for failed records of the lane.
@@ -356,7 +360,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * 'push.url' of the queue.
 	 */
 	public record Lane(@Nullable List<String> values, @Nullable Pattern pattern, @Nullable Dispatch dispatch,
-			@Nullable Duration timeout, @Nullable Retry retry, @Nullable Dlq dlq,
+			@Nullable Duration timeout, @Nullable Duration maxTimeout, @Nullable Retry retry, @Nullable Dlq dlq,
 			@Nullable CircuitBreaker circuitBreaker, @Nullable URI pushUrl) {
 	}
 

@@ -73,7 +73,18 @@ public final class ExceptionTypes {
 			"org.springframework.web.reactive.function.client.WebClientResponseException",
 			Pattern.compile("(5\\d\\d|429)\\b"));
 
+	/**
+	 * SQL states: a connection exception, a server that shuts down, one that is out of
+	 * disk, memory or connections, and one that is read-only, as in a failover.
+	 */
+	private static final Pattern UNAVAILABLE_STATES = Pattern.compile("08.*|57P0.|53[123]00|25006");
+
+	/** Error codes of a read-only MySQL or MariaDB. */
+	private static final Set<Integer> READ_ONLY_CODES = Set.of(1290, 1836);
+
 	private final Map<String, DeadLetterReason> types = new HashMap<>();
+
+	private final Set<String> outageFor;
 
 	private final Set<String> dlqFor;
 
@@ -91,12 +102,14 @@ public final class ExceptionTypes {
 		AT_FAULT.forEach((type) -> this.types.put(type, DeadLetterReason.NOT_RETRYABLE));
 		outageFor.forEach((type) -> this.types.put(type, DeadLetterReason.OUTAGE));
 		dlqFor.forEach((type) -> this.types.put(type, DeadLetterReason.NOT_RETRYABLE));
+		this.outageFor = Set.copyOf(outageFor);
 		this.dlqFor = Set.copyOf(dlqFor);
 		this.retryFor = Set.of();
 	}
 
 	private ExceptionTypes(ExceptionTypes table, Set<String> retryFor) {
 		this.types.putAll(table.types);
+		this.outageFor = table.outageFor;
 		this.dlqFor = table.dlqFor;
 		this.retryFor = retryFor;
 	}
@@ -156,18 +169,27 @@ public final class ExceptionTypes {
 		return reason;
 	}
 
-	/**
-	 * Some drivers, such as PostgreSQL's, tell it only by the state: a connection
-	 * exception, or a server that shuts down.
-	 */
-	private static boolean isConnectionLost(SQLException error) {
-		String state = error.getSQLState();
-		return state != null && (state.startsWith("08") || state.startsWith("57P0"));
+	/** Whether a record could not be decoded or converted because of an outage. */
+	boolean isOutageWhileReading(Throwable error) {
+		List<Throwable> chain = Failures.chain(error);
+		return switch (reasonOf(error)) {
+			case OUTAGE -> distance(error, this.outageFor) < Integer.MAX_VALUE
+					|| chain.stream().noneMatch(ReadFailures::isOfBytes);
+			case NOT_RETRYABLE -> false;
+			default -> chain.stream().anyMatch(ReadFailures::isOfRegistry);
+		};
+	}
+
+	/** Many drivers tell it only by the state or the code. */
+	private static boolean isUnavailable(SQLException error) {
+		String state = String.valueOf(error.getSQLState());
+		return UNAVAILABLE_STATES.matcher(state).matches()
+				|| (state.equals("HY000") && READ_ONLY_CODES.contains(error.getErrorCode()));
 	}
 
 	private @Nullable DeadLetterReason reasonOf(String type, Throwable error) {
 		DeadLetterReason reason = this.types.get(type);
-		if (reason == null && type.equals(SQLException.class.getName()) && isConnectionLost((SQLException) error)) {
+		if (reason == null && type.equals(SQLException.class.getName()) && isUnavailable((SQLException) error)) {
 			return DeadLetterReason.OUTAGE;
 		}
 		Pattern message = OUTAGE_MESSAGES.get(type);

@@ -1,6 +1,8 @@
 package io.queuestarter.settle;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
@@ -17,6 +19,11 @@ import io.queuestarter.handler.Failures;
  */
 public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes exceptions) {
 
+	/** Methods in which threads wait for a database connection. */
+	private static final Set<String> POOLS = Set.of("com.zaxxer.hikari.HikariDataSource.getConnection",
+			"org.apache.tomcat.jdbc.pool.ConnectionPool.getConnection",
+			"org.apache.commons.dbcp2.BasicDataSource.getConnection", "java.sql.DriverManager.getConnection");
+
 	/**
 	 * Reason for the dead letter if the record keeps failing with this exception.
 	 * @param error exception of the attempt
@@ -29,13 +36,40 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		if (error instanceof QueueRetryException) {
 			return DeadLetterReason.RETRIES_EXHAUSTED;
 		}
-		DeadLetterReason byType = this.exceptions.reasonOf(error);
-		if (Failures.isUndecodable(error)) {
-			// The schema registry may be down.
-			return (byType == DeadLetterReason.OUTAGE) ? byType : DeadLetterReason.UNDECODABLE;
+		boolean isUndecodable = Failures.isUndecodable(error);
+		if (!isUndecodable && (isCalled || !Failures.isUnprocessable(error))) {
+			return this.exceptions.limited(this.exceptions.reasonOf(error), error);
 		}
-		return (!isCalled && Failures.isUnprocessable(error)) ? DeadLetterReason.UNPROCESSABLE
-				: this.exceptions.limited(byType, error);
+		if (this.exceptions.isOutageWhileReading(error)) {
+			return DeadLetterReason.OUTAGE;
+		}
+		return isUndecodable ? DeadLetterReason.UNDECODABLE : DeadLetterReason.UNPROCESSABLE;
+	}
+
+	/**
+	 * Reason for the dead letter if the record keeps timing out. A handler that waits for
+	 * a database connection is not slow.
+	 * @param stack where the handler was
+	 */
+	static DeadLetterReason reasonOfTimeout(List<StackTraceElement> stack) {
+		return stack.stream().anyMatch((frame) -> POOLS.contains(frame.getClassName() + "." + frame.getMethodName()))
+				? DeadLetterReason.OUTAGE : DeadLetterReason.TIMEOUT;
+	}
+
+	/**
+	 * Whether no handler got the record, so that its failure says nothing about a
+	 * service.
+	 */
+	static boolean isUnreadable(DeadLetterReason reason) {
+		return reason == DeadLetterReason.UNDECODABLE || reason == DeadLetterReason.UNPROCESSABLE;
+	}
+
+	/**
+	 * Whether the queue pauses instead of dead-lettering a record for an outage.
+	 * @param silence time for which several records have met one, and none has succeeded
+	 */
+	boolean pausesAfter(Duration silence) {
+		return !this.giveUpAfter.isZero() && silence.compareTo(this.giveUpAfter.dividedBy(2)) >= 0;
 	}
 
 	/**
@@ -47,8 +81,8 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 	 * @param isPaused whether the queue is paused
 	 */
 	boolean isGivenUp(DeadLetterReason reason, int attempts, Duration failing, boolean isPaused) {
-		return reason == DeadLetterReason.NACK || (!isPaused && switch (reason) {
-			case UNDECODABLE, UNPROCESSABLE, NOT_RETRYABLE -> true;
+		return reason == DeadLetterReason.NACK || isUnreadable(reason) || (!isPaused && switch (reason) {
+			case NOT_RETRYABLE -> true;
 			case OUTAGE -> attempts >= this.maxAttempts && failing.compareTo(this.giveUpAfter) >= 0;
 			default -> attempts >= this.maxAttempts;
 		});

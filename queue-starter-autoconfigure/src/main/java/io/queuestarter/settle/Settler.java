@@ -1,6 +1,7 @@
 package io.queuestarter.settle;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -41,18 +42,9 @@ public final class Settler implements Answers {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Settler.class);
 
-	private static final Duration MAX_DELAY = Duration.ofDays(1);
-
-	/** After this time, refusals count as failures. */
-	private static final Duration MOST_BUSY = Duration.ofMinutes(10);
-
-	private static final Duration LEAST_BUSY = Duration.ofMillis(100);
-
 	private static final Duration NOT_STARTED_PAUSE = Duration.ofSeconds(1);
 
 	private final FailureRule rule;
-
-	private final Backoff backoff;
 
 	private final Routes routes;
 
@@ -74,7 +66,7 @@ public final class Settler implements Answers {
 
 	private final TimeSource time;
 
-	private final FailureLog failures;
+	private final Retries retries;
 
 	private final LogLimit failedStarts;
 
@@ -101,7 +93,6 @@ public final class Settler implements Answers {
 			Dispatcher<Delivery> dispatcher, Pace pace, WaitingRoom room, Overstays overstays, Outcomes outcomes,
 			TimeSource time, Consumer<Throwable> fatal) {
 		this.rule = rule;
-		this.backoff = backoff;
 		this.routes = routes;
 		this.deadLetters = deadLetters;
 		this.dispatcher = dispatcher;
@@ -112,7 +103,7 @@ public final class Settler implements Answers {
 		this.interventions = new Interventions(routes, deadLetters, this.decisions, room, overstays, time);
 		this.outcomes = outcomes;
 		this.time = time;
-		this.failures = new FailureLog(queue, time::nanoTime);
+		this.retries = new Retries(queue, backoff, room, pace, outcomes, time);
 		this.failedStarts = new LogLimit(time::nanoTime);
 		this.failedAnswered = new LogLimit(time::nanoTime);
 	}
@@ -171,7 +162,7 @@ public final class Settler implements Answers {
 	public void failedTogether(Attempt attempt, Throwable error) {
 		Throwable cause = Failures.unwrap(error);
 		this.decisions.answer(attempt,
-				() -> retryAlone(attempt, "failed in a batch with " + Errors.describe(cause), cause));
+				() -> this.retries.retryAlone(attempt, "failed in a batch with " + Errors.describe(cause), cause));
 	}
 
 	@Override
@@ -183,15 +174,6 @@ public final class Settler implements Answers {
 				Objects.requireNonNull(delivery.queue()).giveBack(delivery);
 			}
 		});
-	}
-
-	/**
-	 * The failed record of a batch is unknown. No attempt counts until each record has
-	 * run alone.
-	 */
-	private void retryAlone(Attempt attempt, String what, Throwable cause) {
-		attempt.delivery().failed().countNothing();
-		retry(attempt, what, cause);
 	}
 
 	@Override
@@ -209,28 +191,13 @@ public final class Settler implements Answers {
 		return this.decisions.answer(attempt, () -> {
 			long now = this.time.nanoTime();
 			if (cause instanceof QueueBusyException busy
-					&& attempt.delivery().failed().startOrReadBusyNanos(now) < MOST_BUSY.toNanos()) {
-				retryBusy(attempt, busy, now);
+					&& attempt.delivery().failed().startOrReadBusyNanos(now) < Retries.MOST_BUSY.toNanos()) {
+				this.retries.retryBusy(attempt, busy, now);
 			}
 			else {
 				fail(attempt, this.rule.reasonOf(cause, attempt.isCalled()), cause);
 			}
 		});
-	}
-
-	/** A busy service says nothing about the record. */
-	private void retryBusy(Attempt attempt, QueueBusyException busy, long now) {
-		FailedAttempts failures = attempt.delivery().failed();
-		this.pace.busy(now);
-		if (failures.isEmpty()) {
-			// The queue pauses if the service refuses one record after the other.
-			attempt.circuit().failed(attempt.startedNanos(), now, busy, true);
-		}
-		failures.add(busy, attempt.circuit().workingNanos(now));
-		failures.countNothing();
-		Duration delay = (busy.getDelay().compareTo(LEAST_BUSY) > 0) ? busy.getDelay() : LEAST_BUSY;
-		delay = (delay.compareTo(MOST_BUSY) < 0) ? delay : MOST_BUSY;
-		retry(attempt, "found its service busy: " + Errors.describe(busy), busy, delay);
 	}
 
 	@Override
@@ -271,15 +238,16 @@ public final class Settler implements Answers {
 			if (attempt != null && attempt.isOverdue(nowNanos)) {
 				TimeoutException cause = new TimeoutException("Not processed before " + attempt.deadline());
 				// Logs and dead letters then tell where the handler hangs.
-				cause.setStackTrace(attempt.stack().toArray(StackTraceElement[]::new));
+				List<StackTraceElement> stack = attempt.stack();
+				cause.setStackTrace(stack.toArray(StackTraceElement[]::new));
 				if (this.decisions.cutOff(attempt, () -> {
 					this.outcomes.timedOut();
 					attempt.concluded(AttemptOutcome.TIMED_OUT, cause);
 					if (attempt.isShared()) {
-						retryAlone(attempt, "timed out", cause);
+						this.retries.retryAlone(attempt, "timed out", cause);
 					}
 					else {
-						fail(attempt, DeadLetterReason.TIMEOUT, cause);
+						fail(attempt, FailureRule.reasonOfTimeout(stack), cause);
 					}
 				})) {
 					attempt.cancel();
@@ -318,7 +286,10 @@ public final class Settler implements Answers {
 		boolean merged = delivery.assignment().stage().isSecondChance();
 		DeadLetterReason reason = (merged && supposed == DeadLetterReason.OUTAGE) ? DeadLetterReason.RETRIES_EXHAUSTED
 				: supposed;
-		if (!failures.isCounted() && delivery.history().attempts() == 0 && !isWish(cause) && !merged) {
+		if (FailureRule.isUnreadable(reason)) {
+			this.room.tryNext(circuit);
+		}
+		else if (!failures.isCounted() && delivery.history().attempts() == 0 && !Retries.isWish(cause) && !merged) {
 			circuit.failed(attempt.startedNanos(), now, cause,
 					reason == DeadLetterReason.OUTAGE || reason == DeadLetterReason.TIMEOUT);
 		}
@@ -328,17 +299,36 @@ public final class Settler implements Answers {
 		int attempts = paused ? 0 : failures.count(reason == DeadLetterReason.OUTAGE);
 		boolean givenUp = this.rule.isGivenUp(reason, attempts, Duration.ofNanos(working - failures.firstNanos()),
 				paused);
+		if (reason == DeadLetterReason.OUTAGE && !paused) {
+			givenUp = isAtFault(attempt, givenUp, cause, now);
+		}
 		String what = (reason == DeadLetterReason.TIMEOUT) ? "timed out" : "failed with " + failures.lastError();
 		Destination destination = givenUp ? this.routes.deadLetter(delivery) : null;
 		if (destination == null) {
-			retry(attempt, givenUp ? what + " and has no dead-letter topic" : what, cause);
+			this.retries.retry(attempt, givenUp ? what + " and has no dead-letter topic" : what, cause);
 			return;
 		}
 		if (delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING)) {
-			tell(attempt, what, cause, "it will be dead-lettered to '" + destination.topic() + "'");
+			this.retries.tell(attempt, what, cause, "it will be dead-lettered to '" + destination.topic() + "'");
 			this.deadLetters.publish(delivery, new Failure(reason, attempt.attempt(), cause), destination);
 		}
 		attempt.concluded(AttemptOutcome.NACKED, cause);
+	}
+
+	/**
+	 * A record whose outage is over its limit is spared if the others fail, too. The
+	 * queue pauses then.
+	 */
+	private boolean isAtFault(Attempt attempt, boolean isOverLimit, Throwable cause, long now) {
+		Delivery delivery = attempt.delivery();
+		Object id = List.of(delivery.source(), delivery.assignment().stage().original(attempt.record()).offset());
+		Circuit circuit = attempt.circuit();
+		Duration silence = circuit.lookedDown(id, now);
+		if (!isOverLimit || (this.rule.pausesAfter(silence) && circuit.pause(cause))) {
+			return false;
+		}
+		circuit.gaveUp(id);
+		return true;
 	}
 
 	/**
@@ -351,42 +341,6 @@ public final class Settler implements Answers {
 		return aside
 				? Math.min(TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)), attempt.circuit().workingSince(nowNanos))
 				: 0;
-	}
-
-	private void retry(Attempt attempt, String what, Throwable cause) {
-		Duration wanted = (cause instanceof QueueRetryException retry) ? retry.getDelay()
-				: this.backoff.after(attempt.attempt() - attempt.delivery().history().attempts());
-		retry(attempt, what, cause, (wanted.compareTo(MAX_DELAY) < 0) ? wanted : MAX_DELAY);
-	}
-
-	private void retry(Attempt attempt, String what, Throwable cause, Duration delay) {
-		Delivery delivery = attempt.delivery();
-		WaitReason reason = (cause instanceof QueueRetryException) ? WaitReason.RETRY_AFTER
-				: attempt.circuit().isPaused() ? WaitReason.OUTAGE : WaitReason.RETRY;
-		if (delivery.park(DeliveryState.DECIDED, reason,
-				(reason == WaitReason.OUTAGE) ? Delivery.NOT_KNOWN : this.time.nanoTime() + delay.toNanos())) {
-			this.outcomes.retried();
-			if (reason == WaitReason.OUTAGE) {
-				this.room.hold(delivery, attempt.circuit());
-				tell(attempt, what, cause, "next attempt when the pause ends");
-			}
-			else {
-				this.room.schedule(delivery, delay);
-				tell(attempt, what, cause, "next attempt in " + delay.toMillis() + " ms");
-			}
-		}
-		attempt.concluded(AttemptOutcome.RETRIED, cause);
-	}
-
-	/** Retries and rejections requested by the handler are not logged as failures. */
-	private void tell(Attempt attempt, String what, Throwable cause, String next) {
-		if (!isWish(cause)) {
-			this.failures.tell(attempt, what, cause, next);
-		}
-	}
-
-	private static boolean isWish(Throwable cause) {
-		return cause instanceof QueueRetryException || cause instanceof QueueRejectException;
 	}
 
 }

@@ -160,13 +160,28 @@ public final class WaitingRoom {
 		});
 		this.paused.forEach((circuit, records) -> {
 			records.removeIf((delivery) -> delivery.state() != DeliveryState.BACKOFF);
-			boolean ends = !circuit.isPaused();
-			boolean more = true;
-			while (more) {
-				Delivery next = ends ? records.pollFirst() : records.pollLast();
-				more = next != null && (!dispatch(next) || ends);
-			}
+			wake(records, !circuit.isPaused());
 		});
+	}
+
+	private void wake(Deque<Delivery> records, boolean all) {
+		boolean more = true;
+		while (more) {
+			Delivery next = all ? records.pollFirst() : records.pollLast();
+			more = next != null && (!dispatch(next) || all);
+		}
+	}
+
+	/**
+	 * Dispatches another trial, because the last one did not reach the service.
+	 * @param circuit its circuit breaker; nothing happens unless that is paused
+	 */
+	public void tryNext(Circuit circuit) {
+		Deque<Delivery> records = this.paused.get(circuit);
+		if (records != null && circuit.isPaused()) {
+			circuit.repeatTrial();
+			wake(records, false);
+		}
 	}
 
 	/**

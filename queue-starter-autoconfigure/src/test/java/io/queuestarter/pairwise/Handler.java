@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.springframework.kafka.listener.BatchListenerFailedException;
+import org.springframework.messaging.converter.MessageConversionException;
 
 import io.queuestarter.QueueRetryException;
 import io.queuestarter.delivery.Attempt;
@@ -69,6 +70,9 @@ final class Handler {
 	}
 
 	private Exception failure(Trip trip) {
+		if (trip.isUnreadable) {
+			return new MessageConversionException("Not a trip");
+		}
 		if (this.world.down.contains(trip.tenant)) {
 			return new IOException("Service is down");
 		}

@@ -38,6 +38,9 @@ final class Trip {
 	/** Whether it fails until it is merged. */
 	boolean isPoison;
 
+	/** Whether its payload does not convert. */
+	boolean isUnreadable;
+
 	/** Delay that its first attempts ask for, or 0. */
 	long retryAfter;
 

@@ -46,7 +46,9 @@ class ExceptionTypesTests {
 				new java.util.concurrent.TimeoutException(), new TimeoutException("no metadata"),
 				new SQLTransientConnectionException("pool is empty"),
 				new TransactionSystemException("commit", new SQLException("terminated by an administrator", "57P01")),
-				new DataAccessResourceFailureException("no connection"),
+				new SQLException("cannot execute INSERT in a read-only transaction", "25006"),
+				new SQLException("running with the --read-only option", "HY000", 1290),
+				new SQLException("too many clients", "53300"), new DataAccessResourceFailureException("no connection"),
 				new HttpServerErrorException(HttpStatus.SERVICE_UNAVAILABLE), HttpClientErrorException
 					.create(HttpStatus.TOO_MANY_REQUESTS, "", new HttpHeaders(), new byte[0], null));
 	}

@@ -1,0 +1,112 @@
+package io.queuestarter.settle;
+
+import java.time.Duration;
+
+import io.queuestarter.QueueBusyException;
+import io.queuestarter.QueueRejectException;
+import io.queuestarter.QueueRetryException;
+import io.queuestarter.delivery.Attempt;
+import io.queuestarter.delivery.AttemptOutcome;
+import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.DeliveryState;
+import io.queuestarter.delivery.FailedAttempts;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.dispatch.Pace;
+import io.queuestarter.log.Errors;
+import io.queuestarter.waiting.WaitingRoom;
+
+/**
+ * Parks a failed record until its next attempt, and logs why. <em>Thread-safe.</em>
+ */
+final class Retries {
+
+	private static final Duration MAX_DELAY = Duration.ofDays(1);
+
+	/** After this time, refusals count as failures. */
+	static final Duration MOST_BUSY = Duration.ofMinutes(10);
+
+	private static final Duration LEAST_BUSY = Duration.ofMillis(100);
+
+	private final Backoff backoff;
+
+	private final WaitingRoom room;
+
+	private final Pace pace;
+
+	private final Outcomes outcomes;
+
+	private final TimeSource time;
+
+	private final FailureLog failures;
+
+	Retries(String queue, Backoff backoff, WaitingRoom room, Pace pace, Outcomes outcomes, TimeSource time) {
+		this.backoff = backoff;
+		this.room = room;
+		this.pace = pace;
+		this.outcomes = outcomes;
+		this.time = time;
+		this.failures = new FailureLog(queue, time::nanoTime);
+	}
+
+	/**
+	 * The failed record of a batch is unknown. No attempt counts until each record has
+	 * run alone.
+	 */
+	void retryAlone(Attempt attempt, String what, Throwable cause) {
+		attempt.delivery().failed().countNothing();
+		retry(attempt, what, cause);
+	}
+
+	/** A busy service says nothing about the record. */
+	void retryBusy(Attempt attempt, QueueBusyException busy, long now) {
+		FailedAttempts failures = attempt.delivery().failed();
+		this.pace.busy(now);
+		if (failures.isEmpty()) {
+			// The queue pauses if the service refuses one record after the other.
+			attempt.circuit().failed(attempt.startedNanos(), now, busy, true);
+		}
+		failures.add(busy, attempt.circuit().workingNanos(now));
+		failures.countNothing();
+		Duration delay = (busy.getDelay().compareTo(LEAST_BUSY) > 0) ? busy.getDelay() : LEAST_BUSY;
+		delay = (delay.compareTo(MOST_BUSY) < 0) ? delay : MOST_BUSY;
+		retry(attempt, "found its service busy: " + Errors.describe(busy), busy, delay);
+	}
+
+	void retry(Attempt attempt, String what, Throwable cause) {
+		Duration wanted = (cause instanceof QueueRetryException retry) ? retry.getDelay()
+				: this.backoff.after(attempt.attempt() - attempt.delivery().history().attempts());
+		retry(attempt, what, cause, (wanted.compareTo(MAX_DELAY) < 0) ? wanted : MAX_DELAY);
+	}
+
+	private void retry(Attempt attempt, String what, Throwable cause, Duration delay) {
+		Delivery delivery = attempt.delivery();
+		WaitReason reason = (cause instanceof QueueRetryException) ? WaitReason.RETRY_AFTER
+				: attempt.circuit().isPaused() ? WaitReason.OUTAGE : WaitReason.RETRY;
+		if (delivery.park(DeliveryState.DECIDED, reason,
+				(reason == WaitReason.OUTAGE) ? Delivery.NOT_KNOWN : this.time.nanoTime() + delay.toNanos())) {
+			this.outcomes.retried();
+			if (reason == WaitReason.OUTAGE) {
+				this.room.hold(delivery, attempt.circuit());
+				tell(attempt, what, cause, "next attempt when the pause ends");
+			}
+			else {
+				this.room.schedule(delivery, delay);
+				tell(attempt, what, cause, "next attempt in " + delay.toMillis() + " ms");
+			}
+		}
+		attempt.concluded(AttemptOutcome.RETRIED, cause);
+	}
+
+	/** Retries and rejections requested by the handler are not logged as failures. */
+	void tell(Attempt attempt, String what, Throwable cause, String next) {
+		if (!isWish(cause)) {
+			this.failures.tell(attempt, what, cause, next);
+		}
+	}
+
+	static boolean isWish(Throwable cause) {
+		return cause instanceof QueueRetryException || cause instanceof QueueRejectException;
+	}
+
+}

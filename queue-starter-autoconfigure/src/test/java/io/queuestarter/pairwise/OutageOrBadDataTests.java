@@ -1,0 +1,96 @@
+package io.queuestarter.pairwise;
+
+import java.util.List;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.testkit.Effort;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Bad data pauses no queue, and an outage dead-letters no record, with default settings.
+ */
+class OutageOrBadDataTests {
+
+	private static final long MINUTE = 60_000;
+
+	@ParameterizedTest
+	@ValueSource(strings = { "unordered", "key", "partition" })
+	void unreadableRecordsHoldUpNobody(String ordering) {
+		World world = new Setup().with("ordering", ordering).start();
+		world.step = 1;
+		List<Trip> bad = world.send(Effort.of(1_000, 30_000), (trip, number) -> trip.isUnreadable = true);
+		List<Trip> good = world.send(20, (trip, number) -> trip.key = "card" + number);
+
+		world.finish(2L * bad.size() + 1_000);
+
+		assertThat(bad).allMatch((trip) -> trip.letter != null && trip.starts.size() == 1);
+		assertThat(good).allMatch((trip) -> trip.processed != Trip.NEVER);
+	}
+
+	@Test
+	void unreadableRecordsDoNotProlongAPause() {
+		World world = new Setup().start();
+		world.down.add("a");
+		List<Trip> good = world.send(100, (trip, number) -> trip.key = "card" + number);
+		world.run(5_000);
+		world.send(3_000, (trip, number) -> trip.isUnreadable = true);
+		world.run(500);
+		assertThat(world.instances.get(0).queue.isPaused()).isTrue();
+
+		world.down.clear();
+		world.rules.disturbed(0);
+		world.finish(5_000);
+
+		assertThat(good).allMatch((trip) -> trip.processed != Trip.NEVER);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "key, 10, 100, 1", "key, 10, 100, 2", "partition, 1, 100, 1", "unordered, 2, 2, 1" })
+	void longOutageDeadLettersNoneOfAFewRecords(String ordering, int keys, int records, int instances) {
+		World world = new Setup().on(instances, 2).with("ordering", ordering).start();
+		world.step = 1_000;
+		world.down.add("a");
+		List<Trip> trips = world.send(records, (trip, number) -> trip.key = "card" + number % keys);
+
+		world.run(150 * MINUTE);
+		assertThat(world.instances).allMatch((instance) -> instance.queue.isPaused());
+		world.down.clear();
+		world.rules.disturbed(MINUTE);
+		world.finish(MINUTE);
+
+		assertThat(trips).allMatch((trip) -> trip.processed != Trip.NEVER);
+	}
+
+	@Test
+	void recordsThatAlwaysLookLikeAnOutageAreDeadLetteredOnceAnotherSucceeds() {
+		World world = new Setup().start();
+		world.step = 1_000;
+		world.down.add("a");
+		List<Trip> bad = world.send(5, (trip, number) -> trip.key = "card" + number);
+		world.run(90 * MINUTE);
+
+		Trip good = world.send(1, (trip, number) -> trip.tenant = "b").get(0);
+		world.finish(10 * MINUTE);
+
+		assertThat(good.processed).isNotEqualTo(Trip.NEVER);
+		assertThat(bad).allMatch((trip) -> trip.letter != null);
+	}
+
+	@Test
+	void recordThatFailsAloneDoesNotStopItsPartitionForGood() {
+		World world = new Setup().with("ordering", "partition").start();
+		world.step = 1_000;
+		world.down.add("a");
+		List<Trip> trips = world.send(3, (trip, number) -> trip.tenant = (number < 2) ? "a" : "b");
+
+		world.finish(140 * MINUTE);
+
+		assertThat(trips).extracting((trip) -> trip.letter != null).containsExactly(true, true, false);
+	}
+
+}
