@@ -18,7 +18,7 @@
 		<mdep.analyze.skip>true</mdep.analyze.skip>
 		<spring-boot.version>3.5.16</spring-boot.version>
 		<kafka.version>3.9.2</kafka.version>
-		<boot3.tests>CompanyClusterTests,CompanySettingsTests,CompanyUpgradeTests,DeprecatedKeysTests,ExactJobTests#services*+broker*,FailureTests,HandlerContextTests,HandlerResultTests,InboxTests,InboxTransactionTests,LaneTests,OldHandlerTests,PoisonRecordTests#header*,QueueDlqEndpointTests,QueueObservationTests,ReleasedApiTests#nothingIsRemoved,ReleasedDataTests</boot3.tests>
+		<boot3.tests>CompanyClusterTests,CompanySettingsTests,CompanyUpgradeTests,DeprecatedKeysTests,ExactJobTests#services*+broker*,FailureTests,HandlerContextTests,HandlerResultTests,InboxTests,InboxTransactionTests,LaneTests,OldHandlerTests,PoisonRecordTests#header*,QueueDlqEndpointTests,QueueObservationTests,ReleasedApiTests#nothingIsRemoved,ReleasedDataTests,TombstoneTests</boot3.tests>
 	</properties>
 
 	<dependencies>

@@ -324,7 +324,8 @@ public final class Settler implements Answers {
 		Object id = List.of(delivery.source(), delivery.assignment().stage().original(attempt.record()).offset());
 		Circuit circuit = attempt.circuit();
 		Duration silence = circuit.lookedDown(id, now);
-		if (!isOverLimit || (this.rule.pausesAfter(silence) && circuit.pause(cause))) {
+		// Another record may have just started the pause.
+		if (!isOverLimit || circuit.isPaused() || (this.rule.pausesAfter(silence) && circuit.pause(cause))) {
 			return false;
 		}
 		circuit.gaveUp(id);

@@ -268,7 +268,7 @@ async function queue(id, name) {
       h('a', { href: link('letters', id), id: 'letters' }, 'Dead letters')),
     h('ul', { className: 'problems', ariaLabel: 'Problems' }, problems(detail)),
     pause(id, detail.pauses, ''),
-    detail.circuits.some((circuit) => circuit.paused) && giveUp(id, detail.waiting.OUTAGE ?? 0),
+    detail.circuits.some((circuit) => circuit.paused) && giveUp(id, detail.waiting?.OUTAGE ?? 0),
     detail.lanes.length > 0 && [h('h2', {}, 'Lanes'), table('Lanes', ['Lane', 'Running', '#Unfinished', '#Processed', 'Control'], detail.lanes.map((lane) => [
       lane.name, `${number(lane.inFlight)} of ${number(lane.limit)}`, number(lane.outstanding), number(lane.acked), pause(id, detail.pauses, lane.name)
     ]), '')],
@@ -277,7 +277,7 @@ async function queue(id, name) {
       [...detail.partitionList.map((each) => own(id, each)), ...others(id, detail.partitionList).map(other)], 'This instance has no partition of this queue.'),
     h('p', { className: 'quiet' }, 'Above the committed offset:', key('done', 'finished'), key('busy', 'unfinished'), key('rest', 'not read yet')),
     h('h2', {}, 'Waiting records'),
-    table('Waiting records', ['Reason', '#Records in memory'], Object.entries(detail.waiting).map(([reason, count]) => [WAITS[reason], number(count)]), 'No record waits in memory.'),
+    table('Waiting records', ['Reason', '#Records in memory'], Object.entries(detail.waiting ?? {}).map(([reason, count]) => [WAITS[reason], number(count)]), 'No record waits in memory.'),
     h('details', { id: 'settings', open: document.getElementById('settings')?.open ?? false }, h('summary', {}, 'Settings'),
       table('Settings', ['Setting', 'Value', 'From'], Object.entries(detail.settings).sort().map(([name, origin]) => [name, origin.value, origin.source]), 'None'))
   ];
