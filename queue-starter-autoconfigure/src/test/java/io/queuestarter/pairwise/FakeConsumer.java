@@ -25,6 +25,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.OffsetCommitCallback;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.springframework.util.ClassUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,6 +34,9 @@ import static org.assertj.core.api.Assertions.assertThat;
  * partitions.
  */
 final class FakeConsumer implements InvocationHandler {
+
+	/** Kafka clients do so from 4.0 on. */
+	private static final boolean RETURNS_POSITIONS = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
 
 	private static final int MOST_POLLED = 500;
 
@@ -152,6 +156,7 @@ final class FakeConsumer implements InvocationHandler {
 		}
 	}
 
+	@SuppressWarnings("deprecation")
 	private ConsumerRecords<byte[], byte[]> poll() {
 		if (this.listener != null) {
 			rebalance();
@@ -178,7 +183,7 @@ final class FakeConsumer implements InvocationHandler {
 			}
 		}
 		records.values().removeIf(List::isEmpty);
-		return new ConsumerRecords<>(records, next);
+		return RETURNS_POSITIONS ? new ConsumerRecords<>(records, next) : new ConsumerRecords<>(records);
 	}
 
 	private void rebalance() {
