@@ -25,9 +25,12 @@ import io.queuestarter.waiting.WaitingRoom;
 public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, WaitingRoom room, Routes routes, Settler settler,
 		Duration timeout, @Nullable Tenants tenants) {
 
-	/** Whether an operator or an outage keeps all its records from starting. */
+	/**
+	 * Whether an operator or an outage keeps all its records from starting, so that
+	 * reading ahead is of no use.
+	 */
 	boolean isPaused() {
-		return this.dispatcher.isPaused() || this.circuits.isPaused();
+		return this.dispatcher.isPaused() || this.circuits.isPausedForAll();
 	}
 
 }

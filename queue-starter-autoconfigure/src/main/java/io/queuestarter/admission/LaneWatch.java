@@ -29,7 +29,8 @@ final class LaneWatch {
 			this.handled = current;
 			this.sinceNanos = nowNanos;
 		}
-		this.isHeldUp = this.lane.isPaused() || nowNanos - this.sinceNanos >= this.lane.timeout().toNanos() / 2;
+		this.isHeldUp = this.lane.dispatcher().isPaused() || this.lane.circuits().isPaused()
+				|| nowNanos - this.sinceNanos >= this.lane.timeout().toNanos() / 2;
 	}
 
 	/** Whether the lane is paused, or nothing has succeeded for half a timeout. */

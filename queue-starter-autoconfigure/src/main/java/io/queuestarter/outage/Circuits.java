@@ -193,6 +193,14 @@ public final class Circuits {
 	}
 
 	/**
+	 * Whether records that are not read yet are paused, too.
+	 * @return {@code false} if there are keys, because such a record may have a new one
+	 */
+	public boolean isPausedForAll() {
+		return this.key == null && this.common.isPaused();
+	}
+
+	/**
 	 * Current states, for endpoints and meters.
 	 * @return one state per circuit breaker
 	 */

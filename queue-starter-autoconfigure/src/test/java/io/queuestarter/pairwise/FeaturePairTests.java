@@ -225,6 +225,22 @@ class FeaturePairTests {
 		assertThat(world.trips).allMatch((trip) -> trip.processed != Trip.NEVER);
 	}
 
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void serviceThatIsKnownToBeDownHidesNoOtherThatIsNotKnownYet(boolean hasTenants) {
+		World world = (hasTenants ? tenants() : new Setup()).with("circuit-breaker.key-header", "tenant").start();
+		world.down.add("a");
+		world.send(100, (trip, number) -> trip.tenant = "a");
+		world.runUntil(MINUTE, world.instances.get(0).queue::isPaused);
+		assertThat(world.instances.get(0).queue.isPaused()).isTrue();
+
+		world.send(30_000, (trip, number) -> trip.tenant = "a");
+		List<Trip> others = world.send(200, (trip, number) -> trip.tenant = "b");
+		world.runUntil(10_000, () -> others.stream().allMatch(Trip::isFinished));
+
+		assertThat(finished(others)).isEqualTo(200);
+	}
+
 	@Test
 	void largeTenantsShareTheSlotsAndASmallOnePasses() {
 		World world = tenants().start();
