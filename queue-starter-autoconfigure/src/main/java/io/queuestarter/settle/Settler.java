@@ -286,10 +286,9 @@ public final class Settler implements Answers {
 		boolean merged = delivery.assignment().stage().isSecondChance();
 		DeadLetterReason reason = (merged && supposed == DeadLetterReason.OUTAGE) ? DeadLetterReason.RETRIES_EXHAUSTED
 				: supposed;
-		if (FailureRule.isUnreadable(reason)) {
-			this.room.tryNext(circuit);
-		}
-		else if (!failures.isCounted() && delivery.history().attempts() == 0 && !Retries.isWish(cause) && !merged) {
+		boolean isUnreadable = FailureRule.isUnreadable(reason);
+		if (!failures.isCounted() && delivery.history().attempts() == 0 && !Retries.isWish(cause) && !merged
+				&& !isUnreadable) {
 			circuit.failed(attempt.startedNanos(), now, cause,
 					reason == DeadLetterReason.OUTAGE || reason == DeadLetterReason.TIMEOUT);
 		}
@@ -313,6 +312,11 @@ public final class Settler implements Answers {
 			this.deadLetters.publish(delivery, new Failure(reason, attempt.attempt(), cause), destination);
 		}
 		attempt.concluded(AttemptOutcome.NACKED, cause);
+		if (isUnreadable) {
+			// Only for a record that leaves: one that stays would be tried again without
+			// a break.
+			this.room.tryNext(circuit);
+		}
 	}
 
 	/**

@@ -482,6 +482,20 @@ class FeaturePairTests {
 	}
 
 	@Test
+	void recordsThatWaitForTheirRetryDoNotSuspendPriorities() {
+		World world = new Setup().withPriorities().with("priority.max-delta", "5s").with("ledger.capacity", 20).start();
+		world.run(10_000);
+		world.send(100, (trip, number) -> trip.retryAfter = 10 * MINUTE);
+		Queue queue = world.instances.get(0).queue;
+		world.runUntil(MINUTE, () -> world.started.size() == 100);
+
+		world.runUntil(MINUTE, queue::isPrioritySuspended);
+
+		assertThat(world.kafka.records(World.SIDE)).isNotEmpty();
+		assertThat(queue.isPrioritySuspended()).isFalse();
+	}
+
+	@Test
 	void tenantsOfALaneDoNotBreakTheOrder() {
 		World world = new Setup().withLanes()
 			.with("ordering", "key")

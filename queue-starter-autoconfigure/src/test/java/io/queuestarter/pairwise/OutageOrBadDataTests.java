@@ -49,6 +49,20 @@ class OutageOrBadDataTests {
 		assertThat(good).allMatch((trip) -> trip.processed != Trip.NEVER);
 	}
 
+	@Test
+	void unreadableRecordsWithoutADeadLetterTopicAreTriedOnceASecondDuringAPause() {
+		World world = new Setup().with("dlq.enabled", false).start();
+		world.down.add("a");
+		world.send(60, (trip, number) -> trip.key = "card" + number);
+		world.run(3_000);
+		world.send(100, (trip, number) -> trip.isUnreadable = true);
+		int before = world.started.size();
+
+		world.run(10_000);
+
+		assertThat(world.started.size() - before).isBetween(5, 11);
+	}
+
 	@ParameterizedTest
 	@CsvSource({ "key, 10, 100, 1", "key, 10, 100, 2", "partition, 1, 100, 1", "unordered, 2, 2, 1" })
 	void longOutageDeadLettersNoneOfAFewRecords(String ordering, int keys, int records, int instances) {
