@@ -68,6 +68,10 @@ public interface ConsumerHost {
 	 */
 	void assigned(Collection<TopicPartition> partitions, Set<String> subscription, ToIntFunction<String> partitionsOf);
 
+	/** Partitions were started or handed over, and the views show it. */
+	default void regrouped() {
+	}
+
 	/**
 	 * Whether an operator has paused a partition.
 	 * @param partition the partition

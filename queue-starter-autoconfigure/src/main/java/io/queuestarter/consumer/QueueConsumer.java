@@ -218,7 +218,7 @@ public final class QueueConsumer {
 		this.topics.lookIfDue(this.intake.partitions(), now);
 		this.takeover.beginAnew(this.topics.outlived(this.intake.partitions()));
 		if (this.takeover.askAgainIfDue()) {
-			this.views.take();
+			regrouped();
 		}
 		this.denied.askIfDue(now);
 		this.retentionLoss.lookIfDue(now);
@@ -344,8 +344,13 @@ public final class QueueConsumer {
 	private void begin(Collection<TopicPartition> partitions) {
 		this.handover.received(partitions);
 		if (!partitions.isEmpty() && this.takeover.begin(partitions)) {
-			this.views.take();
+			regrouped();
 		}
+	}
+
+	private void regrouped() {
+		this.views.take();
+		this.queue.regrouped();
 	}
 
 	/** Usually known without a request. Returns 0 if the broker does not answer. */
@@ -355,7 +360,7 @@ public final class QueueConsumer {
 		}
 		catch (KafkaException ex) {
 			LOGGER.warn("Queue '{}' could not count the partitions of '{}'; until the next rebalance it may exceed "
-					+ "its rate limit", this.queue.id(), topic, ex);
+					+ "its share of the group's limits", this.queue.id(), topic, ex);
 			return 0;
 		}
 	}
@@ -424,7 +429,7 @@ public final class QueueConsumer {
 		this.side.ended(partitions);
 		this.takeover.forget(partitions);
 		this.pauses.remove(partitions);
-		this.views.take();
+		regrouped();
 	}
 
 	void closed() {

@@ -65,6 +65,10 @@ final class Batches<T> {
 		}
 	}
 
+	int size() {
+		return this.size;
+	}
+
 	/** Main loop of a worker. Called without the lock. */
 	void work() {
 		List<Taken<T>> batch = next(List.of(), 1);

@@ -252,7 +252,10 @@ public final class Dispatcher<T> {
 	 * @param limit from 1 to the number of slots
 	 */
 	public void limit(int limit) {
-		this.roster.change(() -> this.roster.slots.limit(limit));
+		this.roster.change(() -> {
+			this.roster.slots.limit(limit);
+			this.retries.limit(Math.max(1, limit / RETRY_SHARE));
+		});
 	}
 
 	/**

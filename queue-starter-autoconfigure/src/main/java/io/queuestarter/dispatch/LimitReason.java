@@ -8,6 +8,9 @@ public enum LimitReason {
 	/** The configured maximum. */
 	MAX_IN_FLIGHT,
 
+	/** The queue has just started or resumed, and the limit rises with each success. */
+	SLOW_START,
+
 	/** A higher limit is not expected to process more. */
 	THROUGHPUT,
 

@@ -6,10 +6,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.lock.BriefLock;
+
 /**
- * Limits the number of tasks in flight. The limit falls while a service is too busy. It
- * then rises again one by one, or as {@link LimitSearch} finds best.
- * <em>Thread-safe.</em>
+ * Limits the number of tasks in flight, to the lower of two limits. One follows timeouts,
+ * by the {@link Brake}. The other falls while a service refuses tasks, and rises again
+ * one by one, or as {@link LimitSearch} finds best. <em>Thread-safe.</em>
  */
 public final class Pace {
 
@@ -21,23 +23,39 @@ public final class Pace {
 	/** One refusal on an idle queue must not stop all but one task. */
 	private static final int LEAST_USED = 10;
 
-	private final ReentrantLock lock = new ReentrantLock();
+	/** Time for which successes are ignored after one that could not raise the limit. */
+	private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+	private final ReentrantLock lock = new BriefLock();
 
 	private final Dispatcher<?> dispatcher;
 
 	private final int most;
 
-	/** Null if the limit is only lowered for busy services. */
+	private final Successes successes = new Successes();
+
+	@GuardedBy("lock")
+	private final Brake brake;
+
+	/** Null unless the limit is adaptive. */
 	@GuardedBy("lock")
 	private final @Nullable LimitSearch search;
 
-	/** Up to which number successes raise the limit; 0 if it is searched. */
-	private final int mostBySuccess;
+	/** The limit without the brake. */
+	@GuardedBy("lock")
+	private int wanted;
 
-	/** Volatile, so that a queue at full pace needs no lock. */
-	private volatile int limit;
+	@GuardedBy("lock")
+	private LimitReason reason = LimitReason.THROUGHPUT;
 
-	private volatile LimitReason reason;
+	/** Volatile, so that a success of a queue at full pace needs no lock. */
+	private volatile boolean isFull;
+
+	/** Volatile, for the same reason. */
+	private volatile long idleUntilNanos;
+
+	@GuardedBy("lock")
+	private int limit;
 
 	@GuardedBy("lock")
 	private int succeeded;
@@ -54,10 +72,12 @@ public final class Pace {
 	public Pace(Dispatcher<?> dispatcher, boolean isAdaptive, long nowNanos) {
 		this.dispatcher = dispatcher;
 		this.most = dispatcher.size();
+		this.brake = new Brake(this.successes, this.most, dispatcher.roster.batchSize(), nowNanos);
 		this.search = isAdaptive ? new LimitSearch(this.most) : null;
-		this.mostBySuccess = isAdaptive ? 0 : this.most;
-		this.limit = (this.search != null) ? this.search.limit() : this.most;
-		this.reason = LimitReason.THROUGHPUT;
+		this.wanted = (this.search != null) ? this.search.limit() : this.most;
+		this.limit = this.wanted;
+		this.isFull = !isAdaptive;
+		this.idleUntilNanos = nowNanos;
 		this.loweredNanos = nowNanos - WINDOW_NANOS;
 		dispatcher.limit(this.limit);
 	}
@@ -73,31 +93,114 @@ public final class Pace {
 				this.loweredNanos = nowNanos;
 				// Most slots may be free.
 				int used = Math.max(LEAST_USED, this.dispatcher.inFlight());
-				set(Math.max(1, (int) (Math.min(this.limit, used) * FACTOR)), LimitReason.REFUSALS);
+				want(Math.max(1, (int) (Math.min(this.limit, used) * FACTOR)), LimitReason.REFUSALS);
 				if (this.search != null) {
-					this.search.lower(this.limit);
+					this.search.lower(this.wanted);
 				}
 			}
+			apply();
 		}
 		finally {
 			this.lock.unlock();
 		}
 	}
 
-	/** A task was done. */
-	public void succeeded() {
-		if (this.limit < this.mostBySuccess) {
-			raise();
+	/**
+	 * A task has timed out. Call it before its slot is released.
+	 * @param startedNanos its start
+	 * @param nowNanos current time
+	 * @return whether its service is overloaded, so that the task is not at fault
+	 */
+	public boolean timedOut(long startedNanos, long nowNanos) {
+		this.lock.lock();
+		try {
+			boolean isOverloaded = this.brake.timedOut(startedNanos, nowNanos, this.dispatcher.inFlight(), this.wanted);
+			if (this.search != null && this.brake.reason() == LimitReason.TIMEOUTS) {
+				this.search.braked(this.brake.limit(), startedNanos, nowNanos);
+			}
+			apply();
+			return isOverloaded;
+		}
+		finally {
+			this.lock.unlock();
 		}
 	}
 
-	private void raise() {
+	/** A task was cancelled. Call it before its slot is released. */
+	public void cancelled() {
 		this.lock.lock();
 		try {
-			this.succeeded++;
-			if (this.succeeded >= this.limit && this.limit < this.most) {
-				set(this.limit + 1, this.reason);
+			this.brake.cancelled();
+			apply();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
+	 * A task was done. Call it before its slot is released.
+	 * @param startedNanos its start
+	 * @param nowNanos current time
+	 */
+	public void succeeded(long startedNanos, long nowNanos) {
+		if (!this.isFull && nowNanos - this.idleUntilNanos >= 0) {
+			raise(startedNanos, nowNanos);
+		}
+		this.successes.add(startedNanos, nowNanos);
+	}
+
+	private void raise(long startedNanos, long nowNanos) {
+		this.lock.lock();
+		try {
+			int tasks = this.dispatcher.inFlight() + this.dispatcher.waiting();
+			this.brake.succeeded(startedNanos, nowNanos, tasks);
+			if (this.search == null && this.wanted == this.most && !this.brake.isUsed(tasks)) {
+				this.idleUntilNanos = nowNanos + IDLE_NANOS;
 			}
+			if (this.search != null) {
+				this.search.succeeded(startedNanos, nowNanos);
+			}
+			else if (this.wanted < this.most && ++this.succeeded >= this.wanted) {
+				want(this.wanted + 1, this.reason);
+			}
+			apply();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
+	 * A pause starts or ends, so that the next tasks start slowly.
+	 * @param nowNanos current time
+	 */
+	public void restart(long nowNanos) {
+		this.lock.lock();
+		try {
+			this.brake.restart(this.dispatcher.inFlight(), nowNanos);
+			apply();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
+	 * The partitions of this instance have changed.
+	 * @param share its part of the group's partitions, above 0 and at most 1
+	 * @param nowNanos current time
+	 */
+	public void share(double share, long nowNanos) {
+		this.lock.lock();
+		try {
+			this.brake.share(share, nowNanos);
+			if (this.search != null) {
+				this.brake.release();
+				this.search.share(share);
+				want(this.search.limit(), this.reason);
+			}
+			apply();
 		}
 		finally {
 			this.lock.unlock();
@@ -107,19 +210,20 @@ public final class Pace {
 	/**
 	 * Adapts the limit. Call it several times a second.
 	 * @param clockMillis time of day
-	 * @param succeeded number of tasks that succeeded so far
-	 * @param timedOut number of tasks that timed out so far
+	 * @param nowNanos current time
 	 */
-	public void look(long clockMillis, long succeeded, long timedOut) {
+	public void look(long clockMillis, long nowNanos) {
 		this.lock.lock();
 		try {
+			this.brake.look(nowNanos, this.dispatcher.inFlight());
 			if (this.search != null) {
 				boolean hasBacklog = this.dispatcher.waiting() > 0 && !this.dispatcher.isPaused();
-				int wanted = this.search.look(clockMillis, succeeded, timedOut, hasBacklog);
-				if (wanted != this.limit) {
-					set(wanted, this.search.reason());
+				int found = this.search.look(clockMillis, nowNanos, hasBacklog, this.brake.limit());
+				if (found != this.wanted) {
+					want(found, LimitReason.THROUGHPUT);
 				}
 			}
+			apply();
 		}
 		finally {
 			this.lock.unlock();
@@ -127,19 +231,48 @@ public final class Pace {
 	}
 
 	/**
-	 * Why no more tasks may be in flight.
-	 * @return the reason for the current limit
+	 * The limit for operators. A brake that is far from being reached is left out,
+	 * because it would rise at once.
+	 * @return the maximum number of tasks in flight, and why it is not higher
 	 */
-	public LimitReason reason() {
-		return (this.limit == this.most) ? LimitReason.MAX_IN_FLIGHT : this.reason;
+	public Limit limit() {
+		this.lock.lock();
+		try {
+			if (this.limit < this.wanted && this.brake.isUsed(this.dispatcher.inFlight())) {
+				return new Limit(this.limit, this.brake.reason());
+			}
+			return new Limit(this.wanted, (this.wanted == this.most) ? LimitReason.MAX_IN_FLIGHT : this.reason);
+		}
+		finally {
+			this.lock.unlock();
+		}
 	}
 
 	@GuardedBy("lock")
-	private void set(int newLimit, LimitReason newReason) {
+	private void want(int newLimit, LimitReason newReason) {
 		this.succeeded = 0;
 		this.reason = newReason;
-		this.limit = newLimit;
-		this.dispatcher.limit(newLimit);
+		this.wanted = newLimit;
+	}
+
+	@GuardedBy("lock")
+	private void apply() {
+		int lower = Math.min(this.wanted, this.brake.limit());
+		if (lower != this.limit) {
+			this.limit = lower;
+			this.isFull = lower == this.most && this.search == null;
+			this.dispatcher.limit(lower);
+		}
+	}
+
+	/**
+	 * A limit and its reason.
+	 *
+	 * @param tasks maximum number of tasks in flight
+	 * @param reason why it is not higher
+	 */
+	public record Limit(int tasks, LimitReason reason) {
+
 	}
 
 }

@@ -75,6 +75,11 @@ final class Roster<T> {
 		return this.paused;
 	}
 
+	/** Needs no lock. */
+	int batchSize() {
+		return (this.batches != null) ? this.batches.size() : 1;
+	}
+
 	private void signalLingering() {
 		if (this.batches != null) {
 			this.batches.signal();

@@ -6,12 +6,16 @@ package io.queuestarter.dispatch;
  */
 final class Share {
 
-	private final int most;
+	private int most;
 
 	private int running;
 
 	Share(int most) {
 		this.most = most;
+	}
+
+	void limit(int newMost) {
+		this.most = newMost;
 	}
 
 	boolean isUsedUp() {

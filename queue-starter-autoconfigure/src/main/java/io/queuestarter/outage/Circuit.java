@@ -6,6 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
@@ -39,6 +40,9 @@ public final class Circuit {
 
 	private static final long TRIAL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+	/** A shorter pause has ended with its first trial, so the service was not down. */
+	private static final long LASTING_NANOS = 2 * TRIAL_INTERVAL_NANOS;
+
 	private final CircuitBreaker breaker;
 
 	private final LongSupplier nanoTime;
@@ -46,6 +50,9 @@ public final class Circuit {
 	private final LogLimit pauses;
 
 	private final LogLimit faults;
+
+	/** Learns that a pause lasts, or with {@code false} that such a pause has ended. */
+	private final Consumer<Boolean> onChange;
 
 	private final AtomicInteger failedInARow = new AtomicInteger();
 
@@ -74,11 +81,13 @@ public final class Circuit {
 	 */
 	private final BriefLock entrance = new BriefLock();
 
-	Circuit(CircuitBreaker breaker, LongSupplier nanoTime, LogLimit pauses, LogLimit faults) {
+	Circuit(CircuitBreaker breaker, LongSupplier nanoTime, LogLimit pauses, LogLimit faults,
+			Consumer<Boolean> onChange) {
 		this.breaker = breaker;
 		this.nanoTime = nanoTime;
 		this.pauses = pauses;
 		this.faults = faults;
+		this.onChange = onChange;
 		this.lastUsed = nanoTime.getAsLong();
 		this.seen = new Sight(0, nanoTime.getAsLong(), new CircuitState(breaker.getName(), false, null, null));
 	}
@@ -98,8 +107,13 @@ public final class Circuit {
 		}
 		long now = this.nanoTime.getAsLong();
 		long last = this.lastTrial.get();
-		return now - last >= TRIAL_INTERVAL_NANOS && this.breaker.getState() != State.FORCED_OPEN
+		boolean isTrial = now - last >= TRIAL_INTERVAL_NANOS && this.breaker.getState() != State.FORCED_OPEN
 				&& this.lastTrial.compareAndSet(last, now);
+		long since = this.seen.sinceNanos;
+		if (isTrial && last - since < LASTING_NANOS && now - since >= LASTING_NANOS) {
+			this.onChange.accept(true);
+		}
+		return isTrial;
 	}
 
 	/**
@@ -252,6 +266,9 @@ public final class Circuit {
 		}
 		finally {
 			this.changes.unlock();
+		}
+		if (!paused && now - before.sinceNanos >= LASTING_NANOS) {
+			this.onChange.accept(false);
 		}
 		if (paused) {
 			this.pauses.warn(LOGGER,

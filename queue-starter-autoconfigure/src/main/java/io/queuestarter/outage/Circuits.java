@@ -78,6 +78,10 @@ public final class Circuits {
 
 	private final LogLimit pauses;
 
+	/** Set once, before the first record. */
+	private volatile Runnable listener = () -> {
+	};
+
 	/**
 	 * Creates the circuit breakers of a queue.
 	 * @param settings name and key header
@@ -111,13 +115,13 @@ public final class Circuits {
 			// Not from the registry, where the application may use the same name.
 			CircuitBreaker disabled = CircuitBreaker.of(name, DEFAULT);
 			disabled.transitionToDisabledState();
-			return new Circuit(disabled, this.nanoTime, this.pauses, this.outcomeFaults);
+			return new Circuit(disabled, this.nanoTime, this.pauses, this.outcomeFaults, this::changed);
 		}
 		CircuitBreaker breaker = this.registry.find(name).orElseGet(() -> {
 			this.created.add(name);
 			return this.registry.circuitBreaker(name, config());
 		});
-		return new Circuit(breaker, this.nanoTime, this.pauses, this.outcomeFaults);
+		return new Circuit(breaker, this.nanoTime, this.pauses, this.outcomeFaults, this::changed);
 	}
 
 	private CircuitBreakerConfig config() {
@@ -125,6 +129,21 @@ public final class Circuits {
 			.map(CircuitBreaker::getCircuitBreakerConfig)
 			.or(() -> this.registry.getConfiguration(this.settings.name()))
 			.orElse(DEFAULT);
+	}
+
+	/**
+	 * Sets what runs when all records are paused beyond the first trial, and when any
+	 * such pause ends.
+	 * @param action runs on the thread that notices it
+	 */
+	public void onChange(Runnable action) {
+		this.listener = action;
+	}
+
+	private void changed(boolean isPause) {
+		if (!isPause || isPaused()) {
+			this.listener.run();
+		}
 	}
 
 	/**

@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.ToIntFunction;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +70,10 @@ final class Consumers implements ConsumerHost {
 
 	/** Partitions by source topic; written by the consumer threads. */
 	private final Map<String, Integer> sizes = new ConcurrentHashMap<>();
+
+	/** The share that the lanes know of. */
+	@GuardedBy("this")
+	private double pacedShare;
 
 	private final Commands commands;
 
@@ -220,11 +225,18 @@ final class Consumers implements ConsumerHost {
 			ToIntFunction<String> partitionsOf) {
 		this.topics.assigned(subscription);
 		this.upkeep.assigned(partitions);
-		if (this.lanes.isRateShared()) {
-			subscription.stream()
-				.filter(this.topics::isSource)
-				.forEach((topic) -> this.sizes.put(topic, partitionsOf.applyAsInt(topic)));
-			this.sizes.keySet().retainAll(subscription);
+		subscription.stream()
+			.filter(this.topics::isSource)
+			.forEach((topic) -> this.sizes.put(topic, partitionsOf.applyAsInt(topic)));
+		this.sizes.keySet().retainAll(subscription);
+	}
+
+	@Override
+	public synchronized void regrouped() {
+		double share = share();
+		if (share > 0 && share != this.pacedShare) {
+			this.pacedShare = share;
+			this.lanes.engines().forEach((engine) -> engine.pace().share(share, this.time.nanoTime()));
 		}
 	}
 

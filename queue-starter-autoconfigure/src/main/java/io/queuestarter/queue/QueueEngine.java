@@ -18,7 +18,6 @@ import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryOrder;
 import io.queuestarter.dispatch.Batching;
 import io.queuestarter.dispatch.Dispatcher;
-import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.dispatch.Pace;
 import io.queuestarter.handler.AttemptOpener;
 import io.queuestarter.handler.Runners;
@@ -111,6 +110,7 @@ public final class QueueEngine {
 				runtime.time().nanoTime());
 		this.room = new WaitingRoom(runtime.timer(), this.dispatcher, runtime.time());
 		this.circuits = runtime.circuits(settings);
+		this.circuits.onChange(() -> this.pace.restart(runtime.time().nanoTime()));
 		QueueSettings.Retry retry = settings.retry();
 		this.overstays = new Overstays(this.dispatcher, settings.properties().dispatch().grace(),
 				settings.properties().dispatch().maxLeaked(), runtime.time());
@@ -204,8 +204,7 @@ public final class QueueEngine {
 				this.refill.run();
 			}
 			this.settler.look();
-			this.pace.look(this.runtime.time().now().toEpochMilli(), this.outcomes.acknowledgedCount(),
-					this.outcomes.timedOutCount());
+			this.pace.look(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());
 			this.dispatcher.catchUp();
 		}
 		catch (Throwable ex) {
@@ -233,6 +232,7 @@ public final class QueueEngine {
 		}
 		else {
 			this.circuits.skip(this.runtime.time().nanoTime() - this.pausedNanos);
+			this.pace.restart(this.runtime.time().nanoTime());
 		}
 		this.dispatcher.pause(isPaused);
 	}
@@ -258,12 +258,8 @@ public final class QueueEngine {
 		return this.dispatcher;
 	}
 
-	/**
-	 * Why no more records may be in flight.
-	 * @return the reason for the current limit
-	 */
-	public LimitReason limitReason() {
-		return this.pace.reason();
+	Pace pace() {
+		return this.pace;
 	}
 
 	/**

@@ -125,7 +125,7 @@ public abstract class QueueFigures {
 	 * @return the number
 	 */
 	public int limit() {
-		return lanes().sum((engine) -> engine.dispatcher().limit());
+		return lanes().sum((engine) -> engine.pace().limit().tasks());
 	}
 
 	/**

@@ -44,7 +44,7 @@ public final class QueueLane {
 	 * @return the number
 	 */
 	public int limit() {
-		return this.engine.dispatcher().limit();
+		return this.engine.pace().limit().tasks();
 	}
 
 	/**
@@ -52,7 +52,7 @@ public final class QueueLane {
 	 * @return the reason for the current limit
 	 */
 	public LimitReason limitReason() {
-		return this.engine.limitReason();
+		return this.engine.pace().limit().reason();
 	}
 
 	/**

@@ -130,11 +130,6 @@ final class QueueLanes {
 		};
 	}
 
-	/** Whether all instances of the group share a rate. */
-	boolean isRateShared() {
-		return this.rates.isShared();
-	}
-
 	/** Whether all lanes are paused. */
 	boolean isPaused() {
 		return this.engines.stream().allMatch((engine) -> engine.circuits().isPaused());
@@ -146,7 +141,7 @@ final class QueueLanes {
 
 	LimitReason limitReason() {
 		return this.engines.stream()
-			.map(QueueEngine::limitReason)
+			.map((engine) -> engine.pace().limit().reason())
 			.max(Comparator.naturalOrder())
 			.orElse(LimitReason.MAX_IN_FLIGHT);
 	}

@@ -123,8 +123,9 @@ public final class Settler implements Answers {
 		if (attempt.delivery().settle(attempt)) {
 			this.decisions.conclude(attempt, () -> {
 				this.outcomes.acknowledged();
-				this.pace.succeeded();
-				attempt.circuit().succeeded(attempt.startedNanos(), this.time.nanoTime());
+				long now = this.time.nanoTime();
+				this.pace.succeeded(attempt.startedNanos(), now);
+				attempt.circuit().succeeded(attempt.startedNanos(), now);
 				attempt.concluded(AttemptOutcome.ACKED, null);
 			});
 		}
@@ -161,8 +162,10 @@ public final class Settler implements Answers {
 	@Override
 	public void failedTogether(Attempt attempt, Throwable error) {
 		Throwable cause = Failures.unwrap(error);
-		this.decisions.answer(attempt,
-				() -> this.retries.retryAlone(attempt, "failed in a batch with " + Errors.describe(cause), cause));
+		this.decisions.answer(attempt, () -> {
+			slowDownFor(attempt, cause);
+			this.retries.retryAlone(attempt, "failed in a batch with " + Errors.describe(cause), cause);
+		});
 	}
 
 	@Override
@@ -222,6 +225,7 @@ public final class Settler implements Answers {
 	public void abandoned(Attempt attempt) {
 		attempt.run(() -> this.decisions.conclude(attempt, () -> {
 			this.outcomes.abandoned();
+			this.pace.cancelled();
 			attempt.concluded(AttemptOutcome.CANCELLED, null);
 		}));
 		this.overstays.add(attempt, this.time.nanoTime());
@@ -244,6 +248,7 @@ public final class Settler implements Answers {
 					this.outcomes.timedOut();
 					attempt.concluded(AttemptOutcome.TIMED_OUT, cause);
 					if (attempt.isShared()) {
+						slowDownFor(attempt, cause);
 						this.retries.retryAlone(attempt, "timed out", cause);
 					}
 					else {
@@ -287,6 +292,7 @@ public final class Settler implements Answers {
 		DeadLetterReason reason = (merged && supposed == DeadLetterReason.OUTAGE) ? DeadLetterReason.RETRIES_EXHAUSTED
 				: supposed;
 		boolean isUnreadable = FailureRule.isUnreadable(reason);
+		boolean isOverloaded = !isUnreadable && slowDownFor(attempt, cause);
 		if (!failures.isCounted() && delivery.history().attempts() == 0 && !Retries.isWish(cause) && !merged
 				&& !isUnreadable) {
 			circuit.failed(attempt.startedNanos(), now, cause,
@@ -295,7 +301,7 @@ public final class Settler implements Answers {
 		boolean paused = circuit.isPaused() && !merged;
 		long working = circuit.workingNanos(now);
 		failures.add(cause, working - nanosAside(attempt, now));
-		int attempts = paused ? 0 : failures.count(reason == DeadLetterReason.OUTAGE);
+		int attempts = (paused || isOverloaded) ? 0 : failures.count(reason == DeadLetterReason.OUTAGE);
 		boolean givenUp = this.rule.isGivenUp(reason, attempts, Duration.ofNanos(working - failures.firstNanos()),
 				paused);
 		if (reason == DeadLetterReason.OUTAGE && !paused) {
@@ -317,6 +323,11 @@ public final class Settler implements Answers {
 			// a break.
 			this.room.tryNext(circuit);
 		}
+	}
+
+	/** Returns whether the attempt timed out because its service is overloaded. */
+	private boolean slowDownFor(Attempt attempt, Throwable cause) {
+		return Timeouts.isAmongCauses(cause) && this.pace.timedOut(attempt.startedNanos(), this.time.nanoTime());
 	}
 
 	/**

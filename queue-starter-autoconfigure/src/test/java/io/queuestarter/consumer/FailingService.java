@@ -117,6 +117,8 @@ final class FailingService {
 
 	private final SideTopics sideTopics = new SideTopics("{topic}-retry", TOPIC::equals);
 
+	private final Pace pace = new Pace(this.dispatcher, false, this.clock.nanoTime());
+
 	private final Circuits circuits = new Circuits(new OutageSettings(TOPIC, null), CircuitBreakerRegistry.ofDefaults(),
 			null, this.clock::nanoTime);
 
@@ -162,12 +164,13 @@ final class FailingService {
 		this.isGood = isGood;
 		this.outcomes = outcomes;
 		this.sideTopics.ready(TOPIC, PARTITIONS);
+		this.circuits.onChange(() -> this.pace.restart(this.clock.nanoTime()));
 		WaitingRoom room = new WaitingRoom(this.timer, this.dispatcher, this.clock);
 		Routes routes = new Routes(this.sideTopics, "{topic}-dlq");
 		this.settler = new Settler(TOPIC,
 				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
 				new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), this.random::nextDouble), routes,
-				this::publish, this.dispatcher, new Pace(this.dispatcher, false, 0), room,
+				this::publish, this.dispatcher, this.pace, room,
 				new Overstays(this.dispatcher, Duration.ofSeconds(5), 62, this.clock), new Outcomes(), this.clock,
 				(error) -> {
 					throw new IllegalStateException(error);
@@ -230,6 +233,7 @@ final class FailingService {
 		}
 		if (this.steps++ % STEPS_PER_LOOK == 0) {
 			this.settler.look();
+			this.pace.look(0, now);
 			this.relief.lookIfDue(this.intake.assignments(), now);
 			this.dispatcher.catchUp();
 		}

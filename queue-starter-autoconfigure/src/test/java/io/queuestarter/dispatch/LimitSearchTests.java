@@ -1,8 +1,10 @@
 package io.queuestarter.dispatch;
 
+import java.util.Arrays;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Test;
@@ -49,19 +51,8 @@ class LimitSearchTests {
 	void staysWithoutABacklog() {
 		LimitSearch search = new LimitSearch(MOST);
 		for (int look = 0; look < 1000; look++) {
-			assertThat(search.look(look * 100L, look, 0, false)).isEqualTo(20);
+			assertThat(look(search, look, false)).isEqualTo(16);
 		}
-	}
-
-	@Test
-	void fallsToOneWhileTasksTimeOut() {
-		LimitSearch search = new LimitSearch(MOST);
-		for (int look = 0; look < 1000; look++) {
-			search.look(look * 100L, 0, look, true);
-		}
-
-		assertThat(search.limit()).isBetween(1, 2);
-		assertThat(search.reason()).isEqualTo(LimitReason.TIMEOUTS);
 	}
 
 	@Test
@@ -69,7 +60,7 @@ class LimitSearchTests {
 		LimitSearch search = new LimitSearch(4);
 		Set<Integer> limits = new TreeSet<>();
 		for (int look = 0; look < 1000; look++) {
-			limits.add(search.look(look * 100L, look * 4L, 0, true));
+			limits.add(look(search, look, true));
 		}
 
 		assertThat(limits).contains(3, 4);
@@ -79,8 +70,17 @@ class LimitSearchTests {
 	void neverExceedsASmallMaximum() {
 		LimitSearch search = new LimitSearch(1);
 		for (int look = 0; look < 1000; look++) {
-			assertThat(search.look(look * 100L, look, 0, true)).isOne();
+			assertThat(look(search, look, true)).isOne();
 		}
+	}
+
+	/** All tasks in flight succeed after 100 ms. */
+	private static int look(LimitSearch search, int look, boolean hasBacklog) {
+		long now = TimeUnit.MILLISECONDS.toNanos(100L * look);
+		for (int task = 0; task < search.limit(); task++) {
+			search.succeeded(now - TimeUnit.MILLISECONDS.toNanos(100), now);
+		}
+		return search.look(100L * look, now, hasBacklog, MOST);
 	}
 
 	/** Instances that share a service. */
@@ -89,6 +89,8 @@ class LimitSearchTests {
 		private final LimitSearch[] searches;
 
 		private final double[] succeeded;
+
+		private final long[] reported;
 
 		/** Standard deviation of a task's time, relative to its mean. */
 		private final double spread;
@@ -100,6 +102,8 @@ class LimitSearchTests {
 				.mapToObj((instance) -> new LimitSearch(MOST))
 				.toArray(LimitSearch[]::new);
 			this.succeeded = new double[count];
+			this.reported = new long[count];
+			Arrays.stream(this.searches).forEach((search) -> search.share(1.0 / count));
 			this.spread = spread;
 			this.random = random;
 		}
@@ -117,7 +121,13 @@ class LimitSearchTests {
 							tasks + this.random.nextGaussian() * this.spread * Math.sqrt(tasks));
 				}
 				for (int i = 0; i < this.searches.length; i++) {
-					this.searches[i].look(LimitSearchTests.this.millis, (long) this.succeeded[i], 0, true);
+					long now = TimeUnit.MILLISECONDS.toNanos(LimitSearchTests.this.millis);
+					long nanos = (long) (1e9 * inFlight / throughput(inFlight, workers));
+					while (this.reported[i] + 1 <= this.succeeded[i]) {
+						this.reported[i]++;
+						this.searches[i].succeeded(now - nanos, now);
+					}
+					this.searches[i].look(LimitSearchTests.this.millis, now, true, MOST);
 				}
 			}
 			double after = IntStream.range(0, this.succeeded.length).mapToDouble((i) -> this.succeeded[i]).sum();

@@ -41,11 +41,11 @@ class PaceTests {
 		this.pace.busy(SECOND);
 		int successes = 0;
 		while (this.dispatcher.limit() < 10) {
-			this.pace.succeeded();
+			this.pace.succeeded(0, SECOND);
 			successes++;
 		}
 		assertThat(successes).isEqualTo(7 + 8 + 9);
-		this.pace.succeeded();
+		this.pace.succeeded(0, SECOND);
 		assertThat(this.dispatcher.limit()).isEqualTo(10);
 	}
 
@@ -54,10 +54,10 @@ class PaceTests {
 		Pace adaptive = new Pace(this.dispatcher, true, 0);
 		adaptive.busy(SECOND);
 		for (int i = 0; i < 100; i++) {
-			adaptive.succeeded();
+			adaptive.succeeded(0, SECOND);
 		}
 		assertThat(this.dispatcher.limit()).isEqualTo(7);
-		assertThat(adaptive.reason()).isEqualTo(LimitReason.REFUSALS);
+		assertThat(adaptive.limit().reason()).isEqualTo(LimitReason.REFUSALS);
 	}
 
 }

@@ -1,6 +1,7 @@
 package io.queuestarter.pairwise;
 
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +40,11 @@ final class Handler {
 					this.instance));
 		}
 		this.world.started(runs);
+		SmallService service = runs.get(0).trip().service;
+		if (service != null) {
+			callService(service, runs, call);
+			return;
+		}
 		long millis = runs.stream().mapToLong((run) -> run.trip().millis).max().orElseThrow();
 		boolean hangs = runs.stream().anyMatch((run) -> run.trip().hangs);
 		runs.forEach((run) -> run.trip().hangs = false);
@@ -50,6 +56,19 @@ final class Handler {
 		if (!hangs) {
 			this.instance.timer.schedule(() -> answer(runs, call), millis, TimeUnit.MILLISECONDS);
 		}
+	}
+
+	private void callService(SmallService service, List<Run> runs, HandlerCall call) {
+		long millis = service.call(this.world.millis());
+		call.awaitAnswer();
+		this.instance.timer.schedule(() -> {
+			if (millis > service.clientTimeout) {
+				call.failed(new SocketTimeoutException("Read timed out"));
+			}
+			else if (!runs.get(0).isOver()) {
+				answer(runs, call);
+			}
+		}, Math.min(millis, service.clientTimeout), TimeUnit.MILLISECONDS);
 	}
 
 	/** Stops at the first record that fails. */

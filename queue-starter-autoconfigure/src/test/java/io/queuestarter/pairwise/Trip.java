@@ -35,6 +35,9 @@ final class Trip {
 	/** Time that the handler takes; 0 for a result without waiting. */
 	long millis;
 
+	/** Service that the handler calls instead, or null. */
+	SmallService service;
+
 	/** Whether it fails until it is merged. */
 	boolean isPoison;
 

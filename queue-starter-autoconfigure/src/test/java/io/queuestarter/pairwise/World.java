@@ -72,6 +72,9 @@ final class World implements TimeSource {
 
 	List<Command> pauses = List.of();
 
+	/** Whether the rules are checked on the way, which is slow with large backlogs. */
+	boolean isWatched = true;
+
 	/** Milliseconds of one step. */
 	long step = 100;
 
@@ -167,7 +170,9 @@ final class World implements TimeSource {
 
 	void started(List<Handler.Run> runs) {
 		noteLetters();
-		this.rules.started(runs);
+		if (this.isWatched) {
+			this.rules.started(runs);
+		}
 		runs.forEach((run) -> run.trip().starts.add(millis()));
 		runs.forEach((run) -> this.started.add(run.trip()));
 	}
@@ -265,7 +270,9 @@ final class World implements TimeSource {
 			if (millis() - this.looked >= 1_000) {
 				this.looked = millis();
 				this.instances.forEach(Instance::survey);
-				this.rules.look();
+				if (this.isWatched) {
+					this.rules.look();
+				}
 			}
 			this.rules.requireKept();
 		}

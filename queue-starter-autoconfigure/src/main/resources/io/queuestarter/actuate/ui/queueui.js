@@ -253,7 +253,7 @@ function others(id, here) {
   return group.partitions.filter((partition) => !known.has(`${partition.topic}-${partition.partition}`));
 }
 
-const LIMIT = { THROUGHPUT: 'more would not be faster', TIMEOUTS: 'many attempts timed out', REFUSALS: 'a service is busy' };
+const LIMIT = { SLOW_START: 'the queue is still speeding up', THROUGHPUT: 'more would not be faster', TIMEOUTS: 'many attempts timed out', REFUSALS: 'a service is busy' };
 
 async function queue(id, name) {
   if (name) {

@@ -1,0 +1,185 @@
+package io.queuestarter.pairwise;
+
+import java.util.List;
+import java.util.Random;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.dispatch.LimitReason;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.testkit.Effort;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * With default settings, a backlog does not crush a small service, and nothing else
+ * lowers the limit for long.
+ */
+class OverloadTests {
+
+	private static final long MINUTE = 60_000;
+
+	private static final int UNLIMITED = 10_000;
+
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 4, 10 })
+	void serviceWhoseClientTimesOutIsKeptBusy(int instances) {
+		SmallService service = new SmallService(10, () -> 500);
+		service.clientTimeout = 5_000;
+
+		assertThat(processed(idle(new Setup(), instances), service, 4_000, 3 * MINUTE)).isGreaterThan(0.8 * 3_600);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 4, 10 })
+	void serviceThatOnlyTheQueueTimesOutIsKeptBusy(int instances) {
+		SmallService service = new SmallService(4, () -> 1_000);
+
+		assertThat(processed(idle(new Setup(), instances), service, 3_000, 10 * MINUTE)).isGreaterThan(0.8 * 2_400);
+	}
+
+	@Test
+	void instancesThatJoinOneAfterAnotherKeepItBusy() {
+		World world = idle(new Setup(), 1);
+		for (int count = 1; count < 4; count++) {
+			world.later(4_000L * count, world::join);
+		}
+
+		assertThat(processed(world, new SmallService(4, () -> 1_000), 3_000, 10 * MINUTE)).isGreaterThan(0.8 * 2_400);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 10 })
+	void recordsThatCallNoServiceDoNotHideAnOverload(int instances) {
+		World world = idle(new Setup(), instances);
+		SmallService service = new SmallService(10, () -> 500);
+		service.clientTimeout = 5_000;
+		Random random = new Random(1);
+		List<Trip> trips = world.send(10_000, (trip, number) -> trip.service = random.nextBoolean() ? service : null);
+
+		world.run(3 * MINUTE);
+
+		assertThat(trips).filteredOn((trip) -> trip.service != null && trip.processed != Trip.NEVER)
+			.hasSizeGreaterThan(3_600 * 4 / 5);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "unordered, 250", "key, 1000" })
+	void recordsThatTimeOutTogetherAreNotDeadLettered(String ordering, int records) {
+		World world = idle(new Setup().with("ordering", ordering), 1);
+		SmallService service = new SmallService(4, () -> 1_000);
+		List<Trip> trips = world.send(records, (trip, number) -> {
+			trip.service = service;
+			trip.key = "card" + number % 140;
+		});
+
+		world.finish(10 * MINUTE);
+
+		assertThat(trips).allMatch((trip) -> trip.letter == null);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "1, 5", "1, 45", "2, 20" })
+	void recordsThatAlwaysHangDoNotSlowTheRest(int instances, int hanging) {
+		World world = idle(new Setup(), instances);
+		SmallService never = new SmallService(UNLIMITED, () -> 60 * MINUTE);
+		List<Trip> bad = world.send(hanging, (trip, number) -> trip.service = never);
+
+		for (int second = 0; second < 100; second += 2) {
+			List<Trip> good = world.send(60, (trip, number) -> trip.millis = 200);
+			world.run(2_000);
+			assertThat(good).allMatch((trip) -> trip.processed < trip.sent + 700);
+		}
+
+		assertThat(bad).allMatch((trip) -> trip.letter != null && trip.starts.size() == 3);
+	}
+
+	@Test
+	void recordGetsPastThoseThatHangInAllSlots() {
+		World world = idle(new Setup(), 1);
+		SmallService never = new SmallService(UNLIMITED, () -> 60 * MINUTE);
+		List<Trip> bad = world.send(100, (trip, number) -> trip.service = never);
+		world.run(5 * MINUTE);
+
+		Trip good = world.send(1, (trip, number) -> trip.millis = 50).get(0);
+		for (int second = 0; second < 600; second += 10) {
+			world.run(10_000);
+			world.send(1, (trip, number) -> trip.millis = 50);
+		}
+
+		assertThat(good.processed).isLessThan(good.sent + 5_000);
+		assertThat(bad).allMatch((trip) -> trip.letter != null);
+	}
+
+	@Test
+	void queueStartsSlowlyAfterAPauseAndIsSoonBackAtItsMaximum() {
+		World world = idle(new Setup(), 1);
+		Queue queue = world.instances.get(0).queue;
+		world.down.add("a");
+		world.send(5_000, (trip, number) -> trip.millis = (number < 60) ? 0 : 500);
+		world.run(10_000);
+		assertThat(queue.isPaused()).isTrue();
+
+		world.down.clear();
+		world.runUntil(5_000, () -> queue.inFlight() > 5);
+
+		assertThat(queue.inFlight()).isBetween(6, 20);
+		assertThat(queue.limitReason()).isEqualTo(LimitReason.SLOW_START);
+		world.run(4_000);
+		assertThat(queue.inFlight()).isEqualTo(250);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "1, 0", "2, 2", "10, 6" })
+	void instancesWithoutTimeoutsReachTheirMaximumInAFewRounds(int instances, int rounds) {
+		World world = idle(new Setup(), instances);
+		assertThat(world.instances).allMatch((instance) -> instance.queue.limit() == 250);
+		world.send(3_000 * instances, (trip, number) -> trip.millis = 1_000);
+
+		world.run(1_000L * rounds + 500);
+
+		assertThat(world.instances).allMatch((instance) -> instance.queue.inFlight() == 250);
+	}
+
+	@Test
+	void limitComesBackAfterAServiceHungThatIsSlowAnyway() {
+		World world = idle(new Setup(), 1);
+		long recovery = world.millis() + 3 * MINUTE;
+		SmallService service = new SmallService(UNLIMITED, () -> (world.millis() < recovery) ? 60 * MINUTE : 20_000);
+		world.send(10_000, (trip, number) -> trip.service = service);
+
+		world.run(8 * MINUTE);
+
+		assertThat(world.instances.get(0).queue.inFlight()).isEqualTo(250);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "2000, 50", "2000, 10000", "20000, 50", "20000, 10000" })
+	void adaptiveLimitSuitsSlowHandlers(long millis, int workers) {
+		World world = idle(new Setup().with("dispatch.adaptive.enabled", true), 1);
+		world.step = millis / 100;
+		int rounds = Effort.of(40, 400);
+		int possible = rounds * Math.min(250, workers);
+
+		assertThat(processed(world, new SmallService(workers, () -> millis), possible + 500, rounds * millis))
+			.isGreaterThan(0.85 * possible);
+	}
+
+	private static World idle(Setup setup, int instances) {
+		World world = setup.on(instances, (instances > 2) ? 20 : 2).start();
+		world.isWatched = false;
+		world.run(7_000);
+		return world;
+	}
+
+	private static double processed(World world, SmallService service, int records, long millis) {
+		List<Trip> trips = world.send(records, (trip, number) -> trip.service = service);
+		world.run(millis);
+		assertThat(trips).allMatch((trip) -> trip.letter == null);
+		return trips.stream().filter(Trip::isFinished).count();
+	}
+
+}
