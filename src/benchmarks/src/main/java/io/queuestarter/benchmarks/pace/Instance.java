@@ -18,8 +18,6 @@ final class Instance {
 
 	private static final int BUFFER = 200;
 
-	static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
-
 	private final Simulation simulation;
 
 	private final ArrayDeque<Runnable> workers = new ArrayDeque<>();
@@ -37,13 +35,12 @@ final class Instance {
 
 	private long succeeded;
 
-	private long timedOut;
-
-	Instance(Simulation simulation, Function<Dispatcher<?>, Limiter> limiter, long clockNanos) {
+	Instance(Simulation simulation, Function<Dispatcher<?>, Limiter> limiter, long clockNanos, double share) {
 		this.simulation = simulation;
 		this.dispatcher = new Dispatcher<>(MAX_IN_FLIGHT, BUFFER / 2, this.workers::add, this::start, this::refill);
 		this.queue = this.dispatcher.open(0);
 		this.limiter = limiter.apply(this.dispatcher);
+		this.limiter.share(share);
 		this.clockNanos = clockNanos;
 	}
 
@@ -94,15 +91,16 @@ final class Instance {
 	void look() {
 		refill();
 		long now = this.simulation.nanos();
+		long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(this.simulation.calls().timeoutMillis());
 		while (!this.calls.isEmpty()
-				&& (this.calls.peek().ended || now - this.calls.peek().startNanos > TIMEOUT_NANOS)) {
+				&& (this.calls.peek().ended || now - this.calls.peek().startNanos > timeoutNanos)) {
 			Call call = this.calls.remove();
 			if (!call.ended) {
-				this.timedOut++;
+
 				end(call, false);
 			}
 		}
-		this.limiter.look(TimeUnit.NANOSECONDS.toMillis(now + this.clockNanos), this.succeeded, this.timedOut);
+		this.limiter.look(TimeUnit.NANOSECONDS.toMillis(now + this.clockNanos), now);
 		work();
 	}
 

@@ -15,12 +15,18 @@ interface Limiter {
 	void ended(long startNanos, long nowNanos, int inFlight, boolean succeeded);
 
 	/**
+	 * Called before the first call.
+	 * @param share the instance's part of the partitions
+	 */
+	default void share(double share) {
+	}
+
+	/**
 	 * Called every 100 ms.
 	 * @param clockMillis what the instance's clock shows
-	 * @param succeeded number of calls that succeeded
-	 * @param timedOut number of calls that timed out
+	 * @param nowNanos current time
 	 */
-	default void look(long clockMillis, long succeeded, long timedOut) {
+	default void look(long clockMillis, long nowNanos) {
 	}
 
 }

@@ -21,8 +21,8 @@ enum Limiters implements Function<Dispatcher<?>, Limiter> {
 	/** The queue's adaptive limit. */
 	ADAPTIVE("adaptive", Adaptive::new),
 
-	/** The queue's default. */
-	DEFAULT("fixed 250", fixed(Instance.MAX_IN_FLIGHT)),
+	/** The maximum, whatever happens. */
+	FIXED("fixed 250", fixed(Instance.MAX_IN_FLIGHT)),
 
 	/** Grows until calls time out. */
 	AIMD("AIMD",
@@ -30,7 +30,7 @@ enum Limiters implements Function<Dispatcher<?>, Limiter> {
 					AIMDLimit.newBuilder()
 						.initialLimit(Library.START)
 						.maxLimit(Instance.MAX_IN_FLIGHT)
-						.timeout(Instance.TIMEOUT_NANOS, TimeUnit.NANOSECONDS)
+						.timeout(Simulation.Calls.USUAL.timeoutMillis(), TimeUnit.MILLISECONDS)
 						.build())),
 
 	/** Compares the duration of calls with the lowest that it has seen. */
@@ -83,13 +83,21 @@ enum Limiters implements Function<Dispatcher<?>, Limiter> {
 		@Override
 		public void ended(long startNanos, long nowNanos, int inFlight, boolean succeeded) {
 			if (succeeded) {
-				this.pace.succeeded();
+				this.pace.succeeded(startNanos, nowNanos);
+			}
+			else {
+				this.pace.timedOut(startNanos, nowNanos);
 			}
 		}
 
 		@Override
-		public void look(long clockMillis, long succeeded, long timedOut) {
-			this.pace.look(clockMillis, succeeded, timedOut);
+		public void share(double share) {
+			this.pace.share(share, 0);
+		}
+
+		@Override
+		public void look(long clockMillis, long nowNanos) {
+			this.pace.look(clockMillis, nowNanos);
 		}
 
 	}

@@ -37,9 +37,9 @@ public final class PaceComparison {
 			250 };
 
 	/** By how much as many waiting calls as workers slow each call down. */
-	private static final double CONTENTION = 0.1;
+	static final double CONTENTION = 0.1;
 
-	private static final int CLOCK_SKEW_MILLIS = 20;
+	static final int CLOCK_SKEW_MILLIS = 20;
 
 	private static final int SEEDS = 5;
 

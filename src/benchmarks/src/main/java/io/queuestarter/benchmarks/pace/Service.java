@@ -2,16 +2,12 @@ package io.queuestarter.benchmarks.pace;
 
 import java.util.ArrayDeque;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A service with a number of workers and a queue in front of them. Waiting calls slow it
  * down, as they take memory and locks.
  */
 final class Service {
-
-	/** A call takes half of this time and a random part, which is as long on average. */
-	private static final double CALL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
 	private final Simulation simulation;
 
@@ -47,7 +43,7 @@ final class Service {
 		while (this.working < this.phase.workers() && !this.waiting.isEmpty()) {
 			Call call = this.waiting.remove();
 			this.working++;
-			double nanos = CALL_NANOS * (0.5 - 0.5 * Math.log(1 - this.random.nextDouble()));
+			double nanos = this.simulation.calls().nanos(this.random);
 			if (this.random.nextDouble() < this.phase.slow()) {
 				nanos *= 10;
 			}

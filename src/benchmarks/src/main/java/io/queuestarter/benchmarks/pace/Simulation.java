@@ -29,6 +29,8 @@ final class Simulation {
 
 	private final Service service;
 
+	private final Calls calls;
+
 	private final List<Second> seconds = new ArrayList<>();
 
 	private Phase phase;
@@ -42,11 +44,12 @@ final class Simulation {
 	Simulation(Setting setting, List<Phase> phases, Function<Dispatcher<?>, Limiter> limiter, long seed) {
 		this.random = new Random(seed);
 		this.phases = phases;
+		this.calls = setting.calls();
 		this.phase = phases.get(0);
 		this.service = new Service(this, new Random(seed + 1), setting.contention(), this.phase);
 		for (int i = 0; i < setting.instances(); i++) {
 			long skew = (long) (this.random.nextDouble() * setting.clockSkewMillis() * 1e6);
-			this.instances.add(new Instance(this, limiter, skew));
+			this.instances.add(new Instance(this, limiter, skew, 1.0 / setting.instances()));
 		}
 	}
 
@@ -114,14 +117,40 @@ final class Simulation {
 		return this.service;
 	}
 
+	Calls calls() {
+		return this.calls;
+	}
+
+	/**
+	 * How long calls take if they do not wait.
+	 *
+	 * @param millis mean time
+	 * @param randomPart part of it that is distributed exponentially
+	 * @param timeoutMillis time after which the caller leaves
+	 */
+	record Calls(int millis, double randomPart, long timeoutMillis) {
+
+		static final Calls USUAL = new Calls(50, 0.5, 10_000);
+
+		double nanos(Random random) {
+			return 1e6 * this.millis * (1 - this.randomPart - this.randomPart * Math.log(1 - random.nextDouble()));
+		}
+
+	}
+
 	/**
 	 * What is the same for all phases.
 	 *
 	 * @param instances number of instances
 	 * @param contention by how much as many waiting calls as workers slow each call down
 	 * @param clockSkewMillis greatest difference of the instances' clocks
+	 * @param calls how long calls take
 	 */
-	record Setting(int instances, double contention, int clockSkewMillis) {
+	record Setting(int instances, double contention, int clockSkewMillis, Calls calls) {
+
+		Setting(int instances, double contention, int clockSkewMillis) {
+			this(instances, contention, clockSkewMillis, Calls.USUAL);
+		}
 
 	}
 
