@@ -63,6 +63,11 @@ final class Brake {
 	/** Duration of the last task that lowered the limit; 0 if there is none. */
 	private long timeoutNanos;
 
+	/** Time at which it did. */
+	private long timedOutNanos;
+
+	private long restartedNanos;
+
 	private int timeoutsInARow;
 
 	private boolean isOverloaded;
@@ -80,6 +85,7 @@ final class Brake {
 		this.level = most;
 		this.roomNanos = nowNanos;
 		this.usedNanos = nowNanos;
+		this.restartedNanos = nowNanos;
 	}
 
 	int limit() {
@@ -138,6 +144,7 @@ final class Brake {
 	/** A pause starts or ends. */
 	void restart(int inFlight, long nowNanos) {
 		this.usedNanos = nowNanos;
+		this.restartedNanos = nowNanos;
 		set(Math.min(this.level, Math.max(part(FEW * share()), inFlight)));
 	}
 
@@ -150,7 +157,9 @@ final class Brake {
 			return false;
 		}
 		this.timeoutNanos = Math.max(1, nowNanos - startedNanos);
-		this.timeoutsInARow = isOvertaken ? 0 : this.timeoutsInARow + 1;
+		int before = this.successes.isAnyAfter(this.timedOutNanos) ? 0 : this.timeoutsInARow;
+		this.timeoutsInARow = isOvertaken ? 0 : before + 1;
+		this.timedOutNanos = nowNanos;
 		this.isOverloaded = wasClose && this.timeoutsInARow >= IN_A_ROW;
 		set(Math.max(least, Math.min(this.level, this.isOverloaded ? inFlight : otherLimit) - 1));
 		return this.isOverloaded;
@@ -175,9 +184,9 @@ final class Brake {
 
 	/** Call it before the success is added to the others. */
 	void succeeded(long startedNanos, long nowNanos, int tasks) {
-		this.timeoutsInARow = 0;
 		this.isOverloaded = false;
-		if (this.level == this.most || !isUsed(tasks)) {
+		// A long job from before a pause would make the first round last for minutes.
+		if (this.level == this.most || !isUsed(tasks) || startedNanos - this.restartedNanos < 0) {
 			return;
 		}
 		// More slots would only make a line longer that is growing already.

@@ -126,6 +126,16 @@ public final class Pace {
 		}
 	}
 
+	/**
+	 * Whether a task hangs by itself, because a later one has succeeded in less time.
+	 * @param startedNanos its start
+	 * @param nowNanos current time
+	 * @return {@code false} if its service may hang
+	 */
+	public boolean isOvertaken(long startedNanos, long nowNanos) {
+		return this.successes.hasOvertaken(startedNanos, nowNanos);
+	}
+
 	/** A task was cancelled. Call it before its slot is released. */
 	public void cancelled() {
 		this.lock.lock();

@@ -1,14 +1,12 @@
 package io.queuestarter.dispatch;
 
-import java.util.concurrent.TimeUnit;
-
 /**
  * Divides successes into rounds, each as long as a task, and follows how long tasks take.
  * <em>Not thread-safe.</em>
  */
 final class Rounds {
 
-	static final long SHORTEST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+	static final double SHORTEST_NANOS = 100_000_000;
 
 	/** The usual duration rises this slowly, in case the tasks have changed. */
 	private static final double DRIFT = 0.005;

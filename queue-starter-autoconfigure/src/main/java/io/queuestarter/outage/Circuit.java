@@ -173,6 +173,19 @@ public final class Circuit {
 		return Duration.ofNanos(this.silence.failed(record, workingNanos(nowNanos)));
 	}
 
+	/** Reports that a first attempt timed out, and no later one has succeeded. */
+	public void unanswered() {
+		this.silence.unanswered();
+	}
+
+	/**
+	 * Number of such records since the last success.
+	 * @return the number
+	 */
+	public int unansweredCount() {
+		return this.silence.unansweredCount();
+	}
+
 	/**
 	 * Starts a pause.
 	 * @param error the exception that operators see

@@ -21,6 +21,9 @@ final class Silence {
 	@GuardedBy("this")
 	private boolean hasSeveral;
 
+	/** Volatile for the same reason; records whose first attempt got no answer. */
+	private volatile int unanswered;
+
 	/** Returns for how long several records have failed, or 0 while one fails alone. */
 	synchronized long failed(Object record, long nowNanos) {
 		if (this.first == null) {
@@ -39,7 +42,18 @@ final class Silence {
 		}
 	}
 
+	synchronized void unanswered() {
+		this.unanswered = this.unanswered + 1;
+	}
+
+	int unansweredCount() {
+		return this.unanswered;
+	}
+
 	void end() {
+		if (this.unanswered != 0) {
+			this.unanswered = 0;
+		}
 		if (this.first != null) {
 			this.first = null;
 		}

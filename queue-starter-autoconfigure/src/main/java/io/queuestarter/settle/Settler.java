@@ -68,6 +68,8 @@ public final class Settler implements Answers {
 
 	private final Retries retries;
 
+	private final Blame blame;
+
 	private final LogLimit failedStarts;
 
 	private final LogLimit failedAnswered;
@@ -104,6 +106,7 @@ public final class Settler implements Answers {
 		this.outcomes = outcomes;
 		this.time = time;
 		this.retries = new Retries(queue, backoff, room, pace, outcomes, time);
+		this.blame = new Blame(rule, dispatcher, pace);
 		this.failedStarts = new LogLimit(time::nanoTime);
 		this.failedAnswered = new LogLimit(time::nanoTime);
 	}
@@ -301,11 +304,16 @@ public final class Settler implements Answers {
 		boolean paused = circuit.isPaused() && !merged;
 		long working = circuit.workingNanos(now);
 		failures.add(cause, working - nanosAside(attempt, now));
-		int attempts = (paused || isOverloaded) ? 0 : failures.count(reason == DeadLetterReason.OUTAGE);
+		// A trial of a pause may time out after another has ended the pause.
+		boolean wasPaused = paused || (!merged && circuit.workingSince(now) < now - attempt.startedNanos());
+		int attempts = (wasPaused || isOverloaded) ? 0 : failures.count(reason == DeadLetterReason.OUTAGE);
 		boolean givenUp = this.rule.isGivenUp(reason, attempts, Duration.ofNanos(working - failures.firstNanos()),
 				paused);
 		if (reason == DeadLetterReason.OUTAGE && !paused) {
-			givenUp = isAtFault(attempt, givenUp, cause, now);
+			givenUp = this.blame.ofOutage(attempt, givenUp, cause, now);
+		}
+		else if (reason == DeadLetterReason.TIMEOUT && !paused && !merged) {
+			givenUp = this.blame.ofTimeout(attempt, givenUp, cause, now);
 		}
 		String what = (reason == DeadLetterReason.TIMEOUT) ? "timed out" : "failed with " + failures.lastError();
 		Destination destination = givenUp ? this.routes.deadLetter(delivery) : null;
@@ -328,23 +336,6 @@ public final class Settler implements Answers {
 	/** Returns whether the attempt timed out because its service is overloaded. */
 	private boolean slowDownFor(Attempt attempt, Throwable cause) {
 		return Timeouts.isAmongCauses(cause) && this.pace.timedOut(attempt.startedNanos(), this.time.nanoTime());
-	}
-
-	/**
-	 * A record whose outage is over its limit is spared if the others fail, too. The
-	 * queue pauses then.
-	 */
-	private boolean isAtFault(Attempt attempt, boolean isOverLimit, Throwable cause, long now) {
-		Delivery delivery = attempt.delivery();
-		Object id = List.of(delivery.source(), delivery.assignment().stage().original(attempt.record()).offset());
-		Circuit circuit = attempt.circuit();
-		Duration silence = circuit.lookedDown(id, now);
-		// Another record may have just started the pause.
-		if (!isOverLimit || circuit.isPaused() || (this.rule.pausesAfter(silence) && circuit.pause(cause))) {
-			return false;
-		}
-		circuit.gaveUp(id);
-		return true;
 	}
 
 	/**

@@ -80,6 +80,40 @@ class OutageOrBadDataTests {
 		assertThat(trips).allMatch((trip) -> trip.processed != Trip.NEVER);
 	}
 
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 2 })
+	void serviceThatHangsDeadLettersNoneOfAFewKeys(int instances) {
+		World world = new Setup().on(instances, 2).with("ordering", "key").start();
+		world.step = 500;
+		world.isWatched = false;
+		SmallService service = new SmallService(10_000,
+				() -> (world.millis() > 5_000 && world.millis() < 20 * MINUTE) ? 60 * MINUTE : 100);
+		List<Trip> trips = world.send(500, (trip, number) -> {
+			trip.key = "card" + number % 10;
+			trip.service = service;
+		});
+
+		world.finish(25 * MINUTE);
+
+		assertThat(trips).allMatch((trip) -> trip.processed != Trip.NEVER);
+	}
+
+	@Test
+	void recordsThatHangInEveryKeyAreDeadLettered() {
+		World world = new Setup().with("ordering", "key").start();
+		world.isWatched = false;
+		SmallService never = new SmallService(10_000, () -> 60 * MINUTE);
+		List<Trip> trips = world.send(1_200, (trip, number) -> {
+			trip.key = "card" + number % 10;
+			trip.millis = 50;
+			trip.service = (number % 101 == 100) ? never : null;
+		});
+
+		world.finish(10 * MINUTE);
+
+		assertThat(trips).allMatch((trip) -> (trip.letter != null) == (trip.service != null));
+	}
+
 	@Test
 	void recordsThatAlwaysLookLikeAnOutageAreDeadLetteredOnceAnotherSucceeds() {
 		World world = new Setup().start();
