@@ -126,7 +126,8 @@ public final class Relief {
 		boolean anyRuns = !this.lanes.stream().allMatch((watch) -> watch.lane().isPaused());
 		List<Delivery> held = new ArrayList<>();
 		assignment.ledger().forEachOutstanding((delivery) -> {
-			if (delivery.context().isServed() && !delivery.isDropped()) {
+			// In another topic, nobody would know that a record is a suspect.
+			if (delivery.context().isServed() && !delivery.isDropped() && !delivery.waitedFor(WaitReason.SUSPECT)) {
 				held.add(delivery);
 			}
 		});

@@ -53,6 +53,9 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Wait
 			fetch(delivery);
 			return null;
 		}
+		if (!delivery.assignment().suspects().lets(delivery)) {
+			return null;
+		}
 		Circuit circuit = this.circuits.of(record);
 		if (circuit.tryAcquire()) {
 			return circuit;

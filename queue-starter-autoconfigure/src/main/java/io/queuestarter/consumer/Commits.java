@@ -26,6 +26,8 @@ final class Commits {
 
 	private boolean repeat;
 
+	private long hurriedNanos = Long.MAX_VALUE;
+
 	private long lastNanos;
 
 	private int failures;
@@ -72,8 +74,13 @@ final class Commits {
 		if (!this.inFlight.isEmpty()) {
 			return Long.MAX_VALUE;
 		}
-		long pause = this.repeat ? Math.min(this.intervalNanos, REPEAT_NANOS) : this.intervalNanos;
+		long pause = Math.min(this.intervalNanos, this.repeat ? REPEAT_NANOS : this.hurriedNanos);
 		return this.lastNanos + pause - nowNanos;
+	}
+
+	/** Shortens the interval, except after a failure. */
+	void hurry(long nanos) {
+		this.hurriedNanos = nanos;
 	}
 
 	/** A commit starts. Without changes, nothing is sent. */

@@ -58,7 +58,8 @@ final class Committer {
 
 	boolean hasUncommitted() {
 		for (OwnedPartition partition : this.intake.partitions()) {
-			if (partition.ledger().tracked() > 0 || partition.ledger().watermark() > partition.committedOffset()) {
+			if (partition.ledger().tracked() > 0 || partition.ledger().watermark() > partition.committedOffset()
+					|| partition.hasOldMark()) {
 				return true;
 			}
 		}

@@ -9,6 +9,7 @@ import java.util.function.ToIntFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.crash.CrashHost;
 import io.queuestarter.waiting.SideTopics;
 
 /**
@@ -59,6 +60,14 @@ public interface ConsumerHost {
 	 * @return the memory
 	 */
 	PartitionMemory memory();
+
+	/**
+	 * What the search for a deadly record needs.
+	 * @return {@code null} if there is no search
+	 */
+	default @Nullable CrashHost crashes() {
+		return null;
+	}
 
 	/**
 	 * Partitions were assigned.

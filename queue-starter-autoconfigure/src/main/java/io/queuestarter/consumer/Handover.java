@@ -16,6 +16,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.crash.CrashSearch;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.TimeSource;
 
@@ -38,16 +39,20 @@ final class Handover {
 
 	private final TopicWatch topics;
 
+	private final CrashSearch crashes;
+
 	private final LastCommit lastCommit;
 
 	/** Revoked or lost, and not assigned since. */
 	private final Set<TopicPartition> givenUp = new HashSet<>();
 
-	Handover(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, ConsumerSignal signal, TopicWatch topics) {
+	Handover(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, ConsumerSignal signal, TopicWatch topics,
+			CrashSearch crashes) {
 		this.queue = queue;
 		this.time = time;
 		this.signal = signal;
 		this.topics = topics;
+		this.crashes = crashes;
 		this.lastCommit = new LastCommit(queue.id(), consumer, time);
 	}
 
@@ -79,9 +84,10 @@ final class Handover {
 
 	/** Drops partitions that another member may already own. */
 	void lost(List<OwnedPartition> partitions, Collection<TopicPartition> all) {
+		partitions.forEach((partition) -> this.crashes.end(partition.assignment()));
 		partitions.forEach((partition) -> partition.ledger().forEachOutstanding(Delivery::letGo));
 		partitions.forEach((partition) -> partition.ledger().advance());
-		partitions.forEach(this.queue.memory()::remember);
+		partitions.forEach((partition) -> this.queue.memory().remember(partition, true));
 		this.lastCommit.lost(all);
 		this.givenUp.addAll(all);
 		if (!partitions.isEmpty()) {
@@ -108,6 +114,7 @@ final class Handover {
 			this.signal.await(DRAIN_NANOS);
 			running = letGoIdle(partitions);
 		}
+		partitions.forEach((partition) -> this.crashes.end(partition.assignment()));
 		if (running > 0) {
 			LOGGER.warn("{} records of queue '{}' did not finish within {}; they are cancelled and run again", running,
 					this.queue.id(), limit);
@@ -120,7 +127,7 @@ final class Handover {
 		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
 		Map<TopicPartition, OffsetAndMetadata> commit = Commits.toSend(changes);
 		// Before the commit, since some partitions may be assigned again meanwhile.
-		partitions.forEach(this.queue.memory()::remember);
+		partitions.forEach((partition) -> this.queue.memory().remember(partition, false));
 		return commit;
 	}
 

@@ -18,6 +18,7 @@ import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.ledger.CrashMark;
 import io.queuestarter.ledger.PartitionLedger;
 
 /**
@@ -41,10 +42,23 @@ final class OwnedPartition {
 	/** Last commit that the broker acknowledged. */
 	private @Nullable OffsetAndMetadata committed;
 
+	/** The mark in that commit, and in the last one that was sent; null if unknown. */
+	private @Nullable CrashMark storedMark;
+
+	private @Nullable CrashMark sentMark;
+
+	/** Offset after the ledger's records when these commits were made. */
+	private long storedNext = -1;
+
+	private long sentNext = -1;
+
+	/** Number of records that may still enter the ledger. */
+	private long allowed = Long.MAX_VALUE;
+
 	/** Whether to commit even if nothing has changed. */
 	private boolean isRenewalDue;
 
-	/** Marks of commits without a response; the broker may hold any of them. */
+	/** Fingerprints of commits without a response; the broker may hold any of them. */
 	private final Set<Long> unanswered = new HashSet<>();
 
 	/** Number of the topic's life, which grows each time it is recreated. */
@@ -207,8 +221,8 @@ final class OwnedPartition {
 		int redelivered = 0;
 		int otherZone = 0;
 		List<Delivery> admitted = new ArrayList<>(Math.min(most, this.pending.size()));
-		while (admitted.size() < most && !this.pending.isEmpty() && !this.assignment.isFull() && !isOverBytes()
-				&& nanosUntilDue(time) == 0) {
+		while (admitted.size() < Math.min(most, this.allowed) && !this.pending.isEmpty() && !this.assignment.isFull()
+				&& !isOverBytes() && nanosUntilDue(time) == 0) {
 			ConsumerRecord<byte[], byte[]> record = this.pending.first();
 			if (this.assignment.isSettledBefore(record)) {
 				ledger.appendSettled(record.offset());
@@ -226,6 +240,7 @@ final class OwnedPartition {
 			}
 			this.pending.removeFirst();
 		}
+		this.allowed -= admitted.size();
 		this.counts.admitted(redelivered, otherZone);
 		// Skips restored records, so that the first unsettled record is the head and its
 		// settlement is signalled.
@@ -239,6 +254,10 @@ final class OwnedPartition {
 		OffsetAndMetadata before = this.committed;
 		boolean isKnown = current != null && before != null && this.unanswered.isEmpty()
 				&& before.offset() == current.offset() && before.metadata().equals(current.metadata());
+		if (isKnown) {
+			this.storedMark = this.assignment.suspects().mark();
+			this.storedNext = ledger().next();
+		}
 		return (isKnown && !this.isRenewalDue) ? null : current;
 	}
 
@@ -246,12 +265,34 @@ final class OwnedPartition {
 		this.isRenewalDue = true;
 	}
 
+	boolean isStored(CrashMark mark) {
+		return mark.equals(this.storedMark);
+	}
+
+	boolean hasOldMark() {
+		return this.storedMark != null && !isStored(this.assignment.suspects().mark());
+	}
+
+	/** Whether records have entered the ledger since the last acknowledged commit. */
+	boolean isAheadOfCommit() {
+		return ledger().next() > this.storedNext;
+	}
+
+	void allow(long records) {
+		this.allowed = records;
+	}
+
 	void sent(OffsetAndMetadata commit) {
-		this.unanswered.add(markOf(commit));
+		this.unanswered.add(fingerprintOf(commit));
+		this.sentMark = this.assignment.suspects().mark();
+		this.sentNext = ledger().next();
+		this.storedMark = isStored(this.sentMark) ? this.sentMark : null;
 	}
 
 	void acknowledged(OffsetAndMetadata commit) {
 		this.committed = commit;
+		this.storedMark = this.sentMark;
+		this.storedNext = this.sentNext;
 		this.isRenewalDue = false;
 		this.unanswered.clear();
 	}
@@ -266,16 +307,16 @@ final class OwnedPartition {
 		return (this.committed != null) ? this.committed.metadata().length() : 0;
 	}
 
-	/** Marks of all commits that the broker may hold. */
+	/** Fingerprints of all commits that the broker may hold. */
 	Set<Long> commits() {
 		Set<Long> commits = new HashSet<>(this.unanswered);
 		if (this.committed != null) {
-			commits.add(markOf(this.committed));
+			commits.add(fingerprintOf(this.committed));
 		}
 		return commits;
 	}
 
-	static long markOf(OffsetAndMetadata commit) {
+	static long fingerprintOf(OffsetAndMetadata commit) {
 		return commit.offset() ^ ((long) commit.hashCode() << Integer.SIZE);
 	}
 

@@ -9,6 +9,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.Progress;
+import io.queuestarter.ledger.AckedSetText;
+import io.queuestarter.ledger.CrashMark;
 
 /**
  * Remembers the progress of partitions that this instance had to hand over or lost. After
@@ -20,9 +22,9 @@ public final class PartitionMemory {
 	private final Map<TopicPartition, Memory> memories = new ConcurrentHashMap<>();
 
 	/** Saves the progress. No record of the partition may be in flight. */
-	void remember(OwnedPartition partition) {
+	void remember(OwnedPartition partition, boolean isLost) {
 		this.memories.put(partition.id(),
-				new Memory(partition.commits(), partition.assignment().progress(), partition.life()));
+				new Memory(partition.commits(), partition.assignment().progress(), partition.life(), isLost));
 	}
 
 	/**
@@ -32,10 +34,17 @@ public final class PartitionMemory {
 	 */
 	@Nullable Progress recall(TopicPartition partition, OffsetAndMetadata committed, int life) {
 		Memory memory = this.memories.get(partition);
-		if (memory == null || memory.life != life || !memory.commits.contains(OwnedPartition.markOf(committed))) {
+		if (memory == null || memory.life != life
+				|| !memory.commits.contains(OwnedPartition.fingerprintOf(committed))) {
 			return null;
 		}
-		return memory.progress.from(committed.offset());
+		Progress progress = memory.progress.from(committed.offset());
+		// An owner that crashed at once may have left the same commit as an earlier one.
+		return memory.isLost ? progress
+				: new Progress(progress.watermark(), progress.above(), progress.leaderEpoch(),
+						AckedSetText.read(committed.offset(), committed.metadata())
+							.map(AckedSetText::mark)
+							.orElse(CrashMark.NONE));
 	}
 
 	/**
@@ -44,8 +53,9 @@ public final class PartitionMemory {
 	 * @param commits marks of the commits that the broker may hold
 	 * @param progress progress when it was handed over
 	 * @param life number of the topic's life
+	 * @param isLost whether no last commit was possible
 	 */
-	private record Memory(Set<Long> commits, Progress progress, int life) {
+	private record Memory(Set<Long> commits, Progress progress, int life, boolean isLost) {
 
 	}
 

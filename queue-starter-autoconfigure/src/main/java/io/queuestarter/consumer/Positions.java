@@ -90,4 +90,15 @@ final class Positions {
 		}
 	}
 
+	/** Whether a partition is known to have no more records. */
+	boolean isAtEnd(TopicPartition partition) {
+		try {
+			return this.consumer.currentLag(partition).orElse(1) == 0;
+		}
+		catch (KafkaException | IllegalStateException ex) {
+			LOGGER.debug("Lag of '{}' is unknown", partition, ex);
+			return false;
+		}
+	}
+
 }

@@ -19,6 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.admission.Relief;
+import io.queuestarter.crash.CrashSearch;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.waiting.Readers;
 
@@ -78,6 +79,8 @@ public final class QueueConsumer {
 
 	private final RankWatch ranks;
 
+	private final CrashSearch crashes;
+
 	/** Polled, but not yet passed to the listener. */
 	private @Nullable ConsumerRecords<byte[], byte[]> handedOver;
 
@@ -112,8 +115,9 @@ public final class QueueConsumer {
 		this.views = new PartitionViews(consumer, intake, this.committer.commits(), queue, time);
 		this.positions = new Positions(consumer);
 		this.retentionLoss = new RetentionLoss(queue, joined::of, this.positions, intake, time.nanoTime());
-		this.takeover = new Takeover(queue, consumer, time, intake, this.topics, latest);
-		this.handover = new Handover(queue, consumer, time, signal, this.topics);
+		this.crashes = new CrashSearch(queue.crashes());
+		this.takeover = new Takeover(queue, consumer, time, intake, this.topics, this.crashes, latest);
+		this.handover = new Handover(queue, consumer, time, signal, this.topics, this.crashes);
 	}
 
 	/**
@@ -223,10 +227,12 @@ public final class QueueConsumer {
 		this.denied.askIfDue(now);
 		this.retentionLoss.lookIfDue(now);
 		this.takeover.notePositions(this.positions);
+		this.crashes.look(now);
 		admit();
 		this.overflow.look(now);
 		this.relief.lookIfDue(this.intake.assignments(), now);
 		this.relief.shelf().look(this.intake.assignments(), now);
+		this.committer.commits().hurry(this.crashes.commitNanos(now));
 		this.committer.commitIfDue(now);
 		this.views.takeIfDue();
 	}
@@ -260,6 +266,9 @@ public final class QueueConsumer {
 			slice = Math.min(slice, Math.max(Math.min(due, interval), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
 		slice = Math.min(slice, this.relief.shelf().nanosUntilLook());
+		if (this.crashes.isWaitedFor()) {
+			slice = Math.min(slice, PAUSED_POLL_NANOS);
+		}
 		long due = this.intake.nanosUntilDue();
 		if (due < Long.MAX_VALUE) {
 			// Kafka would not wait for less than a millisecond, and operators watch.
@@ -413,6 +422,7 @@ public final class QueueConsumer {
 					+ "commit run again", this.queue.id(), ex);
 		}
 		finally {
+			this.crashes.close();
 			this.side.endAll();
 			this.relief.shelf().close();
 			if (interrupted) {

@@ -20,12 +20,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.crash.CrashSearch;
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.Progress;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.ledger.AckedSet;
-import io.queuestarter.ledger.AckedSetCodec;
+import io.queuestarter.ledger.AckedSetText;
+import io.queuestarter.ledger.CrashMark;
 
 /**
  * Starts assigned partitions: reads their committed offsets, then their records.
@@ -54,6 +56,8 @@ final class Takeover {
 
 	private final TopicWatch topics;
 
+	private final CrashSearch crashes;
+
 	/** Whether partitions without a committed offset are read from their end. */
 	private final boolean latest;
 
@@ -65,12 +69,13 @@ final class Takeover {
 	private long askedNanos;
 
 	Takeover(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake, TopicWatch topics,
-			boolean latest) {
+			CrashSearch crashes, boolean latest) {
 		this.queue = queue;
 		this.consumer = consumer;
 		this.time = time;
 		this.intake = intake;
 		this.topics = topics;
+		this.crashes = crashes;
 		this.latest = latest;
 	}
 
@@ -165,8 +170,10 @@ final class Takeover {
 
 	/** An operator may have paused the partition before it was assigned. */
 	private Assignment begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed) {
-		Assignment assignment = this.intake.begin(partition, progress, committed, this.topics.lifeOf(partition))
-			.assignment();
+		OwnedPartition owned = this.intake.begin(partition, progress, committed, this.topics.lifeOf(partition));
+		this.crashes.begin(new WatchedPartition(owned, this.intake, new Positions(this.consumer), this.time),
+				this.time.nanoTime());
+		Assignment assignment = owned.assignment();
 		assignment.queues().pause(this.queue.isPaused(partition));
 		return assignment;
 	}
@@ -231,7 +238,7 @@ final class Takeover {
 						"Commit metadata of '{}' lists offsets beyond the log end {}; their records will be processed",
 						partition, end);
 			}
-			return new Progress(told.watermark(), known, told.leaderEpoch());
+			return new Progress(told.watermark(), known, told.leaderEpoch(), told.mark());
 		}));
 		return progress;
 	}
@@ -247,12 +254,13 @@ final class Takeover {
 		if (known != null) {
 			return known;
 		}
-		Optional<AckedSet> set = AckedSetCodec.decode(committed.offset(), committed.metadata());
-		if (set.isEmpty()) {
+		Optional<AckedSetText> text = AckedSetText.read(committed.offset(), committed.metadata());
+		if (text.isEmpty()) {
 			LOGGER.warn("Commit metadata of '{}' at {} ({} characters) was not written by a queue of this version and "
 					+ "is ignored", partition, committed.offset(), committed.metadata().length());
 		}
-		return new Progress(committed.offset(), set.orElse(AckedSet.EMPTY), committed.leaderEpoch().orElse(-1));
+		return new Progress(committed.offset(), text.map(AckedSetText::set).orElse(AckedSet.EMPTY),
+				committed.leaderEpoch().orElse(-1), text.map(AckedSetText::mark).orElse(CrashMark.NONE));
 	}
 
 	/** The partitions were started, or handed over. */

@@ -42,7 +42,10 @@ public enum DeadLetterReason {
 	UNPROCESSABLE,
 
 	/** This instance does not serve its lane. */
-	FOREIGN_LANE;
+	FOREIGN_LANE,
+
+	/** The process crashed or ran out of memory, again and again, while it ran. */
+	CRASH;
 
 	/**
 	 * The reason as meter tag and header value.

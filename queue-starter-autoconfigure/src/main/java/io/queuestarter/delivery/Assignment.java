@@ -77,6 +77,8 @@ public final class Assignment {
 
 	private final DroppedOffsets dropped = new DroppedOffsets();
 
+	private final Suspects suspects;
+
 	/**
 	 * Creates an assignment.
 	 * @param partition the partition
@@ -98,6 +100,7 @@ public final class Assignment {
 		this.ledger = new PartitionLedger<>(capacity, progress.watermark(), progress.above().settled());
 		this.begunBefore = progress.above().begun();
 		this.leaderEpoch = progress.leaderEpoch();
+		this.suspects = new Suspects(progress.mark());
 		this.codec = codec;
 		this.queues = queues;
 		this.common = common;
@@ -149,7 +152,7 @@ public final class Assignment {
 	 */
 	public Progress progress() {
 		return new Progress(this.ledger.watermark(), new AckedSet(this.ledger.settledAboveWatermark(), begun()),
-				this.leaderEpoch);
+				this.leaderEpoch, this.suspects.mark());
 	}
 
 	/**
@@ -164,7 +167,7 @@ public final class Assignment {
 			return null;
 		}
 		Optional<Integer> epoch = (this.leaderEpoch >= 0) ? Optional.of(this.leaderEpoch) : Optional.empty();
-		AckedSetCodec.Encoded metadata = this.codec.encode(this.ledger, begun(), this.stamp);
+		AckedSetCodec.Encoded metadata = this.codec.encode(this.ledger, begun(), this.stamp, this.suspects.mark());
 		this.isTruncated = metadata.truncated();
 		return new OffsetAndMetadata(watermark, epoch, metadata.text());
 	}
@@ -237,6 +240,14 @@ public final class Assignment {
 	 */
 	public DroppedOffsets dropped() {
 		return this.dropped;
+	}
+
+	/**
+	 * Records that may have crashed the last owner.
+	 * @return the suspects
+	 */
+	public Suspects suspects() {
+		return this.suspects;
 	}
 
 	/**

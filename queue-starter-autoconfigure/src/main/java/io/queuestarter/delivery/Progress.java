@@ -1,6 +1,7 @@
 package io.queuestarter.delivery;
 
 import io.queuestarter.ledger.AckedSet;
+import io.queuestarter.ledger.CrashMark;
 import io.queuestarter.ledger.OffsetRanges;
 
 /**
@@ -10,13 +11,24 @@ import io.queuestarter.ledger.OffsetRanges;
  * @param above settled offsets above the watermark, and the end of the records already
  * started
  * @param leaderEpoch highest known leader epoch (KIP-320), or -1 if unknown
+ * @param mark what the last owner was doing
  */
-public record Progress(long watermark, AckedSet above, int leaderEpoch) {
+public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMark mark) {
 
 	/**
 	 * No saved progress.
 	 */
 	public static final Progress UNKNOWN = new Progress(-1, AckedSet.EMPTY, -1);
+
+	/**
+	 * Creates progress without a sign of a crash.
+	 * @param watermark lowest unsettled offset
+	 * @param above progress above the watermark
+	 * @param leaderEpoch leader epoch of the last polled record
+	 */
+	public Progress(long watermark, AckedSet above, int leaderEpoch) {
+		this(watermark, above, leaderEpoch, CrashMark.NONE);
+	}
 
 	/**
 	 * The same progress for a partition that is read again from an earlier offset.
@@ -30,7 +42,7 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch) {
 		OffsetRanges.Builder settled = new OffsetRanges.Builder();
 		settled.add(offset, this.watermark - 1);
 		settled.addAllFrom(this.above.settled(), this.watermark);
-		return new Progress(offset, new AckedSet(settled.build(), this.above.begun()), this.leaderEpoch);
+		return new Progress(offset, new AckedSet(settled.build(), this.above.begun()), this.leaderEpoch, this.mark);
 	}
 
 	/**

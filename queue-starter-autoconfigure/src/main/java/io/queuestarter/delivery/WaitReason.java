@@ -46,6 +46,9 @@ public enum WaitReason {
 	/** This instance does not serve its lane. */
 	FOREIGN_LANE("an instance that serves its lane", false),
 
+	/** The last owner of its partition has crashed, so records run one at a time. */
+	SUSPECT("its turn to run alone after a crash", false),
+
 	/** A later version has written it. */
 	UNREADABLE("a version that can read it", false);
 

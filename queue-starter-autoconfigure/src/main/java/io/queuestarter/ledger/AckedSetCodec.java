@@ -14,6 +14,11 @@ import java.util.zip.CRC32C;
  * body without padding. The body contains a checksum, the end of the started offsets, and
  * the settled offsets.
  * <p>
+ * A {@link CrashMark} follows the end of the started offsets, and the letter is then in
+ * upper case. Format versions before 6 ignore such a text. {@link CrashMark#START} is
+ * written at every start, so it has a form that they read: one more byte, of value 0, in
+ * the number before.
+ * <p>
  * The checksum includes the watermark, because all offsets are relative to it. Tools that
  * translate offsets between clusters may copy the text next to another offset; the
  * checksum then fails. If the offset stays the same, the {@link PartitionStamp} reveals
@@ -130,20 +135,22 @@ public final class AckedSetCodec {
 	 * @return the encoded offsets, with an empty text if there are none
 	 */
 	public Encoded encode(PartitionLedger<?> ledger, long begun) {
-		return encode(ledger, begun, PartitionStamp.NONE);
+		return encode(ledger, begun, PartitionStamp.NONE, CrashMark.NONE);
 	}
 
 	/**
-	 * The same with a stamp, which is left out if no offset is settled.
+	 * The same with a mark, and with a stamp if the text is about single records.
 	 * @param ledger the ledger
 	 * @param begun end of the started offsets
 	 * @param stamp stamp of its partition
+	 * @param mark what the owner is doing
 	 * @return the text
 	 */
-	public Encoded encode(PartitionLedger<?> ledger, long begun, PartitionStamp stamp) {
+	public Encoded encode(PartitionLedger<?> ledger, long begun, PartitionStamp stamp, CrashMark mark) {
 		this.ranges.clear();
 		ledger.collectSettled(this.ranges);
-		return encodeRanges(ledger.watermark(), begun, (this.ranges.size() > 0) ? stamp : PartitionStamp.NONE);
+		boolean needsStamp = this.ranges.size() > 0 || mark.offset() >= 0;
+		return encodeRanges(ledger.watermark(), begun, needsStamp ? stamp : PartitionStamp.NONE, mark);
 	}
 
 	/**
@@ -166,19 +173,21 @@ public final class AckedSetCodec {
 	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp) {
 		this.ranges.clear();
 		this.ranges.addAllFrom(set.settled(), watermark);
-		return encodeRanges(watermark, set.begun(), stamp);
+		return encodeRanges(watermark, set.begun(), stamp, CrashMark.NONE);
 	}
 
-	private Encoded encodeRanges(long watermark, long begun, PartitionStamp stamp) {
+	private Encoded encodeRanges(long watermark, long begun, PartitionStamp stamp, CrashMark mark) {
 		int count = this.ranges.size();
-		if (count == 0 && begun <= watermark) {
+		if (count == 0 && begun <= watermark && mark.equals(CrashMark.NONE)) {
 			return Encoded.NOTHING;
 		}
-		if (this.maxBytes < CHECKSUM_BYTES + NUMBER_BYTES) {
+		Head head = new Head(stamp.with(Math.max(begun - watermark, 0)), mark, watermark);
+		this.bitmap.begin(head);
+		if (this.maxBytes < Math.max(CHECKSUM_BYTES + NUMBER_BYTES, this.bitmap.length)) {
 			return new Encoded("", count > 0);
 		}
-		Encoding best = choose(watermark, stamp.with(Math.max(begun - watermark, 0)));
-		char letter = (best == this.bitmap) ? BITMAP : RUNS;
+		Encoding best = choose(watermark, head);
+		char letter = head.letter((best == this.bitmap) ? BITMAP : RUNS);
 		int sum = this.checksum.of(watermark, letter, best.content, CHECKSUM_BYTES, best.length);
 		for (int i = 0; i < CHECKSUM_BYTES; i++) {
 			best.content[i] = (byte) (sum >>> (Integer.SIZE - Byte.SIZE * (i + 1)));
@@ -187,13 +196,12 @@ public final class AckedSetCodec {
 	}
 
 	/** Run lengths need at least two bytes per range. */
-	private Encoding choose(long watermark, long begun) {
+	private Encoding choose(long watermark, Head head) {
 		int count = this.ranges.size();
 		long span = (count > 0) ? this.ranges.last(count - 1) - watermark + 1 : 0;
-		this.bitmap.begin(begun);
 		long room = (this.maxBytes - this.bitmap.length) * 8L;
 		if (span > room || span > 16L * count) {
-			writeRuns(watermark, begun);
+			writeRuns(watermark, head);
 			boolean complete = this.runs.upTo == this.ranges.last(count - 1);
 			if (complete && (span > room || this.runs.length <= this.bitmap.length + (span + 7) / 8)) {
 				return this.runs;
@@ -206,9 +214,9 @@ public final class AckedSetCodec {
 		return this.bitmap;
 	}
 
-	private void writeRuns(long watermark, long begun) {
+	private void writeRuns(long watermark, Head head) {
 		Encoding encoding = this.runs;
-		encoding.begin(begun);
+		encoding.begin(head);
 		long position = watermark;
 		for (int range = 0; range < this.ranges.size(); range++) {
 			int start = encoding.length;
@@ -286,6 +294,19 @@ public final class AckedSetCodec {
 
 	}
 
+	/** What the body has before the settled offsets. */
+	private record Head(long begun, CrashMark mark, long watermark) {
+
+		boolean isLong() {
+			return !this.mark.equals(CrashMark.NONE) && !this.mark.equals(CrashMark.START);
+		}
+
+		char letter(char encoding) {
+			return isLong() ? Character.toUpperCase(encoding) : encoding;
+		}
+
+	}
+
 	/** Buffer for one encoding. */
 	private static final class Encoding {
 
@@ -300,9 +321,19 @@ public final class AckedSetCodec {
 			this.content = new byte[size];
 		}
 
-		void begin(long begun) {
+		void begin(Head head) {
 			this.length = CHECKSUM_BYTES;
-			number(begun);
+			number(head.begun());
+			CrashMark mark = head.mark();
+			if (head.isLong()) {
+				number(mark.step().ordinal());
+				number(mark.crashes());
+				number(Math.max(0, mark.offset() - head.watermark() + 1));
+			}
+			else if (mark.equals(CrashMark.START)) {
+				this.content[this.length - 1] |= (byte) 0x80;
+				this.content[this.length++] = 0;
+			}
 		}
 
 		void number(long number) {

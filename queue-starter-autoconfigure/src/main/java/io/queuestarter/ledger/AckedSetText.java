@@ -10,8 +10,9 @@ import java.util.regex.Pattern;
  *
  * @param set the progress above the watermark
  * @param stamp the partition that it was written for
+ * @param mark what its owner was doing
  */
-public record AckedSetText(AckedSet set, PartitionStamp stamp) {
+public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 
 	private static final Pattern NEWER = Pattern.compile("qs([3-9]|[1-9][0-9])");
 
@@ -32,7 +33,7 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp) {
 	 */
 	public static Optional<AckedSetText> read(long watermark, String metadata) {
 		if (metadata.isEmpty()) {
-			return Optional.of(new AckedSetText(AckedSet.EMPTY, PartitionStamp.NONE));
+			return Optional.of(new AckedSetText(AckedSet.EMPTY, PartitionStamp.NONE, CrashMark.NONE));
 		}
 		int mark = AckedSetCodec.MARK.length();
 		if (!metadata.startsWith(AckedSetCodec.MARK) || metadata.length() <= mark + 1) {
@@ -55,12 +56,25 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp) {
 		Reader reader = new Reader(body, start);
 		long first = reader.number();
 		long begun = Math.addExact(watermark, PartitionStamp.begunIn(first));
-		Optional<OffsetRanges> settled = switch (letter) {
+		CrashMark mark = Character.isUpperCase(letter) ? readMark(watermark, reader)
+				: reader.wasPadded(start) ? CrashMark.START : CrashMark.NONE;
+		Optional<OffsetRanges> settled = switch (Character.toLowerCase(letter)) {
 			case AckedSetCodec.RUNS -> Optional.of(readRuns(watermark, reader));
 			case AckedSetCodec.BITMAP -> Optional.of(readBitmap(watermark, reader));
 			default -> Optional.empty();
 		};
-		return settled.map((ranges) -> new AckedSetText(new AckedSet(ranges, begun), PartitionStamp.in(first)));
+		return settled.map((ranges) -> new AckedSetText(new AckedSet(ranges, begun), PartitionStamp.in(first), mark));
+	}
+
+	private static CrashMark readMark(long watermark, Reader reader) {
+		CrashMark.Step[] steps = CrashMark.Step.values();
+		long step = reader.number();
+		int crashes = Math.toIntExact(reader.number());
+		long place = reader.number();
+		if (step >= steps.length) {
+			throw new IllegalArgumentException("Unknown step " + step);
+		}
+		return new CrashMark(steps[(int) step], crashes, (place > 0) ? Math.addExact(watermark, place - 1) : -1);
 	}
 
 	private static OffsetRanges readRuns(long watermark, Reader reader) {
@@ -100,6 +114,11 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp) {
 
 		boolean hasMore() {
 			return this.index < this.content.length;
+		}
+
+		/** Whether the last number, which began at an index, had a byte too many. */
+		boolean wasPadded(int start) {
+			return this.index - start > 1 && this.content[this.index - 1] == 0;
 		}
 
 		byte next() {

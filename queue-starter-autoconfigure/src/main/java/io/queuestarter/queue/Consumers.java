@@ -29,6 +29,7 @@ import io.queuestarter.consumer.PartitionMemory;
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.consumer.QueueConsumer;
 import io.queuestarter.consumer.TopicLives;
+import io.queuestarter.crash.CrashHost;
 import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.log.LogLimit;
@@ -79,6 +80,8 @@ final class Consumers implements ConsumerHost {
 
 	private final Upkeep upkeep;
 
+	private final CrashHost crashes;
+
 	private final Troubles troubles;
 
 	/** Written by {@link LogWatch}; may be stale. */
@@ -95,6 +98,9 @@ final class Consumers implements ConsumerHost {
 		this.moves = new LogLimit(this.time::nanoTime);
 		this.commands = queue.commands();
 		this.upkeep = upkeep;
+		this.crashes = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
+				settings.properties().ledger().commitInterval().toNanos(), runtime.solo(), lanes::convict,
+				queue::isOutOfMemory);
 		this.troubles = queue.troubles();
 		this.turns = new TopicTurns(settings.id(), settings.properties().priority(), this::stageOf, lanes.engines());
 	}
@@ -218,6 +224,11 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public PartitionMemory memory() {
 		return this.memory;
+	}
+
+	@Override
+	public CrashHost crashes() {
+		return this.crashes;
 	}
 
 	@Override

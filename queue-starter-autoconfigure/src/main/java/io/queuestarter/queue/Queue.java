@@ -110,6 +110,10 @@ public final class Queue extends QueueFigures {
 		this.lanes.stop();
 	}
 
+	boolean isOutOfMemory() {
+		return this.life.isOutOfMemory();
+	}
+
 	/**
 	 * Consumers with a {@code group.instance.id}.
 	 * @return the members

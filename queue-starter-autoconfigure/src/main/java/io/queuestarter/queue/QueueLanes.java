@@ -130,6 +130,15 @@ final class QueueLanes {
 		};
 	}
 
+	/** Returns false if a record that crashes the process has no dead-letter topic. */
+	boolean convict(Delivery delivery, String why) {
+		Destination letters = this.admission.deadLetterOf(delivery);
+		if (letters != null) {
+			this.engines.get(delivery.context().index()).settler().interventions().convict(delivery, letters, why);
+		}
+		return letters != null;
+	}
+
 	/** Whether all lanes are paused. */
 	boolean isPaused() {
 		return this.engines.stream().allMatch((engine) -> engine.circuits().isPaused());

@@ -9,6 +9,7 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.consumer.StaticMembers;
+import io.queuestarter.handler.Failures;
 
 /**
  * Lifecycle of a queue: its container, its state and its failure. <em>Thread-safe.</em>
@@ -59,6 +60,11 @@ final class QueueLife {
 
 	boolean isStarted() {
 		return this.started;
+	}
+
+	boolean isOutOfMemory() {
+		Throwable current = this.failure;
+		return current != null && Failures.isOutOfMemory(current);
 	}
 
 	/** Why the queue failed or cannot join its consumer group, or null. */

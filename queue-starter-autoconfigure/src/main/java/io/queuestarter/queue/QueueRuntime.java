@@ -15,6 +15,7 @@ import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.cluster.ClusterLink;
 import io.queuestarter.cluster.Clusters;
 import io.queuestarter.cluster.CopyProducers;
+import io.queuestarter.crash.Solo;
 import io.queuestarter.deadletter.DeadLetterPublisher;
 import io.queuestarter.deadletter.DeadLetterSettings;
 import io.queuestarter.deadletter.DeadLetterTopics;
@@ -48,6 +49,8 @@ public final class QueueRuntime implements AutoCloseable {
 	private final Map<String, Chores> chores = new ConcurrentHashMap<>();
 
 	private final TopicCatalog catalog = new TopicCatalog();
+
+	private final Solo solo = new Solo();
 
 	private final CircuitBreakerRegistry breakers;
 
@@ -102,6 +105,10 @@ public final class QueueRuntime implements AutoCloseable {
 
 	TopicCatalog catalog() {
 		return this.catalog;
+	}
+
+	Solo solo() {
+		return this.solo;
 	}
 
 	/**

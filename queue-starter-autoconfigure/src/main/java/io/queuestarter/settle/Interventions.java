@@ -91,6 +91,18 @@ public final class Interventions {
 	}
 
 	/**
+	 * Dead-letters a record that crashes the process. A dropped one is fetched first.
+	 * @param delivery the record
+	 * @param destination its dead-letter topic
+	 * @param why what happened
+	 */
+	public void convict(Delivery delivery, Destination destination, String why) {
+		if (!write(delivery, destination, failure(delivery, DeadLetterReason.CRASH, why))) {
+			delivery.fetchFor(() -> convict(delivery, destination, why));
+		}
+	}
+
+	/**
 	 * Settles a record without processing it.
 	 * @param delivery the record
 	 * @param why who wants this, and the reason

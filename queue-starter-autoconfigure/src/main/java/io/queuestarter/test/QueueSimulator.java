@@ -250,6 +250,10 @@ public final class QueueSimulator implements AutoCloseable {
 			ConsumerRecords<byte[], byte[]> polled = this.consumer.poll(Duration.ZERO);
 			if (!polled.isEmpty()) {
 				this.listener.onMessage(polled, null, this.consumer);
+				// The first record waits for a commit: one poll sends it, and the next
+				// goes on.
+				poll();
+				poll();
 			}
 		}
 

@@ -159,10 +159,10 @@ class CommitFailureTests {
 			faults.sync.add(new CommitFailedException("Injected"));
 
 			Trial.container(app).stop();
-			assertThat(trial.committed(0)).isEqualTo(-1);
-			Trial.container(app).start();
+			assertThat(trial.committed(0)).isZero();
+			QueueApp next = trial.start();
 			QueueApp.eventually().until(() -> trial.journal().started().size() == 60);
-			Trial.container(app).stop();
+			Trial.container(next).stop();
 
 			assertThat(trial.committed(0)).isEqualTo(30);
 		}

@@ -63,7 +63,7 @@ class SetBackTests {
 		OffsetAndMetadata last = Objects.requireNonNull(partition.change());
 		assertThat(last.offset()).isEqualTo(5);
 		partition.sent(last);
-		memory.remember(partition);
+		memory.remember(partition, true);
 
 		Progress recalled = memory.recall(P0, new OffsetAndMetadata(0, Optional.empty(), ""), 0);
 

@@ -45,6 +45,11 @@ final class FakeConsumer implements InvocationHandler {
 	/** Whether the queue is handing over partitions. */
 	boolean isDraining;
 
+	/** Whether its process has died, so that the cluster hears no more of it. */
+	boolean isDead;
+
+	int commitCount;
+
 	private final FakeKafka kafka;
 
 	private final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
@@ -80,7 +85,8 @@ final class FakeConsumer implements InvocationHandler {
 			case "commitSync", "commitAsync" -> {
 				Map<TopicPartition, OffsetAndMetadata> offsets = (Map<TopicPartition, OffsetAndMetadata>) first;
 				assertThat(this.kafka.members).as("Members, which may commit").contains(this);
-				this.kafka.commits.putAll(offsets);
+				this.commitCount++;
+				this.kafka.commits.putAll(this.isDead ? Map.of() : offsets);
 				if (args[1] instanceof OffsetCommitCallback callback) {
 					callback.onComplete(offsets, null);
 				}

@@ -33,6 +33,9 @@ final class Handler {
 	}
 
 	void handle(List<ConsumerRecord<Object, Object>> records, HandlerCall call) {
+		if (this.instance.isGone) {
+			return;
+		}
 		this.calls++;
 		List<Run> runs = new ArrayList<>();
 		for (ConsumerRecord<Object, Object> record : records) {
@@ -75,6 +78,12 @@ final class Handler {
 	private void answer(List<Run> runs, HandlerCall call) {
 		for (int index = 0; index < runs.size(); index++) {
 			Run run = runs.get(index);
+			if (run.trip().isDeadly && !run.isOver()) {
+				this.world.kill(this.instance);
+			}
+			if (this.instance.isGone) {
+				return;
+			}
 			Exception error = failure(run.trip());
 			if (error != null) {
 				run.trip().failed = (error instanceof QueueRetryException && !run.isOver()) ? this.world.millis()
@@ -89,6 +98,9 @@ final class Handler {
 	}
 
 	private Exception failure(Trip trip) {
+		if (trip.isHuge) {
+			return new IllegalStateException(new OutOfMemoryError("Java heap space"));
+		}
 		if (trip.isUnreadable) {
 			return new MessageConversionException("Not a trip");
 		}

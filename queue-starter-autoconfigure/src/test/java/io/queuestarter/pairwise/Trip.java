@@ -41,6 +41,12 @@ final class Trip {
 	/** Whether it fails until it is merged. */
 	boolean isPoison;
 
+	/** Whether it kills the process, after its time. */
+	boolean isDeadly;
+
+	/** Whether its handler runs out of memory. */
+	boolean isHuge;
+
 	/** Whether its payload does not convert. */
 	boolean isUnreadable;
 

@@ -75,6 +75,8 @@ final class World implements TimeSource {
 	/** Whether the rules are checked on the way, which is slow with large backlogs. */
 	boolean isWatched = true;
 
+	int crashes;
+
 	/** Milliseconds of one step. */
 	long step = 100;
 
@@ -188,7 +190,17 @@ final class World implements TimeSource {
 		remove(instance);
 	}
 
+	/** An instance crashes, and is started again. */
+	void kill(Instance instance) {
+		if (!instance.isGone) {
+			crash(instance);
+			later(SESSION_MILLIS + 1_000, this::join);
+		}
+	}
+
 	void crash(Instance instance) {
+		this.crashes++;
+		instance.member.isDead = true;
 		remove(instance);
 		this.rules.crashed();
 		later(SESSION_MILLIS, () -> this.kafka.remove(instance.member));
@@ -282,7 +294,7 @@ final class World implements TimeSource {
 	void work() {
 		this.clock.advance(Duration.ofMillis(this.step));
 		this.kafka.answer();
-		this.instances.forEach(Instance::work);
+		List.copyOf(this.instances).forEach(Instance::work);
 	}
 
 	private void noteLetters() {

@@ -112,16 +112,19 @@ public record RigService(CompanyRig rig, String name) {
 
 	/** The same with another handler. */
 	public QueueApp.Builder app(Class<?> handler) {
-		return QueueApp.ofDefaults(handler)
-			.with("topic", this.name)
-			.with("spring.kafka.bootstrap-servers", this.rig.bootstrap())
-			.with("spring.kafka.consumer.fetch-max-wait", "500ms")
-			.with("spring.kafka.security.protocol", "SASL_SSL")
-			.with("spring.kafka.ssl.bundle", "kafka")
-			.with("spring.ssl.bundle.jks.kafka.truststore.location", this.rig.keyStore().toUri().toString())
-			.with("spring.ssl.bundle.jks.kafka.truststore.password", CompanyRig.STORE_PASSWORD)
-			.with("spring.kafka.properties.sasl.mechanism", "SCRAM-SHA-256")
-			.with("spring.kafka.properties.sasl.jaas.config", jaas(this.name, "secret"));
+		QueueApp.Builder app = QueueApp.ofDefaults(handler);
+		properties().forEach(app::with);
+		return app;
+	}
+
+	/** What an instance needs to reach the rig. */
+	public Map<String, String> properties() {
+		return Map.of("topic", this.name, "spring.kafka.bootstrap-servers", this.rig.bootstrap(),
+				"spring.kafka.consumer.fetch-max-wait", "500ms", "spring.kafka.security.protocol", "SASL_SSL",
+				"spring.kafka.ssl.bundle", "kafka", "spring.ssl.bundle.jks.kafka.truststore.location",
+				this.rig.keyStore().toUri().toString(), "spring.ssl.bundle.jks.kafka.truststore.password",
+				CompanyRig.STORE_PASSWORD, "spring.kafka.properties.sasl.mechanism", "SCRAM-SHA-256",
+				"spring.kafka.properties.sasl.jaas.config", jaas(this.name, "secret"));
 	}
 
 	/** Sends the values {@code prefix0}, {@code prefix1} and so on. */

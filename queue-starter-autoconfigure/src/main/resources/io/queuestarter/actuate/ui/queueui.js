@@ -198,7 +198,8 @@ async function overview() {
 const WAITS = { SLOT: 'waits for a slot', KEY: 'waits for an earlier record', RATE: 'waits for the rate limit', RETRY: 'waits for its next attempt',
   RETRY_AFTER: 'waits for its retry delay', OUTAGE: 'waits for the end of an outage', PAUSE: 'waits for the end of the pause',
   SCHEDULE: 'waits for its scheduled time', ZONE: 'waits for its own zone', FETCH: 'is being fetched again', MOVE: 'is being moved',
-  DEAD_LETTER: 'is being dead-lettered', FOREIGN_LANE: 'waits for an instance that serves its lane', UNREADABLE: 'needs a later version' };
+  DEAD_LETTER: 'is being dead-lettered', FOREIGN_LANE: 'waits for an instance that serves its lane', UNREADABLE: 'needs a later version',
+  SUSPECT: 'waits to run alone after a crash' };
 
 /** What a record is doing, with the stack of its handler. */
 function describe(record, id) {
@@ -364,7 +365,7 @@ async function act(action, endpoint) {
 }
 
 const CAUSES = ['nack', 'not_retryable', 'retries_exhausted', 'timeout', 'outage', 'blocking', 'operator', 'too_large', 'refused', 'undecodable', 'unprocessable',
-  'foreign_lane'];
+  'foreign_lane', 'crash'];
 
 /** How far a count has come. */
 function counting(scanned, toScan) {

@@ -1,0 +1,56 @@
+package io.queuestarter.consumer;
+
+import io.queuestarter.crash.Watched;
+import io.queuestarter.delivery.Assignment;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.ledger.CrashMark;
+
+/**
+ * What the search for a deadly record knows of a partition. <em>Consumer thread
+ * only.</em>
+ *
+ * @param partition the partition
+ * @param intake reads it
+ * @param positions knows the end of its log
+ * @param time the clock
+ */
+record WatchedPartition(OwnedPartition partition, Intake intake, Positions positions,
+		TimeSource time) implements Watched {
+
+	@Override
+	public Assignment assignment() {
+		return this.partition.assignment();
+	}
+
+	@Override
+	public boolean isClosed() {
+		return this.intake.partition(this.partition.id()) != this.partition;
+	}
+
+	@Override
+	public boolean hasArrivals() {
+		return this.partition.hasPending() && this.partition.nanosUntilDue(this.time) == 0;
+	}
+
+	@Override
+	public boolean isCaughtUp() {
+		return assignment().outstanding() == 0 && this.partition.nextPending() == null
+				&& this.positions.isAtEnd(this.partition.id());
+	}
+
+	@Override
+	public boolean isStored(CrashMark mark) {
+		return this.partition.isStored(mark);
+	}
+
+	@Override
+	public boolean isAheadOfCommit() {
+		return this.partition.isAheadOfCommit();
+	}
+
+	@Override
+	public void admit(long records) {
+		this.partition.allow(records);
+	}
+
+}

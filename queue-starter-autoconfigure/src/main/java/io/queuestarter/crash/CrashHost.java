@@ -1,0 +1,34 @@
+package io.queuestarter.crash;
+
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+
+import io.queuestarter.delivery.Delivery;
+
+/**
+ * The queue, as the search for a deadly record sees it.
+ *
+ * @param queue its id
+ * @param slots number of records that may be in flight, in all lanes
+ * @param commitNanos its commit interval; so much work is unknown after a crash
+ * @param solo shared by all queues of the application
+ * @param deadLetter dead-letters a record with a text, or returns {@code false} if it has
+ * no dead-letter topic
+ * @param isOutOfMemory whether the queue is stopping for an {@link OutOfMemoryError}
+ */
+public record CrashHost(String queue, int slots, long commitNanos, Solo solo, BiPredicate<Delivery, String> deadLetter,
+		BooleanSupplier isOutOfMemory) {
+
+	private static final int LEAST_PORTION = 125;
+
+	/** Records that may wait for a slot while each portion is committed. */
+	int portion() {
+		return Math.max(LEAST_PORTION, this.slots / 2);
+	}
+
+	/** Those in flight or waiting at the last commit, and one portion more. */
+	long mostSuspects() {
+		return this.slots + 2L * portion();
+	}
+
+}

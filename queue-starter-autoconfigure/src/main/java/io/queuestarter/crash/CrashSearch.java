@@ -1,0 +1,174 @@
+package io.queuestarter.crash;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.Assignment;
+import io.queuestarter.delivery.Attempt;
+import io.queuestarter.delivery.Delivery;
+import io.queuestarter.ledger.CrashMark;
+
+/**
+ * Searches the partitions of one consumer for a record that kills the process.
+ * <em>Consumer thread only.</em>
+ */
+/*
+ * A crash leaves nothing but the last commit, so each owner commits what it is about to
+ * do. The next owner is one step more careful.
+ *
+ * The first crash may leave no mark. The second has a known place, and the third happens
+ * there again (Probation). The fourth names a record, and in the fifth that record runs
+ * alone (Lineup). After these five, the record is dead-lettered (Conviction). An owner
+ * that gets through its step starts the count again.
+ */
+public final class CrashSearch {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(CrashSearch.class);
+
+	private static final int MOST_CRASHES = 5;
+
+	/** Null if the consumer belongs to no queue. */
+	private final @Nullable CrashHost host;
+
+	private final Map<Assignment, Watch> watches = new LinkedHashMap<>();
+
+	/**
+	 * Creates a search.
+	 * @param host the queue, or {@code null} to watch nothing
+	 */
+	public CrashSearch(@Nullable CrashHost host) {
+		this.host = host;
+	}
+
+	/**
+	 * Starts to watch a partition, before its first record.
+	 * @param partition a partition that was just assigned
+	 * @param nowNanos current time
+	 */
+	public void begin(Watched partition, long nowNanos) {
+		if (this.host != null) {
+			Phase phase = phase(this.host, partition, partition.suspects().mark().next(), nowNanos);
+			this.watches.put(partition.assignment(), new Watch(partition, phase));
+		}
+	}
+
+	private static Phase phase(CrashHost host, Watched partition, CrashMark plan, long nowNanos) {
+		return switch (plan.step()) {
+			case NONE, START, REPEAT -> new Probation(host, partition, plan, nowNanos);
+			case SINGLE -> {
+				LOGGER.warn(
+						"Queue '{}': the owners of '{}' crashed repeatedly at the same records; "
+								+ "these now run one at a time, to find one that kills the process",
+						host.queue(), partition.assignment().partition());
+				yield new Lineup(host, partition, plan, nowNanos);
+			}
+			case ALONE -> {
+				if (plan.crashes() >= MOST_CRASHES) {
+					yield new Conviction(host, partition, plan, nowNanos);
+				}
+				LOGGER.warn("Queue '{}': {}@{} was running in the last crash; it now runs alone", host.queue(),
+						partition.assignment().partition(), plan.offset());
+				yield new Lineup(host, partition, plan, nowNanos);
+			}
+		};
+	}
+
+	/**
+	 * Moves the search on. Call it between two polls.
+	 * @param nowNanos current time
+	 */
+	public void look(long nowNanos) {
+		CrashHost queue = this.host;
+		// A record that was out of memory has ended, but it has not passed.
+		if (queue == null || this.watches.isEmpty() || queue.isOutOfMemory().getAsBoolean()) {
+			return;
+		}
+		this.watches.values().removeIf((watch) -> {
+			Phase next = watch.partition.isClosed() ? null : watch.phase.look(nowNanos);
+			if (next != null) {
+				watch.phase = next;
+			}
+			else {
+				finish(queue, watch.partition);
+			}
+			return next == null;
+		});
+	}
+
+	private static void finish(CrashHost host, Watched partition) {
+		host.solo().leave(partition);
+		partition.suspects().mark(CrashMark.NONE);
+		partition.suspects().suspect(null);
+		partition.admit(Long.MAX_VALUE);
+	}
+
+	/**
+	 * Ends the watch of a partition, and sets the mark of its last commit. If the process
+	 * is dying, the mark stays as a crash would leave it.
+	 * @param partition a partition whose records in flight have ended, or are about to be
+	 * cancelled
+	 */
+	public void end(Assignment partition) {
+		Watch watch = this.watches.remove(partition);
+		if (watch != null && this.host != null) {
+			this.host.solo().leave(watch.partition);
+			if (!this.host.isOutOfMemory().getAsBoolean() && !watch.partition.hasAny(CrashSearch::isExiting)) {
+				partition.suspects().mark(watch.phase.handover());
+			}
+		}
+	}
+
+	/** Ends all watches. */
+	public void close() {
+		this.watches.keySet().stream().toList().forEach(this::end);
+	}
+
+	/** Whether its handler has called {@code System.exit}, and waits for the shutdown. */
+	private static boolean isExiting(Delivery delivery) {
+		Attempt attempt = delivery.attempt();
+		return attempt != null && attempt.stack().stream().anyMatch(CrashSearch::isExit);
+	}
+
+	private static boolean isExit(StackTraceElement frame) {
+		return frame.getClassName().equals(Runtime.class.getName()) && frame.getMethodName().equals("exit");
+	}
+
+	/**
+	 * Longest time between two commits.
+	 * @param nowNanos current time
+	 * @return {@link Long#MAX_VALUE} if the usual interval will do
+	 */
+	public long commitNanos(long nowNanos) {
+		long least = Long.MAX_VALUE;
+		for (Watch watch : this.watches.values()) {
+			least = Math.min(least, watch.phase.commitNanos(nowNanos));
+		}
+		return least;
+	}
+
+	/**
+	 * Whether records wait for the next look.
+	 * @return {@code true} if the next poll must be short
+	 */
+	public boolean isWaitedFor() {
+		return !this.watches.isEmpty() && this.watches.values().stream().anyMatch((watch) -> watch.phase.isWaitedFor());
+	}
+
+	private static final class Watch {
+
+		private final Watched partition;
+
+		private Phase phase;
+
+		Watch(Watched partition, Phase phase) {
+			this.partition = partition;
+			this.phase = phase;
+		}
+
+	}
+
+}

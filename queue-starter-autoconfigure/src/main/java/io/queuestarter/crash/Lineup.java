@@ -1,0 +1,167 @@
+package io.queuestarter.crash;
+
+import java.util.concurrent.TimeUnit;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.Attempt;
+import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.DeliveryState;
+import io.queuestarter.delivery.Suspects;
+import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.ledger.CrashMark;
+import io.queuestarter.ledger.CrashMark.Step;
+
+/**
+ * Records run one at a time, and the offset of each is committed before it starts. If the
+ * last owner crashed with such a record, only that one runs, with {@link Solo}.
+ * <em>Consumer thread only.</em>
+ */
+final class Lineup implements Phase {
+
+	/** A record may be gone, or may wait for something else. */
+	static final long ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+	/**
+	 * Commit intervals that it lasts at least: quick records were ahead of the commit.
+	 */
+	private static final int LEAST_INTERVALS = 40;
+
+	private final CrashHost host;
+
+	private final Watched partition;
+
+	private final Suspects suspects;
+
+	private final CrashMark plan;
+
+	/** The mark while no record is named. */
+	private final CrashMark between;
+
+	private final long startNanos;
+
+	/** Last time at which a suspect was waiting or running. */
+	private long busyNanos;
+
+	private int passed;
+
+	private @Nullable Delivery named;
+
+	/** Its attempt at the time when it was named. */
+	private @Nullable Attempt before;
+
+	private boolean isChosen;
+
+	Lineup(CrashHost host, Watched partition, CrashMark plan, long nowNanos) {
+		this.host = host;
+		this.partition = partition;
+		this.suspects = partition.suspects();
+		this.plan = plan;
+		this.between = isAlone() ? this.suspects.mark() : plan;
+		this.startNanos = nowNanos;
+		this.busyNanos = nowNanos;
+		this.suspects.mark(this.between);
+		this.suspects.suspect((offset) -> true);
+		if (isAlone()) {
+			host.solo().want(partition);
+		}
+	}
+
+	private boolean isAlone() {
+		return this.plan.step() == Step.ALONE;
+	}
+
+	@Override
+	public @Nullable Phase look(long nowNanos) {
+		if (this.named != null && isBusy(this.named)) {
+			this.busyNanos = nowNanos;
+			return this;
+		}
+		if (this.named != null) {
+			this.passed += (this.named.isEnded() || this.named.attempt() != this.before) ? 1 : 0;
+			this.named = null;
+			this.suspects.allow(null);
+			this.suspects.mark(this.between);
+			this.host.solo().leave(this.partition);
+		}
+		if (this.partition.isCaughtUp()) {
+			return null;
+		}
+		return isAlone() ? lookForTheOne(nowNanos) : lookForAny(nowNanos);
+	}
+
+	private boolean isBusy(Delivery delivery) {
+		if (!this.isChosen && this.partition.isStored(this.suspects.mark())) {
+			this.isChosen = true;
+			this.suspects.choose(delivery);
+		}
+		DeliveryState state = delivery.state();
+		return !this.isChosen || state == DeliveryState.IN_FLIGHT || state == DeliveryState.DECIDED
+				|| (state == DeliveryState.QUEUED && delivery.waitsFor() != WaitReason.PAUSE);
+	}
+
+	private Phase lookForTheOne(long nowNanos) {
+		if (this.passed > 0 || this.partition.assignment().ledger().watermark() > this.plan.offset()) {
+			this.host.solo().leave(this.partition);
+			return Probation.cleared(this.host, this.partition, nowNanos);
+		}
+		Delivery suspect = this.suspects.first((offset) -> offset == this.plan.offset());
+		if (suspect != null) {
+			this.host.solo().want(this.partition);
+			name(suspect, nowNanos);
+		}
+		else if (nowNanos - this.busyNanos >= ARRIVAL_NANOS) {
+			this.host.solo().leave(this.partition);
+			if (this.suspects.first((offset) -> true) != null) {
+				return Probation.wary(this.host, this.partition, nowNanos);
+			}
+		}
+		return this;
+	}
+
+	private Phase lookForAny(long nowNanos) {
+		long leastNanos = LEAST_INTERVALS * this.host.commitNanos();
+		if (this.passed == 0 && this.partition.hasArrivals()) {
+			this.busyNanos = nowNanos;
+		}
+		if ((this.passed >= this.host.mostSuspects() && nowNanos - this.startNanos >= leastNanos)
+				|| nowNanos - this.busyNanos >= leastNanos) {
+			return Probation.wary(this.host, this.partition, nowNanos);
+		}
+		Delivery suspect = this.suspects.first((offset) -> true);
+		if (suspect != null) {
+			name(suspect, nowNanos);
+		}
+		return this;
+	}
+
+	private void name(Delivery suspect, long nowNanos) {
+		this.busyNanos = nowNanos;
+		if (this.host.solo().enter(this.partition)) {
+			this.named = suspect;
+			this.before = suspect.attempt();
+			this.isChosen = false;
+			this.suspects.mark(new CrashMark(this.plan.step(), this.plan.crashes(), suspect.offset()));
+		}
+	}
+
+	@Override
+	public CrashMark handover() {
+		return (isAlone() && hasPassed()) ? CrashMark.NONE : this.between;
+	}
+
+	private boolean hasPassed() {
+		return this.named != null && this.named.state() == DeliveryState.SETTLED;
+	}
+
+	@Override
+	public long commitNanos(long nowNanos) {
+		return this.partition.isStored(this.suspects.mark()) ? Long.MAX_VALUE : 0;
+	}
+
+	@Override
+	public boolean isWaitedFor() {
+		return true;
+	}
+
+}

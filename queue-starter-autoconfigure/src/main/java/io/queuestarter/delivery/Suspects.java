@@ -1,0 +1,148 @@
+package io.queuestarter.delivery;
+
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongPredicate;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.ledger.CrashMark;
+
+/**
+ * The records of a partition that may have crashed its last owner. They start only when
+ * they are chosen. Workers call {@link #lets}; all else is <em>consumer thread only</em>.
+ */
+public final class Suspects {
+
+	private final Queue<Delivery> parked = new ConcurrentLinkedQueue<>();
+
+	private final AtomicReference<@Nullable Delivery> chosen = new AtomicReference<>();
+
+	/** Volatile; null if there are no suspects. */
+	private volatile @Nullable LongPredicate offsets;
+
+	/** Volatile; set by workers. */
+	private volatile boolean hasStarted;
+
+	private CrashMark mark;
+
+	Suspects(CrashMark mark) {
+		this.mark = mark;
+	}
+
+	/**
+	 * Lets a queued record start, or parks it. Thread-safe.
+	 * @param delivery a record that has a slot
+	 * @return whether it may start
+	 */
+	public boolean lets(Delivery delivery) {
+		if (!isSuspect(delivery) || this.chosen.compareAndSet(delivery, null)) {
+			if (!this.hasStarted) {
+				this.hasStarted = true;
+			}
+			return true;
+		}
+		if (delivery.park(DeliveryState.QUEUED, WaitReason.SUSPECT, Delivery.NOT_KNOWN)) {
+			this.parked.add(delivery);
+			// The consumer thread may have just cleared it.
+			if (!isSuspect(delivery) && this.parked.remove(delivery)) {
+				wake(delivery);
+			}
+		}
+		return false;
+	}
+
+	private boolean isSuspect(Delivery delivery) {
+		LongPredicate current = this.offsets;
+		return current != null && current.test(delivery.offset());
+	}
+
+	/**
+	 * Sets the suspects, and wakes all other records.
+	 * @param suspected selects their offsets; {@code null} for none
+	 */
+	public void suspect(@Nullable LongPredicate suspected) {
+		this.offsets = suspected;
+		for (Delivery delivery : List.copyOf(this.parked)) {
+			if (!isSuspect(delivery) && this.parked.remove(delivery)) {
+				wake(delivery);
+			}
+		}
+	}
+
+	/**
+	 * Finds the suspect that has waited longest.
+	 * @param wanted selects offsets
+	 * @return the record, or {@code null} if none waits
+	 */
+	public @Nullable Delivery first(LongPredicate wanted) {
+		for (Iterator<Delivery> all = this.parked.iterator(); all.hasNext();) {
+			Delivery delivery = all.next();
+			if (!isParked(delivery)) {
+				all.remove();
+			}
+			else if (wanted.test(delivery.offset())) {
+				return delivery;
+			}
+		}
+		return null;
+	}
+
+	/**
+	 * Wakes a suspect, and lets it start once.
+	 * @param delivery the record
+	 */
+	public void choose(Delivery delivery) {
+		allow(delivery);
+		if (this.parked.remove(delivery)) {
+			wake(delivery);
+		}
+	}
+
+	/**
+	 * Lets a suspect start once, when it is queued.
+	 * @param delivery the record, or {@code null} for none
+	 */
+	public void allow(@Nullable Delivery delivery) {
+		this.chosen.set(delivery);
+	}
+
+	private static boolean isParked(Delivery delivery) {
+		return delivery.state() == DeliveryState.BACKOFF && delivery.waitedFor(WaitReason.SUSPECT);
+	}
+
+	private static void wake(Delivery delivery) {
+		if (isParked(delivery) && delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED)) {
+			Objects.requireNonNull(delivery.queue()).giveBack(delivery);
+		}
+	}
+
+	/**
+	 * Whether any record of the partition was let start.
+	 * @return {@code true} from the first on
+	 */
+	public boolean hasStarted() {
+		return this.hasStarted;
+	}
+
+	/**
+	 * The mark of the next commits.
+	 * @return at first that of the last owner
+	 */
+	public CrashMark mark() {
+		return this.mark;
+	}
+
+	/**
+	 * Sets the mark of the next commits.
+	 * @param next what this owner is doing
+	 */
+	public void mark(CrashMark next) {
+		this.mark = next;
+	}
+
+}

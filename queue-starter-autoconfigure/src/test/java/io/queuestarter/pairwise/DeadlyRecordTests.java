@@ -1,0 +1,223 @@
+package io.queuestarter.pairwise;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Predicate;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.queue.Command;
+import io.queuestarter.testkit.Effort;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * A record that kills the process is dead-lettered after at most five crashes, and no
+ * other record is.
+ */
+class DeadlyRecordTests {
+
+	private static final long MINUTE = 60_000;
+
+	@ParameterizedTest
+	@CsvSource({ "1, 1, 0, 0, 132", "1, 4, 50, 0, 0", "1, 4, 50, 0, 4700", "2, 4, 50, 3000, 2500",
+			"3, 6, 1000, 0, 4700", "1, 1, 5000, 0, 1300" })
+	void deadlyRecordIsFound(int instances, int partitions, long millis, long deadlyMillis, int place) {
+		World world = start(new Setup().on(instances, partitions));
+		List<Trip> trips = world.send(5_000, (trip, number) -> {
+			trip.isDeadly = number == place;
+			trip.millis = trip.isDeadly ? deadlyMillis : millis;
+		});
+
+		world.finish(60 * MINUTE);
+
+		requireFound(world, trips, 5);
+	}
+
+	@ParameterizedTest
+	@EnumSource(Feature.class)
+	void itIsFoundWithEachFeature(Feature feature) {
+		for (int seed = 1; seed <= Effort.of(2, 100); seed++) {
+			SplittableRandom random = new SplittableRandom(seed);
+			World world = start(feature.configure(new Setup().on(2, 2), random));
+			int place = random.nextInt(400);
+			long due = (feature == Feature.SCHEDULE) ? world.millis() + 45_000 : 0;
+			List<Trip> trips = world.send(400, (trip, number) -> {
+				trip.isDeadly = number == place;
+				trip.millis = (feature == Feature.ASYNCHRONOUS) ? 300 : 20;
+				trip.key = "card" + number % 30;
+				trip.tenant = "tenant" + number % 3;
+				trip.lane = (feature == Feature.LANES && number % 3 == 0) ? "test" : trip.lane;
+				trip.due = due;
+			});
+
+			world.finish(30 * MINUTE);
+
+			requireFound(world, trips, 5);
+		}
+	}
+
+	@Test
+	void itIsFoundAmongEndlessTraffic() {
+		World world = start(new Setup().on(2, 2));
+		Trip deadly = world.send(1, (trip, number) -> {
+			trip.isDeadly = true;
+			trip.millis = 8_000;
+		}).get(0);
+
+		for (int second = 0; second < 120 && deadly.letter == null; second++) {
+			world.send(20, (trip, number) -> trip.millis = 20);
+			world.run(1_000);
+		}
+		world.finish(MINUTE);
+
+		requireFound(world, world.trips, 5);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 3 })
+	void severalAreFoundOneAfterAnother(int partitions) {
+		World world = start(new Setup().on(1, partitions));
+		List<Trip> trips = world.send(2_000, (trip, number) -> {
+			trip.isDeadly = List.of(100, 101, 102, 1_500).contains(number);
+			trip.millis = 20;
+		});
+
+		world.finish(30 * MINUTE);
+
+		requireFound(world, trips, 4 * 5);
+	}
+
+	@Test
+	void recordThatRunsOutOfMemoryIsFound() {
+		World world = start(new Setup().on(1, 2));
+		List<Trip> trips = world.send(2_000, (trip, number) -> {
+			trip.isHuge = number == 700;
+			trip.millis = 20;
+		});
+
+		while (trips.get(700).letter == null && world.crashes <= 5) {
+			Instance instance = world.instances.get(0);
+			world.runUntil(MINUTE, () -> instance.queue.failure() != null || trips.get(700).letter != null);
+			if (instance.queue.failure() != null) {
+				world.crashes++;
+				world.run(200);
+				world.leave(instance);
+				world.join();
+			}
+		}
+		world.finish(MINUTE);
+
+		requireFound(world, trips, 5);
+	}
+
+	@Test
+	void restartsBetweenTheCrashesDoNotEndTheSearch() {
+		World world = start(new Setup());
+		List<Trip> trips = world.send(500, (trip, number) -> {
+			trip.isDeadly = number == 100;
+			trip.millis = 20;
+		});
+		world.runUntil(MINUTE, () -> world.crashes == 3);
+
+		world.runUntil(MINUTE, () -> !world.instances.isEmpty());
+		world.run(100);
+		world.leave(world.instances.get(0));
+		world.join();
+		world.finish(MINUTE);
+
+		requireFound(world, trips, 5);
+	}
+
+	@Test
+	void withoutADeadLetterTopicItWaitsForAnOperator() {
+		World world = start(new Setup().with("dlq.enabled", false));
+		List<Trip> trips = world.send(500, (trip, number) -> trip.isDeadly = number == 100);
+		world.run(2 * MINUTE);
+		world.leave(world.instances.get(0));
+		world.join();
+		world.run(MINUTE);
+		assertThat(world.crashes).isLessThanOrEqualTo(5);
+		assertThat(trips).filteredOn(Predicate.not(Trip::isFinished)).containsExactly(trips.get(100));
+
+		trips.get(100).isDeadly = false;
+		world.command(Command.Action.RETRY, trips.get(100));
+
+		world.finish(MINUTE);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "1, 20", "2, 20", "2, 150" })
+	void twentyRandomKillsDeadLetterNothing(int instances, long millis) {
+		for (int seed = 1; seed <= Effort.of(2, 100); seed++) {
+			SplittableRandom random = new SplittableRandom(seed);
+			World world = start(new Setup().on(instances, 4).with("dispatch.max-in-flight", 10));
+			for (int kill = 0; kill < 20; kill++) {
+				world.send((int) (20_000 / millis), (trip, number) -> trip.millis = millis);
+				world.runUntil(MINUTE, () -> world.instances.size() == instances);
+				world.run(200 + random.nextLong(3_000));
+				world.kill(world.instances.get(random.nextInt(instances)));
+			}
+
+			world.finish(30 * MINUTE);
+
+			assertThat(world.trips).as("seed %d", seed).allMatch((trip) -> trip.letter == null);
+		}
+	}
+
+	@Test
+	void restartsOfARecordThatNeverFinishesAreNoCrashes() {
+		World world = start(new Setup().with("shutdown.drain-timeout", "1s"));
+		Trip slow = world.send(1, (trip, number) -> trip.millis = 20_000).get(0);
+
+		for (int restart = 0; restart < 10; restart++) {
+			world.run(2_000);
+			world.leave(world.instances.get(0));
+			world.join();
+		}
+		world.finish(MINUTE);
+
+		assertThat(slow.letter).isNull();
+	}
+
+	@Test
+	void healthyQueueCommitsAsUsualAfterItsFirstSeconds() {
+		World world = start(new Setup());
+		Instance instance = world.instances.get(0);
+		world.send(30_000, (trip, number) -> trip.millis = 100);
+		world.run(3_000);
+		int commits = instance.member.commitCount;
+
+		world.run(5_000);
+
+		assertThat(commits).isLessThan(60);
+		assertThat(instance.member.commitCount - commits).isLessThanOrEqualTo(10);
+		assertThat(instance.queue.inFlight()).isEqualTo(250);
+		world.finish(MINUTE);
+		assertThat(world.kafka.commits.values()).extracting(OffsetAndMetadata::metadata).containsOnly("");
+	}
+
+	private static World start(Setup setup) {
+		World world = setup.start();
+		world.isWatched = false;
+		world.step = 10;
+		world.run(1_000);
+		return world;
+	}
+
+	private static void requireFound(World world, List<Trip> trips, int mostCrashes) {
+		assertThat(world.crashes).isBetween(4, mostCrashes);
+		assertThat(trips).allMatch((trip) -> (trip.letter != null) == (trip.isDeadly || trip.isHuge));
+		assertThat(trips).filteredOn((trip) -> trip.letter != null)
+			.extracting((trip) -> new String(trip.letter.headers().lastHeader("kafka_queue-reason").value(),
+					StandardCharsets.UTF_8))
+			.containsOnly("crash");
+	}
+
+}
