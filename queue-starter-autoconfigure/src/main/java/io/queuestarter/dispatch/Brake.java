@@ -27,9 +27,6 @@ final class Brake {
 	/** Tasks that the group starts with after a pause, and a new instance at least. */
 	private static final int FEW = 10;
 
-	/** Timeouts without a success in between that suggest an overload. */
-	private static final int IN_A_ROW = 10;
-
 	/** The part of the time up to the timeout that waiting may take. */
 	private static final double WAITING = 0.25;
 
@@ -46,6 +43,8 @@ final class Brake {
 
 	private final Successes successes;
 
+	private final Symptoms symptoms;
+
 	private final int most;
 
 	private final int batchSize;
@@ -60,15 +59,10 @@ final class Brake {
 
 	private Rounds rounds = new Rounds();
 
-	/** Duration of the last task that lowered the limit; 0 if there is none. */
+	/** Duration of the last task that lowered the limit; 0 once it has recovered. */
 	private long timeoutNanos;
 
-	/** Time at which it did. */
-	private long timedOutNanos;
-
 	private long restartedNanos;
-
-	private int timeoutsInARow;
 
 	private boolean isOverloaded;
 
@@ -80,6 +74,7 @@ final class Brake {
 
 	Brake(Successes successes, int most, int batchSize, long nowNanos) {
 		this.successes = successes;
+		this.symptoms = new Symptoms(successes, most);
 		this.most = most;
 		this.batchSize = batchSize;
 		this.level = most;
@@ -150,34 +145,26 @@ final class Brake {
 
 	/** Returns whether the service is overloaded, so that the task is not at fault. */
 	boolean timedOut(long startedNanos, long nowNanos, int inFlight, int otherLimit) {
-		boolean isOvertaken = this.successes.hasOvertaken(startedNanos, nowNanos);
-		boolean wasClose = this.successes.wasClose(startedNanos, nowNanos);
-		double least = (isOvertaken && !wasClose) ? leastIfOvertaken() : 1;
-		if (this.level < least || this.successes.isEarly(startedNanos, nowNanos)) {
+		Symptoms.Cause cause = this.symptoms.of(startedNanos, nowNanos);
+		double least = switch (cause) {
+			case TASK -> Double.MAX_VALUE;
+			// If other instances have filled the line, this one sees no slow success.
+			case UNKNOWN -> (share() < 1) ? part(start() / 4.0) : Double.MAX_VALUE;
+			case SERVICE, OVERLOAD -> 1;
+		};
+		if (this.level < least) {
 			return false;
 		}
 		this.timeoutNanos = Math.max(1, nowNanos - startedNanos);
-		int before = this.successes.isAnyAfter(this.timedOutNanos) ? 0 : this.timeoutsInARow;
-		this.timeoutsInARow = isOvertaken ? 0 : before + 1;
-		this.timedOutNanos = nowNanos;
-		this.isOverloaded = wasClose && this.timeoutsInARow >= IN_A_ROW;
+		this.isOverloaded = cause == Symptoms.Cause.OVERLOAD;
 		set(Math.max(least, Math.min(this.level, this.isOverloaded ? inFlight : otherLimit) - 1));
 		return this.isOverloaded;
-	}
-
-	/**
-	 * A task that returns at once may have called no service. If others have filled the
-	 * line, an instance then sees no slow success either, so it yields some slots.
-	 */
-	private double leastIfOvertaken() {
-		return (share() < 1 && this.successes.wasInstant()) ? part(start() / 4.0) : Double.MAX_VALUE;
 	}
 
 	private void set(double newLevel) {
 		this.level = newLevel;
 		this.roundStartLevel = newLevel;
 		if (newLevel == this.most) {
-			this.timeoutNanos = 0;
 			this.rounds = new Rounds();
 		}
 	}
@@ -199,18 +186,23 @@ final class Brake {
 			return;
 		}
 		double waited = (nowNanos - startedNanos) / Math.max(Rounds.SHORTEST_NANOS, this.timeoutNanos * INSTANT);
-		raise(Math.min(2 * this.roundStartLevel, this.level + Math.max(INSTANT, Math.min(1, waited)) * headroom()));
+		raise(Math.min(2 * this.roundStartLevel,
+				this.level + Math.max(INSTANT, Math.min(1, waited)) * headroom(nowNanos - startedNanos)));
+		if (this.level == this.most) {
+			this.timeoutNanos = 0;
+		}
 	}
 
 	/** From 1, if tasks do not wait, to 0. A timeout that tasks outlast is no limit. */
-	private double headroom() {
-		double latest = this.rounds.latestNanos();
+	private double headroom(long nanos) {
 		double usual = this.rounds.usualNanos();
-		if (this.timeoutNanos <= latest) {
+		if (this.timeoutNanos == 0 || (this.rounds.isSettled() && this.timeoutNanos <= usual)) {
 			return 1;
 		}
+		// One quick call shows that there is no line, however slow others are.
+		double latest = Successes.isInstant(nanos) ? this.rounds.latestNanos() : nanos;
 		double used = (latest - usual) / (WAITING * (this.timeoutNanos - usual));
-		return this.rounds.isSettled() ? Math.max(0, 1 - used) : 0;
+		return this.rounds.isSettled() ? Math.max(0, Math.min(1, 1 - used)) : 0;
 	}
 
 	/** Raises a limit that successes cannot raise: it is not used, or there are none. */

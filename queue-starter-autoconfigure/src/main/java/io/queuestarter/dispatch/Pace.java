@@ -136,6 +136,16 @@ public final class Pace {
 		return this.successes.hasOvertaken(startedNanos, nowNanos);
 	}
 
+	/**
+	 * Whether a task failed so late that it has probably timed out, whatever it says.
+	 * @param startedNanos its start
+	 * @param nowNanos current time
+	 * @return {@code true} if successes became slower and slower before it
+	 */
+	public boolean isLate(long startedNanos, long nowNanos) {
+		return this.successes.isLate(startedNanos, nowNanos) && !isOvertaken(startedNanos, nowNanos);
+	}
+
 	/** A task was cancelled. Call it before its slot is released. */
 	public void cancelled() {
 		this.lock.lock();

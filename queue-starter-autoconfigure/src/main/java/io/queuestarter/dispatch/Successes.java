@@ -1,6 +1,7 @@
 package io.queuestarter.dispatch;
 
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 
 import org.jspecify.annotations.Nullable;
 
@@ -14,11 +15,18 @@ final class Successes {
 	/** Successes within this time count as one, so that quick tasks rarely write. */
 	private static final long GRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+	private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
 	/** A slow success is remembered for this many times its duration. */
 	private static final int MEMORY = 8;
 
 	/** Volatile; any recent one will do. */
 	private volatile @Nullable Success last;
+
+	/** Volatile; the one that started last, among those that were not instant. */
+	private volatile @Nullable Success newestCall;
+
+	private final LongAdder calls = new LongAdder();
 
 	/** Volatile; the slowest that is remembered. */
 	private volatile @Nullable Success slowest;
@@ -28,6 +36,9 @@ final class Successes {
 
 	void add(long startedNanos, long nowNanos) {
 		long nanos = Math.max(1, nowNanos - startedNanos);
+		if (!isInstant(nanos)) {
+			addCall(nowNanos, nanos);
+		}
 		Success before = this.last;
 		if (before != null && nowNanos - before.endNanos < GRAIN_NANOS && nanos < before.nanos + GRAIN_NANOS) {
 			return;
@@ -42,6 +53,25 @@ final class Successes {
 		}
 	}
 
+	private void addCall(long nowNanos, long nanos) {
+		this.calls.increment();
+		Success newest = this.newestCall;
+		if (newest == null || (newest.startedBy(nowNanos - nanos)
+				&& (nowNanos - newest.endNanos >= GRAIN_NANOS || nanos < newest.nanos - GRAIN_NANOS))) {
+			this.newestCall = new Success(nowNanos, nanos);
+		}
+	}
+
+	/** Whether a task was too quick for a remote call. */
+	static boolean isInstant(long nanos) {
+		return nanos < 2 * GRAIN_NANOS;
+	}
+
+	/** Number of successes so far that were not instant. */
+	long calls() {
+		return this.calls.sum();
+	}
+
 	private long slowestNanos(long nowNanos) {
 		Success slow = this.slowest;
 		return (slow != null && nowNanos - slow.endNanos <= MEMORY * slow.nanos) ? slow.nanos : 0;
@@ -49,12 +79,6 @@ final class Successes {
 
 	long quickestNanos() {
 		return this.quickestNanos;
-	}
-
-	/** Whether the last success was too quick for a remote call. */
-	boolean wasInstant() {
-		Success success = this.last;
-		return success != null && success.nanos < 2 * GRAIN_NANOS;
 	}
 
 	/** Whether any task has succeeded after a time. */
@@ -66,13 +90,26 @@ final class Successes {
 	/** Whether a task that started no earlier has succeeded, in clearly less time. */
 	boolean hasOvertaken(long startedNanos, long nowNanos) {
 		Success success = this.last;
-		return success != null && success.endNanos - success.nanos - startedNanos >= -2 * GRAIN_NANOS
-				&& success.nanos < (nowNanos - startedNanos) / 5 * 4;
+		return (success != null && success.overtakes(startedNanos, nowNanos))
+				|| hasCallOvertaken(startedNanos, nowNanos);
+	}
+
+	/** The same for a task that was not instant. */
+	boolean hasCallOvertaken(long startedNanos, long nowNanos) {
+		Success success = this.newestCall;
+		return success != null && success.overtakes(startedNanos, nowNanos);
 	}
 
 	/** Whether a recent success took more than half as long as a task that timed out. */
 	boolean wasClose(long startedNanos, long nowNanos) {
 		return slowestNanos(nowNanos) > (nowNanos - startedNanos) / 2;
+	}
+
+	/** Whether successes became much slower, and a task took as long as the slowest. */
+	boolean isLate(long startedNanos, long nowNanos) {
+		long slowNanos = slowestNanos(nowNanos);
+		return slowNanos >= LATE_NANOS && slowNanos > 3 * this.quickestNanos
+				&& nowNanos - startedNanos >= slowNanos / 10 * 9;
 	}
 
 	/** Whether a task timed out in less than half the time that the last success took. */
@@ -82,6 +119,19 @@ final class Successes {
 	}
 
 	private record Success(long endNanos, long nanos) {
+
+		boolean startedBy(long timeNanos) {
+			return this.endNanos - this.nanos - timeNanos <= 2 * GRAIN_NANOS;
+		}
+
+		/**
+		 * Of tasks that start together, the first in a line are somewhat quicker, too.
+		 */
+		boolean overtakes(long startedNanos, long nowNanos) {
+			long timeout = nowNanos - startedNanos;
+			long later = this.endNanos - this.nanos - startedNanos;
+			return later >= -2 * GRAIN_NANOS && this.nanos < timeout * ((later > timeout / 100) ? 0.8 : 0.5);
+		}
 
 	}
 

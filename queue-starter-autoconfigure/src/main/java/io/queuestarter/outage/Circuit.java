@@ -173,9 +173,12 @@ public final class Circuit {
 		return Duration.ofNanos(this.silence.failed(record, workingNanos(nowNanos)));
 	}
 
-	/** Reports that a first attempt timed out, and no later one has succeeded. */
-	public void unanswered() {
-		this.silence.unanswered();
+	/**
+	 * Counts records whose first attempt timed out, while no later one has succeeded.
+	 * @param change 1 for such a record; -1 if it is dead-lettered
+	 */
+	public void unanswered(int change) {
+		this.silence.unanswered(change);
 	}
 
 	/**

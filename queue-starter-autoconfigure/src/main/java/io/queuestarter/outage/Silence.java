@@ -42,8 +42,8 @@ final class Silence {
 		}
 	}
 
-	synchronized void unanswered() {
-		this.unanswered = this.unanswered + 1;
+	synchronized void unanswered(int change) {
+		this.unanswered = Math.max(0, this.unanswered + change);
 	}
 
 	int unansweredCount() {

@@ -41,10 +41,14 @@ record Blame(FailureRule rule, Dispatcher<Delivery> dispatcher, Pace pace) {
 	boolean ofTimeout(Attempt attempt, boolean isOverLimit, Throwable cause, long nowNanos) {
 		Circuit circuit = attempt.circuit();
 		if (attempt.attempt() == 1 && !this.pace.isOvertaken(attempt.startedNanos(), nowNanos)) {
-			circuit.unanswered();
+			circuit.unanswered(1);
 		}
-		return isOverLimit && !circuit.isPaused() && !(circuit.unansweredCount() >= HANGING_KEYS
-				&& this.dispatcher.waitingForTurn() > 0 && circuit.pause(cause));
+		if (!isOverLimit || circuit.isPaused() || (circuit.unansweredCount() >= HANGING_KEYS
+				&& this.dispatcher.waitingForTurn() > 0 && circuit.pause(cause))) {
+			return false;
+		}
+		circuit.unanswered(-1);
+		return true;
 	}
 
 }

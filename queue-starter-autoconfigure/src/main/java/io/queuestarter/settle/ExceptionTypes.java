@@ -169,6 +169,14 @@ public final class ExceptionTypes {
 		return reason;
 	}
 
+	/** The same for a handler, which may decode the record's bytes itself. */
+	DeadLetterReason reasonInHandler(Throwable error) {
+		DeadLetterReason reason = reasonOf(error);
+		boolean isOfBytes = reason == DeadLetterReason.OUTAGE && distance(error, this.outageFor) == Integer.MAX_VALUE
+				&& Failures.chain(error).stream().anyMatch(ReadFailures::isOfDecoder);
+		return isOfBytes ? DeadLetterReason.RETRIES_EXHAUSTED : reason;
+	}
+
 	/** Whether a record could not be decoded or converted because of an outage. */
 	boolean isOutageWhileReading(Throwable error) {
 		List<Throwable> chain = Failures.chain(error);

@@ -38,7 +38,7 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		}
 		boolean isUndecodable = Failures.isUndecodable(error);
 		if (!isUndecodable && (isCalled || !Failures.isUnprocessable(error))) {
-			return this.exceptions.limited(this.exceptions.reasonOf(error), error);
+			return this.exceptions.limited(this.exceptions.reasonInHandler(error), error);
 		}
 		if (this.exceptions.isOutageWhileReading(error)) {
 			return DeadLetterReason.OUTAGE;

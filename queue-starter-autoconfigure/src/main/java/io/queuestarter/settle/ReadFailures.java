@@ -41,6 +41,11 @@ final class ReadFailures {
 				&& (error instanceof EOFException || DECODERS.matcher(frames.get(0)).find());
 	}
 
+	/** The same in a handler, where a file or stream may end, too. */
+	static boolean isOfDecoder(Throwable error) {
+		return isOfBytes(error) && DECODERS.matcher(error.getStackTrace()[0].getClassName()).find();
+	}
+
 	/** Whether a schema registry has failed or refused, whatever the record is. */
 	static boolean isOfRegistry(Throwable error) {
 		if (error instanceof AuthenticationException || error instanceof AuthorizationException

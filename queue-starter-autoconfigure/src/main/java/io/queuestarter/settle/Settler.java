@@ -70,6 +70,10 @@ public final class Settler implements Answers {
 
 	private final Blame blame;
 
+	private final Slowdown slowdown;
+
+	private final LogLimit outOfMemory;
+
 	private final LogLimit failedStarts;
 
 	private final LogLimit failedAnswered;
@@ -107,6 +111,8 @@ public final class Settler implements Answers {
 		this.time = time;
 		this.retries = new Retries(queue, backoff, room, pace, outcomes, time);
 		this.blame = new Blame(rule, dispatcher, pace);
+		this.slowdown = new Slowdown(queue, pace, time);
+		this.outOfMemory = new LogLimit(time::nanoTime);
 		this.failedStarts = new LogLimit(time::nanoTime);
 		this.failedAnswered = new LogLimit(time::nanoTime);
 	}
@@ -150,6 +156,8 @@ public final class Settler implements Answers {
 				attempt.concluded(AttemptOutcome.CANCELLED, error);
 				this.decisions.stop(attempt.delivery(), error);
 			});
+			this.outOfMemory.warn(LOGGER,
+					"Handler of {} ran out of memory; the record is dead-lettered if that repeats", attempt);
 			return;
 		}
 		Throwable cause = Failures.unwrap(error);
@@ -166,7 +174,7 @@ public final class Settler implements Answers {
 	public void failedTogether(Attempt attempt, Throwable error) {
 		Throwable cause = Failures.unwrap(error);
 		this.decisions.answer(attempt, () -> {
-			slowDownFor(attempt, cause);
+			this.slowdown.after(attempt, cause);
 			this.retries.retryAlone(attempt, "failed in a batch with " + Errors.describe(cause), cause);
 		});
 	}
@@ -251,7 +259,7 @@ public final class Settler implements Answers {
 					this.outcomes.timedOut();
 					attempt.concluded(AttemptOutcome.TIMED_OUT, cause);
 					if (attempt.isShared()) {
-						slowDownFor(attempt, cause);
+						this.slowdown.after(attempt, cause);
 						this.retries.retryAlone(attempt, "timed out", cause);
 					}
 					else {
@@ -295,7 +303,7 @@ public final class Settler implements Answers {
 		DeadLetterReason reason = (merged && supposed == DeadLetterReason.OUTAGE) ? DeadLetterReason.RETRIES_EXHAUSTED
 				: supposed;
 		boolean isUnreadable = FailureRule.isUnreadable(reason);
-		boolean isOverloaded = !isUnreadable && slowDownFor(attempt, cause);
+		boolean isOverloaded = !isUnreadable && this.slowdown.after(attempt, cause);
 		if (!failures.isCounted() && delivery.history().attempts() == 0 && !Retries.isWish(cause) && !merged
 				&& !isUnreadable) {
 			circuit.failed(attempt.startedNanos(), now, cause,
@@ -331,11 +339,6 @@ public final class Settler implements Answers {
 			// a break.
 			this.room.tryNext(circuit);
 		}
-	}
-
-	/** Returns whether the attempt timed out because its service is overloaded. */
-	private boolean slowDownFor(Attempt attempt, Throwable cause) {
-		return Timeouts.isAmongCauses(cause) && this.pace.timedOut(attempt.startedNanos(), this.time.nanoTime());
 	}
 
 	/**

@@ -1,7 +1,6 @@
 package io.queuestarter.pairwise;
 
 import java.io.IOException;
-import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,7 +65,7 @@ final class Handler {
 		call.awaitAnswer();
 		this.instance.timer.schedule(() -> {
 			if (millis > service.clientTimeout) {
-				call.failed(new SocketTimeoutException("Read timed out"));
+				call.failed(service.timeout);
 			}
 			else if (!runs.get(0).isOver()) {
 				answer(runs, call);

@@ -115,6 +115,18 @@ class OutageOrBadDataTests {
 	}
 
 	@Test
+	void recordsThatHangOneAfterAnotherAreDeadLettered() {
+		World world = new Setup().with("ordering", "partition").start();
+		world.isWatched = false;
+		SmallService never = new SmallService(10_000, () -> 60 * MINUTE);
+		List<Trip> trips = world.send(100, (trip, number) -> trip.service = (number < 6) ? never : null);
+
+		world.finish(11 * MINUTE);
+
+		assertThat(trips).allMatch((trip) -> (trip.letter != null) == (trip.service != null));
+	}
+
+	@Test
 	void recordsThatAlwaysLookLikeAnOutageAreDeadLetteredOnceAnotherSucceeds() {
 		World world = new Setup().start();
 		world.step = 1_000;

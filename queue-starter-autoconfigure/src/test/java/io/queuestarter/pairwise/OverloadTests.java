@@ -3,6 +3,7 @@ package io.queuestarter.pairwise;
 import java.util.List;
 import java.util.Random;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,8 +34,18 @@ class OverloadTests {
 		assertThat(processed(idle(new Setup(), instances), service, 4_000, 3 * MINUTE)).isGreaterThan(0.8 * 3_600);
 	}
 
+	@Test
+	void timeoutThatHasLostItsCauseCountsToo() {
+		SmallService service = new SmallService(10, () -> 500);
+		service.clientTimeout = 5_000;
+		service.timeout = new IllegalStateException("Billing failed");
+
+		assertThat(processed(idle(new Setup(), 1), service, 4_000, 3 * MINUTE)).isGreaterThan(0.8 * 3_600);
+	}
+
 	@ParameterizedTest
 	@ValueSource(ints = { 1, 4, 10 })
+	@Tag("slow")
 	void serviceThatOnlyTheQueueTimesOutIsKeptBusy(int instances) {
 		SmallService service = new SmallService(4, () -> 1_000);
 
@@ -42,6 +53,7 @@ class OverloadTests {
 	}
 
 	@Test
+	@Tag("slow")
 	void instancesThatJoinOneAfterAnotherKeepItBusy() {
 		World world = idle(new Setup(), 1);
 		for (int count = 1; count < 4; count++) {
@@ -53,6 +65,7 @@ class OverloadTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 1, 10 })
+	@Tag("slow")
 	void recordsThatCallNoServiceDoNotHideAnOverload(int instances) {
 		World world = idle(new Setup(), instances);
 		SmallService service = new SmallService(10, () -> 500);
@@ -114,6 +127,23 @@ class OverloadTests {
 		assertThat(bad).allMatch((trip) -> trip.letter != null);
 	}
 
+	/** The service has no limit, so fewer records in flight would prevent no timeout. */
+	@ParameterizedTest
+	@CsvSource({ "1000, 1, 5000, 0", "300, 1.5, 5000, 0", "15000, 0.6, 30000, 0", "1000, 1, 5000, 20000" })
+	@Tag("slow")
+	void serviceWithASlowTailKeepsTheLimit(long median, double spread, long timeout, long hangsUntil) {
+		World world = idle(new Setup(), 1);
+		Random random = new Random(1);
+		SmallService service = new SmallService(UNLIMITED, () -> (world.millis() < hangsUntil) ? MINUTE
+				: (long) (median * Math.exp(spread * random.nextGaussian())));
+		service.clientTimeout = timeout;
+		world.send(20_000, (trip, number) -> trip.service = service);
+
+		world.run(hangsUntil * 3 + 20 * median + timeout);
+
+		assertThat(world.instances.get(0).queue.inFlight()).isGreaterThan(230);
+	}
+
 	@Test
 	void queueStartsSlowlyAfterAPauseAndIsSoonBackAtItsMaximum() {
 		World world = idle(new Setup(), 1);
@@ -134,6 +164,7 @@ class OverloadTests {
 
 	@ParameterizedTest
 	@CsvSource({ "1, 0", "2, 2", "10, 6" })
+	@Tag("slow")
 	void instancesWithoutTimeoutsReachTheirMaximumInAFewRounds(int instances, int rounds) {
 		World world = idle(new Setup(), instances);
 		assertThat(world.instances).allMatch((instance) -> instance.queue.limit() == 250);
@@ -158,6 +189,7 @@ class OverloadTests {
 
 	@ParameterizedTest
 	@CsvSource({ "2000, 50", "2000, 10000", "20000, 50", "20000, 10000" })
+	@Tag("slow")
 	void adaptiveLimitSuitsSlowHandlers(long millis, int workers) {
 		World world = idle(new Setup().with("dispatch.adaptive.enabled", true), 1);
 		world.step = millis / 100;

@@ -1,5 +1,6 @@
 package io.queuestarter.pairwise;
 
+import java.net.SocketTimeoutException;
 import java.util.Collections;
 import java.util.PriorityQueue;
 import java.util.function.LongSupplier;
@@ -12,6 +13,9 @@ final class SmallService {
 
 	/** Time after which the handler's client gives up, or {@link Trip#NEVER}. */
 	long clientTimeout = Trip.NEVER;
+
+	/** What the handler then throws. */
+	Exception timeout = new SocketTimeoutException("Read timed out");
 
 	/** Times at which the workers are free. */
 	private final PriorityQueue<Long> free = new PriorityQueue<>();

@@ -44,6 +44,12 @@ class ReadFailuresTests {
 	}
 
 	@Test
+	void truncatedValueThatAHandlerDecodesGetsItsAttempts() {
+		assertThat(RULE.reasonOf(thrownBy("org.apache.avro.io.BinaryDecoder", new EOFException()), true))
+			.isEqualTo(DeadLetterReason.RETRIES_EXHAUSTED);
+	}
+
+	@Test
 	void applicationHasTheLastWord() {
 		FailureRule rule = new FailureRule(3, Duration.ofHours(1),
 				new ExceptionTypes(List.of(EOFException.class.getName()), List.of()));
