@@ -41,6 +41,14 @@ public final class OpenRecords {
 	}
 
 	/**
+	 * Whether records are held back because of crashes.
+	 * @return {@code true} during the search for a deadly record
+	 */
+	public boolean hasSuspects() {
+		return this.assignment.suspects().exist();
+	}
+
+	/**
 	 * Finds a record.
 	 * @param offset offset of the record
 	 * @return the record, or {@code null} if it is settled or not polled yet

@@ -9,12 +9,15 @@ import io.queuestarter.delivery.Suspects;
 import io.queuestarter.ledger.CrashMark;
 
 /**
- * Dead-letters the deadly record without running it. The last owner's mark stays until
- * the record is settled. <em>Consumer thread only.</em>
+ * Dead-letters the deadly record without running it. The mark names it until it is
+ * settled. <em>Consumer thread only.</em>
  */
 final class Conviction implements Phase {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(CrashSearch.class);
+
+	/** Crashes at which the other records of the partition stop, too. */
+	private static final int MOST_CRASHES = 8;
 
 	private final CrashHost host;
 
@@ -24,18 +27,23 @@ final class Conviction implements Phase {
 
 	private final CrashMark verdict;
 
+	private final CrashMark inherited;
+
 	private final long startNanos;
 
 	private @Nullable Delivery guilty;
 
-	/** Whether other records wait, because one of them may be deadly, too. */
-	private boolean holdsOthers = true;
+	/** Whether it is known what becomes of the other records, which wait until then. */
+	private boolean isDecided;
+
+	private boolean isReleased;
 
 	Conviction(CrashHost host, Watched partition, CrashMark verdict, long nowNanos) {
 		this.host = host;
 		this.partition = partition;
 		this.suspects = partition.suspects();
 		this.verdict = verdict;
+		this.inherited = this.suspects.mark();
 		this.startNanos = nowNanos;
 		this.suspects.suspect((offset) -> true);
 	}
@@ -53,7 +61,11 @@ final class Conviction implements Phase {
 			return Probation.wary(this.host, this.partition, nowNanos);
 		}
 		if (nowNanos - this.startNanos >= Lineup.ARRIVAL_NANOS) {
-			releaseOthers();
+			decideOnOthers();
+		}
+		if (!this.isReleased && this.partition.isStored(this.verdict)) {
+			this.isReleased = true;
+			this.suspects.suspect(this::isGuilty);
 		}
 		return this;
 	}
@@ -63,7 +75,7 @@ final class Conviction implements Phase {
 	}
 
 	private void deadLetter(Delivery delivery) {
-		String why = "The process crashed or ran out of memory each time that this record ran, also when it ran alone";
+		String why = "The process crashed or ran out of memory each time this record ran, also when it ran alone";
 		if (this.host.deadLetter().test(delivery, why)) {
 			LOGGER.error("Queue '{}': {} is dead-lettered. {}. Merge it only after a fix", this.host.queue(), delivery,
 					why);
@@ -71,32 +83,41 @@ final class Conviction implements Phase {
 		else {
 			LOGGER.error("Queue '{}': {} does not run again. {}. It has no dead-letter topic; after a fix, "
 					+ "use endpoint queues, action retry or skip", this.host.queue(), delivery, why);
-			releaseOthers();
+			decideOnOthers();
 		}
 		// Only an operator's command can queue it again.
 		this.suspects.allow(delivery);
 	}
 
-	private void releaseOthers() {
-		if (this.holdsOthers) {
-			this.holdsOthers = false;
-			this.suspects.suspect(this::isGuilty);
+	/** The mark has room for one record, so a second deadly one cannot be found. */
+	private void decideOnOthers() {
+		if (this.isDecided) {
+			return;
 		}
+		this.isDecided = true;
+		if (this.verdict.crashes() < MOST_CRASHES) {
+			this.suspects.mark(this.verdict);
+			return;
+		}
+		LOGGER.error(
+				"Queue '{}': '{}' stops, because the process still crashes while offset {} is unsettled; "
+						+ "use endpoint queues, action retry or skip",
+				this.host.queue(), this.partition.assignment().partition(), this.verdict.offset());
 	}
 
 	@Override
 	public CrashMark handover() {
-		return this.suspects.mark();
+		return this.inherited;
 	}
 
 	@Override
 	public long commitNanos(long nowNanos) {
-		return Long.MAX_VALUE;
+		return this.partition.isStored(this.suspects.mark()) ? Long.MAX_VALUE : 0;
 	}
 
 	@Override
 	public boolean isWaitedFor() {
-		return this.holdsOthers;
+		return !this.isDecided;
 	}
 
 }

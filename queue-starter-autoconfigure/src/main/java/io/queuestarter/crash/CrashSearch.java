@@ -62,7 +62,7 @@ public final class CrashSearch {
 			case SINGLE -> {
 				LOGGER.warn(
 						"Queue '{}': the owners of '{}' crashed repeatedly at the same records; "
-								+ "these now run one at a time, to find one that kills the process",
+								+ "these now run one at a time. The cause may be one of them, or may lie elsewhere",
 						host.queue(), partition.assignment().partition());
 				yield new Lineup(host, partition, plan, nowNanos);
 			}

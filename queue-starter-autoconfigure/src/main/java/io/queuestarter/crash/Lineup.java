@@ -27,6 +27,9 @@ final class Lineup implements Phase {
 	 */
 	private static final int LEAST_INTERVALS = 40;
 
+	/** With slow handlers, one more crash costs less than hours at this pace. */
+	private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(30);
+
 	private final CrashHost host;
 
 	private final Watched partition;
@@ -38,7 +41,7 @@ final class Lineup implements Phase {
 	/** The mark while no record is named. */
 	private final CrashMark between;
 
-	private final long startNanos;
+	private long startNanos;
 
 	/** Last time at which a suspect was waiting or running. */
 	private long busyNanos;
@@ -87,6 +90,12 @@ final class Lineup implements Phase {
 		if (this.partition.isCaughtUp()) {
 			return null;
 		}
+		if (isPaused(nowNanos)) {
+			this.startNanos += nowNanos - this.busyNanos;
+			this.busyNanos = nowNanos;
+			this.host.solo().leave(this.partition);
+			return this;
+		}
 		return isAlone() ? lookForTheOne(nowNanos) : lookForAny(nowNanos);
 	}
 
@@ -98,6 +107,12 @@ final class Lineup implements Phase {
 		DeliveryState state = delivery.state();
 		return !this.isChosen || state == DeliveryState.IN_FLIGHT || state == DeliveryState.DECIDED
 				|| (state == DeliveryState.QUEUED && delivery.waitsFor() != WaitReason.PAUSE);
+	}
+
+	/** The time of an operator's pause does not count. */
+	private boolean isPaused(long nowNanos) {
+		return nowNanos - this.busyNanos >= this.host.commitNanos() && this.suspects.first((offset) -> true) == null
+				&& this.partition.hasAny((delivery) -> delivery.waitsFor() == WaitReason.PAUSE);
 	}
 
 	private Phase lookForTheOne(long nowNanos) {
@@ -125,7 +140,7 @@ final class Lineup implements Phase {
 			this.busyNanos = nowNanos;
 		}
 		if ((this.passed >= this.host.mostSuspects() && nowNanos - this.startNanos >= leastNanos)
-				|| nowNanos - this.busyNanos >= leastNanos) {
+				|| nowNanos - this.busyNanos >= leastNanos || nowNanos - this.startNanos >= LONGEST_NANOS) {
 			return Probation.wary(this.host, this.partition, nowNanos);
 		}
 		Delivery suspect = this.suspects.first((offset) -> true);

@@ -37,6 +37,9 @@ final class Probation implements Phase {
 	/** A queue whose commits fail still runs. */
 	private static final long MARK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+	/** Longest wait for a suspect of another partition, which may be a long job. */
+	private static final long SOLO_NANOS = TimeUnit.SECONDS.toNanos(30);
+
 	private final CrashHost host;
 
 	private final Watched partition;
@@ -82,7 +85,7 @@ final class Probation implements Phase {
 		}
 		boolean isOver = nowNanos - this.untilNanos >= 0;
 		if (this.state == State.MARKING && (isOver || this.partition.isStored(this.mark))
-				&& !this.host.solo().isWanted()) {
+				&& (!this.host.solo().isWanted() || nowNanos - this.untilNanos >= SOLO_NANOS)) {
 			this.partition.suspects().suspect(null);
 
 			enter(State.MARKED, nowNanos + stepNanos() * START_COMMITS);
@@ -169,7 +172,7 @@ final class Probation implements Phase {
 			return false;
 		}
 		WaitReason reason = delivery.waitsFor();
-		return reason == WaitReason.SLOT || reason == WaitReason.RATE;
+		return reason == WaitReason.SLOT || reason == WaitReason.RATE || reason == WaitReason.PAUSE;
 	}
 
 	private long stepNanos() {

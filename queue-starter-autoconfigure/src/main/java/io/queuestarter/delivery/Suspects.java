@@ -130,6 +130,14 @@ public final class Suspects {
 	}
 
 	/**
+	 * Whether there are suspects. Thread-safe.
+	 * @return {@code true} while some records may not start as usual
+	 */
+	public boolean exist() {
+		return this.offsets != null;
+	}
+
+	/**
 	 * The mark of the next commits.
 	 * @return at first that of the last owner
 	 */

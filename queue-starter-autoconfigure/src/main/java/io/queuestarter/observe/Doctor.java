@@ -165,6 +165,7 @@ public final class Doctor implements AutoCloseable {
 		for (Command pause : queue.commands().pauses()) {
 			findings.add(new Finding(Kind.PAUSED, null, null, null, pause.since(), pause.toString()));
 		}
+		findings.addAll(CrashCheck.findings(queue));
 		findings.addAll(unloggedFindings(queue));
 		// Without a broker, all state is unknown.
 		boolean hasBroker = findings.stream().noneMatch((finding) -> finding.kind() == Kind.BROKER);

@@ -77,7 +77,10 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		TOPIC_DRAINED,
 
 		/** Dead letters are kept longer than the ids of the inbox. */
-		INBOX_OUTLIVED;
+		INBOX_OUTLIVED,
+
+		/** Records are held back, because one of them may kill the process. */
+		CRASH_SEARCH;
 
 		/**
 		 * Value of the meter tag {@code kind}.

@@ -6,6 +6,7 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,9 +28,11 @@ class DeadlyRecordTests {
 
 	@ParameterizedTest
 	@CsvSource({ "1, 1, 0, 0, 132", "1, 4, 50, 0, 0", "1, 4, 50, 0, 4700", "2, 4, 50, 3000, 2500",
-			"3, 6, 1000, 0, 4700", "1, 1, 5000, 0, 1300" })
+			"3, 6, 1000, 0, 4700", "1, 1, 5000, 0, 260" })
+	@Tag("slow")
 	void deadlyRecordIsFound(int instances, int partitions, long millis, long deadlyMillis, int place) {
 		World world = start(new Setup().on(instances, partitions));
+		world.step = Math.max(10, millis / 50);
 		List<Trip> trips = world.send(5_000, (trip, number) -> {
 			trip.isDeadly = number == place;
 			trip.millis = trip.isDeadly ? deadlyMillis : millis;
@@ -152,8 +155,57 @@ class DeadlyRecordTests {
 		world.finish(MINUTE);
 	}
 
+	@Test
+	void withoutADeadLetterTopicASecondOneStopsItsPartitionButNotTheProcess() {
+		World world = start(new Setup().with("dlq.enabled", false));
+		List<Trip> trips = world.send(500, (trip, number) -> trip.isDeadly = number == 100 || number == 300);
+		world.run(3 * MINUTE);
+		assertThat(world.crashes).isLessThanOrEqualTo(8);
+
+		trips.forEach((trip) -> trip.isDeadly = false);
+		world.command(Command.Action.RETRY, trips.get(100));
+
+		world.finish(MINUTE);
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 2, 3, 4 })
+	void pauseOfAnOperatorDoesNotEndTheSearch(int crashes) {
+		World world = start(new Setup());
+		world.run(1_000);
+		List<Trip> trips = world.send(500, (trip, number) -> {
+			trip.isDeadly = number == 100;
+			trip.millis = 20;
+		});
+		world.runUntil(MINUTE, () -> world.crashes == crashes);
+
+		world.pause("");
+		world.run(MINUTE);
+		world.resume("");
+		world.finish(MINUTE);
+
+		requireFound(world, trips, 5);
+	}
+
+	@Test
+	@Tag("slow")
+	void slowRecordsRunOneAtATimeForHalfAnHourAtMost() {
+		World world = start(new Setup());
+		world.step = 100;
+		world.send(2_000, (trip, number) -> trip.millis = 10_000);
+		for (int kill = 0; kill < 2; kill++) {
+			world.run(9_000);
+			world.kill(world.instances.get(0));
+		}
+
+		world.finish(32 * MINUTE);
+
+		assertThat(world.trips).allMatch((trip) -> trip.letter == null);
+	}
+
 	@ParameterizedTest
 	@CsvSource({ "1, 20", "2, 20", "2, 150" })
+	@Tag("slow")
 	void twentyRandomKillsDeadLetterNothing(int instances, long millis) {
 		for (int seed = 1; seed <= Effort.of(2, 100); seed++) {
 			SplittableRandom random = new SplittableRandom(seed);
