@@ -119,12 +119,13 @@ public final class HttpOverload {
 			.yAxisTitle("share of the capacity")
 			.build();
 		chart.getStyler().setChartBackgroundColor(Color.WHITE).setLegendPosition(LegendPosition.InsideSE);
+		chart.getStyler().setXAxisMin(0.0).setXAxisTickMarkSpacingHint(90);
 		for (HttpRun run : runs.stream().filter((any) -> any.setting().name().equals(name)).toList()) {
 			int step = run.setting().seconds() / POINTS;
-			List<Integer> times = new ArrayList<>();
+			List<Double> times = new ArrayList<>();
 			List<Double> shares = new ArrayList<>();
 			for (int end = step; end <= run.setting().seconds(); end += step) {
-				times.add(end);
+				times.add(end - step / 2.0);
 				shares.add(run.share(end - step, end));
 			}
 			int instances = run.setting().instances();
