@@ -8,7 +8,7 @@ final class Doubling {
 
 	private static final int START = 16;
 
-	private static final int LEAST_START = 5;
+	private static final int LEAST_START = 4;
 
 	private static final int LEAST_TASKS = 12;
 
