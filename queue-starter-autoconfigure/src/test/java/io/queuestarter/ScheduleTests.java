@@ -172,7 +172,7 @@ class ScheduleTests {
 			workers.forEach((worker) -> trial.awaitOwned(worker, 2));
 			long[] due = send(topic, count, seconds);
 			ProcessTrial.eventually()
-				.atMost(Duration.ofSeconds(seconds))
+				.atMost(Duration.ofSeconds(seconds + 20))
 				.until(() -> System.currentTimeMillis() > due[count / 2]);
 			long killed = System.currentTimeMillis();
 			workers.get(0).jvm().kill();
@@ -204,7 +204,7 @@ class ScheduleTests {
 
 	/** Sends records that are due in the order of their numbers; returns when. */
 	private static long[] send(String topic, int count, int seconds) {
-		long start = System.currentTimeMillis() + 5_000;
+		long start = System.currentTimeMillis() + 11_000;
 		long[] due = new SplittableRandom(7).longs(count, start, start + 1000L * seconds).sorted().toArray();
 		try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(
 				Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, Broker.bootstrap()), new ByteArraySerializer(),
