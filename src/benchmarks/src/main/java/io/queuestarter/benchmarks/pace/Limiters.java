@@ -14,7 +14,7 @@ import io.queuestarter.dispatch.Pace;
 
 /**
  * The limiters that are compared. Those of other projects have their default settings,
- * with the queue's start and maximum.
+ * with a start of 20 and the queue's maximum.
  */
 enum Limiters implements Function<Dispatcher<?>, Limiter> {
 
