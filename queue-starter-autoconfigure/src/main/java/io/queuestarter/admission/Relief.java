@@ -127,7 +127,8 @@ public final class Relief {
 		List<Delivery> held = new ArrayList<>();
 		assignment.ledger().forEachOutstanding((delivery) -> {
 			// In another topic, nobody would know that a record is a suspect.
-			if (delivery.context().isServed() && !delivery.isDropped() && !delivery.waitedFor(WaitReason.SUSPECT)) {
+			boolean isSuspect = delivery.waitedFor(WaitReason.SUSPECT) && assignment.suspects().exist();
+			if (delivery.context().isServed() && !delivery.isDropped() && !isSuspect) {
 				held.add(delivery);
 			}
 		});

@@ -53,7 +53,7 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Wait
 			fetch(delivery);
 			return null;
 		}
-		if (!delivery.assignment().suspects().lets(delivery)) {
+		if (!delivery.assignment().suspects().lets(delivery, this.room::dispatch)) {
 			return null;
 		}
 		Circuit circuit = this.circuits.of(record);

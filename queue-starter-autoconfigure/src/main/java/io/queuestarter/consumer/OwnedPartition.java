@@ -282,6 +282,11 @@ final class OwnedPartition {
 		this.allowed = records;
 	}
 
+	/** Whether the search for a deadly record keeps its records out of the ledger. */
+	boolean isHeldBack() {
+		return this.allowed <= 0;
+	}
+
 	void sent(OffsetAndMetadata commit) {
 		this.unanswered.add(fingerprintOf(commit));
 		this.sentMark = this.assignment.suspects().mark();

@@ -105,8 +105,10 @@ final class Lineup implements Phase {
 			this.suspects.choose(delivery);
 		}
 		DeliveryState state = delivery.state();
+		WaitReason reason = delivery.waitsFor();
+		// The earlier record of its key may be a suspect, which needs the turn first.
 		return !this.isChosen || state == DeliveryState.IN_FLIGHT || state == DeliveryState.DECIDED
-				|| (state == DeliveryState.QUEUED && delivery.waitsFor() != WaitReason.PAUSE);
+				|| (state == DeliveryState.QUEUED && reason != WaitReason.PAUSE && reason != WaitReason.KEY);
 	}
 
 	/** The time of an operator's pause does not count. */

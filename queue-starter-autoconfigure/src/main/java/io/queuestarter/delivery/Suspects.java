@@ -2,10 +2,10 @@ package io.queuestarter.delivery;
 
 import java.util.Iterator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ import io.queuestarter.ledger.CrashMark;
  */
 public final class Suspects {
 
-	private final Queue<Delivery> parked = new ConcurrentLinkedQueue<>();
+	private final Queue<Parked> parked = new ConcurrentLinkedQueue<>();
 
 	private final AtomicReference<@Nullable Delivery> chosen = new AtomicReference<>();
 
@@ -37,9 +37,10 @@ public final class Suspects {
 	/**
 	 * Lets a queued record start, or parks it. Thread-safe.
 	 * @param delivery a record that has a slot
+	 * @param dispatch queues it again after its wait; a retry must not join a batch
 	 * @return whether it may start
 	 */
-	public boolean lets(Delivery delivery) {
+	public boolean lets(Delivery delivery, Consumer<Delivery> dispatch) {
 		if (!isSuspect(delivery) || this.chosen.compareAndSet(delivery, null)) {
 			if (!this.hasStarted) {
 				this.hasStarted = true;
@@ -47,10 +48,11 @@ public final class Suspects {
 			return true;
 		}
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.SUSPECT, Delivery.NOT_KNOWN)) {
-			this.parked.add(delivery);
+			Parked suspect = new Parked(delivery, dispatch);
+			this.parked.add(suspect);
 			// The consumer thread may have just cleared it.
-			if (!isSuspect(delivery) && this.parked.remove(delivery)) {
-				wake(delivery);
+			if (!isSuspect(delivery)) {
+				wake(suspect);
 			}
 		}
 		return false;
@@ -67,11 +69,7 @@ public final class Suspects {
 	 */
 	public void suspect(@Nullable LongPredicate suspected) {
 		this.offsets = suspected;
-		for (Delivery delivery : List.copyOf(this.parked)) {
-			if (!isSuspect(delivery) && this.parked.remove(delivery)) {
-				wake(delivery);
-			}
-		}
+		List.copyOf(this.parked).stream().filter((suspect) -> !isSuspect(suspect.delivery())).forEach(this::wake);
 	}
 
 	/**
@@ -80,8 +78,8 @@ public final class Suspects {
 	 * @return the record, or {@code null} if none waits
 	 */
 	public @Nullable Delivery first(LongPredicate wanted) {
-		for (Iterator<Delivery> all = this.parked.iterator(); all.hasNext();) {
-			Delivery delivery = all.next();
+		for (Iterator<Parked> all = this.parked.iterator(); all.hasNext();) {
+			Delivery delivery = all.next().delivery();
 			if (!isParked(delivery)) {
 				all.remove();
 			}
@@ -98,9 +96,7 @@ public final class Suspects {
 	 */
 	public void choose(Delivery delivery) {
 		allow(delivery);
-		if (this.parked.remove(delivery)) {
-			wake(delivery);
-		}
+		this.parked.stream().filter((suspect) -> suspect.delivery() == delivery).findFirst().ifPresent(this::wake);
 	}
 
 	/**
@@ -115,9 +111,9 @@ public final class Suspects {
 		return delivery.state() == DeliveryState.BACKOFF && delivery.waitedFor(WaitReason.SUSPECT);
 	}
 
-	private static void wake(Delivery delivery) {
-		if (isParked(delivery) && delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED)) {
-			Objects.requireNonNull(delivery.queue()).giveBack(delivery);
+	private void wake(Parked suspect) {
+		if (this.parked.remove(suspect) && isParked(suspect.delivery())) {
+			suspect.dispatch().accept(suspect.delivery());
 		}
 	}
 
@@ -151,6 +147,9 @@ public final class Suspects {
 	 */
 	public void mark(CrashMark next) {
 		this.mark = next;
+	}
+
+	private record Parked(Delivery delivery, Consumer<Delivery> dispatch) {
 	}
 
 }

@@ -185,10 +185,12 @@ public final class WaitingRoom {
 	}
 
 	/**
-	 * A record without an attempt, or of a paused partition, goes back to the queue of
-	 * its partition. Returns false if its partition is paused.
+	 * Queues a parked record. A record without an attempt, or of a paused partition, goes
+	 * back to the queue of its partition.
+	 * @param delivery the record; nothing happens if it is no longer parked
+	 * @return {@code false} if its partition is paused
 	 */
-	private boolean dispatch(Delivery delivery) {
+	public boolean dispatch(Delivery delivery) {
 		TaskQueue<Delivery> own = delivery.queue();
 		boolean isFirst = delivery.attempt() == null;
 		boolean isPaused = own != null && own.isPaused();

@@ -252,7 +252,10 @@ final class Ownership {
 				.isGreaterThanOrEqualTo(this.sent.offset());
 			OffsetRanges before = saysOf(this.sent);
 			for (long offset : this.log.entries.tailMap(commit.offset()).keySet()) {
-				if (before.contains(offset) && !above.contains(offset) && isSettled(offset)) {
+				// The leader epochs of a new log say nothing about the old one.
+				boolean isKept = (this.life == this.log.life) ? above.contains(offset)
+						: settledAbove(commit).contains(offset);
+				if (before.contains(offset) && !isKept && isSettled(offset)) {
 					fail("%s@%s was settled in the last commit, and is not in this one", this.log.partition, offset);
 				}
 			}
@@ -262,7 +265,8 @@ final class Ownership {
 		if (lowest != null) {
 			assertThat(commit.offset()).as("%s commit", this.log.partition).isLessThanOrEqualTo(lowest);
 		}
-		for (Long offset : this.open) {
+		// The log does not know the leader epochs of deleted records.
+		for (Long offset : this.open.tailSet(this.log.start)) {
 			assertThat(above.contains(offset)).as("%s@%s is in the commit", this.log.partition, offset).isFalse();
 		}
 		if (this.life == this.log.life) {

@@ -101,6 +101,9 @@ final class SimulatedConsumer implements InvocationHandler {
 			case "subscription" -> {
 				return Set.of("orders");
 			}
+			case "partitionsFor" -> {
+				return this.simulation.partitions();
+			}
 			case "paused" -> {
 				return Set.copyOf(this.paused);
 			}

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
+import io.queuestarter.ledger.CrashMark;
 import io.queuestarter.ledger.PartitionLedger;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.waiting.Readers;
@@ -32,6 +33,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * and what the listener container does with it.
  */
 final class SimulatedMember {
+
+	private static final int CRASHES_BEFORE_VERDICT = 5;
 
 	private final Simulation simulation;
 
@@ -244,11 +247,18 @@ final class SimulatedMember {
 				assertThat(ledger.watermark()).as("%s watermark", assignment.partition()).isEqualTo(lowest);
 			}
 		}
-		if (outstanding == 0) {
+		if (outstanding == 0 && !isHeldBack()) {
 			assertThat(this.simulation.outstandingElsewhere(this) ? List.of() : this.queue.intake().paused())
 				.as("%s is paused though nothing is outstanding", this.kafka.name)
 				.isEmpty();
 		}
+	}
+
+	/**
+	 * Such records wait for a commit. They are pending, so they may pause others, too.
+	 */
+	private boolean isHeldBack() {
+		return this.queue.intake().partitions().stream().anyMatch(OwnedPartition::isHeldBack);
 	}
 
 	/** An assignment that is drained has left the intake, and still runs. */
@@ -273,6 +283,18 @@ final class SimulatedMember {
 			.sum();
 	}
 
+	List<Delivery> convicted() {
+		List<Delivery> convicted = new ArrayList<>();
+		for (Assignment assignment : this.queue.intake().assignments()) {
+			CrashMark verdict = assignment.suspects().mark();
+			Delivery suspect = assignment.suspects().first((offset) -> offset == verdict.offset());
+			if (suspect != null && verdict.crashes() >= CRASHES_BEFORE_VERDICT) {
+				convicted.add(suspect);
+			}
+		}
+		return convicted;
+	}
+
 	private final class Signal extends ConsumerSignal {
 
 		@Override
@@ -291,9 +313,9 @@ final class SimulatedMember {
 				member.simulation.pass(Duration.ofNanos(1 + member.simulation.upTo((int) nanos)));
 				member.simulation.elsewhere();
 			}
-			// An overflow ends after a time, not by a signal.
+			// An overflow ends after a time, a hold with a commit; neither by a signal.
 			member.waited = !before && !member.raised && member.queue.intake().isAllPaused()
-					&& !member.queue.intake().isOverflowing();
+					&& !member.queue.intake().isOverflowing() && !member.isHeldBack();
 			member.raised = false;
 		}
 

@@ -35,6 +35,7 @@ import io.queuestarter.handler.RecordDecoder;
 import io.queuestarter.handler.Surroundings;
 import io.queuestarter.queue.ManualRuntime;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControls;
 import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.QueueSettings;
@@ -149,6 +150,13 @@ final class SimulatedProcess {
 
 	void runTimer() {
 		this.timer.runDue();
+	}
+
+	/** Without a dead-letter topic, a record that seems deadly waits for an operator. */
+	void retryConvicted() {
+		for (SimulatedMember member : this.members) {
+			member.convicted().forEach((delivery) -> QueueControls.retry(this.queue, delivery));
+		}
 	}
 
 	/** Two consumers may believe to own a partition, one of them wrongly. */

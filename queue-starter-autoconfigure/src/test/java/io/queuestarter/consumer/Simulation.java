@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -312,6 +313,9 @@ final class Simulation {
 			members().forEach(SimulatedMember::poll);
 			for (SimulatedProcess process : this.processes) {
 				process.runTimer();
+				if (round % 100 == 99) {
+					process.retryConvicted();
+				}
 				for (int i = 0; i < 20; i++) {
 					process.runWorker();
 					process.answer();
@@ -356,6 +360,12 @@ final class Simulation {
 
 	List<SimulatedLog> logs() {
 		return this.logs;
+	}
+
+	List<PartitionInfo> partitions() {
+		return this.logs.stream()
+			.map((log) -> new PartitionInfo(log.partition.topic(), log.partition.partition(), null, null, null))
+			.toList();
 	}
 
 	SimulatedLog log(TopicPartition partition) {

@@ -2,6 +2,7 @@ package io.queuestarter.queue;
 
 import java.util.List;
 
+import io.queuestarter.delivery.Delivery;
 import io.queuestarter.waiting.SideTopics;
 
 /**
@@ -15,6 +16,11 @@ public final class QueueControls {
 	/** Applies the commands of operators. */
 	public static void follow(Queue queue, List<Command> commands) {
 		queue.commands().follow(commands);
+	}
+
+	/** Runs a waiting record now, as an operator's command does. */
+	public static void retry(Queue queue, Delivery delivery) {
+		queue.engines().get(delivery.context().index()).settler().interventions().retry(delivery, "An operator");
 	}
 
 	/** Side and schedule topics of a queue. */
