@@ -34,6 +34,9 @@ import org.springframework.kafka.annotation.KafkaListener;
  * {@link QueueBatchException} or Spring Kafka's {@code BatchListenerFailedException}.
  * After any other exception, each record is retried alone.
  * <p>
+ * <b>Several payload types.</b> On a class, it calls the {@code @KafkaHandler} method for
+ * the type of each record.
+ * <p>
  * <b>Settings.</b> Placeholders (<code>${...}</code>) and SpEL (<code>#{...}</code>) work
  * in all string attributes. {@code kafka-queue.listeners.<id>} overrides the attributes.
  * The attributes override {@code kafka-queue.defaults}.
@@ -42,7 +45,7 @@ import org.springframework.kafka.annotation.KafkaListener;
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
-@Target(ElementType.METHOD)
+@Target({ ElementType.METHOD, ElementType.TYPE })
 @KafkaListener(containerFactory = QueueListener.CONTAINER_FACTORY, idIsGroup = false)
 public @interface QueueListener {
 
@@ -104,6 +107,14 @@ public @interface QueueListener {
 	 */
 	@AliasFor(annotation = KafkaListener.class, attribute = "properties")
 	String[] properties() default {};
+
+	/**
+	 * Name of a {@code RecordFilterStrategy} bean, or an expression for one. Records that
+	 * it discards are settled without a call of the method, in all lanes.
+	 * @return the filter
+	 */
+	@AliasFor(annotation = KafkaListener.class, attribute = "filter")
+	String filter() default "";
 
 	/**
 	 * Maximum number of records in flight per instance, over all partitions. Property:

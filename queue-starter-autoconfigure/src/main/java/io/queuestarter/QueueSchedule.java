@@ -15,7 +15,7 @@ public final class QueueSchedule {
 
 	/**
 	 * Header with the time at which a queue processes the record: ISO 8601 such as
-	 * {@code 2026-12-24T08:00:00Z}, or milliseconds since 1970; text.
+	 * {@code 2026-12-24T08:00:00Z}, or seconds or milliseconds since 1970; text.
 	 */
 	public static final String HEADER = "kafka_queue-deliver-at";
 

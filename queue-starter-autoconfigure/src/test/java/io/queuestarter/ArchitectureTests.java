@@ -46,7 +46,7 @@ class ArchitectureTests {
 	private static final Set<String> PUBLIC_ROOT_TYPES = Set.of("Ordering", "QueueBatchException", "QueueBusyException",
 			"QueueConfigurationException", "QueueCircuitKey", "QueueContext", "QueueException", "QueueInbox",
 			"QueueLaneListener", "QueueListener", "QueueMonitor", "QueuePayloadMask", "QueueRejectException",
-			"QueueRetryException", "QueueSchedule", "QueueSnapshot");
+			"QueueRetryException", "QueueSchedule", "QueueSnapshot", "QueueTemplate");
 
 	/**
 	 * For each package those that it may use beside itself: only such as stand above it.
@@ -61,10 +61,10 @@ class ArchitectureTests {
 		Map.entry("log", Set.of()),
 		Map.entry("context", Set.of("", "log")),
 		Map.entry("setting", Set.of("", "context")),
-		Map.entry("outage", Set.of("lock", "log")),
+		Map.entry("outage", Set.of("context", "lock", "log")),
 		Map.entry("delivery", Set.of("", "context", "ledger", "dispatch", "outage", "log")),
 		Map.entry("handler", Set.of("", "context", "delivery", "dispatch", "outage", "log")),
-		Map.entry("inbox", Set.of("", "delivery")),
+		Map.entry("inbox", Set.of("", "delivery", "log")),
 		Map.entry("push", Set.of("", "setting")),
 		Map.entry("cluster", Set.of("")),
 		Map.entry("deadletter", Set.of("", "setting", "cluster", "delivery", "handler", "log")),
@@ -76,14 +76,15 @@ class ArchitectureTests {
 		Map.entry("browse", Set.of("", "cluster", "context", "ledger", "deadletter")),
 		Map.entry("queue", Set.of("", "setting", "cluster", "browse", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "settle",
 				"waiting", "admission", "outage", "log", "crash", "consumer")),
-		Map.entry("listener", Set.of("", "setting", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "waiting", "consumer", "queue")),
+		Map.entry("listener", Set.of("", "setting", "log", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "waiting", "consumer", "queue")),
+		Map.entry("send", Set.of("", "setting", "context", "handler", "queue")),
 		Map.entry("jobs", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "admission", "browse", "queue")),
 		Map.entry("observe", Set.of("", "setting", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue")),
 		Map.entry("actuate", Set.of("", "setting", "cluster", "context", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue", "observe")),
 		Map.entry("compat", Set.of("", "setting", "deadletter", "settle", "outage", "consumer", "queue", "listener")),
 			Map.entry("autoconfigure", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
-				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "push", "observe", "actuate", "compat")),
-		Map.entry("test", Set.of("", "setting", "cluster", "delivery", "handler", "inbox", "deadletter", "waiting", "consumer", "queue", "listener"))
+				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "send", "push", "observe", "actuate", "compat")),
+		Map.entry("test", Set.of("", "setting", "cluster", "delivery", "handler", "inbox", "deadletter", "waiting", "settle", "outage", "consumer", "queue", "listener", "send"))
 	// @formatter:on
 	);
 

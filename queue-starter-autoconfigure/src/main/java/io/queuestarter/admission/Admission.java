@@ -56,7 +56,7 @@ public final class Admission {
 		// @formatter:off
 		add(new OtherGroupRule(policy.group()),                                  Kind.SIDE, Kind.SCHEDULED);
 		add(new UnreadableRule(),                                                Kind.SIDE, Kind.SCHEDULED);
-		add(new ForeignRule(settings.lanes(), policy.foreignRoutes()),           Kind.values());
+		add(new ForeignRule(policy.group(), settings.lanes(), policy.foreignRoutes(), new LogLimit(time::nanoTime)), Kind.values());
 		add(new FailOverRule(settings.zone(), time),                             Kind.SOURCE, Kind.SIDE);
 		add(new ScheduleRule(isOrdered, time),                                   Kind.SOURCE);
 		add(new CountdownRule(isOrdered, time),                                  Kind.SCHEDULED);

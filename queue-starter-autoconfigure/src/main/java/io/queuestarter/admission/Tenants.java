@@ -1,12 +1,11 @@
 package io.queuestarter.admission;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.header.Header;
 
+import io.queuestarter.context.TypedHeaders;
 import io.queuestarter.delivery.Delivery;
 
 /**
@@ -51,9 +50,9 @@ public final class Tenants {
 	/** Reads the tenant of a record that was just polled. */
 	void label(Delivery delivery) {
 		ConsumerRecord<?, ?> record = delivery.record();
-		Header found = (record != null) ? record.headers().lastHeader(this.header) : null;
-		if (found != null && found.value() != null) {
-			delivery.tenant(new String(found.value(), StandardCharsets.UTF_8));
+		String tenant = (record != null) ? TypedHeaders.text(record.headers(), this.header) : null;
+		if (tenant != null) {
+			delivery.tenant(tenant);
 		}
 	}
 

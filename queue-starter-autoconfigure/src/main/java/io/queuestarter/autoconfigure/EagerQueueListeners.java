@@ -40,9 +40,10 @@ final class EagerQueueListeners implements BeanFactoryPostProcessor {
 			return false;
 		}
 		try {
-			return Arrays.stream(ReflectionUtils.getUniqueDeclaredMethods(type))
-				.anyMatch((method) -> AnnotatedElementUtils.hasAnnotation(method, QueueListener.class)
-						|| AnnotatedElementUtils.hasAnnotation(method, QueueLaneListener.class));
+			return AnnotatedElementUtils.hasAnnotation(type, QueueListener.class)
+					|| Arrays.stream(ReflectionUtils.getUniqueDeclaredMethods(type))
+						.anyMatch((method) -> AnnotatedElementUtils.hasAnnotation(method, QueueListener.class)
+								|| AnnotatedElementUtils.hasAnnotation(method, QueueLaneListener.class));
 		}
 		catch (IllegalStateException | LinkageError ex) {
 			LOGGER.debug("{} stays lazy, because one of its methods uses a missing class", type, ex);

@@ -2,14 +2,11 @@ package io.queuestarter.autoconfigure;
 
 import java.lang.management.ManagementFactory;
 import java.util.Map;
-import java.util.function.UnaryOperator;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
-import org.springframework.beans.factory.config.BeanExpressionContext;
-import org.springframework.beans.factory.config.BeanExpressionResolver;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
@@ -19,6 +16,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.Ordered;
@@ -31,6 +29,7 @@ import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProce
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueCircuitKey;
@@ -54,6 +53,7 @@ import io.queuestarter.inbox.Inbox;
 import io.queuestarter.jobs.CommitRenewal;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.JobListener;
+import io.queuestarter.listener.Expressions;
 import io.queuestarter.listener.QueueDefinitions;
 import io.queuestarter.listener.QueueListenerContainerFactory;
 import io.queuestarter.listener.QueueSettingsSource;
@@ -85,9 +85,15 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+	static Expressions queueExpressions(ConfigurableListableBeanFactory beanFactory) {
+		return new Expressions(beanFactory);
+	}
+
+	@Bean
+	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 	@ConditionalOnMissingBean
-	static QueueDefinitions queueDefinitions(ConfigurableListableBeanFactory beanFactory, Deprecations deprecations) {
-		return new QueueDefinitions(resolver(beanFactory), new DeprecatedAttributes(deprecations)::laneOf);
+	static QueueDefinitions queueDefinitions(Expressions expressions, Deprecations deprecations) {
+		return new QueueDefinitions(expressions, new DeprecatedAttributes(deprecations)::laneOf);
 	}
 
 	@Bean
@@ -98,6 +104,19 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+	static EnvironmentVariables queueEnvironmentVariables(ConfigurableEnvironment environment) {
+		return new EnvironmentVariables(environment);
+	}
+
+	@Bean
+	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+	static TypedValues queueTypedValues() {
+		return new TypedValues();
+	}
+
+	@Bean
+	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+	@DependsOn("queueEnvironmentVariables")
 	static DeprecatedKeys queueDeprecatedKeys(ConfigurableEnvironment environment, Deprecations deprecations) {
 		return new DeprecatedKeys(environment, deprecations);
 	}
@@ -130,11 +149,11 @@ public final class KafkaQueueAutoConfiguration {
 	@ConditionalOnMissingBean
 	QueueSettingsSource queueSettingsSource(KafkaQueueProperties properties, Environment environment,
 			ConfigurableListableBeanFactory beanFactory, ObjectProvider<ConnectionPool> pools,
-			DeprecatedKeys deprecated) {
+			DeprecatedKeys deprecated, QueueDefinitions definitions, Expressions expressions) {
 		return new DeprecatedSettings(
-				new QueueSettingsResolver(properties, environment, resolver(beanFactory),
-						beanFactory.getBeanClassLoader(), pools.getIfAvailable(() -> () -> Integer.MAX_VALUE)),
-				deprecated);
+				new QueueSettingsResolver(properties, environment, expressions, beanFactory.getBeanClassLoader(),
+						pools.getIfAvailable(() -> () -> Integer.MAX_VALUE), definitions::ids),
+				deprecated, definitions::ids);
 	}
 
 	@Bean
@@ -167,6 +186,11 @@ public final class KafkaQueueAutoConfiguration {
 		factory.setMdc(properties.mdc().enabled());
 		observers.ifUnique(factory::setAttemptObserver);
 		factory.setInbox(inboxes::getIfAvailable);
+		factory.setTransactions(() -> {
+			KafkaAwareTransactionManager<?, ?> manager = beans.getBeanProvider(KafkaAwareTransactionManager.class)
+				.getIfUnique();
+			return (manager != null) ? manager.getProducerFactory() : null;
+		});
 		return factory;
 	}
 
@@ -220,8 +244,8 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	QueuePropertiesCheck queuePropertiesCheck(QueueDefinitions definitions, KafkaQueueProperties properties,
-			Environment environment, ListableBeanFactory beans) {
-		return new QueuePropertiesCheck(definitions, properties, environment, beans);
+			Environment environment, ListableBeanFactory beans, EnvironmentVariables variables) {
+		return new QueuePropertiesCheck(definitions, properties, environment, beans, variables);
 	}
 
 	/** The application's own converters, which Spring Kafka applies to payloads. */
@@ -239,18 +263,6 @@ public final class KafkaQueueAutoConfiguration {
 					"Define a ConsumerFactory bean, or mark one as @Primary.");
 		}
 		return factory;
-	}
-
-	private static UnaryOperator<String> resolver(ConfigurableListableBeanFactory beanFactory) {
-		return (text) -> {
-			String embedded = beanFactory.resolveEmbeddedValue(text);
-			BeanExpressionResolver expressions = beanFactory.getBeanExpressionResolver();
-			if (embedded == null || expressions == null) {
-				return (embedded != null) ? embedded : "";
-			}
-			Object value = expressions.evaluate(embedded, new BeanExpressionContext(beanFactory, null));
-			return (value != null) ? value.toString() : "";
-		};
 	}
 
 }

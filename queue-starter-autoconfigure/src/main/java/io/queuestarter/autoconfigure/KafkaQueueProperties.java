@@ -43,6 +43,11 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled,
 		return (this.listeners != null) ? this.listeners.get(id) : null;
 	}
 
+	/** The keys of {@code listeners}. */
+	Set<String> listenerKeys() {
+		return (this.listeners != null) ? this.listeners.keySet() : Set.of();
+	}
+
 	/** Whether any queue has lanes. */
 	boolean hasLanes() {
 		return Stream

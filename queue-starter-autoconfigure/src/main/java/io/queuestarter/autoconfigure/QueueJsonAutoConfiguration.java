@@ -1,6 +1,7 @@
 package io.queuestarter.autoconfigure;
 
 import java.lang.reflect.Type;
+import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -10,6 +11,11 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.exc.InputCoercionException;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.handler.JsonPayloads;
@@ -32,11 +38,27 @@ public final class QueueJsonAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	JsonPayloads queueJsonPayloads(JsonMapper mapper) {
+		ObjectReader strict = mapper.reader().without(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
 		return new JsonPayloads() {
 
 			@Override
 			public @Nullable Object read(byte[] json, Type type) {
 				return mapper.readValue(json, mapper.constructType(type));
+			}
+
+			@Override
+			public @Nullable Object readStrictly(byte[] json, Type type) {
+				return strict.forType(mapper.constructType(type)).readValue(json);
+			}
+
+			@Override
+			public @Nullable List<Object> fieldOf(Exception error) {
+				boolean isMalformed = error instanceof StreamReadException
+						&& !(error instanceof InputCoercionException);
+				return (error instanceof JacksonException mismatch && !isMalformed) ? mismatch.getPath()
+					.stream()
+					.<Object>map((step) -> (step.getPropertyName() != null) ? step.getPropertyName() : step.getIndex())
+					.toList() : null;
 			}
 
 			@Override

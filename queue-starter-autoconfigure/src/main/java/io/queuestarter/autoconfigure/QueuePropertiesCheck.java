@@ -1,5 +1,6 @@
 package io.queuestarter.autoconfigure;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -19,7 +20,7 @@ import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.browse.Spelling;
 import io.queuestarter.listener.QueueDefinitions;
-import io.queuestarter.setting.QueueProperties;
+import io.queuestarter.setting.Names;
 
 /**
  * Rejects settings of queues that do not exist. Logs which settings of
@@ -32,7 +33,7 @@ final class QueuePropertiesCheck implements SmartInitializingSingleton {
 	/** Beans that Spring Boot passes to {@code @KafkaListener} methods. */
 	private static final Map<Class<?>, String> PLAIN_LISTENERS_ONLY = Map.of(CommonErrorHandler.class,
 			"retry and dlq settings", RecordInterceptor.class, "an aspect around the method", BatchInterceptor.class,
-			"an aspect around the method", RecordFilterStrategy.class, "an early return in the method");
+			"an aspect around the method", RecordFilterStrategy.class, "the attribute 'filter'");
 
 	private final QueueDefinitions definitions;
 
@@ -42,19 +43,15 @@ final class QueuePropertiesCheck implements SmartInitializingSingleton {
 
 	private final ListableBeanFactory beans;
 
-	/**
-	 * Creates a check.
-	 * @param definitions the existing queues
-	 * @param properties the configured queues
-	 * @param environment source of {@code spring.kafka.listener} settings
-	 * @param beans may contain beans for {@code @KafkaListener} methods
-	 */
+	private final EnvironmentVariables variables;
+
 	QueuePropertiesCheck(QueueDefinitions definitions, KafkaQueueProperties properties, Environment environment,
-			ListableBeanFactory beans) {
+			ListableBeanFactory beans, EnvironmentVariables variables) {
 		this.definitions = definitions;
 		this.properties = properties;
 		this.environment = environment;
 		this.beans = beans;
+		this.variables = variables;
 	}
 
 	@Override
@@ -83,20 +80,34 @@ final class QueuePropertiesCheck implements SmartInitializingSingleton {
 	}
 
 	private void refuseUnknown() {
-		Map<String, QueueProperties> configured = this.properties.listeners();
-		if (configured == null) {
-			return;
-		}
 		Set<String> known = new TreeSet<>(this.definitions.ids());
-		for (String id : configured.keySet()) {
-			if (!known.contains(id)) {
-				throw new QueueConfigurationException(
-						"kafka-queue.listeners." + id + " configures queue '" + id + "', but there is none.",
-						"Known ids: " + known + "." + Spelling.suggestion(id, known)
-								+ " An id with other characters than letters, digits and '-' needs brackets: "
-								+ "\"[orders.v1]\".");
+		for (String key : this.properties.listenerKeys()) {
+			List<String> queues = known.stream().filter((id) -> configures(key, id, known)).toList();
+			if (queues.size() != 1 && !known.contains(key)) {
+				report(key, queues, known);
 			}
 		}
+	}
+
+	/** Spring Boot merges the spellings of a key, except those in brackets. */
+	private boolean configures(String key, String id, Set<String> known) {
+		return Names.keyOf(id, this.properties.listenerKeys(), known)
+			.filter((used) -> used.equals(key)
+					|| ((used + key).matches("[\\w-]+") && Names.fold(used).equals(Names.fold(key))))
+			.isPresent();
+	}
+
+	private void report(String key, List<String> queues, Set<String> known) {
+		String advice = "Known ids: " + known + "." + Spelling.suggestion(key, known);
+		List<String> sources = this.variables.onlySourcesOf(key);
+		if (sources.isEmpty() || !queues.isEmpty()) {
+			throw new QueueConfigurationException(
+					"kafka-queue.listeners." + key + " configures queue '" + key + "', but "
+							+ (queues.isEmpty() ? "there is none." : "that may be any of " + queues + "."),
+					advice + " An id with other characters than letters, digits and '-' needs brackets: \"[orders.v1]\".");
+		}
+		LOGGER.warn("Environment variable {} has no effect, because there is no queue '{}'. {}",
+				String.join(", ", sources), key, advice);
 	}
 
 }

@@ -1,12 +1,17 @@
 package io.queuestarter.autoconfigure;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -17,12 +22,15 @@ import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
 import io.queuestarter.Ordering;
+import io.queuestarter.context.TypedHeaders;
+import io.queuestarter.delivery.IdentityRule;
 import io.queuestarter.listener.QueueDefinition;
 import io.queuestarter.listener.QueueSettingsSource;
 import io.queuestarter.outage.OutageSettings;
 import io.queuestarter.queue.LaneSettings;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.queue.QueueSettings.Origin;
+import io.queuestarter.setting.Names;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Batch;
 import io.queuestarter.setting.QueueProperties.Mode;
@@ -45,6 +53,8 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 
 	private static final String TOPIC = "[a-zA-Z0-9._-]+";
 
+	private static final Pattern INBOX_HEADER = Pattern.compile("(?i)header\\s*[:=](.*)");
+
 	private final KafkaQueueProperties properties;
 
 	private final Environment environment;
@@ -55,8 +65,11 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 
 	private final ConnectionPool pool;
 
+	private final Supplier<Collection<String>> ids;
+
 	QueueSettingsResolver(KafkaQueueProperties properties, Environment environment, UnaryOperator<String> resolver,
-			@Nullable ClassLoader classLoader, ConnectionPool pool) {
+			@Nullable ClassLoader classLoader, ConnectionPool pool, Supplier<Collection<String>> ids) {
+		this.ids = ids;
 		this.properties = properties;
 		this.environment = environment;
 		this.resolver = resolver;
@@ -66,7 +79,9 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 
 	@Override
 	public QueueSettings settingsOf(QueueDefinition definition) {
-		SettingLookup lookup = new SettingLookup(definition, this.properties, this.environment, this.resolver);
+		String entry = Names.keyOf(definition.id(), this.properties.listenerKeys(), this.ids.get())
+			.orElse(definition.id());
+		SettingLookup lookup = new SettingLookup(definition, entry, this.properties, this.environment, this.resolver);
 		refuseBatchOfOne(lookup, definition);
 		QueueSettings queue = settings(lookup, definition, definition.id(), lookup.origins());
 		checkQueue(lookup, queue);
@@ -82,6 +97,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 	/** Settings of a queue, or of a lane, which has a circuit breaker of its own. */
 	private QueueSettings settings(SettingLookup lookup, QueueDefinition definition, String breaker,
 			Map<String, Origin> origins) {
+		readInbox(lookup);
 		deriveSlots(lookup, definition);
 		deriveBuffers(lookup);
 		lookup.derive("lanes.on-foreign", LaneResolver.defaultForForeign(lookup));
@@ -97,9 +113,23 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins);
 	}
 
+	/** The text is part of each stored id, so all its spellings must become one. */
+	private static void readInbox(SettingLookup lookup) {
+		String text = lookup.get("inbox", String.class);
+		Matcher header = INBOX_HEADER.matcher(text);
+		String part = header.matches() ? IdentityRule.HEADER + TypedHeaders.plain(header.group(1))
+				: SettingLookup.isNone(text) ? "none" : text.toLowerCase(Locale.ROOT);
+		lookup.require(part.matches("none|record|key|header:.+"), "inbox",
+				"'record', 'key', 'header:' and the name of a header, or 'none'");
+		lookup.use("inbox", part);
+	}
+
 	private static Set<String> omitted(SettingLookup lookup, QueueDefinition definition) {
 		Set<String> omitted = new HashSet<>(definition.takesBatch() ? Set.of("push") : Set.of("push", "batch"));
-		if (lookup.isOfLane() && lookup.get("ordering", Ordering.class) != Ordering.UNORDERED
+		if ("".equals(lookup.find(TENANT_HEADER))) {
+			omitted.add(TENANT_HEADER);
+		}
+		else if (lookup.isOfLane() && lookup.get("ordering", Ordering.class) != Ordering.UNORDERED
 				&& lookup.find(TENANT_HEADER) != null) {
 			LOGGER.warn(
 					"Queue '{}' ignores {} of lane '{}', because tenants would break its ordering; remove the setting",
@@ -111,11 +141,9 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 
 	private void checkQueue(SettingLookup lookup, QueueSettings queue) {
 		QueueProperties values = queue.properties();
-		lookup.require(values.inbox().matches("none|record|key|header:.+"), "inbox",
-				"'record', 'key', 'header:' and the name of a header, or 'none'");
 		lookup.require(
 				values.dispatch().tenantHeader() == null || (!values.isOrdered() && queue.retry().sideTopic() != null),
-				TENANT_HEADER, "unset if ordering is not 'unordered', or if there is no side topic");
+				TENANT_HEADER, "unset or empty if ordering is not 'unordered', or if there is no side topic");
 		String phase = "spring.lifecycle.timeout-per-shutdown-phase";
 		Duration limit = Binder.get(this.environment).bind(phase, Duration.class).orElse(Duration.ofSeconds(30));
 		lookup.require(values.shutdown().drainTimeout().compareTo(limit) <= 0, "shutdown.drain-timeout",
@@ -134,7 +162,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 
 	/** Rejects batch settings of a handler that takes single records. */
 	private void refuseBatchOfOne(SettingLookup lookup, QueueDefinition definition) {
-		QueueProperties own = this.properties.listener(definition.id());
+		QueueProperties own = lookup.own();
 		Batch batch = (own != null) ? own.batch() : null;
 		boolean isAnnotated = StringUtils.hasText(this.resolver.apply(definition.annotation().batchSize()));
 		if (definition.takesBatch() || (!isAnnotated && batch == null)) {
@@ -189,7 +217,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 
 	/** Name of the side topic, which still contains {@code {topic}}; null for none. */
 	private static @Nullable String sideTopic(SettingLookup lookup, String name, String id) {
-		if (name.equalsIgnoreCase("none")) {
+		if (SettingLookup.isNone(name)) {
 			return null;
 		}
 		String resolved = QueueSettings.topicName(name, id);

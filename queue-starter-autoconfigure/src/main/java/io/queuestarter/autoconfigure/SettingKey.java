@@ -2,6 +2,7 @@ package io.queuestarter.autoconfigure;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -49,6 +50,10 @@ record SettingKey(String name, List<RecordComponent> path) {
 
 	Class<?> type() {
 		return component().getType();
+	}
+
+	Type genericType() {
+		return component().getGenericType();
 	}
 
 	Setting definition() {

@@ -1,5 +1,6 @@
 package io.queuestarter.autoconfigure;
 
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,7 +22,6 @@ import org.springframework.boot.context.properties.source.IterableConfigurationP
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.convert.ConversionException;
 import org.springframework.core.env.Environment;
-import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.listener.QueueDefinition;
@@ -40,6 +40,10 @@ final class SettingLookup {
 
 	private static final String LANES = "lanes.named.";
 
+	private static final String DLQ_TOPIC = "dlq.topic";
+
+	private static final String DLQ_ENABLED = "dlq.enabled";
+
 	private static final String BUILT_IN = "built-in default";
 
 	private static final Map<String, SettingKey> KEYS = SettingKey.allOf(QueueProperties.class)
@@ -47,6 +51,9 @@ final class SettingLookup {
 		.collect(Collectors.toUnmodifiableMap(SettingKey::name, Function.identity()));
 
 	private final QueueDefinition definition;
+
+	/** Key of the queue in {@code kafka-queue.listeners}. */
+	private final String entry;
 
 	private final KafkaQueueProperties properties;
 
@@ -63,16 +70,18 @@ final class SettingLookup {
 
 	private final @Nullable Lane laneProperties;
 
-	SettingLookup(QueueDefinition definition, KafkaQueueProperties properties, Environment environment,
+	SettingLookup(QueueDefinition definition, String entry, KafkaQueueProperties properties, Environment environment,
 			UnaryOperator<String> resolver) {
-		this(definition, properties, environment, resolver, null, null);
+		this(definition, entry, properties, environment, resolver, null, null);
 	}
 
-	private SettingLookup(QueueDefinition definition, KafkaQueueProperties properties, Environment environment,
-			UnaryOperator<String> resolver, @Nullable String lane, @Nullable Lane laneProperties) {
+	private SettingLookup(QueueDefinition definition, String entry, KafkaQueueProperties properties,
+			Environment environment, UnaryOperator<String> resolver, @Nullable String lane,
+			@Nullable Lane laneProperties) {
 		this.lane = lane;
 		this.laneProperties = laneProperties;
 		this.definition = definition;
+		this.entry = entry;
 		this.properties = properties;
 		this.environment = environment;
 		this.resolver = resolver;
@@ -80,7 +89,8 @@ final class SettingLookup {
 
 	/** Lookup for a lane, whose settings override those of the queue. */
 	SettingLookup lane(String name, Lane ofLane) {
-		return new SettingLookup(this.definition, this.properties, this.environment, this.resolver, name, ofLane);
+		return new SettingLookup(this.definition, this.entry, this.properties, this.environment, this.resolver, name,
+				ofLane);
 	}
 
 	/** Copies the sources of the settings made for a lane. */
@@ -152,7 +162,9 @@ final class SettingLookup {
 
 	private @Nullable Object find(String key, @Nullable Object builtIn) {
 		return this.values.computeIfAbsent(key, (same) -> {
-			Object value = first(keyOf(key), builtIn);
+			Object found = first(keyOf(key), builtIn);
+			// Properties files keep spaces at the end of a line.
+			Object value = (found instanceof String text) ? text.strip() : found;
 			String limits = (value != null) ? keyOf(key).brokenLimits(value) : null;
 			if (limits != null) {
 				throw refusal(key, limits);
@@ -167,39 +179,66 @@ final class SettingLookup {
 
 	private @Nullable Object first(SettingKey setting, @Nullable Object builtIn) {
 		String key = setting.name();
-		Object value = setting.valueIn(this.laneProperties);
-		if (value != null) {
-			String source = source(laneName(key));
-			note(key, value, source);
-			return note(LANES + this.lane + "." + key, value, source);
-		}
-		value = setting.valueIn(this.properties.listener(this.definition.id()));
-		if (value != null) {
-			return note(key, value, source(own(key)));
-		}
-		value = annotated(setting);
-		if (value != null) {
-			return value;
-		}
-		value = setting.valueIn(this.properties.defaults());
-		if (value != null) {
-			return note(key, value, source(PREFIX.append("defaults").append(key)));
+		for (Level level : Level.values()) {
+			Object value = set(level, setting);
+			if (value != null && !(key.equals(DLQ_TOPIC) && isNone(value))) {
+				note(key, value, source(level, setting));
+				return (level == Level.LANE) ? note(LANES + this.lane + "." + key, value, source(level, setting))
+						: value;
+			}
+			if (key.equals(DLQ_ENABLED) && hasNoDeadLetterTopic(level)) {
+				return note(key, false, source(level, keyOf(DLQ_TOPIC)));
+			}
 		}
 		return (builtIn != null) ? note(key, builtIn, BUILT_IN) : null;
 	}
 
-	/** The attribute {@code dlq} sets two keys. */
+	/**
+	 * The topic {@code none} stands for {@code dlq.enabled: false} in the same place. As
+	 * a default, any other topic overrides it.
+	 */
+	private boolean hasNoDeadLetterTopic(Level level) {
+		SettingKey topic = keyOf(DLQ_TOPIC);
+		return isNone(set(level, topic)) && (level != Level.DEFAULTS || EnumSet.range(Level.LANE, Level.ANNOTATION)
+			.stream()
+			.allMatch((higher) -> set(higher, topic) == null));
+	}
+
+	/** YAML reads {@code off} and {@code no} as {@code false}. */
+	static boolean isNone(@Nullable Object value) {
+		return value instanceof String text && text.strip().matches("(?i)none|false");
+	}
+
+	private @Nullable Object set(Level level, SettingKey setting) {
+		return switch (level) {
+			case LANE -> setting.valueIn(this.laneProperties);
+			case QUEUE -> setting.valueIn(own());
+			case ANNOTATION -> annotated(setting);
+			case DEFAULTS -> setting.valueIn(this.properties.defaults());
+		};
+	}
+
+	private String source(Level level, SettingKey setting) {
+		return switch (level) {
+			case LANE -> source(laneName(setting.name()));
+			case QUEUE -> source(own(setting.name()));
+			case ANNOTATION -> placeOf(setting.definition().attribute());
+			case DEFAULTS -> source(PREFIX.append("defaults").append(setting.name()));
+		};
+	}
+
 	private @Nullable Object annotated(SettingKey setting) {
-		if (setting.name().equals("dlq.enabled")) {
-			return attribute("dlq").equalsIgnoreCase("none") ? note(setting.name(), false, placeOf("dlq")) : null;
-		}
 		String attribute = setting.definition().attribute();
-		String text = attribute.isEmpty() ? "" : attribute(attribute);
-		if (!StringUtils.hasText(text)) {
+		String text = attribute.isEmpty() ? "" : attribute(attribute).strip();
+		if (text.isEmpty()) {
 			return null;
 		}
 		try {
-			return note(setting.name(), setting.parse(text), placeOf(attribute));
+			Object value = setting.parse(text);
+			if (!isOfLane()) {
+				TypedValues.checkUnit(placeOf(attribute), text, value);
+			}
+			return value;
 		}
 		catch (ConversionException ex) {
 			throw new QueueConfigurationException(
@@ -227,13 +266,18 @@ final class SettingLookup {
 	/** Lanes are configured for the queue or in the defaults. */
 	private ConfigurationPropertyName laneName(String key) {
 		String name = LANES + this.lane + "." + key;
-		QueueProperties own = this.properties.listener(this.definition.id());
+		QueueProperties own = own();
 		boolean isOwn = own != null && own.lanes() != null && own.lanes().named() != null;
 		return isOwn ? own(name) : PREFIX.append("defaults").append(name);
 	}
 
+	/** The queue's own properties, or null. */
+	@Nullable QueueProperties own() {
+		return this.properties.listener(this.entry);
+	}
+
 	private ConfigurationPropertyName own(String key) {
-		String id = this.definition.id();
+		String id = this.entry;
 		boolean plain = !id.contains(".") && ConfigurationPropertyName.isValid(id);
 		return PREFIX.append("listeners").append(plain ? id : "[" + id + "]").append(key);
 	}
@@ -290,6 +334,13 @@ final class SettingLookup {
 		Origin origin = this.origins.get(key);
 		return "Queue '" + this.definition.id() + "'" + ((this.lane != null) ? ", lane '" + this.lane + "'" : "") + ": "
 				+ key + " is " + ((origin != null) ? origin.value() + ", set by " + origin.source() : "not set");
+	}
+
+	/** Where a value is set, in the order of precedence. */
+	private enum Level {
+
+		LANE, QUEUE, ANNOTATION, DEFAULTS
+
 	}
 
 }

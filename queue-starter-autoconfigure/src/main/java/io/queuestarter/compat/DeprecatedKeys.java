@@ -72,6 +72,14 @@ public final class DeprecatedKeys implements ConfigurationPropertiesBindHandlerA
 		}
 	}
 
+	/**
+	 * The deprecated keys.
+	 * @return their names below the prefix of a queue
+	 */
+	public static List<String> names() {
+		return DeprecatedKey.ALL.stream().map(DeprecatedKey::name).toList();
+	}
+
 	private void rename(PropertySource<?> source, List<String> scopes, Deprecations deprecations) {
 		ConfigurationPropertySource properties = ConfigurationPropertySource.from(source);
 		if (properties == null) {

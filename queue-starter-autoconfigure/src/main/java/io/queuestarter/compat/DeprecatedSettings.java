@@ -1,12 +1,14 @@
 package io.queuestarter.compat;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -19,6 +21,7 @@ import io.queuestarter.listener.QueueSettingsSource;
 import io.queuestarter.outage.OutageSettings;
 import io.queuestarter.queue.LaneSettings;
 import io.queuestarter.queue.QueueSettings;
+import io.queuestarter.setting.Names;
 import io.queuestarter.settle.Backoff;
 import io.queuestarter.settle.FailureRule;
 
@@ -43,12 +46,16 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 
 	private final DeprecatedKeys keys;
 
+	private final Supplier<Collection<String>> ids;
+
 	/**
 	 * Creates a source.
 	 * @param current resolves all other settings
 	 * @param keys deprecated keys of the application
+	 * @param ids returns the ids of all queues
 	 */
-	public DeprecatedSettings(QueueSettingsSource current, DeprecatedKeys keys) {
+	public DeprecatedSettings(QueueSettingsSource current, DeprecatedKeys keys, Supplier<Collection<String>> ids) {
+		this.ids = ids;
 		this.current = current;
 		this.keys = keys;
 	}
@@ -56,7 +63,10 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 	@Override
 	public QueueSettings settingsOf(QueueDefinition definition) {
 		QueueSettings queue = this.current.settingsOf(definition);
-		List<String> scopes = before(this.keys.queues().get(queue.id()), List.of(DeprecatedKeys.DEFAULTS));
+		Map<String, String> queues = this.keys.queues();
+		List<String> scopes = before(
+				Names.keyOf(queue.id(), queues.keySet(), this.ids.get()).map(queues::get).orElse(null),
+				List.of(DeprecatedKeys.DEFAULTS));
 		Map<String, String> named = scopes.stream()
 			.map(this.keys::lanes)
 			.filter((own) -> !own.isEmpty())
@@ -124,7 +134,7 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 	private List<String> retryFor(QueueDefinition definition, List<String> scopes) {
 		List<String> annotated = Stream.of(definition.annotation().retryFor()).map(Class::getName).toList();
 		List<String> stronger = annotated.isEmpty() ? scopes : scopes.subList(0, scopes.size() - 1);
-		ClassLoader loader = definition.method().getDeclaringClass().getClassLoader();
+		ClassLoader loader = definition.methods().get(0).getDeclaringClass().getClassLoader();
 		return this.keys.value(stronger, RETRY_FOR, Bindable.listOf(String.class))
 			.orElse(annotated)
 			.stream()

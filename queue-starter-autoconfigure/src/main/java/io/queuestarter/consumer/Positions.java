@@ -64,6 +64,16 @@ final class Positions {
 		return new ConsumerRecords<>(others, positions);
 	}
 
+	/** An interceptor that drops records may leave a partition with an empty list. */
+	static <K, V> ConsumerRecords<K, V> withoutEmptyLists(ConsumerRecords<K, V> records) {
+		for (TopicPartition partition : records.partitions()) {
+			if (records.records(partition).isEmpty()) {
+				return join(records, ConsumerRecords.empty());
+			}
+		}
+		return records;
+	}
+
 	/** Joins the results of two consumers, which share no partition. */
 	@SuppressWarnings("deprecation")
 	static <K, V> ConsumerRecords<K, V> join(ConsumerRecords<K, V> one, ConsumerRecords<K, V> other) {
@@ -73,6 +83,7 @@ final class Positions {
 			part.partitions().forEach((partition) -> records.put(partition, part.records(partition)));
 			positions.putAll(RETURNED ? part.nextOffsets() : Map.of());
 		}
+		records.values().removeIf(List::isEmpty);
 		return RETURNED ? new ConsumerRecords<>(records, positions) : new ConsumerRecords<>(records);
 	}
 

@@ -168,7 +168,7 @@ public final class QueueConsumer {
 		long slice = pollNanos(timeout.toNanos());
 		boolean waits = this.intake.isAllPaused();
 		ConsumerRecords<byte[], byte[]> records = this.handover
-			.owned(this.consumer.poll(waits ? Duration.ZERO : Duration.ofNanos(slice)));
+			.owned(Positions.withoutEmptyLists(this.consumer.poll(waits ? Duration.ZERO : Duration.ofNanos(slice))));
 		if (waits && records.isEmpty()) {
 			this.signal.await(slice);
 		}

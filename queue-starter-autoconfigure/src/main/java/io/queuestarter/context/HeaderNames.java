@@ -1,9 +1,13 @@
 package io.queuestarter.context;
 
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 import org.apache.kafka.common.header.Header;
@@ -13,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.log.Text;
 
 /**
- * Maps the value of a header to a lane or zone name. Exact values are case-sensitive.
+ * Maps the value of a header to a lane or zone name. A value that matches nothing as it
+ * was sent is tried without spaces and quotes, and then in any case and with '_' for '-'.
  * Patterns match text only, never binary values. A header with a {@code null} value
  * counts as absent. <em>Immutable.</em>
  */
@@ -34,6 +39,11 @@ public final class HeaderNames {
 
 	private final Map<String, Pattern> patterns = new LinkedHashMap<>();
 
+	/** Names by folded value. More than one name makes a value ambiguous. */
+	private final Map<String, Set<String>> folded = new HashMap<>();
+
+	private final Map<String, Pattern> anyCase = new LinkedHashMap<>();
+
 	private final @Nullable String unknown;
 
 	/**
@@ -50,8 +60,11 @@ public final class HeaderNames {
 		rules.forEach((name, values) -> {
 			if (values.pattern() != null) {
 				this.patterns.put(name, values.pattern());
+				this.anyCase.put(name, Pattern.compile(values.pattern().pattern(),
+						values.pattern().flags() | Pattern.CASE_INSENSITIVE));
 			}
 			for (String value : values.of(name)) {
+				this.folded.computeIfAbsent(fold(value), (same) -> new HashSet<>()).add(name);
 				String other = this.names.put(value, name);
 				if (other != null && !other.equals(name)) {
 					throw new IllegalArgumentException(
@@ -76,8 +89,11 @@ public final class HeaderNames {
 	 */
 	public @Nullable String nameIn(Headers headers) {
 		String found = null;
-		for (Header candidate : headers.toArray()) {
-			if (candidate.key().equals(this.header) && candidate.value() != null) {
+		Header[] all = headers.toArray();
+		boolean isExact = TypedHeaders.hasExactly(all, this.header);
+		for (Header candidate : all) {
+			if ((isExact ? candidate.key().equals(this.header) : candidate.key().equalsIgnoreCase(this.header))
+					&& candidate.value() != null) {
 				String name = nameOf(candidate.value());
 				if (found != null && !found.equals(name)) {
 					return this.unknown;
@@ -101,22 +117,50 @@ public final class HeaderNames {
 		if (name != null) {
 			return name;
 		}
-		boolean isText = value.indexOf(NO_TEXT) < 0;
 		try {
-			for (Map.Entry<String, Pattern> rule : this.patterns.entrySet()) {
-				if (isText && rule.getValue().matcher(value).matches()) {
-					if (name != null) {
-						return this.unknown;
-					}
-					name = rule.getKey();
-				}
+			Set<String> found = candidates(value);
+			if (found.size() == 1) {
+				return found.iterator().next();
 			}
+			return (this.unknown != null || !found.isEmpty()) ? this.unknown
+					: Text.printable(TypedHeaders.plain(value));
 		}
 		catch (StackOverflowError ex) {
 			// The value is too long for a pattern with repeated alternatives.
 			return this.unknown;
 		}
-		return (name != null || this.unknown != null) ? ((name != null) ? name : this.unknown) : Text.printable(value);
+	}
+
+	private Set<String> candidates(String value) {
+		Set<String> found = matches(this.patterns, value);
+		if (!found.isEmpty()) {
+			return found;
+		}
+		String plain = TypedHeaders.plain(value);
+		String name = this.names.get(plain);
+		found = (name != null) ? Set.of(name) : matches(this.patterns, plain);
+		if (found.isEmpty()) {
+			found = matches(this.anyCase, plain);
+			found.addAll(this.folded.getOrDefault(fold(plain), Set.of()));
+		}
+		return found;
+	}
+
+	private static Set<String> matches(Map<String, Pattern> rules, String value) {
+		Set<String> found = new HashSet<>();
+		if (value.indexOf(NO_TEXT) < 0) {
+			rules.forEach((name, pattern) -> {
+				if (pattern.matcher(value).matches()) {
+					found.add(name);
+				}
+			});
+		}
+		return found;
+	}
+
+	/** The enum constant {@code LOAD_TEST} stands for {@code load-test}. */
+	private static String fold(String value) {
+		return TypedHeaders.plain(value).toLowerCase(Locale.ROOT).replace('_', '-');
 	}
 
 	/**

@@ -56,9 +56,13 @@ public record RecordContext(String lane, int index, @Nullable String zone, boole
 	 */
 	public void copy(Headers from, Headers to) {
 		for (String key : this.headers) {
-			if (to.lastHeader(key) == null) {
-				for (Header header : from.headers(key)) {
-					to.add(header);
+			if (TypedHeaders.last(to, key) == null) {
+				Header[] all = from.toArray();
+				boolean isExact = TypedHeaders.hasExactly(all, key);
+				for (Header header : all) {
+					if (isExact ? header.key().equals(key) : header.key().equalsIgnoreCase(key)) {
+						to.add(key, header.value());
+					}
 				}
 			}
 		}
@@ -66,7 +70,7 @@ public record RecordContext(String lane, int index, @Nullable String zone, boole
 
 	RecordContext in(@Nullable String recordZone, @Nullable String ownZone) {
 		return (recordZone != null) ? new RecordContext(this.lane, this.index, recordZone,
-				ownZone != null && !ownZone.equals(recordZone), this.headers) : this;
+				ownZone != null && !ownZone.equalsIgnoreCase(recordZone), this.headers) : this;
 	}
 
 }

@@ -37,6 +37,14 @@ public interface Answers {
 	}
 
 	/**
+	 * A filter has dropped the record. That says nothing about the handler's service.
+	 * @param attempt the attempt
+	 */
+	default void filtered(Attempt attempt) {
+		handled(attempt);
+	}
+
+	/**
 	 * The attempt failed.
 	 * @param attempt the attempt
 	 * @param error the cause

@@ -244,6 +244,11 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 		this.answers.duplicate(this);
 	}
 
+	/** A filter has dropped the record. */
+	public void filtered() {
+		this.answers.filtered(this);
+	}
+
 	/** The record must run in a later call. */
 	public void postpone() {
 		this.answers.notReached(this);

@@ -10,6 +10,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.context.TypedHeaders;
+
 /**
  * Derives the identity of a record. It stays the same in side topics, dead-letter topics
  * and merges.
@@ -58,6 +60,15 @@ public record IdentityRule(String group, String part, String lane) {
 		return of(attempt.record(), attempt.delivery().assignment().stage());
 	}
 
+	/**
+	 * Whether a record lacks the part that should identify it.
+	 * @param attempt an attempt of the record
+	 * @return {@code true} if its identity is that of the whole record instead
+	 */
+	public boolean isMissingIn(AttemptContext attempt) {
+		return !this.part.equals(RECORD) && named(attempt.record()) == null;
+	}
+
 	String of(ConsumerRecord<byte[], byte[]> record, Stage stage) {
 		byte[] named = named(record);
 		return (named != null)
@@ -71,7 +82,7 @@ public record IdentityRule(String group, String part, String lane) {
 			named = record.key();
 		}
 		else if (this.part.startsWith(HEADER)) {
-			Header header = record.headers().lastHeader(this.part.substring(HEADER.length()));
+			Header header = TypedHeaders.last(record.headers(), this.part.substring(HEADER.length()));
 			named = (header != null) ? header.value() : null;
 		}
 		return (named != null && named.length > 0) ? named : null;

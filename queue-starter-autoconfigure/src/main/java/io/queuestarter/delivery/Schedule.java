@@ -1,16 +1,13 @@
 package io.queuestarter.delivery;
 
-import java.nio.charset.StandardCharsets;
-import java.time.DateTimeException;
 import java.time.Duration;
-import java.time.OffsetDateTime;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
-import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.converter.ConversionException;
 
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.context.TypedHeaders;
 
 /**
  * When a record is due, and where it waits until then.
@@ -35,8 +32,6 @@ public final class Schedule {
 	/** A record leaves a partition this long before it is due. */
 	private static final long SPARE_MILLIS = 2_000;
 
-	private static final int MOST_QUOTED = 50;
-
 	private Schedule() {
 	}
 
@@ -58,12 +53,12 @@ public final class Schedule {
 	 * @return milliseconds since 1970; 0 if it has no schedule, or none that is valid
 	 */
 	public static long dueMillis(ConsumerRecord<?, ?> record, TimeSource time) {
-		Header header = record.headers().lastHeader(QueueSchedule.HEADER);
+		Header header = TypedHeaders.last(record.headers(), QueueSchedule.HEADER);
 		if (header == null) {
 			return 0;
 		}
 		try {
-			long due = Math.max(0, read(header));
+			long due = Math.max(0, DueTime.read(header.value()));
 			return (due - time.now().toEpochMilli() <= MOST_MILLIS) ? due : 0;
 		}
 		catch (ConversionException ex) {
@@ -81,34 +76,10 @@ public final class Schedule {
 	public static void check(Header header, Attempt attempt) {
 		// More than 30 days ahead, so it runs at once and is rejected here. The margin
 		// allows for clock differences.
-		if (header.key().equals(QueueSchedule.HEADER)
-				&& read(header) > attempt.deadline().toEpochMilli() + MOST_MILLIS / 2) {
-			throw invalid(header, "at most 30 days ahead", null);
+		if (header.key().equalsIgnoreCase(QueueSchedule.HEADER)
+				&& DueTime.read(header.value()) > attempt.deadline().toEpochMilli() + MOST_MILLIS / 2) {
+			throw DueTime.invalid(header.value(), "at most 30 days ahead", null);
 		}
-	}
-
-	private static long read(Header header) {
-		String text = text(header);
-		try {
-			return text.matches("-?[0-9]{1,18}") ? Long.parseLong(text)
-					: OffsetDateTime.parse(text).toInstant().toEpochMilli();
-		}
-		catch (DateTimeException | ArithmeticException ex) {
-			throw invalid(header, "a time such as 2026-12-24T08:00:00Z or milliseconds since 1970", ex);
-		}
-	}
-
-	/** Some clients write strings as JSON. */
-	private static String text(Header header) {
-		byte[] value = (header.value() != null) ? header.value() : new byte[0];
-		return new String(value, StandardCharsets.UTF_8).replace("\"", "").trim();
-	}
-
-	private static ConversionException invalid(Header header, String expected, @Nullable Throwable cause) {
-		String text = text(header);
-		String quoted = (text.length() <= MOST_QUOTED) ? text : text.substring(0, MOST_QUOTED) + "...";
-		return new ConversionException(
-				"Header '" + QueueSchedule.HEADER + "' must be " + expected + ", but is '" + quoted + "'", cause);
 	}
 
 	/**

@@ -5,7 +5,11 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.kafka.support.KafkaNull;
+import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.messaging.Message;
+import org.springframework.messaging.handler.annotation.support.MethodArgumentNotValidException;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
 import io.queuestarter.delivery.HandlerCall;
@@ -24,17 +28,23 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 
 	private final boolean acknowledging;
 
-	AnsweringHandlerMethod(InvocableHandlerMethod delegate, ResultKind kind) {
+	private final @Nullable ProducerFactory<?, ?> transactions;
+
+	AnsweringHandlerMethod(InvocableHandlerMethod delegate, ResultKind kind,
+			@Nullable ProducerFactory<?, ?> transactions) {
 		super(delegate.getBean(), delegate.getMethod());
 		this.delegate = delegate;
 		this.kind = kind;
+		this.transactions = transactions;
 		this.acknowledging = ResultKind.takesAcknowledgment(delegate.getMethod());
 	}
 
 	@Override
 	public @Nullable Object invoke(Message<?> message, @Nullable Object... providedArgs) throws Exception {
 		HandlerCall call = callAmong(providedArgs);
-		Object result = invoke(call, message, providedArgs);
+		Object result = (this.transactions != null)
+				? new SendTransaction(this.transactions, call).run(() -> invoke(call, message, providedArgs))
+				: invoke(call, message, providedArgs);
 		boolean isRolledBack = TransactionGuard.isRolledBack(getBean(), getMethod()) && !call.isRefused();
 		ResultKind given = this.kind.given(result);
 		switch (given) {
@@ -65,6 +75,10 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		catch (Exception ex) {
 			if (!isOfArguments(ex)) {
 				call.called();
+			}
+			else if (message.getPayload() instanceof KafkaNull && ex instanceof MethodArgumentNotValidException) {
+				throw new ConversionException("The record is a tombstone, but the parameter of " + getMethod().getName()
+						+ " is not @Nullable", ex);
 			}
 			throw ex;
 		}

@@ -3,6 +3,8 @@ package io.queuestarter.handler;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
@@ -13,19 +15,27 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 
 	private final MessageHandlerMethodFactory delegate;
 
+	private final @Nullable ProducerFactory<?, ?> transactions;
+
 	/**
 	 * Creates a factory.
 	 * @param delegate creates the methods that resolve arguments
+	 * @param transactions the producers of the application's Kafka transactions, or
+	 * {@code null}
 	 */
-	public AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate) {
+	public AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate,
+			@Nullable ProducerFactory<?, ?> transactions) {
+		this.transactions = transactions;
 		this.delegate = delegate;
 	}
 
 	@Override
 	public InvocableHandlerMethod createInvocableHandlerMethod(Object bean, Method method) {
+		ResultKind kind = ResultKind.of(method);
+		Object target = (kind == ResultKind.RETURN) ? AsyncBypass.of(bean, method) : bean;
 		return new AnsweringHandlerMethod(
-				NullablePayloads.allow(this.delegate.createInvocableHandlerMethod(bean, method)),
-				ResultKind.of(method));
+				NullablePayloads.allow(this.delegate.createInvocableHandlerMethod(target, method)), kind,
+				this.transactions);
 	}
 
 	/**

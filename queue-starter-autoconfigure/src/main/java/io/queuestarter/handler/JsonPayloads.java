@@ -1,6 +1,7 @@
 package io.queuestarter.handler;
 
 import java.lang.reflect.Type;
+import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,11 @@ import org.jspecify.annotations.Nullable;
 public interface JsonPayloads {
 
 	/**
+	 * Header with the class of a payload, as Spring Kafka writes it.
+	 */
+	String TYPE_HEADER = "__TypeId__";
+
+	/**
 	 * Reads a payload.
 	 * @param json bytes in UTF-8
 	 * @param type parameter type of a handler
@@ -18,6 +24,27 @@ public interface JsonPayloads {
 	 * @throws Exception if the JSON is malformed or does not match the type
 	 */
 	@Nullable Object read(byte[] json, Type type) throws Exception;
+
+	/**
+	 * Reads a payload, but refuses any number with a decimal point for a whole number.
+	 * @param json the JSON
+	 * @param type the type of the payload
+	 * @return the payload, or {@code null} for JSON's {@code null}
+	 * @throws Exception if the JSON is malformed or does not match the type
+	 */
+	default @Nullable Object readStrictly(byte[] json, Type type) throws Exception {
+		return read(json, type);
+	}
+
+	/**
+	 * The field at which valid JSON does not match its type.
+	 * @param error a failure to read
+	 * @return the names and indexes that lead to it; empty for the whole value, and
+	 * {@code null} if the JSON is malformed
+	 */
+	default @Nullable List<Object> fieldOf(Exception error) {
+		return null;
+	}
 
 	/**
 	 * Writes a payload.

@@ -5,6 +5,7 @@ import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -34,8 +35,8 @@ import io.queuestarter.QueueContext;
  * Converts records like Spring Kafka's {@link MessagingMessageConverter}, with two
  * differences.
  * <ul>
- * <li>If the handler takes an object, text and bytes are read as JSON. So every queue can
- * have its own payload type with the default deserializer.</li>
+ * <li>If the handler takes an object, text and bytes are read as JSON or Protobuf. So
+ * every queue can have its own payload type with the default deserializer.</li>
  * <li>Headers are mapped on first access, because most handlers only use the payload. A
  * header that cannot be mapped fails only handlers that read headers.</li>
  * </ul>
@@ -122,20 +123,40 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 	@Override
 	protected Object extractAndConvertValue(ConsumerRecord<?, ?> record, @Nullable Type type) {
 		Object value = record.value();
-		if (this.json == null || type == null || !isJson(value, type)) {
-			return super.extractAndConvertValue(record, type);
+		if (value instanceof byte[] bytes && type instanceof Class<?> message && Protobufs.isGenerated(message)) {
+			return fromProtobuf(bytes, message, record);
 		}
-		byte[] bytes = (value instanceof String text) ? text.getBytes(StandardCharsets.UTF_8) : (byte[]) value;
+		return (type != null && isJson(value, type)) ? fromJson(Objects.requireNonNull(value), type, record)
+				: super.extractAndConvertValue(record, type);
+	}
+
+	/** The application may have a converter for the class, or a module for its mapper. */
+	private Object fromProtobuf(byte[] bytes, Class<?> type, ConsumerRecord<?, ?> record) {
+		if (this.converters.get().canConvert(byte[].class, type)) {
+			return bytes;
+		}
+		if (this.converters.get().canConvert(String.class, type)) {
+			return new String(bytes, StandardCharsets.UTF_8);
+		}
+		return (this.json != null && bytes.length > 0 && bytes[0] == '{') ? fromJson(bytes, type, record)
+				: Protobufs.read(bytes, type);
+	}
+
+	private Object fromJson(Object value, Type type, ConsumerRecord<?, ?> record) {
+		if (this.json == null) {
+			return value;
+		}
+		JsonReader reader = new JsonReader(this.json);
 		try {
-			Object payload = this.json.read(bytes, type);
+			Object payload = reader
+				.read((value instanceof String text) ? text.getBytes(StandardCharsets.UTF_8) : (byte[]) value, type);
 			return (payload != null) ? payload : KafkaNull.INSTANCE;
 		}
 		catch (Exception ex) {
-			if (value != null
-					&& this.converters.get().canConvert(value.getClass(), ResolvableType.forType(type).toClass())) {
+			if (this.converters.get().canConvert(value.getClass(), ResolvableType.forType(type).toClass())) {
 				return value;
 			}
-			throw new ConversionException("The value is not valid JSON for " + type.getTypeName(), record, ex);
+			throw new ConversionException(reader.problem(ex, type), record, ex);
 		}
 	}
 

@@ -1,25 +1,30 @@
 package io.queuestarter.handler;
 
-import java.util.Collections;
+import java.lang.ref.WeakReference;
 import java.util.Map;
+import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.IntegerDeserializer;
+import org.apache.kafka.common.serialization.LongDeserializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.UUIDDeserializer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.log.LogAccessor;
 import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.kafka.support.serializer.SerializationUtils;
 
+import io.queuestarter.QueueException;
+
 /**
  * Deserializes keys or values on worker threads. Kafka deserializers need not be
- * thread-safe, so two threads never share an instance at the same time. There is either a
- * pool of instances, or one instance behind a lock. <em>Thread-safe.</em>
+ * thread-safe, so two threads never share an instance at the same time.
+ * <em>Thread-safe.</em>
  */
 public final class PartDecoder {
 
@@ -27,98 +32,101 @@ public final class PartDecoder {
 
 	private static final String ARRAY_TOO_LARGE = "Requested array size exceeds VM limit";
 
-	/** Locks by deserializer, because queues and lanes may share one. */
-	private static final Map<Deserializer<?>, ReentrantLock> LOCKS = Collections.synchronizedMap(new WeakHashMap<>());
+	/** Kafka's own deserializers without state, which threads may share. */
+	private static final Set<Class<?>> STATELESS = Set.of(ByteArrayDeserializer.class, StringDeserializer.class,
+			LongDeserializer.class, IntegerDeserializer.class, UUIDDeserializer.class);
+
+	/** By instance, because queues and lanes may share one. */
+	private static final Map<Deserializer<?>, WeakReference<Deserializers>> SHARED = new WeakHashMap<>();
 
 	private final String part;
 
 	private final String exceptionHeader;
 
-	private final @Nullable Supplier<Deserializer<?>> supplier;
+	private final Deserializer<?> first;
 
-	/**
-	 * Idle instances, one per processor, for fast access with a single atomic swap.
-	 * Further instances are in {@link #idle}.
-	 */
-	private final AtomicReferenceArray<@Nullable Deserializer<?>> front = new AtomicReferenceArray<>(
-			Runtime.getRuntime().availableProcessors());
+	/** Null if threads share the first. */
+	private final @Nullable Deserializers instances;
 
-	private final ConcurrentLinkedQueue<Deserializer<?>> idle = new ConcurrentLinkedQueue<>();
-
-	private final @Nullable Deserializer<?> single;
-
-	private final ReentrantLock lock;
-
-	private PartDecoder(String part, @Nullable Supplier<Deserializer<?>> supplier, @Nullable Deserializer<?> single,
-			ReentrantLock lock) {
+	private PartDecoder(String part, Deserializer<?> first, Supplier<Deserializers> instances) {
 		this.part = part;
 		this.exceptionHeader = part.equals("key") ? KafkaUtils.KEY_DESERIALIZER_EXCEPTION_HEADER
 				: KafkaUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER;
-		this.supplier = supplier;
-		this.single = single;
-		this.lock = lock;
+		this.first = first;
+		this.instances = STATELESS.contains(first.getClass()) ? null : instances.get();
 	}
 
 	/**
-	 * Creates a decoder with a pool of instances, which grows on demand.
-	 * @param part {@code key} or {@code value}
+	 * Creates a decoder that adds instances if one is too slow.
+	 * @param part "key" or "value"
 	 * @param supplier creates a configured instance
 	 * @return the decoder
 	 */
 	public static PartDecoder pooled(String part, Supplier<Deserializer<?>> supplier) {
-		PartDecoder decoder = new PartDecoder(part, supplier, null, new ReentrantLock());
-		decoder.idle.add(supplier.get());
-		return decoder;
+		Deserializer<?> first = supplier.get();
+		return new PartDecoder(part, first, () -> new Deserializers(first, supplier));
 	}
 
 	/**
 	 * Creates a decoder with one instance, used by one thread at a time.
-	 * @param part {@code key} or {@code value}
+	 * @param part "key" or "value"
 	 * @param deserializer the instance
 	 * @return the decoder
 	 */
 	public static PartDecoder single(String part, Deserializer<?> deserializer) {
-		return new PartDecoder(part, null, deserializer,
-				LOCKS.computeIfAbsent(deserializer, (instance) -> new ReentrantLock()));
+		return new PartDecoder(part, deserializer, () -> shared(deserializer));
 	}
 
 	/**
-	 * Deserializes a key or a value.
-	 * @param slot slot of the attempt; selects the pool entry to try first
+	 * Whether it has a certain deserializer.
+	 * @param type its class
+	 * @return {@code false} also for a subclass
 	 */
-	@Nullable Object decode(String topic, Headers headers, byte @Nullable [] data, int slot) {
-		if (this.single != null) {
-			this.lock.lock();
-			try {
-				return decode(this.single, topic, headers, data);
+	public boolean uses(Class<?> type) {
+		return this.first.getClass() == type;
+	}
+
+	private static Deserializers shared(Deserializer<?> deserializer) {
+		synchronized (SHARED) {
+			WeakReference<Deserializers> known = SHARED.get(deserializer);
+			Deserializers instances = (known != null) ? known.get() : null;
+			if (instances == null) {
+				instances = new Deserializers(deserializer, null);
+				SHARED.put(deserializer, new WeakReference<>(instances));
 			}
-			finally {
-				this.lock.unlock();
-			}
+			return instances;
 		}
-		int place = slot % this.front.length();
-		Deserializer<?> deserializer = this.front.getAndSet(place, null);
-		if (deserializer == null) {
-			deserializer = this.idle.poll();
+	}
+
+	/**
+	 * Deserializes a key or a value. As in Kafka's consumer, no deserializer sees
+	 * {@code null}.
+	 */
+	@Nullable Object decode(String topic, Headers headers, byte @Nullable [] data) {
+		if (data == null || this.instances == null) {
+			return (data != null) ? decode(this.first, topic, headers, data) : null;
 		}
-		if (deserializer == null && this.supplier != null) {
-			deserializer = this.supplier.get();
-		}
-		if (deserializer == null) {
-			throw new IllegalStateException("No deserializer for the " + this.part);
-		}
+		Deserializer<?> deserializer = take(this.instances);
+		long start = System.nanoTime();
 		try {
 			return decode(deserializer, topic, headers, data);
 		}
 		finally {
-			if (!this.front.compareAndSet(place, null, deserializer)) {
-				this.idle.add(deserializer);
-			}
+			this.instances.giveBack(deserializer, System.nanoTime() - start);
 		}
 	}
 
-	private @Nullable Object decode(Deserializer<?> deserializer, String topic, Headers headers,
-			byte @Nullable [] data) {
+	private Deserializer<?> take(Deserializers from) {
+		try {
+			return from.take();
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new QueueException("Interrupted while waiting for the deserializer of the " + this.part, ex);
+		}
+	}
+
+	private @Nullable Object decode(Deserializer<?> deserializer, String topic, Headers headers, byte[] data) {
 		Header before = headers.lastHeader(this.exceptionHeader);
 		Object decoded;
 		try {
@@ -143,7 +151,7 @@ public final class PartDecoder {
 			throw new UndecodableRecordException(this.part, deserializer.getClass().getName(), cause);
 		}
 		// A handler may modify the byte array it gets.
-		return (decoded == data && data != null) ? data.clone() : decoded;
+		return (decoded == data) ? data.clone() : decoded;
 	}
 
 }

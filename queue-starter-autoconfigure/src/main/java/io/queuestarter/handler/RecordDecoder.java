@@ -40,8 +40,8 @@ public final class RecordDecoder {
 			Schedule.check(header, attempt);
 			headers.add(header);
 		}
-		Object key = this.keys.decode(record.topic(), headers, record.key(), attempt.slot());
-		Object value = this.values.decode(record.topic(), headers, record.value(), attempt.slot());
+		Object key = this.keys.decode(record.topic(), headers, record.key());
+		Object value = this.values.decode(record.topic(), headers, record.value());
 		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
 				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), key, value, headers,
 				record.leaderEpoch());

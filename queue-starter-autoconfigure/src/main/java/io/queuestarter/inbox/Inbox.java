@@ -10,6 +10,8 @@ import java.util.Set;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.support.Acknowledgment;
@@ -20,6 +22,7 @@ import io.queuestarter.QueueInbox;
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.HandlerCall;
 import io.queuestarter.delivery.IdentityRule;
+import io.queuestarter.log.LogLimit;
 
 /**
  * Calls handlers in a transaction that also remembers their records. So a record has its
@@ -30,6 +33,10 @@ import io.queuestarter.delivery.IdentityRule;
  * next attempt, or a merge of the dead letter, would find the record and skip it.
  */
 public final class Inbox implements AutoCloseable {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Inbox.class);
+
+	private final LogLimit unnamed = new LogLimit(System::nanoTime);
 
 	private final QueueInbox store;
 
@@ -92,6 +99,11 @@ public final class Inbox implements AutoCloseable {
 		Map<String, Attempt> attempts = new HashMap<>();
 		List<Attempt> repeated = new ArrayList<>();
 		for (Attempt attempt : call.attempts()) {
+			if (identities.isMissingIn(attempt)) {
+				this.unnamed.warn(LOGGER,
+						"{} has no '{}' for the inbox of group '{}'; it runs again if it is sent again", attempt,
+						identities.part(), identities.group());
+			}
 			if (attempts.putIfAbsent(identities.of(attempt), attempt) != null) {
 				repeated.add(attempt);
 				call.omit(attempt);

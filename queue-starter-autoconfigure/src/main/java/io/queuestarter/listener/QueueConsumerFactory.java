@@ -1,11 +1,9 @@
 package io.queuestarter.listener;
 
-import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -13,16 +11,12 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.Deserializer;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.util.StringUtils;
 
-import io.queuestarter.handler.PartDecoder;
-import io.queuestarter.handler.RecordDecoder;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.waiting.Readers;
 
@@ -42,10 +36,33 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	private final String isolationLevel;
 
-	QueueConsumerFactory(ConsumerFactory<?, ?> application, Queue queue, String isolationLevel) {
+	private final ConsumerSettings annotated;
+
+	private final Decoders decoders;
+
+	private final Interceptors interceptors;
+
+	QueueConsumerFactory(ConsumerFactory<?, ?> application, Queue queue, String isolationLevel,
+			@Nullable Properties listener) {
 		this.isolationLevel = isolationLevel;
 		this.application = application;
 		this.queue = queue;
+		this.annotated = new ConsumerSettings(application.getConfigurationProperties(),
+				(listener != null) ? listener : new Properties());
+		this.decoders = new Decoders(application, this.annotated);
+		this.interceptors = new Interceptors(this.annotated, queue.id(), queue.group());
+	}
+
+	Queue queue() {
+		return this.queue;
+	}
+
+	Decoders decoders() {
+		return this.decoders;
+	}
+
+	Interceptors interceptors() {
+		return this.interceptors;
 	}
 
 	/** Not kept, because the application may change the properties of its factory. */
@@ -53,7 +70,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	private ConsumerFactory<byte[], byte[]> bytes(Properties listener) {
 		ConsumerFactory<byte[], byte[]> factory = (ConsumerFactory<byte[], byte[]>) this.application;
 		boolean hasOwnServers = listener.containsKey(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
-		return (hasInstances(factory) || (hasOwnServers && suppliesServers(factory))) ? copy(factory) : factory;
+		return (this.decoders.hasInstances() || (hasOwnServers && suppliesServers(factory))) ? copy(factory) : factory;
 	}
 
 	/** Spring Kafka has no public getter for the supplier. */
@@ -61,10 +78,6 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		String name = "bootstrapServersSupplier";
 		DirectFieldAccessor fields = new DirectFieldAccessor(factory);
 		return fields.isReadableProperty(name) && fields.getPropertyValue(name) != null;
-	}
-
-	private static boolean hasInstances(ConsumerFactory<?, ?> factory) {
-		return factory.getKeyDeserializer() != null || factory.getValueDeserializer() != null;
 	}
 
 	/**
@@ -93,7 +106,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 			listenerProperties.stringPropertyNames()
 				.forEach((name) -> properties.setProperty(name, listenerProperties.getProperty(name)));
 		}
-		Settings settings = new Settings(this.application.getConfigurationProperties(), properties);
+		ConsumerSettings settings = new ConsumerSettings(this.application.getConfigurationProperties(), properties);
 		properties.setProperty(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
 		properties.setProperty(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
 		properties.setProperty(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
@@ -121,6 +134,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		if (zone != null && settings.get(ConsumerConfig.CLIENT_RACK_CONFIG) == null) {
 			properties.setProperty(ConsumerConfig.CLIENT_RACK_CONFIG, zone);
 		}
+		this.interceptors.configure(properties);
 		Readers readers = readers(groupId, clientIdPrefix, clientIdSuffix, properties);
 		String instanceId = instanceId(settings, clientIdSuffix);
 		if (instanceId == null) {
@@ -152,7 +166,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	 * share a group, so it includes the queue's id, before the number that the container
 	 * appends.
 	 */
-	private @Nullable String instanceId(Settings settings, @Nullable String suffix) {
+	private @Nullable String instanceId(ConsumerSettings settings, @Nullable String suffix) {
 		Object configured = settings.get(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG);
 		if (configured == null || !StringUtils.hasText(configured.toString())) {
 			return null;
@@ -173,57 +187,10 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	}
 
 	/** The {@code fetch.min.bytes} of the consumers. */
-	int fetchMinBytes(@Nullable Properties listenerProperties) {
-		Object configured = settings(listenerProperties).get(ConsumerConfig.FETCH_MIN_BYTES_CONFIG);
+	int fetchMinBytes() {
+		Object configured = this.annotated.get(ConsumerConfig.FETCH_MIN_BYTES_CONFIG);
 		return (Integer) ConfigDef.parseType(ConsumerConfig.FETCH_MIN_BYTES_CONFIG,
 				(configured != null) ? configured : 1, ConfigDef.Type.INT);
-	}
-
-	private Settings settings(@Nullable Properties listenerProperties) {
-		return new Settings(this.application.getConfigurationProperties(),
-				(listenerProperties != null) ? listenerProperties : new Properties());
-	}
-
-	RecordDecoder decoder(@Nullable Properties listenerProperties) {
-		Settings settings = settings(listenerProperties);
-		return new RecordDecoder(
-				decoder("key", this.application.getKeyDeserializer(), ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG,
-						settings),
-				decoder("value", this.application.getValueDeserializer(),
-						ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, settings));
-	}
-
-	private static PartDecoder decoder(String part, @Nullable Deserializer<?> instance, String name,
-			Settings settings) {
-		Object configured = settings.get(name);
-		if (instance != null && settings.listener().getProperty(name) == null) {
-			// The application's factory does the same before it creates a consumer.
-			instance.configure(settings.all(), part.equals("key"));
-			return PartDecoder.single(part, instance);
-		}
-		if (configured instanceof Deserializer<?> deserializer) {
-			return PartDecoder.single(part, deserializer);
-		}
-		if (configured == null) {
-			throw new IllegalStateException("'" + part + ".deserializer' must be set");
-		}
-		Supplier<Deserializer<?>> supplier = () -> {
-			Deserializer<?> deserializer = newInstance(part, configured);
-			deserializer.configure(settings.all(), part.equals("key"));
-			return deserializer;
-		};
-		return PartDecoder.pooled(part, supplier);
-	}
-
-	private static Deserializer<?> newInstance(String part, Object configured) {
-		try {
-			Object created = (configured instanceof Class<?> type) ? Utils.newInstance(type)
-					: Utils.newInstance(configured.toString(), Deserializer.class);
-			return (Deserializer<?>) created;
-		}
-		catch (ClassNotFoundException | ClassCastException ex) {
-			throw new IllegalStateException("'" + part + ".deserializer' is not a deserializer: " + configured, ex);
-		}
 	}
 
 	@Override
@@ -234,22 +201,6 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	@Override
 	public Map<String, Object> getConfigurationProperties() {
 		return this.application.getConfigurationProperties();
-	}
-
-	/** Consumer properties. Those of the listener override those of the application. */
-	private record Settings(Map<String, Object> application, Properties listener) {
-
-		@Nullable Object get(String name) {
-			String own = this.listener.getProperty(name);
-			return (own != null) ? own : this.application.get(name);
-		}
-
-		Map<String, Object> all() {
-			Map<String, Object> all = new HashMap<>(this.application);
-			this.listener.stringPropertyNames().forEach((name) -> all.put(name, this.listener.getProperty(name)));
-			return all;
-		}
-
 	}
 
 }

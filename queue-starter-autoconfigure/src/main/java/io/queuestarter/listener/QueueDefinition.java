@@ -3,6 +3,7 @@ package io.queuestarter.listener;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.handler.annotation.Header;
@@ -14,16 +15,27 @@ import org.springframework.util.StringUtils;
 import io.queuestarter.QueueListener;
 
 /**
- * A method annotated with {@link QueueListener}.
+ * A method or class annotated with {@link QueueListener}.
  *
  * @param id resolved id of the queue
  * @param annotation the annotation, with unresolved placeholders
- * @param method the method of the bean's own class
+ * @param methods the method, or the {@code @KafkaHandler} methods of the class
+ * @param type the class, or {@code null} for a method
  */
-public record QueueDefinition(String id, QueueListener annotation, Method method) {
+public record QueueDefinition(String id, QueueListener annotation, List<Method> methods, @Nullable Class<?> type) {
 
 	private static final AnnotationTransactionAttributeSource TRANSACTIONS = new AnnotationTransactionAttributeSource(
 			false);
+
+	/**
+	 * Creates the definition of a method.
+	 * @param id id of the queue
+	 * @param annotation its annotation
+	 * @param method its method
+	 */
+	public QueueDefinition(String id, QueueListener annotation, Method method) {
+		this(id, annotation, List.of(method), null);
+	}
 
 	/**
 	 * Whether the method takes batches: it has a parameter of type {@link List} that is
@@ -31,7 +43,7 @@ public record QueueDefinition(String id, QueueListener annotation, Method method
 	 * @return {@code false} if it takes single records
 	 */
 	public boolean takesBatch() {
-		return takesBatch(this.method);
+		return this.type == null && takesBatch(this.methods.get(0));
 	}
 
 	static boolean takesBatch(Method method) {
@@ -45,7 +57,7 @@ public record QueueDefinition(String id, QueueListener annotation, Method method
 	 * @return class and method
 	 */
 	public String methodName() {
-		return nameOf(this.method);
+		return (this.type != null) ? this.type.getSimpleName() : nameOf(this.methods.get(0));
 	}
 
 	/**
@@ -54,17 +66,22 @@ public record QueueDefinition(String id, QueueListener annotation, Method method
 	 * @return {@code true} with {@code @Transactional} at the method or its class
 	 */
 	public boolean isTransactional() {
-		TransactionAttribute transaction = transactionOf(this.method);
-		return transaction != null && !StringUtils.hasText(transaction.getQualifier());
+		return this.methods.stream()
+			.map(QueueDefinition::transactionOf)
+			.anyMatch((transaction) -> transaction != null && !StringUtils.hasText(transaction.getQualifier()));
 	}
 
 	static @Nullable TransactionAttribute transactionOf(Method method) {
 		return TRANSACTIONS.getTransactionAttribute(method, method.getDeclaringClass());
 	}
 
-	static int isolationOf(Method method) {
-		TransactionAttribute transaction = transactionOf(method);
-		return (transaction != null) ? transaction.getIsolationLevel() : TransactionDefinition.ISOLATION_DEFAULT;
+	/** The strictest level, because the inbox begins before the method is known. */
+	static int isolationOf(List<Method> methods) {
+		return methods.stream()
+			.flatMap((method) -> Stream.ofNullable(transactionOf(method)))
+			.mapToInt(TransactionAttribute::getIsolationLevel)
+			.max()
+			.orElse(TransactionDefinition.ISOLATION_DEFAULT);
 	}
 
 	static String nameOf(Method method) {

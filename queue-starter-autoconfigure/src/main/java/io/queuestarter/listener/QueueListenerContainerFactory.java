@@ -4,19 +4,23 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Properties;
 import java.util.Set;
 import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.IsolationLevel;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerEndpoint;
 import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
+import org.springframework.kafka.config.MultiMethodKafkaListenerEndpoint;
 import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchInterceptor;
@@ -24,7 +28,6 @@ import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.RecordInterceptor;
-import org.springframework.kafka.listener.adapter.FilteringBatchMessageListenerAdapter;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
 
@@ -38,6 +41,7 @@ import io.queuestarter.handler.BatchHandlerRunner;
 import io.queuestarter.handler.HandlerRunner;
 import io.queuestarter.handler.OnDemandMessageConverter;
 import io.queuestarter.handler.RecordDecoder;
+import io.queuestarter.handler.Screening;
 import io.queuestarter.handler.Surroundings;
 import io.queuestarter.inbox.Inbox;
 import io.queuestarter.queue.Queue;
@@ -51,7 +55,8 @@ import io.queuestarter.queue.Queues;
  * adapter that resolves arguments and calls the method. The container only polls; worker
  * threads call the adapter.
  */
-public final class QueueListenerContainerFactory extends ConcurrentKafkaListenerContainerFactory<byte[], byte[]> {
+public final class QueueListenerContainerFactory extends ConcurrentKafkaListenerContainerFactory<byte[], byte[]>
+		implements DisposableBean {
 
 	private final ConsumerFactory<?, ?> consumerFactory;
 
@@ -75,15 +80,17 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	private Supplier<@Nullable Inbox> inbox = () -> null;
 
+	private Supplier<@Nullable ProducerFactory<?, ?>> transactions = () -> null;
+
 	/** The queue whose container is being created; Spring Kafka creates one at a time. */
-	private @Nullable Queue current;
+	private @Nullable QueueConsumerFactory current;
 
 	/** The lane handler whose container is being created. */
 	private @Nullable LaneHandler currentLane;
 
 	private final Map<String, Bound> bound = new HashMap<>();
 
-	private final Map<LaneHandler, Object> laneAdapters = new HashMap<>();
+	private final Map<LaneHandler, Handler> laneAdapters = new HashMap<>();
 
 	/**
 	 * Creates a factory.
@@ -104,13 +111,11 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		this.runtime = runtime;
 		this.queues = queues;
 		this.handlerMethods = handlerMethods;
-		setRecordMessageConverter(this.converter);
 	}
 
 	@Override
 	public void setRecordMessageConverter(RecordMessageConverter recordMessageConverter) {
 		this.converter = recordMessageConverter;
-		setBatchMessageConverter(new StrictBatchConverter(recordMessageConverter));
 	}
 
 	/**
@@ -145,6 +150,15 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		this.inbox = supplier;
 	}
 
+	/**
+	 * Lets handlers send in Kafka transactions.
+	 * @param supplier returns the producers of the application's transaction manager for
+	 * Kafka, or {@code null} if it has none
+	 */
+	public void setTransactions(Supplier<@Nullable ProducerFactory<?, ?>> supplier) {
+		this.transactions = supplier;
+	}
+
 	@Override
 	public synchronized ConcurrentMessageListenerContainer<byte[], byte[]> createListenerContainer(
 			KafkaListenerEndpoint endpoint) {
@@ -159,12 +173,15 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 							+ "' but is not a @QueueListener.",
 					"Annotate the method with @QueueListener, or use another container factory.");
 		}
+		if (endpoint.getTopicPattern() == null && endpoint.getTopics() != null) {
+			methodEndpoint.setTopics(TopicNames.of(endpoint.getTopics(), definition));
+		}
 		QueueSettings queueSettings = this.settings.settingsOf(definition);
 		QueueChecks checks = new QueueChecks(definition, endpoint, this.consumerFactory.getConfigurationProperties());
 		String group = checks.group(queueSettings) + queueSettings.lanes().groupSuffix();
 		checks.consumer(queueSettings);
 		Queue queue = new Queue(queueSettings, group, checks.subscription(), checks.listenerProperties(), this.runtime);
-		QueueChecks.inbox(queueSettings, definition.method());
+		definition.methods().forEach((method) -> QueueChecks.inbox(queueSettings, method));
 		checks.priorities(queueSettings);
 		checks.deadLetters(queueSettings, queue.topics().subscription());
 		checks.sideTopics(queueSettings, queue.topics().subscription());
@@ -172,11 +189,13 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		checks.sharing(queue, this.queues.all());
 		methodEndpoint.setGroupId(group);
 		methodEndpoint.setBatchListener(queueSettings.properties().batch() != null);
-		prepare(methodEndpoint, definition.method());
-		this.current = queue;
+		PayloadTypes types = prepare(methodEndpoint, definition.methods());
+		QueueConsumerFactory consumers = new QueueConsumerFactory(this.consumerFactory, queue, this.isolationLevel,
+				endpoint.getConsumerProperties());
+		this.current = consumers;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
-			bind(queue, definition.method(), container, endpoint.getConsumerProperties());
+			bind(consumers, Handler.of(container, definition.methods(), types), container);
 			this.queues.add(queue);
 			this.laneAdapters.forEach(this::bindLane);
 			return container;
@@ -191,11 +210,11 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		refuseLate(handler);
 		endpoint.setGroupId(handler.id());
 		endpoint.setBatchListener(QueueDefinition.takesBatch(handler.method()));
-		prepare(endpoint, handler.method());
+		PayloadTypes types = prepare(endpoint, List.of(handler.method()));
 		this.currentLane = handler;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
-			Object adapter = adapterOf(container);
+			Handler adapter = Handler.of(container, List.of(handler.method()), types);
 			this.laneAdapters.put(handler, adapter);
 			bindLane(handler, adapter);
 			return container;
@@ -216,23 +235,29 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		}
 	}
 
-	private void prepare(MethodKafkaListenerEndpoint<?, ?> endpoint, Method method) {
-		endpoint.setAckDiscarded(true);
-		endpoint.setMessageHandlerMethodFactory(new AnsweringHandlerMethodFactory(this.handlerMethods));
-		super.setRecordMessageConverter(LaterPayloadConverter.of(this.converter, method));
+	private PayloadTypes prepare(MethodKafkaListenerEndpoint<?, ?> endpoint, List<Method> methods) {
+		Class<?> bean = AopProxyUtils.ultimateTargetClass(endpoint.getBean());
+		PayloadTypes types = (endpoint instanceof MultiMethodKafkaListenerEndpoint) ? new HandlerClass(methods, bean)
+				: new HandlerMethod(methods.get(0), bean);
+		endpoint.setMessageHandlerMethodFactory(
+				new AnsweringHandlerMethodFactory(this.handlerMethods, this.transactions.get()));
+		RecordMessageConverter records = PayloadConverter.of(this.converter, types);
+		super.setRecordMessageConverter(records);
+		setBatchMessageConverter(new StrictBatchConverter(records));
+		return types;
 	}
 
 	/**
 	 * Queue and lane handler may be created in any order, but before the queue starts.
 	 */
-	private void bindLane(LaneHandler handler, Object adapter) {
+	private void bindLane(LaneHandler handler, Handler adapter) {
 		Bound queue = this.bound.get(handler.queue());
 		if (queue != null) {
 			queue.queue()
 				.engines()
 				.stream()
 				.filter((engine) -> engine.lane().equals(handler.lane()))
-				.forEach((engine) -> bind(engine, adapter, handler.method(), queue.decoders().get(), queue.queue()));
+				.forEach((engine) -> bind(engine, adapter, queue));
 		}
 	}
 
@@ -260,30 +285,24 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		}
 	}
 
-	private static Object adapterOf(ConcurrentMessageListenerContainer<byte[], byte[]> container) {
-		Object adapter = Objects.requireNonNull(container.getContainerProperties().getMessageListener());
-		if (adapter instanceof FilteringBatchMessageListenerAdapter) {
-			throw new QueueConfigurationException(
-					"'" + QueueListener.CONTAINER_FACTORY + "' has a RecordFilterStrategy, but queue '"
-							+ container.getListenerId()
-							+ "' takes batches; filtering would change the index of their records.",
-					"Remove it and skip records in the handler.");
-		}
-		return adapter;
-	}
-
-	private void bind(Queue queue, Method method, ConcurrentMessageListenerContainer<byte[], byte[]> container,
-			@Nullable Properties properties) {
-		Object adapter = adapterOf(container);
-		QueueConsumerFactory factory = new QueueConsumerFactory(this.consumerFactory, queue, this.isolationLevel);
-		Bound binding = new Bound(queue, () -> factory.decoder(properties));
+	private void bind(QueueConsumerFactory consumers, Handler handler,
+			ConcurrentMessageListenerContainer<byte[], byte[]> container) {
+		Queue queue = consumers.queue();
+		Interceptors interceptors = consumers.interceptors();
+		Bound binding = new Bound(consumers,
+				new Screening(interceptors.isEmpty() ? null : interceptors, handler.filter()));
 		this.bound.put(queue.id(), binding);
-		queue.engines().forEach((engine) -> bind(engine, adapter, method, binding.decoders().get(), queue));
-		queue.bind(container, factory.fetchMinBytes(properties));
+		queue.engines().forEach((engine) -> bind(engine, handler, binding));
+		queue.bind(container, consumers.fetchMinBytes());
 	}
 
 	@SuppressWarnings("unchecked")
-	private void bind(QueueEngine engine, Object adapter, Method method, RecordDecoder decoder, Queue queue) {
+	private void bind(QueueEngine engine, Handler handler, Bound binding) {
+		Queue queue = binding.queue();
+		Object adapter = handler.adapter();
+		RecordDecoder decoder = binding.consumers()
+			.decoders()
+			.of(engine.lane(), handler.types().areBinary() && this.converter instanceof OnDemandMessageConverter);
 		String id = queue.id();
 		if (this.observer != null) {
 			this.observer.prepare(adapter);
@@ -291,20 +310,21 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		String part = queue.settings().inbox();
 		IdentityRule identities = new IdentityRule(queue.group(), (part != null) ? part : IdentityRule.RECORD,
 				queue.settings().lanes().isImplied(engine.lane()) ? "" : engine.lane());
-		int isolation = QueueDefinition.isolationOf(method);
+		int isolation = QueueDefinition.isolationOf(handler.methods());
 		Inbox own = (part != null) ? inbox(id) : null;
 		Surroundings surroundings = new Surroundings(id, identities, this.mdc, this.observer);
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
 			var batches = (BatchAcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
 			engine.runners()
 				.bind(new BatchHandlerRunner(decoder,
-						(own != null) ? own.guard(batches, identities, isolation) : batches, guard(id), engine.opener(),
-						surroundings));
+						binding.screening().guard((own != null) ? own.guard(batches, identities, isolation) : batches),
+						guard(id), engine.opener(), surroundings));
 		}
 		else {
 			var records = (AcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
 			engine.runners()
-				.bind(new HandlerRunner(decoder, (own != null) ? own.guard(records, identities, isolation) : records,
+				.bind(new HandlerRunner(decoder,
+						binding.screening().guard((own != null) ? own.guard(records, identities, isolation) : records),
 						guard(id), engine.opener(), surroundings));
 		}
 	}
@@ -327,13 +347,23 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		if (handler != null) {
 			return new LaneHandlerContainer(new ContainerProperties(handler.queue()), () -> check(handler));
 		}
-		Queue queue = Objects.requireNonNull(this.current, "Only createListenerContainer creates queues");
+		QueueConsumerFactory consumers = Objects.requireNonNull(this.current,
+				"Only createListenerContainer creates queues");
+		Queue queue = consumers.queue();
 		Collection<String> topics = endpoint.getTopics();
 		ContainerProperties properties = (topics != null && !topics.isEmpty())
 				? new ContainerProperties(queue.topics().subscription().toArray(new String[0]))
 				: new ContainerProperties(queue.topics().sourcesOf(Objects.requireNonNull(endpoint.getTopicPattern())));
-		return new QueueMessageListenerContainer(
-				new QueueConsumerFactory(this.consumerFactory, queue, this.isolationLevel), properties, queue);
+		return new QueueMessageListenerContainer(consumers, properties, queue);
+	}
+
+	/** All containers have stopped by now. */
+	@Override
+	public synchronized void destroy() {
+		for (Bound binding : this.bound.values()) {
+			binding.consumers().decoders().close();
+			binding.consumers().interceptors().close();
+		}
 	}
 
 	@Override
@@ -372,13 +402,12 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 				});
 	}
 
-	/**
-	 * A queue whose method is bound to its lanes.
-	 *
-	 * @param queue the queue
-	 * @param decoders creates record decoders; each engine has its own
-	 */
-	private record Bound(Queue queue, Supplier<RecordDecoder> decoders) {
+	/** A queue whose method is bound to its lanes. */
+	private record Bound(QueueConsumerFactory consumers, Screening screening) {
+
+		Queue queue() {
+			return this.consumers.queue();
+		}
 
 	}
 

@@ -28,7 +28,9 @@ public final class Errors {
 	private static final Pattern PLAIN = Pattern
 		.compile("Cannot convert from \\[[^\\]]{1,200}\\] to \\[[^\\]]{1,200}\\]"
 				+ "|Request could not be sent|Missing header '[^']{1,100}'|Header '[^']{1,100}' must be [^,]{1,100}"
-				+ "|(POST [^ ]{1,200}|[\\w./-]{1,300} on [^ ]{1,100}) (failed|answered \\w{1,30})|The value is not valid JSON for [\\w.$<>,? ]{1,200}");
+				+ "|(POST [^ ]{1,200}|[\\w./-]{1,300} on [^ ]{1,100}) (failed|answered \\w{1,30})"
+				+ "|The value (is not valid \\w+ for|does not fit) [\\w.$<>,? \\[\\]]{1,200}('[\\w.\\[\\]-]{1,100}')?"
+				+ "|The record is a tombstone[^.]{1,200}|No @KafkaHandler method of [^,]{1,200}|An interceptor changed [^.]{1,200}");
 
 	private Errors() {
 	}

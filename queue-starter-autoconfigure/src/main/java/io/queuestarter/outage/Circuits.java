@@ -1,6 +1,5 @@
 package io.queuestarter.outage;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,11 +15,11 @@ import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowType;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.context.TypedHeaders;
 import io.queuestarter.log.Errors;
 import io.queuestarter.log.LogLimit;
 import io.queuestarter.log.Text;
@@ -102,11 +101,7 @@ public final class Circuits {
 	}
 
 	private static Function<ConsumerRecord<byte[], byte[]>, @Nullable String> header(String name) {
-		return (record) -> {
-			Header header = record.headers().lastHeader(name);
-			byte[] value = (header != null) ? header.value() : null;
-			return (value != null) ? new String(value, StandardCharsets.UTF_8) : null;
-		};
+		return (record) -> TypedHeaders.text(record.headers(), name);
 	}
 
 	private Circuit create(@Nullable String key) {

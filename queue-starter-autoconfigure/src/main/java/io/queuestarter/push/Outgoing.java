@@ -69,7 +69,7 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 		if (this.format == PushFormat.CLOUD_EVENT && name.startsWith(EVENT)) {
 			return name.matches("ce_[a-z0-9]{1,20}") ? "ce-" + name.substring(EVENT.length()) : null;
 		}
-		return this.forwarded.contains(name) ? name : null;
+		return this.forwarded.stream().filter(name::equalsIgnoreCase).findFirst().orElse(null);
 	}
 
 	/** Without characters that could end the header. */

@@ -25,6 +25,7 @@ import io.queuestarter.browse.StoppedBy;
 import io.queuestarter.browse.Verdict;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.cluster.TopicState;
+import io.queuestarter.context.TypedHeaders;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.deadletter.DeadLetterReason;
 import io.queuestarter.delivery.History;
@@ -130,7 +131,7 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 			String source = copy.originTopic();
 			ConsumerRecord<?, ?> record = copy.record();
 			boolean isScheduled = record.topic().endsWith(SideTopics.SCHEDULED)
-					&& record.headers().lastHeader(QueueSchedule.HEADER) != null;
+					&& TypedHeaders.last(record.headers(), QueueSchedule.HEADER) != null;
 			// Spring Kafka's dead letters have no listener either, but an exception.
 			boolean isHealthy = copy.listener() == null
 					&& record.headers().lastHeader(KafkaHeaders.DLT_EXCEPTION_FQCN) == null;

@@ -150,6 +150,17 @@ public final class Settler implements Answers {
 	}
 
 	@Override
+	public void filtered(Attempt attempt) {
+		if (attempt.delivery().settle(attempt)) {
+			this.decisions.conclude(attempt, () -> {
+				this.outcomes.acknowledged();
+				attempt.concluded(AttemptOutcome.ACKED, null);
+				this.room.tryNext(attempt.circuit());
+			});
+		}
+	}
+
+	@Override
 	public void failed(Attempt attempt, Throwable error) {
 		if (Failures.isOutOfMemory(error)) {
 			this.decisions.answer(attempt, () -> {

@@ -23,7 +23,8 @@ final class AttemptJournal implements AttemptObserver {
 
 	@Override
 	public Observed begin(String queue, String group, Attempt attempt) {
-		ConsumerRecord<?, ?> record = attempt.record();
+		// A scheduled or moved record runs as a copy in another topic.
+		ConsumerRecord<?, ?> record = attempt.delivery().assignment().stage().original(attempt.record());
 		String key = key(new TopicPartition(record.topic(), record.partition()), record.offset());
 		return new Observed() {
 

@@ -15,6 +15,19 @@ public final class ManualClock implements TimeSource {
 
 	private final AtomicLong nanos = new AtomicLong();
 
+	private final Instant start;
+
+	/**
+	 * Creates a clock that starts at a fixed time.
+	 */
+	public ManualClock() {
+		this(START);
+	}
+
+	ManualClock(Instant start) {
+		this.start = start;
+	}
+
 	/**
 	 * Moves the clock.
 	 * @param duration how far to move it
@@ -30,7 +43,7 @@ public final class ManualClock implements TimeSource {
 
 	@Override
 	public Instant now() {
-		return START.plusNanos(this.nanos.get());
+		return this.start.plusNanos(this.nanos.get());
 	}
 
 }

@@ -1,6 +1,8 @@
 package io.queuestarter.test;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;
@@ -20,11 +22,12 @@ import org.apache.kafka.clients.consumer.OffsetResetStrategy;
 import org.apache.kafka.clients.producer.MockProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Headers;
-import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -40,10 +43,13 @@ import io.queuestarter.handler.AttemptObserver;
 import io.queuestarter.handler.JsonPayloads;
 import io.queuestarter.inbox.Inbox;
 import io.queuestarter.listener.QueueListenerContainerFactory;
+import io.queuestarter.listener.QueueSettingsSource;
 import io.queuestarter.queue.ManualRuntime;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueRuntime;
+import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.queue.Queues;
+import io.queuestarter.send.Payloads;
 import io.queuestarter.waiting.Readers;
 
 /**
@@ -63,7 +69,7 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private static final Duration STEP = Duration.ofMillis(100);
 
-	private final ManualClock clock = new ManualClock();
+	private final ManualClock clock = new ManualClock(Instant.now().truncatedTo(ChronoUnit.MILLIS));
 
 	private final ManualTimer timer = new ManualTimer(this.clock);
 
@@ -71,8 +77,9 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private final AttemptJournal journal = new AttemptJournal();
 
-	private final MockProducer<byte[], byte[]> deadLetters = new MockProducer<>(true, null, new ByteArraySerializer(),
-			new ByteArraySerializer());
+	/** Kafka 3 and 4 have only this constructor in common. */
+	private final MockProducer<byte[], byte[]> deadLetters = new MockProducer<>(Cluster.empty(), true, null,
+			new ByteArraySerializer(), new ByteArraySerializer());
 
 	private final TestBed bed = new SimulatedBed();
 
@@ -88,7 +95,7 @@ public final class QueueSimulator implements AutoCloseable {
 			.properties("spring.main.banner-mode=off", "spring.main.log-startup-info=false")
 			.initializers((created) -> register((GenericApplicationContext) created, beans))
 			.run();
-		this.payloads = new Payloads(this.context.getBeanProvider(JsonPayloads.class).getIfUnique());
+		this.payloads = new Payloads(this.context.getBeanProvider(JsonPayloads.class).getIfUnique(), true);
 	}
 
 	/**
@@ -104,7 +111,9 @@ public final class QueueSimulator implements AutoCloseable {
 		created.registerBean(AttemptObserver.class, () -> this.journal);
 		created.registerBean(QueueRuntime.class,
 				() -> ManualRuntime.of(this.clock, this.timer, this.workers::add, new MockProducers()));
-		created.registerBean(BeanPostProcessor.class, NoAutoStartup::new);
+		created.registerBean(BeanPostProcessor.class, WithoutBroker::new);
+		// The settings of the application's other queues are no mistake here.
+		created.addBeanFactoryPostProcessor((factory) -> created.removeBeanDefinition("queuePropertiesCheck"));
 		created.registerBean(Inbox.class, () -> {
 			SimulatedInbox inbox = new SimulatedInbox();
 			return new Inbox(inbox, inbox, PATIENCE);
@@ -122,14 +131,54 @@ public final class QueueSimulator implements AutoCloseable {
 	/**
 	 * Gives a record to a queue, which processes it at once.
 	 * @param queue id of the queue
-	 * @param payload a string or bytes, sent as they are, or an object, sent as JSON
+	 * @param payload text, bytes, or an object to send as JSON
 	 * @return the record
 	 */
 	public TestRecord send(String queue, Object payload) {
+		return send(queue, null, payload);
+	}
+
+	/**
+	 * Gives a record with a key to a queue.
+	 * @param queue id of the queue
+	 * @param key the key, or {@code null}
+	 * @param payload text, bytes, or an object to send as JSON
+	 * @return the record
+	 */
+	public TestRecord send(String queue, @Nullable String key, Object payload) {
 		Running target = this.running.computeIfAbsent(queue, this::start);
-		long offset = target.send(this.payloads.bytes(payload));
+		return send(target, QueueTester.recordOf(this.payloads, target.partition.topic(), key, payload));
+	}
+
+	/**
+	 * Gives a record with headers or a schedule to a queue.
+	 * @param record a record of the first topic of a queue; count its schedule from
+	 * {@link #now()}
+	 * @return the record
+	 */
+	public TestRecord send(ProducerRecord<byte[], byte[]> record) {
+		Queue queue = this.context.getBean(Queues.class)
+			.all()
+			.stream()
+			.filter((candidate) -> candidate.topics().subscription().get(0).equals(record.topic()))
+			.findFirst()
+			.orElseThrow(
+					() -> new IllegalArgumentException("'" + record.topic() + "' is not the first topic of any queue"));
+		return send(this.running.computeIfAbsent(queue.id(), this::start), record);
+	}
+
+	private TestRecord send(Running target, ProducerRecord<byte[], byte[]> record) {
+		long offset = target.send(record);
 		settle();
 		return new TestRecord(this.bed, target.partition, offset);
+	}
+
+	/**
+	 * The simulated time. It starts at the real time.
+	 * @return the current time of the queues
+	 */
+	public Instant now() {
+		return this.clock.now();
 	}
 
 	private Running start(String id) {
@@ -239,11 +288,15 @@ public final class QueueSimulator implements AutoCloseable {
 			this.kafka.updateBeginningOffsets(Map.of(this.partition, 0L));
 		}
 
-		long send(byte[] value) {
+		long send(ProducerRecord<byte[], byte[]> record) {
 			this.kafka.addRecord(new ConsumerRecord<>(this.partition.topic(), 0, this.next,
-					this.clock.now().toEpochMilli(), TimestampType.CREATE_TIME, -1, value.length, null, value,
-					new RecordHeaders(), Optional.empty()));
+					this.clock.now().toEpochMilli(), TimestampType.CREATE_TIME, sizeOf(record.key()),
+					sizeOf(record.value()), record.key(), record.value(), record.headers(), Optional.empty()));
 			return this.next++;
+		}
+
+		private static int sizeOf(byte @Nullable [] bytes) {
+			return (bytes != null) ? bytes.length : -1;
 		}
 
 		void poll() {
@@ -272,13 +325,20 @@ public final class QueueSimulator implements AutoCloseable {
 
 	}
 
-	/** There is no broker that a container could poll. */
-	private static final class NoAutoStartup implements BeanPostProcessor {
+	/** No container polls, and records wait in memory instead of a side topic. */
+	private static final class WithoutBroker implements BeanPostProcessor {
 
 		@Override
 		public Object postProcessAfterInitialization(Object bean, String beanName) {
 			if (bean instanceof QueueListenerContainerFactory factory) {
 				factory.setAutoStartup(false);
+			}
+			if (bean instanceof QueueSettingsSource source) {
+				return (QueueSettingsSource) (definition) -> {
+					QueueSettings settings = source.settingsOf(definition);
+					return settings.with(settings.outage(),
+							new QueueSettings.Retry(settings.retry().rule(), settings.retry().backoff(), null));
+				};
 			}
 			return bean;
 		}

@@ -1,6 +1,5 @@
 package io.queuestarter.test;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +15,8 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.context.annotation.Bean;
@@ -28,6 +29,7 @@ import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.handler.JsonPayloads;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.Queues;
+import io.queuestarter.send.Payloads;
 
 /**
  * Sends records to the queues of a {@link QueueTest}.
@@ -64,7 +66,7 @@ public final class QueueTester implements AutoCloseable {
 	 * @return the record
 	 */
 	public TestRecord send(String queue, Object payload) {
-		return send(new ProducerRecord<>(topicOf(queue), this.payloads.bytes(payload)));
+		return send(recordOf(this.payloads, topicOf(queue), null, payload));
 	}
 
 	/**
@@ -75,8 +77,19 @@ public final class QueueTester implements AutoCloseable {
 	 * @return the record
 	 */
 	public TestRecord send(String queue, String key, Object payload) {
-		return send(new ProducerRecord<>(topicOf(queue), key.getBytes(StandardCharsets.UTF_8),
-				this.payloads.bytes(payload)));
+		return send(recordOf(this.payloads, topicOf(queue), key, payload));
+	}
+
+	@SuppressWarnings("NullAway") // Kafka's types do not say that key and value are
+									// optional.
+	static ProducerRecord<byte[], byte[]> recordOf(Payloads payloads, String topic, @Nullable String key,
+			Object payload) {
+		if (payload instanceof ProducerRecord) {
+			throw new IllegalArgumentException("Call send(ProducerRecord) without the queue's id");
+		}
+		Headers headers = new RecordHeaders();
+		byte[] value = payloads.serialize(topic, headers, payload);
+		return new ProducerRecord<>(topic, null, payloads.serialize(topic, key), value, headers);
 	}
 
 	private String topicOf(String queue) {
@@ -185,7 +198,7 @@ public final class QueueTester implements AutoCloseable {
 		@Bean
 		QueueTester queueTester(Queues queues, QueueRuntime runtime, ObjectProvider<JsonPayloads> json,
 				AttemptJournal journal) {
-			return new QueueTester(queues, runtime, new Payloads(json.getIfUnique()), journal);
+			return new QueueTester(queues, runtime, new Payloads(json.getIfUnique(), true), journal);
 		}
 
 	}

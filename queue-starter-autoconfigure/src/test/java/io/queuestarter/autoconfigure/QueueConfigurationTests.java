@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.kafka.annotation.DltHandler;
@@ -32,7 +31,6 @@ import org.springframework.messaging.handler.annotation.SendTo;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
-import io.queuestarter.listener.QueueListenerContainerFactory;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.queue.QueueSettings.Origin;
@@ -150,8 +148,8 @@ class QueueConfigurationTests {
 	@Test
 	void dotsWithoutBracketsFailAndTheBracketFormIsShown() {
 		this.runner.withBean(Dotted.class)
-			.withPropertyValues("kafka-queue.listeners.a/b.dispatch.max-in-flight=4")
-			.run((context) -> refused(context.getStartupFailure()).hasMessageContaining("'ab'")
+			.withPropertyValues("kafka-queue.listeners.a/c.dispatch.max-in-flight=4")
+			.run((context) -> refused(context.getStartupFailure()).hasMessageContaining("'ac'")
 				.hasMessageContaining("[orders.v1]"));
 		this.runner.withBean(Dotted.class)
 			.withPropertyValues("kafka-queue.listeners.orders.v1.dispatch.max-in-flight=4")
@@ -609,14 +607,6 @@ class QueueConfigurationTests {
 	}
 
 	@Test
-	void filterOfABatchIsRefused() {
-		this.runner.withBean(Batch.class)
-			.withBean("filter", Filtering.class)
-			.run((context) -> refused(context.getStartupFailure()).hasMessageContaining("RecordFilterStrategy")
-				.hasMessageContaining("queue 'batch' takes batches"));
-	}
-
-	@Test
 	void resultsThatNobodyAwaitsAreRefused() {
 		this.runner.withBean(PlainFuture.class)
 			.run((context) -> refused(context.getStartupFailure()).hasMessageContaining("PlainFuture.handle returns"));
@@ -852,18 +842,6 @@ class QueueConfigurationTests {
 
 		@QueueListener(topics = "trips", groupId = "g", autoStartup = "false")
 		void handle(List<String> values, QueueContext context) {
-		}
-
-	}
-
-	static class Filtering implements BeanPostProcessor {
-
-		@Override
-		public Object postProcessBeforeInitialization(Object bean, String name) {
-			if (bean instanceof QueueListenerContainerFactory factory) {
-				factory.setRecordFilterStrategy((record) -> false);
-			}
-			return bean;
 		}
 
 	}

@@ -32,7 +32,7 @@ public final class Settings {
 		KafkaQueueProperties properties = new Binder(source).bindOrCreate("kafka-queue", KafkaQueueProperties.class);
 		Method method = ReflectionUtils.findMethod(Handlers.class, "handle", takesBatch ? List.class : String.class);
 		return new QueueSettingsResolver(properties, new StandardEnvironment(), UnaryOperator.identity(), null,
-				() -> Integer.MAX_VALUE)
+				() -> Integer.MAX_VALUE, List::of)
 			.settingsOf(new QueueDefinition(ID, method.getAnnotation(QueueListener.class), method));
 	}
 

@@ -28,10 +28,30 @@ class HeaderNamesTests {
 			ContextRules.UNKNOWN_LANE);
 
 	@ParameterizedTest
-	@CsvSource({ "prod, prod", "load-test, test", "ci-7, test", "a-night, nightly", "test, unknown", "Prod, unknown",
-			"xci-7, unknown", "ci-7-night, unknown", "'', unknown", "' prod', unknown" })
+	@CsvSource({ "prod, prod", "load-test, test", "ci-7, test", "a-night, nightly", "test, unknown", "Prod, prod",
+			"xci-7, unknown", "ci-7-night, unknown", "'', unknown", "' prod', prod", "'prod ', prod", "\"PROD\", prod",
+			"LOAD_TEST, test", "CI-7, test", "\"ci-7\", test", "pro d, unknown" })
 	void valueStandsForOneNameOrNone(String value, String name) {
 		assertThat(nameIn(value(value))).isEqualTo(name);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "prod, lower", "PROD, upper", "\"PROD\", upper", "'prod ', lower", "Prod, unknown" })
+	void caseCountsIfTwoLanesDifferOnlyInThat(String value, String name) {
+		HeaderNames twins = new HeaderNames("tenancy", Map.of("lower", new HeaderNames.Values(List.of("prod"), null),
+				"upper", new HeaderNames.Values(List.of("PROD"), null)), ContextRules.UNKNOWN_LANE);
+
+		assertThat(twins.nameIn(new RecordHeaders().add(value(value)))).isEqualTo(name);
+	}
+
+	@Test
+	void nameOfTheHeaderMayHaveAnotherCaseUnlessTheExactOneIsThere() {
+		Header gateway = new RecordHeader("Tenancy", Broker.bytes("load-test"));
+
+		assertThat(nameIn(gateway)).isEqualTo("test");
+		assertThat(nameIn(value((byte[]) null), gateway)).isEqualTo("test");
+		assertThat(nameIn(value("prod"), gateway)).isEqualTo("prod");
+		assertThat(nameIn(new RecordHeader("TENANCY", Broker.bytes("prod")), gateway)).isEqualTo("unknown");
 	}
 
 	@Test

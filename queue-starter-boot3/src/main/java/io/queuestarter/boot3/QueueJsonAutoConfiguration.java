@@ -2,8 +2,13 @@ package io.queuestarter.boot3;
 
 import java.io.IOException;
 import java.lang.reflect.Type;
+import java.util.List;
 
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
@@ -34,11 +39,29 @@ public final class QueueJsonAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	JsonPayloads queueJsonPayloads(ObjectMapper mapper) {
+		ObjectReader strict = mapper.reader().without(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
 		return new JsonPayloads() {
 
 			@Override
 			public @Nullable Object read(byte[] json, Type type) throws IOException {
 				return mapper.readValue(json, mapper.constructType(type));
+			}
+
+			@Override
+			public @Nullable Object readStrictly(byte[] json, Type type) throws IOException {
+				return strict.forType(mapper.constructType(type)).readValue(json);
+			}
+
+			@Override
+			public @Nullable List<Object> fieldOf(Exception error) {
+				if (error instanceof JsonMappingException mismatch
+						&& !(error.getCause() instanceof JsonParseException)) {
+					return mismatch.getPath()
+						.stream()
+						.<Object>map((step) -> (step.getFieldName() != null) ? step.getFieldName() : step.getIndex())
+						.toList();
+				}
+				return null;
 			}
 
 			@Override

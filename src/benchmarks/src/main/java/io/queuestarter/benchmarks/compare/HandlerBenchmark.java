@@ -155,7 +155,7 @@ public class HandlerBenchmark {
 				bean, method);
 		adapter.setMessageConverter(new OnDemandMessageConverter(null));
 		adapter.setHandlerMethod(new HandlerAdapter(
-				new AnsweringHandlerMethodFactory(methods).createInvocableHandlerMethod(bean, method)));
+				new AnsweringHandlerMethodFactory(methods, null).createInvocableHandlerMethod(bean, method)));
 		return adapter;
 	}
 

@@ -1,0 +1,125 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
+import org.springframework.boot.context.properties.bind.AbstractBindHandler;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.boot.env.OriginTrackedMapPropertySource;
+import org.springframework.boot.origin.OriginTrackedValue;
+import org.springframework.boot.origin.PropertySourceOrigin;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.PropertySource;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+
+import io.queuestarter.autoconfigure.VariableNames.Entry;
+import io.queuestarter.autoconfigure.VariableNames.Match;
+
+/**
+ * Binds environment variables such as
+ * {@code KAFKA_QUEUE_LISTENERS_TRIP_BILLING_DISPATCH_MAX_IN_FLIGHT}. Their keys go into a
+ * property source with the same precedence. <em>Immutable after its creation.</em>
+ * <p>
+ * A variable that binds nothing is only logged: Kubernetes sets such names for a service
+ * called {@code kafka-queue}.
+ */
+final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAdvisor {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(EnvironmentVariables.class);
+
+	private static final String SOURCE = "kafka-queue keys of ";
+
+	/** By variable. */
+	private final Map<String, Match> matches = new TreeMap<>();
+
+	EnvironmentVariables(ConfigurableEnvironment environment) {
+		VariableNames names = new VariableNames(written(environment));
+		for (PropertySource<?> source : environment.getPropertySources()) {
+			if (source instanceof SystemEnvironmentPropertySource variables) {
+				Map<String, Object> keys = translate(variables, names);
+				if (!keys.isEmpty()) {
+					environment.getPropertySources()
+						.addBefore(source.getName(),
+								new OriginTrackedMapPropertySource(SOURCE + source.getName(), keys));
+				}
+			}
+		}
+	}
+
+	private static List<ConfigurationPropertyName> written(ConfigurableEnvironment environment) {
+		ConfigurationPropertyName prefix = ConfigurationPropertyName.of(VariableNames.PREFIX);
+		List<ConfigurationPropertyName> written = new ArrayList<>();
+		for (PropertySource<?> source : environment.getPropertySources()) {
+			if (!(source instanceof SystemEnvironmentPropertySource) && !source.getName().startsWith(SOURCE)
+					&& ConfigurationPropertySource.from(source) instanceof IterableConfigurationPropertySource names) {
+				names.stream().filter(prefix::isAncestorOf).forEach(written::add);
+			}
+		}
+		return written;
+	}
+
+	private Map<String, Object> translate(SystemEnvironmentPropertySource variables, VariableNames names) {
+		Map<String, Object> keys = new LinkedHashMap<>();
+		for (String variable : new TreeSet<>(List.of(variables.getPropertyNames()))) {
+			List<String> words = VariableNames.words(variable);
+			Object value = variables.getSource().get(variable);
+			if (words == null || words.isEmpty() || value == null) {
+				continue;
+			}
+			// With Spring Boot's own form of the prefix, '_' is a dot.
+			Match match = names.match(words, variable.toUpperCase(Locale.ROOT).startsWith("KAFKAQUEUE") ? "." : "-");
+			if (match != null) {
+				this.matches.put(variable, match);
+				keys.putIfAbsent(match.key(), Objects
+					.requireNonNull(OriginTrackedValue.of(value, PropertySourceOrigin.get(variables, variable))));
+			}
+			else {
+				LOGGER.warn(
+						"Environment variable {} is no setting of kafka-queue and has no effect; correct or remove it. "
+								+ "A valid one is KAFKA_QUEUE_LISTENERS_<ID>_DISPATCH_MAX_IN_FLIGHT",
+						variable);
+			}
+		}
+		return keys;
+	}
+
+	/** The variables that name a queue, if nothing else does. */
+	List<String> onlySourcesOf(String id) {
+		return this.matches.entrySet()
+			.stream()
+			.filter((match) -> match.getValue().entries().stream().anyMatch((entry) -> entry.isOnlySourceOf(id)))
+			.map(Map.Entry::getKey)
+			.toList();
+	}
+
+	@Override
+	public BindHandler apply(BindHandler handler) {
+		List<Entry> entries = this.matches.values().stream().flatMap((match) -> match.entries().stream()).toList();
+		return entries.isEmpty() ? handler : new AbstractBindHandler(handler) {
+
+			@Override
+			public <T> @Nullable Bindable<T> onStart(ConfigurationPropertyName name, Bindable<T> target,
+					BindContext context) {
+				return entries.stream().anyMatch((entry) -> entry.isRepeatedBy(name, target.getType().resolve())) ? null
+						: super.onStart(name, target, context);
+			}
+
+		};
+	}
+
+}

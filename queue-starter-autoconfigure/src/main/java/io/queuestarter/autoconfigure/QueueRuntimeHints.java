@@ -1,0 +1,52 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.producer.Producer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aot.hint.BindingReflectionHintsRegistrar;
+import org.springframework.aot.hint.MemberCategory;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.aot.hint.TypeReference;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
+import org.springframework.kafka.listener.adapter.AbstractFilteringMessageListener;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.util.ReflectionUtils;
+
+import io.queuestarter.context.ContextInterceptor;
+import io.queuestarter.listener.CommitRelay;
+import io.queuestarter.push.PushHandler;
+
+/**
+ * Tells Spring's AOT engine which files, proxies and members the starter finds by name.
+ */
+final class QueueRuntimeHints implements RuntimeHintsRegistrar {
+
+	@Override
+	public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
+		hints.resources()
+			.registerPattern("io/queuestarter/actuate/ui/*")
+			.registerPattern("io/queuestarter/inbox/*.sql");
+		hints.proxies()
+			.registerJdkProxy(Consumer.class)
+			.registerJdkProxy(Producer.class)
+			.registerJdkProxy(TypeReference.of(Consumer.class),
+					TypeReference.of("io.queuestarter.consumer.GatedConsumer"));
+		Stream
+			.of(ContextInterceptor.class, CommitRelay.class, PushHandler.class, Consumer.class, Producer.class,
+					RecordMessageConverter.class)
+			.forEach((type) -> hints.reflection()
+				.registerType(type, MemberCategory.INVOKE_PUBLIC_CONSTRUCTORS, MemberCategory.INVOKE_DECLARED_METHODS));
+		new BindingReflectionHintsRegistrar().registerReflectionHints(hints.reflection(), KafkaQueueProperties.class);
+		field(hints, DefaultKafkaConsumerFactory.class, "configureDeserializers");
+		field(hints, DefaultKafkaConsumerFactory.class, "bootstrapServersSupplier");
+		field(hints, AbstractFilteringMessageListener.class, "recordFilterStrategy");
+	}
+
+	private static void field(RuntimeHints hints, Class<?> type, String name) {
+		Stream.ofNullable(ReflectionUtils.findField(type, name)).forEach(hints.reflection()::registerField);
+	}
+
+}

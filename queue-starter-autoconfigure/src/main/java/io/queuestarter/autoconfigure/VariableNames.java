@@ -1,0 +1,155 @@
+package io.queuestarter.autoconfigure;
+
+import java.lang.reflect.ParameterizedType;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
+
+import io.queuestarter.compat.DeprecatedKeys;
+import io.queuestarter.setting.Names;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * Finds the key that the name of an environment variable stands for. There, '_' may be a
+ * dot or a dash, so only the list of keys can tell where a queue's id ends.
+ *
+ * @param written the keys that are set elsewhere, whose ids and lane names are kept
+ */
+record VariableNames(Collection<ConfigurationPropertyName> written) {
+
+	static final String PREFIX = "kafka-queue";
+
+	/** The words after our prefix, or null if the variable has another one. */
+	static @Nullable List<String> words(String variable) {
+		return after(PREFIX, List.of(variable.toLowerCase(Locale.ROOT).split("_+", -1)));
+	}
+
+	/** The words after a name, or null if they do not begin with it. */
+	private static @Nullable List<String> after(String name, List<String> words) {
+		for (int count = 1; count <= words.size(); count++) {
+			if (Names.fold(String.join("", words.subList(0, count))).equals(Names.fold(name))) {
+				return words.subList(count, words.size());
+			}
+		}
+		return null;
+	}
+
+	/**
+	 * The key for some words, or null if there is none.
+	 * @param separator what joins the words of a topic that is not written elsewhere
+	 */
+	@Nullable Match match(List<String> words, String separator) {
+		return below(new Match(PREFIX, List.of()), KafkaQueueProperties.class, words, separator);
+	}
+
+	private @Nullable Match below(Match parent, Class<?> type, List<String> words, String separator) {
+		for (SettingKey key : SettingKey.allOf(type)) {
+			List<String> rest = after(key.name(), words);
+			Match match = (rest != null) ? within(parent.child("." + key.name()), key, rest, separator) : null;
+			if (match != null) {
+				return match;
+			}
+		}
+		return deprecated(parent, type, words);
+	}
+
+	private static @Nullable Match deprecated(Match parent, Class<?> type, List<String> words) {
+		String scope = (type == KafkaQueueProperties.class) ? "defaults." : "";
+		for (String name : DeprecatedKeys.names()) {
+			List<String> rest = after(scope + name, words);
+			if (rest != null && (rest.isEmpty() || isIndex(rest.get(0)))) {
+				String element = rest.isEmpty() ? "" : "[" + rest.get(0) + "]";
+				String field = (rest.size() > 1) ? "." + String.join("-", rest.subList(1, rest.size())) : "";
+				return parent.child("." + scope + name + element + field);
+			}
+		}
+		return null;
+	}
+
+	private @Nullable Match within(Match setting, SettingKey key, List<String> rest, String separator) {
+		// Spring Boot documents a trailing '_' for the elements of lists.
+		List<String> words = rest.stream().filter((word) -> !word.isEmpty()).toList();
+		if (key.type() != Map.class) {
+			boolean isElement = Collection.class.isAssignableFrom(key.type()) && words.size() == 1
+					&& isIndex(words.get(0));
+			return isElement ? setting.child("[" + words.get(0) + "]") : words.isEmpty() ? setting : null;
+		}
+		Class<?> values = (Class<?>) ((ParameterizedType) key.genericType()).getActualTypeArguments()[1];
+		if (!values.isRecord()) {
+			return words.isEmpty() ? null : entry(setting, values, String.join(separator, words));
+		}
+		for (int count = 1; count < words.size(); count++) {
+			Match match = below(entry(setting, values, String.join("-", words.subList(0, count))), values,
+					words.subList(count, words.size()), separator);
+			if (match != null) {
+				return match;
+			}
+		}
+		return null;
+	}
+
+	private static boolean isIndex(String word) {
+		return word.matches("\\d{1,4}");
+	}
+
+	private Match entry(Match map, Class<?> values, String name) {
+		ConfigurationPropertyName root = ConfigurationPropertyName.adapt(map.key(), '.');
+		int depth = root.getNumberOfElements();
+		List<ConfigurationPropertyName> others = this.written.stream()
+			.filter(root::isAncestorOf)
+			.map((other) -> other.chop(depth + 1))
+			.filter((other) -> Names.fold(other.getLastElement(Form.ORIGINAL)).equals(Names.fold(name)))
+			.toList();
+		List<String> spellings = others.isEmpty() ? List.of(name)
+				: others.stream().map((other) -> other.getLastElement(Form.ORIGINAL)).toList();
+		boolean isIndexed = others.isEmpty() ? name.contains(".") : others.get(0).isLastElementIndexed();
+		String key = map.key() + (isIndexed ? "[" + spellings.get(0) + "]" : "." + spellings.get(0));
+		return new Match(key,
+				Stream.concat(map.entries().stream(), Stream.of(new Entry(key, values, spellings, !others.isEmpty())))
+					.toList());
+	}
+
+	/**
+	 * A key.
+	 *
+	 * @param key the key with our prefix
+	 * @param entries the queue, lane or topic that it belongs to
+	 */
+	record Match(String key, List<Entry> entries) {
+
+		private Match child(String suffix) {
+			return new Match(this.key + suffix, this.entries);
+		}
+
+	}
+
+	/**
+	 * An entry of a map.
+	 *
+	 * @param key its key with our prefix
+	 * @param type the type of its value
+	 * @param spellings its names, of which the first is in the key
+	 * @param isWritten whether it is also set elsewhere
+	 */
+	record Entry(String key, Class<?> type, List<String> spellings, boolean isWritten) {
+
+		/** Whether Spring Boot's own reading of a variable would repeat this entry. */
+		boolean isRepeatedBy(ConfigurationPropertyName name, @Nullable Class<?> target) {
+			return target == this.type && Names.fold(name.toString()).equals(Names.fold(this.key))
+					&& !this.spellings.contains(name.getLastElement(Form.ORIGINAL));
+		}
+
+		/** Whether only variables name this queue. */
+		boolean isOnlySourceOf(String id) {
+			return this.type == QueueProperties.class && !this.isWritten && this.spellings.contains(id);
+		}
+
+	}
+
+}

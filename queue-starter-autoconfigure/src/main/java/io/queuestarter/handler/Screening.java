@@ -1,0 +1,140 @@
+package io.queuestarter.handler;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
+import org.springframework.kafka.support.converter.ConversionException;
+
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.context.TypedHeaders;
+import io.queuestarter.delivery.Attempt;
+import io.queuestarter.delivery.HandlerCall;
+
+/**
+ * Passes decoded records through the application's interceptors and filter. A record that
+ * they drop is settled without a call of the handler. <em>Thread-safe.</em>
+ *
+ * @param interceptors the interceptors, or {@code null}
+ * @param filter the filter, or {@code null}
+ */
+public record Screening(@Nullable UnaryOperator<ConsumerRecords<Object, Object>> interceptors,
+		@Nullable RecordFilterStrategy<Object, Object> filter) {
+
+	/**
+	 * Guards a handler of single records.
+	 * @param handler the handler
+	 * @return a handler that screens first
+	 */
+	public AcknowledgingConsumerAwareMessageListener<Object, Object> guard(
+			AcknowledgingConsumerAwareMessageListener<Object, Object> handler) {
+		return isEmpty() ? handler : (record, acknowledgment, consumer) -> {
+			Attempt attempt = (Attempt) Objects.requireNonNull(acknowledgment);
+			ConsumerRecord<Object, Object> kept = intercept(record, attempt);
+			if (kept == null || (this.filter != null && this.filter.filter(kept))) {
+				attempt.filtered();
+			}
+			else {
+				handler.onMessage(kept, acknowledgment, consumer);
+			}
+		};
+	}
+
+	/**
+	 * Guards a handler of batches.
+	 * @param handler the handler
+	 * @return a handler that screens first
+	 */
+	public BatchAcknowledgingConsumerAwareMessageListener<Object, Object> guard(
+			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> handler) {
+		return isEmpty() ? handler : (records, acknowledgment, consumer) -> {
+			List<ConsumerRecord<Object, Object>> kept = screen(records,
+					(HandlerCall) Objects.requireNonNull(acknowledgment));
+			if (!kept.isEmpty()) {
+				handler.onMessage(kept, acknowledgment, consumer);
+			}
+		};
+	}
+
+	private boolean isEmpty() {
+		return this.interceptors == null && this.filter == null;
+	}
+
+	/** The indexes of the result are those of the call's remaining attempts. */
+	private List<ConsumerRecord<Object, Object>> screen(List<ConsumerRecord<Object, Object>> records,
+			HandlerCall call) {
+		List<Attempt> attempts = call.attempts();
+		Map<Attempt, ConsumerRecord<Object, Object>> left = new LinkedHashMap<>();
+		for (int index = 0; index < records.size(); index++) {
+			ConsumerRecord<Object, Object> record = intercept(records.get(index), attempts.get(index));
+			if (record != null) {
+				left.put(attempts.get(index), record);
+			}
+		}
+		if (this.filter != null && !left.isEmpty()) {
+			List<ConsumerRecord<Object, Object>> passed = this.filter.filterBatch(new ArrayList<>(left.values()));
+			Map<String, ConsumerRecord<Object, Object>> byPlace = new HashMap<>();
+			passed.forEach((record) -> byPlace.put(placeOf(record), record));
+			left.values().removeIf((record) -> !byPlace.containsKey(placeOf(record)));
+			// A filter may replace records. A merged one has the place of its original.
+			left.replaceAll((attempt, record) -> passed.contains(record) ? record
+					: Objects.requireNonNull(byPlace.get(placeOf(record))));
+		}
+		for (Attempt attempt : attempts) {
+			if (!left.containsKey(attempt)) {
+				call.omit(attempt);
+				attempt.filtered();
+			}
+		}
+		return new ArrayList<>(left.values());
+	}
+
+	private static String placeOf(ConsumerRecord<?, ?> record) {
+		return record.topic() + "-" + record.partition() + "@" + record.offset();
+	}
+
+	/** The other constructor requires Kafka 4. */
+	@SuppressWarnings("deprecation")
+	private @Nullable ConsumerRecord<Object, Object> intercept(ConsumerRecord<Object, Object> record, Attempt attempt) {
+		if (this.interceptors == null) {
+			return record;
+		}
+		Map<TopicPartition, List<ConsumerRecord<Object, Object>>> one = new HashMap<>();
+		one.put(new TopicPartition(record.topic(), record.partition()), new ArrayList<>(List.of(record)));
+		List<ConsumerRecord<Object, Object>> result = new ArrayList<>();
+		this.interceptors.apply(new ConsumerRecords<>(one)).forEach(result::add);
+		if (result.size() > 1) {
+			throw new ConversionException("An interceptor changed one record into several. A queue settles each alone",
+					null);
+		}
+		result.forEach((changed) -> refuseOtherRoute(changed, attempt));
+		return result.isEmpty() ? null : result.get(0);
+	}
+
+	/** Otherwise a record that it marks as a test would run in production's lane. */
+	private static void refuseOtherRoute(ConsumerRecord<?, ?> changed, Attempt attempt) {
+		Stream.concat(attempt.delivery().context().headers().stream(), Stream.of(QueueSchedule.HEADER))
+			.forEach((name) -> {
+				String value = TypedHeaders.text(changed.headers(), name);
+				if (value != null && !value.equals(TypedHeaders.text(RecordDecoder.asSent(attempt).headers(), name))) {
+					throw new ConversionException(
+							"An interceptor changed the header '" + name + "' after the queue had read it. "
+									+ "Declare it as ConsumerInterceptor<byte[], byte[]>, which runs before",
+							null);
+				}
+			});
+	}
+
+}

@@ -1,0 +1,130 @@
+package io.queuestarter.handler;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+
+import org.apache.kafka.clients.producer.Producer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.kafka.core.KafkaResourceHolder;
+import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.transaction.support.SimpleTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+import io.queuestarter.delivery.AfterCommit;
+import io.queuestarter.delivery.Attempt;
+import io.queuestarter.delivery.HandlerCall;
+import io.queuestarter.delivery.RolledBackException;
+
+/**
+ * The Kafka transaction of one handler call, as the container of a {@code @KafkaListener}
+ * provides it. It begins with the first send, because each needs a producer of its own.
+ * <em>Worker thread only.</em>
+ */
+final class SendTransaction implements InvocationHandler {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(SendTransaction.class);
+
+	private static final Duration CLOSE = ProducerFactory.DEFAULT_PHYSICAL_CLOSE_TIMEOUT;
+
+	private final ProducerFactory<?, ?> producers;
+
+	private final HandlerCall call;
+
+	private final SimpleTransactionStatus status = new SimpleTransactionStatus();
+
+	private @Nullable Producer<?, ?> producer;
+
+	SendTransaction(ProducerFactory<?, ?> producers, HandlerCall call) {
+		this.producers = producers;
+		this.call = call;
+	}
+
+	/** Calls the handler. Its sends are committed only if it has succeeded. */
+	@Nullable Object run(Callable<@Nullable Object> handler) throws Exception {
+		KafkaResourceHolder<?, ?> holder = new KafkaResourceHolder<>((Producer<?, ?>) Proxy
+			.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { Producer.class }, this), CLOSE);
+		TransactionSynchronizationManager.bindResource(this.producers, holder);
+		boolean isCommitted = false;
+		try {
+			Object result = handler.call();
+			isCommitted = commit(holder.isRollbackOnly());
+			return result;
+		}
+		finally {
+			TransactionSynchronizationManager.unbindResourceIfPossible(this.producers);
+			end(isCommitted);
+		}
+	}
+
+	private boolean commit(boolean isRollbackOnly) {
+		if (this.call.isRefused() || this.call.attempts().stream().allMatch(Attempt::isCutOff)) {
+			return false;
+		}
+		if (isRollbackOnly) {
+			throw new RolledBackException("The handler returned, but its Kafka transaction was marked rollback-only");
+		}
+		if (this.producer != null) {
+			this.producer.commitTransaction();
+		}
+		return true;
+	}
+
+	private void end(boolean isCommitted) {
+		Producer<?, ?> used = this.producer;
+		if (used == null) {
+			return;
+		}
+		// After a timeout, the interrupt would end the abort, too.
+		boolean isInterrupted = Thread.interrupted();
+		try {
+			if (!isCommitted) {
+				this.call.undone();
+				abort(used);
+			}
+			used.close(CLOSE);
+		}
+		finally {
+			AfterCommit.ended(this.status, isCommitted);
+			if (isInterrupted) {
+				Thread.currentThread().interrupt();
+			}
+		}
+	}
+
+	private static void abort(Producer<?, ?> used) {
+		try {
+			used.abortTransaction();
+		}
+		catch (RuntimeException ex) {
+			LOGGER.warn(
+					"A handler's Kafka transaction could not be aborted; the broker aborts it after its timeout: {}",
+					ex.toString());
+		}
+	}
+
+	@Override
+	public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args) throws Throwable {
+		try {
+			return method.invoke((method.getDeclaringClass() == Object.class) ? this : begun(), args);
+		}
+		catch (InvocationTargetException ex) {
+			throw ex.getTargetException();
+		}
+	}
+
+	private Producer<?, ?> begun() {
+		if (this.producer == null) {
+			this.producer = this.producers.createProducer();
+			AfterCommit.begun(this.status);
+			this.producer.beginTransaction();
+		}
+		return this.producer;
+	}
+
+}

@@ -1,0 +1,174 @@
+package io.queuestarter.listener;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerInterceptor;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.log.Errors;
+import io.queuestarter.log.LogLimit;
+
+/**
+ * The application's {@link ConsumerInterceptor}s for one queue. They expect decoded
+ * records, but its consumers fetch bytes. So they run on the workers, one call at a time.
+ * Those declared for bytes stay in the consumers. <em>Thread-safe.</em>
+ */
+final class Interceptors implements UnaryOperator<ConsumerRecords<Object, Object>>, AutoCloseable {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Interceptors.class);
+
+	/** A consumer property whose value is this object. */
+	static final String PROPERTY = "kafka-queue.interceptors";
+
+	private final List<Class<?>> ofBytes = new ArrayList<>();
+
+	private final List<ConsumerInterceptor<Object, Object>> ofValues = new ArrayList<>();
+
+	private final ReentrantLock lock = new ReentrantLock();
+
+	/** The last commits that they have not been told yet. */
+	private final Map<TopicPartition, OffsetAndMetadata> commits = new ConcurrentHashMap<>();
+
+	private final LogLimit failures = new LogLimit(System::nanoTime);
+
+	@SuppressWarnings("unchecked")
+	Interceptors(ConsumerSettings settings, String queue, String group) {
+		Map<String, Object> properties = settings.all();
+		properties.put(ConsumerConfig.GROUP_ID_CONFIG, group);
+		properties.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, "consumer-" + group + "-" + queue);
+		for (Object name : listOf(settings.get(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG))) {
+			Class<?> type = classOf(name, queue);
+			ResolvableType declared = ResolvableType.forClass(type).as(ConsumerInterceptor.class);
+			if (declared.resolveGeneric(0) == byte[].class && declared.resolveGeneric(1) == byte[].class) {
+				this.ofBytes.add(type);
+			}
+			else {
+				ConsumerInterceptor<Object, Object> interceptor = (ConsumerInterceptor<Object, Object>) Utils
+					.newInstance(type);
+				interceptor.configure(properties);
+				this.ofValues.add(interceptor);
+			}
+		}
+	}
+
+	private static Collection<?> listOf(@Nullable Object configured) {
+		if (configured instanceof String text) {
+			return List.of(StringUtils.tokenizeToStringArray(text, ","));
+		}
+		return (configured instanceof Collection<?> several) ? several
+				: (configured != null) ? List.of(configured) : List.of();
+	}
+
+	private static Class<?> classOf(Object name, String queue) {
+		try {
+			return ((name instanceof Class<?> type) ? type : ClassUtils.forName(name.toString().strip(), null))
+				.asSubclass(ConsumerInterceptor.class);
+		}
+		catch (ClassNotFoundException | ClassCastException ex) {
+			throw new QueueConfigurationException(
+					"Queue '" + queue + "' has the interceptor '" + name + "', which is no ConsumerInterceptor: " + ex,
+					"Correct the consumer property interceptor.classes.");
+		}
+	}
+
+	/** Whether none of them runs on the workers. */
+	boolean isEmpty() {
+		return this.ofValues.isEmpty();
+	}
+
+	/**
+	 * Leaves only those for bytes in a consumer, and passes its commits on to the others.
+	 */
+	void configure(Properties consumer) {
+		if (!isEmpty()) {
+			consumer.setProperty(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG,
+					Stream.concat(this.ofBytes.stream(), Stream.of(CommitRelay.class))
+						.map(Class::getName)
+						.collect(Collectors.joining(",")));
+			consumer.put(PROPERTY, this);
+		}
+	}
+
+	/** As in Kafka's consumer, the records go on if an interceptor fails. */
+	@Override
+	public ConsumerRecords<Object, Object> apply(ConsumerRecords<Object, Object> records) {
+		ConsumerRecords<Object, Object> current = records;
+		this.lock.lock();
+		try {
+			for (ConsumerInterceptor<Object, Object> interceptor : this.ofValues) {
+				try {
+					current = Objects.requireNonNull(interceptor.onConsume(current));
+				}
+				catch (RuntimeException ex) {
+					failed(interceptor, ex);
+				}
+			}
+			tellCommits();
+			return current;
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** The consumer thread must not wait for a worker, which then tells them itself. */
+	void committed(Map<TopicPartition, OffsetAndMetadata> offsets) {
+		this.commits.putAll(offsets);
+		if (this.lock.tryLock()) {
+			try {
+				tellCommits();
+			}
+			finally {
+				this.lock.unlock();
+			}
+		}
+	}
+
+	private void tellCommits() {
+		if (this.commits.isEmpty()) {
+			return;
+		}
+		Map<TopicPartition, OffsetAndMetadata> offsets = Map.copyOf(this.commits);
+		offsets.forEach(this.commits::remove);
+		for (ConsumerInterceptor<Object, Object> interceptor : this.ofValues) {
+			try {
+				interceptor.onCommit(offsets);
+			}
+			catch (RuntimeException ex) {
+				failed(interceptor, ex);
+			}
+		}
+	}
+
+	private void failed(Object interceptor, RuntimeException error) {
+		this.failures.warn(LOGGER, "Interceptor {} failed with {}; the queue goes on without its result",
+				interceptor.getClass().getName(), Errors.describe(error));
+	}
+
+	@Override
+	public void close() {
+		this.ofValues.forEach((interceptor) -> Utils.closeQuietly(interceptor, "interceptor"));
+	}
+
+}

@@ -1,0 +1,155 @@
+package io.queuestarter.listener;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Parameter;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.kafka.annotation.DltHandler;
+import org.springframework.kafka.annotation.KafkaHandler;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.annotation.RetryableTopic;
+import org.springframework.kafka.listener.ConsumerSeekAware;
+import org.springframework.kafka.support.KafkaHeaders;
+import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.messaging.handler.annotation.SendTo;
+import org.springframework.messaging.handler.annotation.ValueConstants;
+import org.springframework.util.ReflectionUtils.MethodFilter;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueContext;
+import io.queuestarter.QueueLaneListener;
+import io.queuestarter.QueueListener;
+import io.queuestarter.handler.AnsweringHandlerMethodFactory;
+
+/**
+ * Rejects handler methods that a queue cannot call, or whose annotations it would ignore.
+ */
+final class MethodChecks {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(QueueDefinitions.class);
+
+	private MethodChecks() {
+	}
+
+	/** Returns the {@code @KafkaHandler} methods of a class. */
+	static List<Method> handlersOf(Class<?> type) {
+		List<Method> methods = List.copyOf(MethodIntrospector.selectMethods(type,
+				(MethodFilter) (method) -> AnnotationUtils.findAnnotation(method, KafkaHandler.class) != null));
+		if (methods.isEmpty()) {
+			throw new QueueConfigurationException(
+					"Class " + type.getSimpleName() + " has @QueueListener, but no @KafkaHandler method.",
+					"Annotate one method for each payload type with @KafkaHandler, or move @QueueListener to a method.");
+		}
+		if (AnnotatedElementUtils.hasAnnotation(type, RetryableTopic.class)
+				|| type.isAnnotationPresent(KafkaListener.class)) {
+			throw new QueueConfigurationException(
+					"Class " + type.getSimpleName() + " has @QueueListener, and @KafkaListener or @RetryableTopic.",
+					"Keep only @QueueListener. It has 'maxAttempts' and 'dlq'.");
+		}
+		methods.forEach((method) -> check(method, false));
+		return methods;
+	}
+
+	static void check(Method method, boolean takesBatch) {
+		String name = QueueDefinition.nameOf(method);
+		if (method.isAnnotationPresent(KafkaListener.class)) {
+			throw new QueueConfigurationException(name + " has @QueueListener and @KafkaListener.", "Remove one.");
+		}
+		if (method.isAnnotationPresent(QueueListener.class) && method.isAnnotationPresent(QueueLaneListener.class)) {
+			throw new QueueConfigurationException(name + " has @QueueListener and @QueueLaneListener.", "Remove one.");
+		}
+		if (AnnotatedElementUtils.hasAnnotation(method, RetryableTopic.class)) {
+			throw new QueueConfigurationException(name + " has @QueueListener and @RetryableTopic.",
+					"Remove @RetryableTopic and use 'maxAttempts' and 'dlq' of @QueueListener.");
+		}
+		reportUnsupported(name, method);
+		if (!takesBatch && Arrays.stream(method.getParameterTypes()).anyMatch(MethodChecks::isMany)) {
+			throw new QueueConfigurationException("Queue method " + name + " takes a batch that is not a List.",
+					"Take a List of payloads, Messages or ConsumerRecords, or a single record.");
+		}
+		if (takesBatch && Arrays.asList(method.getParameterTypes()).contains(QueueContext.class)) {
+			throw new QueueConfigurationException(
+					"Queue method " + name
+							+ " takes a List and a QueueContext, which is only available for single records.",
+					"Remove the QueueContext. Throw a QueueBatchException to fail, reject or retry individual records.");
+		}
+		if (takesBatch) {
+			Arrays.stream(method.getParameters()).forEach((parameter) -> checkHeader(name, parameter));
+		}
+		if (Arrays.stream(method.getParameterTypes()).anyMatch(Consumer.class::isAssignableFrom)) {
+			throw new QueueConfigurationException(
+					"Queue method " + name + " has a Kafka Consumer parameter, which is not supported.",
+					"Remove the parameter, since handlers run outside the consumer thread. To settle the record, take a "
+							+ "QueueContext or an Acknowledgment.");
+		}
+		try {
+			AnsweringHandlerMethodFactory.check(method);
+		}
+		catch (IllegalArgumentException ex) {
+			throw new QueueConfigurationException("Queue method " + name + " " + ex.getMessage() + ".",
+					"Change its return type.");
+		}
+	}
+
+	/**
+	 * Reports what Spring Kafka would do for a {@code @KafkaListener} method only. Other
+	 * methods of the class may need the interface or the {@code @DltHandler}.
+	 */
+	private static void reportUnsupported(String name, Method method) {
+		Class<?> type = method.getDeclaringClass();
+		if (AnnotatedElementUtils.hasAnnotation(method, SendTo.class)
+				|| AnnotatedElementUtils.hasAnnotation(type, SendTo.class)) {
+			if (method.getReturnType() != void.class) {
+				throw new QueueConfigurationException(
+						"Queue method " + name + " has @SendTo, but queues do not send what a method returns.",
+						"Remove it, and send the result with a KafkaTemplate.");
+			}
+			LOGGER.warn("Queue method {} has @SendTo, which queues ignore. Remove it.", name);
+		}
+		List<Method> methods = List.of(type.getDeclaredMethods());
+		// Our annotations contain @KafkaListener.
+		if (methods.stream()
+			.anyMatch((other) -> AnnotatedElementUtils.hasAnnotation(other, KafkaListener.class)
+					&& !AnnotatedElementUtils.hasAnnotation(other, QueueListener.class)
+					&& !AnnotatedElementUtils.hasAnnotation(other, QueueLaneListener.class))) {
+			return;
+		}
+		if (ConsumerSeekAware.class.isAssignableFrom(type)) {
+			LOGGER.warn("The class of queue method {} is a ConsumerSeekAware, but queues do not seek. Remove the "
+					+ "interface. To process records again, merge their dead letters, or stop the queue and reset "
+					+ "the group's offsets with kafka-consumer-groups.sh.", name);
+		}
+		if (methods.stream().anyMatch((other) -> AnnotatedElementUtils.hasAnnotation(other, DltHandler.class))) {
+			LOGGER.warn(
+					"The class of queue method {} has a @DltHandler, which queues do not call. "
+							+ "Remove it. To process dead letters, add a @KafkaListener for the dead-letter topic.",
+					name);
+		}
+	}
+
+	/** Batches have no such header, so every record would be dead-lettered. */
+	private static void checkHeader(String method, Parameter parameter) {
+		Header header = AnnotatedElementUtils.findMergedAnnotation(parameter, Header.class);
+		if (header != null && header.required() && header.defaultValue().equals(ValueConstants.DEFAULT_NONE)
+				&& !header.name().isEmpty() && !header.name().startsWith(KafkaHeaders.PREFIX)) {
+			throw new QueueConfigurationException(
+					"Queue method " + method + " takes a List and the header '" + header.name()
+							+ "', which is only available for single records.",
+					"Take a List of Messages or ConsumerRecords, which include their headers.");
+		}
+	}
+
+	private static boolean isMany(Class<?> type) {
+		return List.class.equals(type) || Collection.class.equals(type) || Iterable.class.equals(type)
+				|| type.getName().equals("org.apache.kafka.clients.consumer.ConsumerRecords");
+	}
+
+}

@@ -1,0 +1,28 @@
+package io.queuestarter.listener;
+
+import java.lang.reflect.Type;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.messaging.Message;
+
+/**
+ * The payloads that the handler of a queue takes.
+ */
+sealed interface PayloadTypes permits HandlerMethod, HandlerClass {
+
+	/** Whether the type that Spring Kafka infers is right for every record. */
+	boolean areInferred();
+
+	/** The type to which a record is converted. */
+	@Nullable Type of(ConsumerRecord<?, ?> record, @Nullable Type inferred);
+
+	/** Whether a payload is a Protobuf message. */
+	boolean areBinary();
+
+	/** Fails with a {@code ConversionException} if no method takes the message. */
+	default Message<?> check(Message<?> message, ConsumerRecord<?, ?> record) {
+		return message;
+	}
+
+}

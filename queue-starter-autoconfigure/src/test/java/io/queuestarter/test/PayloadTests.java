@@ -1,0 +1,245 @@
+package io.queuestarter.test;
+
+import java.math.BigDecimal;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.google.protobuf.Timestamp;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.kafka.annotation.KafkaHandler;
+
+import io.queuestarter.QueueContext;
+import io.queuestarter.QueueListener;
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.testkit.Broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * What handlers get for the values that producers send.
+ */
+class PayloadTests {
+
+	private static final List<Object> RECEIVED = new ArrayList<>();
+
+	private static final QueueSimulator QUEUES = QueueSimulator.of(new Handlers(), new ByHeader(), new ByJson(),
+			new Trips(), new Refunds());
+
+	@BeforeEach
+	void forget() {
+		RECEIVED.clear();
+	}
+
+	@AfterAll
+	static void close() {
+		QUEUES.close();
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|',
+			value = { "{\"cents\":25.99}|cents", "{\"cents\":25.0,\"stops\":[1,2.5]}|stops[1]",
+					"{\"cents\":1e-1}|cents", "{\"cents\":1,\"day\":\"24.12.2026\"}|day",
+					"{\"cents\":99999999999}|cents", "{\"cents\":\"many\"}|cents" })
+	void valueThatDoesNotFitNamesItsField(String json, String field) {
+		TestRecord fare = QUEUES.send("fares", json).awaitDeadLettered();
+
+		assertThat(fare.reason()).isEqualTo("unprocessable");
+		assertThat(fare.exceptionMessage()).endsWith("Fare at field '" + field + "'").doesNotContain("JSON");
+		assertThat(RECEIVED).isEmpty();
+	}
+
+	@Test
+	void wholeNumberMayHaveADecimalPoint() {
+		QUEUES.send("fares", "{\"cents\":25.00,\"stops\":[1e2],\"tip\":2.50,\"note\":\"a \\\"1.0\\\" $1\"}")
+			.awaitProcessed();
+
+		assertThat(RECEIVED).containsExactly(new Fare(25, List.of(100L), null, new BigDecimal("2.50"), "a \"1.0\" $1"));
+	}
+
+	@Test
+	void malformedJsonIsCalledThat() {
+		assertThat(QUEUES.send("fares", "{\"cents\":").awaitDeadLettered().exceptionMessage())
+			.contains("is not valid JSON");
+	}
+
+	@Test
+	void protobufNeedsNoSetting() {
+		Timestamp time = Timestamp.newBuilder().setSeconds(0xfffefd).setNanos(200).build();
+
+		QUEUES.send("times", time).awaitProcessed();
+		QUEUES.send("times", new byte[0]).awaitProcessed();
+		QUEUES.send("time-batches", time);
+		TestRecord cut = QUEUES.send("times", new byte[] { 8, (byte) 0xff }).awaitDeadLettered();
+		TestRecord framed = QUEUES.send("times", new byte[] { 0, 0, 0, 0, 1, 0, 8, 1 }).awaitDeadLettered();
+
+		assertThat(RECEIVED).containsExactly(time, Timestamp.getDefaultInstance(), List.of(time));
+		assertThat(cut.reason()).isEqualTo("unprocessable");
+		assertThat(framed.exceptionMessage()).contains("not valid Protobuf", "registry");
+	}
+
+	@Test
+	void classHasOneMethodForEachTypeInTheHeader() {
+		QUEUES.send("by-header", new Trip("visa")).awaitProcessed();
+		QUEUES.send("by-header", new Refund(5)).awaitProcessed();
+		QUEUES.send(typed("com.other.Refund", "{\"cents\":6}")).awaitProcessed();
+		TestRecord unknown = QUEUES.send(typed("com.other.Tip", "{}")).awaitDeadLettered();
+		TestRecord untyped = QUEUES.send("by-header", "{\"cents\":7}").awaitDeadLettered();
+
+		assertThat(RECEIVED).containsExactly(new Trip("visa"), new Refund(5), new Refund(6));
+		assertThat(unknown.reason()).isEqualTo("unprocessable");
+		assertThat(unknown.exceptionMessage()).contains("the type 'com.other.Tip'", "[Refund, Trip]");
+		assertThat(untyped.exceptionMessage()).contains("without the header __TypeId__");
+	}
+
+	private static ProducerRecord<byte[], byte[]> typed(String type, String json) {
+		return new ProducerRecord<byte[], byte[]>("by-header", null, null, Broker.bytes(json),
+				List.of(new RecordHeader("__TypeId__", Broker.bytes(type))));
+	}
+
+	@Test
+	void classHasOneMethodForEachTypeInTheJson() {
+		QUEUES.send("byJson", "{\"type\":\"closed\",\"hour\":18}").awaitProcessed();
+		QUEUES.send("byJson", "{\"type\":\"opened\",\"hour\":8}").awaitProcessed();
+
+		assertThat(RECEIVED).containsExactly("closed at 18", "opened at 8");
+		assertThat(QUEUES.send("byJson", "{\"hour\":8.5,\"type\":\"opened\"}").awaitDeadLettered().exceptionMessage())
+			.contains("'hour'");
+	}
+
+	@Test
+	void eachHeirOfAGenericClassGetsItsType() {
+		QUEUES.send("heir-trips", new Trip("visa")).awaitProcessed();
+		QUEUES.send("heir-refunds", new Refund(5)).awaitProcessed();
+		QUEUES.send("heir-refunds-batches", new Refund(6));
+
+		assertThat(RECEIVED).containsExactly(new Trip("visa"), new Refund(5), List.of(new Refund(6)));
+	}
+
+	@Test
+	void tombstoneIsCalledThat() {
+		assertThat(QUEUES.send(new ProducerRecord<>("fares", null)).awaitDeadLettered().exceptionMessage())
+			.contains("tombstone");
+	}
+
+	@Test
+	void scheduledRecordIsAwaited() {
+		Instant due = QUEUES.now().plusSeconds(90);
+
+		QUEUES.send(QueueSchedule.at(due, new ProducerRecord<>("fares", Broker.bytes("{\"cents\":1}"))))
+			.awaitProcessed();
+
+		assertThat(QUEUES.now()).isBetween(due, due.plusSeconds(1));
+	}
+
+	record Fare(int cents, List<Long> stops, LocalDate day, BigDecimal tip, String note) {
+	}
+
+	record Trip(String card) {
+	}
+
+	record Refund(int cents) {
+	}
+
+	@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+	@JsonSubTypes({ @JsonSubTypes.Type(value = Opened.class, name = "opened"),
+			@JsonSubTypes.Type(value = Closed.class, name = "closed") })
+	interface Event {
+
+	}
+
+	record Opened(int hour) implements Event {
+	}
+
+	record Closed(int hour) implements Event {
+	}
+
+	static class Handlers {
+
+		@QueueListener(id = "fares", topics = "fares", groupId = "fares")
+		void fare(Fare fare) {
+			RECEIVED.add(fare);
+		}
+
+		@QueueListener(id = "times", topics = "times", groupId = "times")
+		void time(Timestamp time) {
+			RECEIVED.add(time);
+		}
+
+		@QueueListener(id = "time-batches", topics = "times", groupId = "time-batches", batchSize = "1")
+		void times(List<Timestamp> times) {
+			RECEIVED.add(times);
+		}
+
+	}
+
+	@QueueListener(id = "by-header", topics = "by-header", groupId = "by-header")
+	static class ByHeader {
+
+		@KafkaHandler
+		void on(QueueContext context, Trip trip) {
+			RECEIVED.add(trip);
+		}
+
+		@KafkaHandler
+		CompletableFuture<Void> on(Refund refund) {
+			RECEIVED.add(refund);
+			return CompletableFuture.completedFuture(null);
+		}
+
+	}
+
+	@QueueListener(id = "byJson", topics = "by-json", groupId = "by-json")
+	static class ByJson {
+
+		@KafkaHandler
+		void on(Opened event) {
+			RECEIVED.add("opened at " + event.hour());
+		}
+
+		@KafkaHandler
+		void on(Closed event) {
+			RECEIVED.add("closed at " + event.hour());
+		}
+
+	}
+
+	public abstract static class Base<T> {
+
+		public String getName() {
+			return "heir-" + getClass().getSimpleName().toLowerCase(Locale.ROOT);
+		}
+
+		@QueueListener(id = "#{__listener.name}", topics = "#{__listener.name}", groupId = "#{__listener.name}")
+		void on(T payload) {
+			RECEIVED.add(payload);
+		}
+
+		@QueueListener(id = "#{__listener.name}-batches", topics = "#{__listener.name}",
+				groupId = "#{__listener.name}-batches", batchSize = "1")
+		void onMany(List<T> payloads) {
+			RECEIVED.add(payloads);
+		}
+
+	}
+
+	static class Trips extends Base<Trip> {
+
+	}
+
+	static class Refunds extends Base<Refund> {
+
+	}
+
+}
