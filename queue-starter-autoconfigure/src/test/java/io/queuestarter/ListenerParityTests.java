@@ -274,7 +274,8 @@ class ListenerParityTests {
 
 		private boolean hasSchema;
 
-		public Registry() {
+		@Override
+		public void configure(Map<String, ?> properties, boolean isKey) {
 			OPEN.incrementAndGet();
 		}
 

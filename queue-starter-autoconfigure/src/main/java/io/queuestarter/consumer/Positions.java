@@ -48,7 +48,7 @@ final class Positions {
 	}
 
 	/** Removes partitions from the result of a poll. */
-	@SuppressWarnings("deprecation")
+	@SuppressWarnings({ "deprecation", "removal" })
 	static <K, V> ConsumerRecords<K, V> without(Set<TopicPartition> partitions, ConsumerRecords<K, V> records) {
 		Map<TopicPartition, List<ConsumerRecord<K, V>>> others = new HashMap<>();
 		for (TopicPartition partition : records.partitions()) {
@@ -75,7 +75,7 @@ final class Positions {
 	}
 
 	/** Joins the results of two consumers, which share no partition. */
-	@SuppressWarnings("deprecation")
+	@SuppressWarnings({ "deprecation", "removal" })
 	static <K, V> ConsumerRecords<K, V> join(ConsumerRecords<K, V> one, ConsumerRecords<K, V> other) {
 		Map<TopicPartition, List<ConsumerRecord<K, V>>> records = new HashMap<>();
 		Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();

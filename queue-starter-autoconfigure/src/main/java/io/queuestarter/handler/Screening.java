@@ -11,12 +11,14 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.support.converter.ConversionException;
+import org.springframework.util.ClassUtils;
 
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.context.TypedHeaders;
@@ -32,6 +34,8 @@ import io.queuestarter.delivery.HandlerCall;
  */
 public record Screening(@Nullable UnaryOperator<ConsumerRecords<Object, Object>> interceptors,
 		@Nullable RecordFilterStrategy<Object, Object> filter) {
+
+	private static final boolean HAS_NEXT_OFFSETS = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
 
 	/**
 	 * Guards a handler of single records.
@@ -105,22 +109,29 @@ public record Screening(@Nullable UnaryOperator<ConsumerRecords<Object, Object>>
 		return record.topic() + "-" + record.partition() + "@" + record.offset();
 	}
 
-	/** The other constructor requires Kafka 4. */
-	@SuppressWarnings("deprecation")
 	private @Nullable ConsumerRecord<Object, Object> intercept(ConsumerRecord<Object, Object> record, Attempt attempt) {
 		if (this.interceptors == null) {
 			return record;
 		}
-		Map<TopicPartition, List<ConsumerRecord<Object, Object>>> one = new HashMap<>();
-		one.put(new TopicPartition(record.topic(), record.partition()), new ArrayList<>(List.of(record)));
 		List<ConsumerRecord<Object, Object>> result = new ArrayList<>();
-		this.interceptors.apply(new ConsumerRecords<>(one)).forEach(result::add);
+		this.interceptors.apply(polled(record)).forEach(result::add);
 		if (result.size() > 1) {
 			throw new ConversionException("An interceptor changed one record into several. A queue settles each alone",
 					null);
 		}
 		result.forEach((changed) -> refuseOtherRoute(changed, attempt));
 		return result.isEmpty() ? null : result.get(0);
+	}
+
+	/** Interceptors may change the lists. Kafka 3 knows no next offsets. */
+	@SuppressWarnings({ "deprecation", "removal" })
+	private static ConsumerRecords<Object, Object> polled(ConsumerRecord<Object, Object> record) {
+		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
+		Map<TopicPartition, List<ConsumerRecord<Object, Object>>> one = new HashMap<>(
+				Map.of(partition, new ArrayList<>(List.of(record))));
+		return HAS_NEXT_OFFSETS
+				? new ConsumerRecords<>(one, Map.of(partition, new OffsetAndMetadata(record.offset() + 1)))
+				: new ConsumerRecords<>(one);
 	}
 
 	/** Otherwise a record that it marks as a test would run in production's lane. */

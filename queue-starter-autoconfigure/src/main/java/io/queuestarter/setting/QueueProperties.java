@@ -258,7 +258,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param enabled Whether failed records are dead-lettered. With 'false', they are
 	 * retried until they succeed.
 	 * @param topic Name of the dead-letter topic. '{topic}' is replaced by the source
-	 * topic.
+	 * topic. 'none' is the same as 'enabled: false'.
 	 * @param create Whether missing dead-letter and side topics are created. Each gets as
 	 * many partitions as its source.
 	 * @param onTooLarge Action for records that are too large for the dead-letter topic.

@@ -118,7 +118,8 @@ final class SimulatedProcess {
 	}
 
 	private static MessageListenerContainer container() {
-		MessageListenerContainer container = Mockito.mock();
+		// It would remember every call of a long run.
+		MessageListenerContainer container = Mockito.mock(Mockito.withSettings().stubOnly());
 		given(container.getContainerProperties()).willReturn(new ContainerProperties("orders"));
 		given(container.isInExpectedState()).willReturn(true);
 		return container;

@@ -5,37 +5,48 @@ import java.util.List;
 import java.util.Map;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.simple.JdbcClient;
-import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.util.Assert;
 import org.springframework.web.client.RestClient;
+
+import io.queuestarter.QueueListener;
+import io.queuestarter.QueueRejectException;
+import io.queuestarter.QueueTemplate;
+import io.queuestarter.testkit.KafkaBasics;
+
+import static org.mockito.Mockito.mock;
 
 /**
  * What the examples of the guides use without showing it.
  */
-@SuppressWarnings("NullAway.Init")
 public abstract class Shop {
 
-	protected Provider provider;
+	protected Provider provider = mock();
 
-	protected Provider payments;
+	protected Provider payments = mock();
 
-	protected Accounts accounts;
+	protected Accounts accounts = mock();
 
-	protected Ratings ratings;
+	protected Ratings ratings = mock();
 
+	@Autowired
 	protected JdbcClient db;
 
+	@Autowired
 	protected RestClient http;
 
-	protected KafkaTemplate<String, Object> kafka;
+	@Autowired
+	protected QueueTemplate queues;
 
-	protected KafkaTemplate<String, String> kafkaTemplate;
+	protected ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>("trips", 0, 0, null, null);
 
-	protected ConsumerRecord<byte[], byte[]> record;
+	protected Trip trip = new Trip("visa", 2500);
 
-	protected Trip trip;
-
-	protected String json;
+	protected String json = "{}";
 
 	/** A charge that is due. */
 	public record Trip(String card, int cents) {
@@ -79,10 +90,43 @@ public abstract class Shop {
 
 	}
 
+	/** Money back. */
+	public record Refund(String card, String reason) {
+	}
+
 	/** The service of most examples. */
 	public static class Billing {
 
+		private final Provider provider;
+
 		public Billing(Provider provider) {
+			this.provider = provider;
+		}
+
+		@QueueListener(id = "billing", topics = "trips", groupId = "billing")
+		void charge(Trip trip) {
+			if (trip.card().equals("stolen")) {
+				throw new QueueRejectException("The card is stolen");
+			}
+			Assert.isTrue(trip.cents() >= 0, "Negative fare");
+			this.provider.charge(trip);
+		}
+
+	}
+
+	/** Its application. */
+	@KafkaBasics
+	public static class BillingApplication {
+
+		@Bean
+		Billing billing() {
+			return new Billing(mock());
+		}
+
+		public static void main(String[] args) {
+			SpringApplication application = new SpringApplication(BillingApplication.class);
+			application.setWebApplicationType(WebApplicationType.NONE);
+			application.run(args);
 		}
 
 	}

@@ -32,6 +32,18 @@ class QueueSimulatorTests {
 	}
 
 	@Test
+	void settingsOfOtherQueuesAreNoMistake() {
+		String key = "kafka-queue.listeners.absent.timeout";
+		System.setProperty(key, "5s");
+		try (QueueSimulator queue = QueueSimulator.of(this.billing)) {
+			assertThat(queue.send("billing", new Trip("visa", 2500)).awaitProcessed().attempts()).isOne();
+		}
+		finally {
+			System.clearProperty(key);
+		}
+	}
+
+	@Test
 	void failedAttemptIsRepeatedWhenTheTestMovesTheClock() {
 		this.billing.failures.add(new IllegalStateException("declined"));
 		try (QueueSimulator queue = QueueSimulator.of(this.billing)) {

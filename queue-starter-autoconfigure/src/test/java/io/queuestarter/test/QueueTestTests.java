@@ -1,5 +1,8 @@
 package io.queuestarter.test;
 
+import java.time.Instant;
+
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -7,6 +10,8 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.testkit.Broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -38,6 +43,16 @@ class QueueTestTests {
 		assertThat(trip.reason()).isEqualTo("retries_exhausted");
 		assertThat(trip.exception()).isEqualTo(IllegalStateException.class.getName());
 		assertThat(trip.attempts()).isEqualTo(3);
+	}
+
+	@Test
+	void scheduledRecordIsAwaited() {
+		Instant due = Instant.now().plusSeconds(3);
+
+		this.queues.send(QueueSchedule.at(due, new ProducerRecord<>("trips", Broker.bytes("{\"card\":\"visa\"}"))))
+			.awaitProcessed();
+
+		assertThat(Instant.now()).isAfterOrEqualTo(due);
 	}
 
 	@Test

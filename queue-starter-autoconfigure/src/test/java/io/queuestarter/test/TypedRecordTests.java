@@ -1,0 +1,137 @@
+package io.queuestarter.test;
+
+import java.net.ConnectException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+import ch.qos.logback.classic.Level;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
+
+import io.queuestarter.QueueContext;
+import io.queuestarter.QueueListener;
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.LogLines;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Headers as producers write them, from the record to the handler.
+ */
+class TypedRecordTests {
+
+	private static final Map<String, String> SETTINGS = Map.of("kafka-queue.listeners.laned.lanes.header", "tenancy",
+			"kafka-queue.listeners.laned.lanes.named.load-test.timeout", "5s",
+			"kafka-queue.listeners.laned.lanes.serve", "default,load-test");
+
+	private final Billing billing = new Billing();
+
+	private final QueueSimulator queues = start(this.billing);
+
+	private static QueueSimulator start(Billing billing) {
+		SETTINGS.forEach(System::setProperty);
+		try {
+			return QueueSimulator.of(billing, new Heartbeats());
+		}
+		finally {
+			SETTINGS.keySet().forEach(System::clearProperty);
+		}
+	}
+
+	@AfterEach
+	void close() {
+		this.queues.close();
+	}
+
+	private TestRecord send(String topic, String header, Object value) {
+		ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, Broker.bytes("trip"));
+		record.headers().add(header, Broker.bytes(value.toString()));
+		return this.queues.send(record);
+	}
+
+	@Test
+	void laneIsFoundAndAnUnknownOneIsLogged() {
+		try (LogLines lines = LogLines.of("io.queuestarter.admission", Level.WARN)) {
+			send("laned", "Tenancy", "\"LOAD_TEST\"").awaitProcessed();
+			send("laned", "tenancy", "tset");
+
+			assertThat(this.billing.runs).containsExactly("load-test");
+			assertThat(lines.texts(Level.WARN)).singleElement()
+				.asString()
+				.contains("skips laned-0@1", "header 'tenancy' is 'tset'");
+		}
+	}
+
+	@Test
+	void paymentRunsOnceAndOneWithoutItsIdIsLogged() {
+		try (LogLines lines = LogLines.of("io.queuestarter.inbox", Level.WARN)) {
+			Stream.of("payment-id", "payment-id", "Payment-Id")
+				.forEach((name) -> send("paid", name, 7).awaitProcessed());
+			assertThat(this.billing.runs).hasSize(1);
+
+			send("paid", "paymentId", 7).awaitProcessed();
+
+			assertThat(lines.texts(Level.WARN)).singleElement().asString().contains("has no 'header:payment-id'");
+		}
+	}
+
+	@Test
+	void scheduleInSecondsIsKeptAndADelayIsDeadLettered() {
+		long due = this.queues.now().getEpochSecond() + 60;
+
+		send("paid", "Kafka_Queue-Deliver-At", due).awaitProcessed();
+		assertThat(this.queues.now().getEpochSecond()).isEqualTo(due);
+
+		assertThat(send("paid", QueueSchedule.HEADER, 40000).awaitDeadLettered().exceptionMessage())
+			.contains("not a delay", "'40000'");
+	}
+
+	@Test
+	void filteredRecordsDoNotHideAnOutage() {
+		for (int count = 0; count < 200; count++) {
+			send("filtered", "heartbeat", count);
+			send("filtered", "charge", count);
+		}
+
+		assertThat(this.billing.runs).as("calls before the pause").hasSizeLessThan(100);
+	}
+
+	static class Heartbeats implements RecordFilterStrategy<String, String> {
+
+		@Override
+		public boolean filter(ConsumerRecord<String, String> record) {
+			return record.headers().lastHeader("heartbeat") != null;
+		}
+
+	}
+
+	static class Billing {
+
+		final List<String> runs = new ArrayList<>();
+
+		@QueueListener(id = "laned", topics = "laned", groupId = "laned")
+		void laned(String trip, QueueContext context) {
+			this.runs.add(context.lane());
+		}
+
+		@QueueListener(id = "paid", topics = "paid", groupId = "paid", inbox = "header: payment-id")
+		void paid(String trip) {
+			this.runs.add(trip);
+		}
+
+		@QueueListener(id = "filtered", topics = "filtered", groupId = "filtered",
+				filter = "io.queuestarter.test.TypedRecordTests$Heartbeats")
+		void down(String trip) throws ConnectException {
+			this.runs.add(trip);
+			throw new ConnectException("refused");
+		}
+
+	}
+
+}
