@@ -28,6 +28,8 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.PriorityOrdered;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
@@ -36,6 +38,7 @@ import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
@@ -161,13 +164,13 @@ class ListenerParityTests {
 			.with("spring.kafka.producer.transaction-id-prefix", topic + "-")
 			.with("spring.kafka.consumer.isolation-level", "read_committed")
 			.start()) {
-			awaitCommits(topic, 3, "-plain", "-queue", "-acks");
+			awaitCommits(topic, 3, "-plain", "-queue", "-acks", "-database");
 			app.bean(QueueTemplate.class).send(topic + "-out", "end").join();
 
 			List<String> sent = app.bean(Forwarding.class).sent;
 			QueueApp.eventually().until(() -> sent.contains("end"));
 			assertThat(sent).containsExactlyInAnyOrder("plain 0", "plain 1", "plain 2", "queue 0", "queue 1", "queue 2",
-					"acks 0", "acks 1", "acks 2", "end");
+					"acks 0", "acks 1", "acks 2", "database 0", "database 1", "database 2", "end");
 		}
 	}
 
@@ -390,6 +393,9 @@ class ListenerParityTests {
 		@Autowired
 		KafkaTemplate<String, String> kafka;
 
+		@Autowired
+		DataSourceTransactionManager database;
+
 		@Value("${topic}-out")
 		String out;
 
@@ -414,6 +420,20 @@ class ListenerParityTests {
 		@QueueListener(topics = "${topic}", groupId = "${topic}-acks")
 		void acknowledging(String value, Acknowledgment acknowledgment) {
 			forward("acks " + value, acknowledgment::acknowledge);
+		}
+
+		@QueueListener(topics = "${topic}", groupId = "${topic}-database")
+		void afterARollback(String value) {
+			new TransactionTemplate(this.database).executeWithoutResult((transaction) -> {
+				this.kafka.send(this.out, "rolled back").join();
+				transaction.setRollbackOnly();
+			});
+			forward("database " + value, this.kafka::flush);
+		}
+
+		@Bean
+		static DataSourceTransactionManager database() {
+			return new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:forwarding"));
 		}
 
 		@KafkaListener(topics = "${topic}-out", groupId = "${topic}-out")

@@ -232,7 +232,7 @@ class ScheduleTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "-1", "1000", "2020-01-01T00:00:00+02:00" })
+	@CsvSource({ "0", "1577836800", "2020-01-01T00:00:00+02:00" })
 	void pastTimeMeansNow(String time) {
 		String topic = Broker.newTopic("scheduled", 1);
 		Broker.send(record(topic, "now", time));

@@ -47,7 +47,11 @@ final class DueTime {
 	/** Since September 2001, the seconds have ten digits. */
 	private static final int SECONDS_DIGITS = 10;
 
+	private static final int MILLIS_DIGITS = 13;
+
 	private static final int NANOS_DIGITS = 19;
+
+	private static final long YEAR_2020 = Instant.parse("2020-01-01T00:00:00Z").toEpochMilli();
 
 	private DueTime() {
 	}
@@ -83,7 +87,9 @@ final class DueTime {
 				|| (digits - SECONDS_DIGITS) % 3 != 0) {
 			throw invalid(value, "a time in seconds or milliseconds since 1970 and not a delay", null);
 		}
-		return number.movePointRight(SECONDS_DIGITS + 3 - digits).setScale(0, RoundingMode.CEILING).longValueExact();
+		long millis = number.movePointRight(MILLIS_DIGITS - digits).setScale(0, RoundingMode.CEILING).longValueExact();
+		// A round number such as 10^15 means "never" rather than September 2001.
+		return (digits > MILLIS_DIGITS && millis < YEAR_2020) ? number.toBigInteger().longValueExact() : millis;
 	}
 
 	private static Instant ofText(String text, byte @Nullable [] value) {

@@ -13,6 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.core.KafkaResourceHolder;
 import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.kafka.transaction.KafkaTransactionManager;
+import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.SimpleTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -26,11 +28,20 @@ import io.queuestarter.delivery.RolledBackException;
  * provides it. It begins with the first send, because each needs a producer of its own.
  * <em>Worker thread only.</em>
  */
+/*
+ * A KafkaTemplate finds it as a resource of the thread. It covers only sends that have no
+ * other transaction. Otherwise a rollback that the handler catches would undo all of its
+ * sends, or none.
+ */
 final class SendTransaction implements InvocationHandler {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(SendTransaction.class);
 
+	private static final int LOOKUP_FRAMES = 4;
+
 	private static final Duration CLOSE = ProducerFactory.DEFAULT_PHYSICAL_CLOSE_TIMEOUT;
+
+	private static final ThreadLocal<@Nullable SendTransaction> CURRENT = new ThreadLocal<>();
 
 	private final ProducerFactory<?, ?> producers;
 
@@ -38,7 +49,13 @@ final class SendTransaction implements InvocationHandler {
 
 	private final SimpleTransactionStatus status = new SimpleTransactionStatus();
 
+	private final Holder<?, ?> holder = new Holder<>((Producer<?, ?>) Proxy
+		.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { Producer.class }, this));
+
 	private @Nullable Producer<?, ?> producer;
+
+	/** The outermost open transaction of the handler itself. */
+	private @Nullable TransactionExecution own;
 
 	SendTransaction(ProducerFactory<?, ?> producers, HandlerCall call) {
 		this.producers = producers;
@@ -47,18 +64,42 @@ final class SendTransaction implements InvocationHandler {
 
 	/** Calls the handler. Its sends are committed only if it has succeeded. */
 	@Nullable Object run(Callable<@Nullable Object> handler) throws Exception {
-		KafkaResourceHolder<?, ?> holder = new KafkaResourceHolder<>((Producer<?, ?>) Proxy
-			.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { Producer.class }, this), CLOSE);
-		TransactionSynchronizationManager.bindResource(this.producers, holder);
+		if (TransactionSynchronizationManager.isActualTransactionActive()
+				|| TransactionSynchronizationManager.hasResource(this.producers)) {
+			return handler.call();
+		}
+		TransactionSynchronizationManager.bindResource(this.producers, this.holder);
+		CURRENT.set(this);
 		boolean isCommitted = false;
 		try {
 			Object result = handler.call();
-			isCommitted = commit(holder.isRollbackOnly());
+			isCommitted = commit(this.holder.isRollbackOnly());
 			return result;
 		}
 		finally {
+			CURRENT.remove();
 			TransactionSynchronizationManager.unbindResourceIfPossible(this.producers);
 			end(isCommitted);
+		}
+	}
+
+	/** Spring Kafka synchronizes sends with a transaction that the handler begins. */
+	static void stepAside(TransactionExecution transaction) {
+		SendTransaction current = CURRENT.get();
+		if (current != null && current.own == null
+				&& TransactionSynchronizationManager.getResource(current.producers) == current.holder) {
+			current.own = transaction;
+			TransactionSynchronizationManager.unbindResource(current.producers);
+		}
+	}
+
+	static void comeBack(TransactionExecution transaction) {
+		SendTransaction current = CURRENT.get();
+		if (current != null && current.own == transaction) {
+			current.own = null;
+			if (!TransactionSynchronizationManager.hasResource(current.producers)) {
+				TransactionSynchronizationManager.bindResource(current.producers, current.holder);
+			}
 		}
 	}
 
@@ -125,6 +166,25 @@ final class SendTransaction implements InvocationHandler {
 			this.producer.beginTransaction();
 		}
 		return this.producer;
+	}
+
+	private final class Holder<K, V> extends KafkaResourceHolder<K, V> {
+
+		Holder(Producer<K, V> lazy) {
+			super(lazy, CLOSE);
+		}
+
+		/**
+		 * Spring drops a void resource when it is looked up. A transaction manager for
+		 * Kafka would join this one, and tells no listener before.
+		 */
+		@Override
+		public boolean isVoid() {
+			return SendTransaction.this.producer == null && StackWalker.getInstance()
+				.walk((frames) -> frames.limit(LOOKUP_FRAMES)
+					.anyMatch((frame) -> frame.getClassName().equals(KafkaTransactionManager.class.getName())));
+		}
+
 	}
 
 }

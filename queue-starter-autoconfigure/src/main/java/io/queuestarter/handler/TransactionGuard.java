@@ -64,7 +64,17 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	}
 
 	@Override
+	public void beforeBegin(TransactionExecution transaction) {
+		if (transaction instanceof TransactionStatus) {
+			SendTransaction.stepAside(transaction);
+		}
+	}
+
+	@Override
 	public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+		if (failure != null) {
+			SendTransaction.comeBack(transaction);
+		}
 		// A reactive transaction may end on another thread.
 		if (failure == null && transaction instanceof TransactionStatus) {
 			AfterCommit.begun(transaction);
@@ -93,6 +103,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	}
 
 	private static void ended(TransactionExecution transaction, boolean committed) {
+		SendTransaction.comeBack(transaction);
 		AfterCommit.ended(transaction, committed);
 		Call call = CURRENT.get();
 		if (call != null) {

@@ -126,7 +126,7 @@ class TypedRecordTests {
 		}
 
 		@QueueListener(id = "filtered", topics = "filtered", groupId = "filtered",
-				filter = "io.queuestarter.test.TypedRecordTests$Heartbeats")
+				filter = "typedRecordTests.Heartbeats")
 		void down(String trip) throws ConnectException {
 			this.runs.add(trip);
 			throw new ConnectException("refused");
