@@ -597,6 +597,8 @@
 										<dependency>org.apache.kafka:kafka_2.13</dependency>
 										<dependency>org.apache.kafka:kafka-test-common-runtime</dependency>
 										<dependency>org.junit.jupiter:junit-jupiter-api</dependency>
+										<!-- Of jackson-databind -->
+										<dependency>com.fasterxml.jackson.core:jackson-annotations</dependency>
 										<!-- Of spring-security-oauth2-client -->
 										<dependency>org.springframework.security:*</dependency>
 									</ignoredNonTestScopedDependencies>
@@ -609,6 +611,7 @@
 									<ignoredUsedUndeclaredDependencies>
 										<dependency>ch.qos.logback:*</dependency>
 										<dependency>com.deque.html.axe-core:*</dependency>
+										<dependency>com.fasterxml.jackson.core:jackson-annotations</dependency>
 										<dependency>com.tngtech.archunit:*</dependency>
 										<dependency>io.projectreactor:*</dependency>
 										<dependency>org.apache.kafka:kafka_2.13</dependency>

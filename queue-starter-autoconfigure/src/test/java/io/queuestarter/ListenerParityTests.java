@@ -329,7 +329,7 @@ class ListenerParityTests {
 		abstract Stream<ConsumerRecord<K, V>> change(ConsumerRecord<K, V> record);
 
 		@Override
-		@SuppressWarnings("deprecation")
+		@SuppressWarnings({ "deprecation", "removal" })
 		public ConsumerRecords<K, V> onConsume(ConsumerRecords<K, V> records) {
 			return new ConsumerRecords<>(records.partitions()
 				.stream()

@@ -19,6 +19,7 @@ public final class Expressions implements UnaryOperator<String>, BeanPostProcess
 
 	static final String LISTENER = "__listener";
 
+	@SuppressWarnings("ThreadLocalUsage") // Application contexts may be nested.
 	private final ThreadLocal<@Nullable WeakReference<Object>> current = new ThreadLocal<>();
 
 	private final ConfigurableBeanFactory beans;

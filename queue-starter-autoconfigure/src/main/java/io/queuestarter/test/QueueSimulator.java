@@ -250,8 +250,6 @@ public final class QueueSimulator implements AutoCloseable {
 	/** A queue with one partition of its first topic. */
 	private static final class Running {
 
-		private final Queue queue;
-
 		private final TopicPartition partition;
 
 		/** The other constructor requires Kafka 4. */
@@ -267,7 +265,6 @@ public final class QueueSimulator implements AutoCloseable {
 		private long next;
 
 		Running(Queue queue, TimeSource clock) {
-			this.queue = queue;
 			this.clock = clock;
 			this.partition = new TopicPartition(queue.topics().subscription().get(0), 0);
 			this.consumer = queue.gate(this.kafka, Readers.NONE, false);
