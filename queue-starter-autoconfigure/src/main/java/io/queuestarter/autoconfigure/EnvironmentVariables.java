@@ -1,6 +1,7 @@
 package io.queuestarter.autoconfigure;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -48,7 +49,7 @@ final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAd
 	private final Map<String, Match> matches = new TreeMap<>();
 
 	EnvironmentVariables(ConfigurableEnvironment environment) {
-		VariableNames names = new VariableNames(written(environment));
+		VariableNames names = new VariableNames(written(environment), new HashMap<>());
 		for (PropertySource<?> source : environment.getPropertySources()) {
 			if (source instanceof SystemEnvironmentPropertySource variables) {
 				Map<String, Object> keys = translate(variables, names);

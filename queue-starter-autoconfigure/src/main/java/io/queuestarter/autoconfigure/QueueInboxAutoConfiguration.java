@@ -85,7 +85,8 @@ public final class QueueInboxAutoConfiguration {
 			throw new QueueConfigurationException(
 					"An inbox needs a transaction manager for its database, but there "
 							+ (able.isEmpty() ? "is none." : "are several and none is @Primary."),
-					"Define a PlatformTransactionManager bean for the DataSource, or mark one as @Primary.");
+					"Define a PlatformTransactionManager bean for the DataSource, or mark one as @Primary. "
+							+ "With spring.kafka.producer.transaction-id-prefix, Spring Boot may define only one for Kafka.");
 		}
 		return able.get(0);
 	}

@@ -16,6 +16,7 @@ import org.springframework.kafka.listener.BatchInterceptor;
 import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
+import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.browse.Spelling;
@@ -57,6 +58,9 @@ final class QueuePropertiesCheck implements SmartInitializingSingleton {
 	@Override
 	public void afterSingletonsInstantiated() {
 		refuseUnknown();
+		if (this.beans.containsBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME)) {
+			this.definitions.refuseAsync();
+		}
 		if (!this.definitions.ids().isEmpty()) {
 			tellUnheeded();
 		}

@@ -91,7 +91,8 @@ record SettingKey(String name, List<RecordComponent> path) {
 
 	/** Reads a value as Spring Boot does. */
 	Object parse(String text) {
-		return Objects.requireNonNull(ApplicationConversionService.getSharedInstance().convert(text, type()));
+		return Objects.requireNonNull(ApplicationConversionService.getSharedInstance()
+			.convert(TypedValues.withStandardUnit(text, type()), type()));
 	}
 
 	/** The texts that {@link #parse} accepts, for error messages. */

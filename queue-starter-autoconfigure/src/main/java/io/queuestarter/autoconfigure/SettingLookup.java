@@ -26,6 +26,7 @@ import org.springframework.core.env.Environment;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.listener.QueueDefinition;
 import io.queuestarter.queue.QueueSettings.Origin;
+import io.queuestarter.setting.Names;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Lane;
 
@@ -163,8 +164,9 @@ final class SettingLookup {
 	private @Nullable Object find(String key, @Nullable Object builtIn) {
 		return this.values.computeIfAbsent(key, (same) -> {
 			Object found = first(keyOf(key), builtIn);
-			// Properties files keep spaces at the end of a line.
-			Object value = (found instanceof String text) ? text.strip() : found;
+			// Properties files keep trailing spaces. Without them, a group would lose its
+			// offsets.
+			Object value = (found instanceof String text && !key.equals("group")) ? text.strip() : found;
 			String limits = (value != null) ? keyOf(key).brokenLimits(value) : null;
 			if (limits != null) {
 				throw refusal(key, limits);
@@ -206,7 +208,7 @@ final class SettingLookup {
 
 	/** YAML reads {@code off} and {@code no} as {@code false}. */
 	static boolean isNone(@Nullable Object value) {
-		return value instanceof String text && text.strip().matches("(?i)none|false");
+		return value instanceof String text && text.strip().matches("(?i)none|false|off");
 	}
 
 	private @Nullable Object set(Level level, SettingKey setting) {
@@ -265,7 +267,8 @@ final class SettingLookup {
 
 	/** Lanes are configured for the queue or in the defaults. */
 	private ConfigurationPropertyName laneName(String key) {
-		String name = LANES + this.lane + "." + key;
+		String name = "lanes.named"
+				+ (ConfigurationPropertyName.isValid(this.lane) ? "." + this.lane : "[" + this.lane + "]") + "." + key;
 		QueueProperties own = own();
 		boolean isOwn = own != null && own.lanes() != null && own.lanes().named() != null;
 		return isOwn ? own(name) : PREFIX.append("defaults").append(name);
@@ -286,9 +289,11 @@ final class SettingLookup {
 		for (ConfigurationPropertySource source : ConfigurationPropertySources.get(this.environment)) {
 			ConfigurationProperty property = source.getConfigurationProperty(name);
 			if (property == null && source instanceof IterableConfigurationPropertySource names) {
-				// Lists and maps have no origin of their own, only their elements do.
+				// Only the elements of lists and maps have origins. Ids may be spelled
+				// differently.
 				property = names.stream()
-					.filter(name::isAncestorOf)
+					.filter((other) -> name.isAncestorOf(other) || (PREFIX.isAncestorOf(other)
+							&& Names.fold(other.toString()).equals(Names.fold(name.toString()))))
 					.findFirst()
 					.map(source::getConfigurationProperty)
 					.orElse(null);

@@ -1,6 +1,10 @@
 package io.queuestarter.autoconfigure;
 
 import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -10,14 +14,24 @@ import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.util.unit.DataSize;
 
+import io.queuestarter.setting.QueueProperties;
+
 /**
- * Warns of durations and sizes without a unit. Spring Boot reads them as milliseconds and
- * bytes, which is rarely what was meant. Takes an empty value, such as that of
- * <code>${TIMEOUT:}</code>, for an unset one.
+ * Reads the values of settings as people type them.
+ * <ul>
+ * <li>It warns of durations and sizes without a unit. Spring Boot reads them as
+ * milliseconds and bytes, which is rarely what was meant.</li>
+ * <li>It accepts units such as {@code 5 min} and {@code 10mb}.</li>
+ * <li>It takes an empty value, such as that of <code>${TIMEOUT:}</code>, for an unset
+ * one.</li>
+ * </ul>
  */
 final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 
@@ -25,17 +39,53 @@ final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 
 	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
 
+	private static final Pattern QUANTITY = Pattern.compile("(\\d+) *([a-z]+)");
+
+	private static final Map<String, String> TIME_UNITS = Map.of("ms|msecs?|millis|milliseconds?", "ms",
+			"s|secs?|seconds?", "s", "m|mins?|minutes?", "m", "h|hrs?|hours?", "h", "d|days?", "d");
+
+	/** Rewrites a duration or size in Spring Boot's form. Other text stays as it is. */
+	static String withStandardUnit(String text, Class<?> type) {
+		Matcher quantity = QUANTITY.matcher(text.toLowerCase(Locale.ROOT));
+		if (!quantity.matches()) {
+			return text;
+		}
+		String unit = quantity.group(2);
+		if (type == DataSize.class && unit.matches("[kmg](i?b|i)?")) {
+			return quantity.group(1) + Character.toUpperCase(unit.charAt(0)) + "B";
+		}
+		return TIME_UNITS.entrySet()
+			.stream()
+			.filter((names) -> type == Duration.class && unit.matches(names.getKey()))
+			.map((names) -> quantity.group(1) + names.getValue())
+			.findFirst()
+			.orElse(text);
+	}
+
+	/** The value of a text that Spring Boot has refused, or null. */
+	private static @Nullable Object reread(String text, Class<?> type) {
+		if (type == QueueProperties.Dlq.class) {
+			// As in the annotation.
+			return text.isEmpty() ? null
+					: new Binder(new MapConfigurationPropertySource(Map.of("dlq.topic", text))).bind("dlq", type)
+						.orElse(null);
+		}
+		String standard = withStandardUnit(text, type);
+		return (standard.matches("\\d{1,9}" + ((type == Duration.class) ? "(ms|[smhd])?" : "([KMG]?B)?")))
+				? ApplicationConversionService.getSharedInstance().convert(standard, type) : null;
+	}
+
 	static void checkUnit(String place, String text, Object value) {
 		if (!text.matches("\\+?0*[1-9]\\d*")) {
 			return;
 		}
 		if (value instanceof Duration duration) {
-			LOGGER.warn("{} is {} without a unit, and is read as {} milliseconds; add a unit, such as {}ms, {}s or {}d",
-					place, text, duration.toMillis(), text, text, text);
+			LOGGER.warn("{} is {} without a unit, and is read as {} milliseconds; add ms, s, m, h or d", place, text,
+					duration.toMillis());
 		}
 		else if (value instanceof DataSize size) {
-			LOGGER.warn("{} is {} without a unit, and is read as {} bytes; add a unit, such as {}B, {}KB or {}MB",
-					place, text, size.toBytes(), text, text, text);
+			LOGGER.warn("{} is {} without a unit, and is read as {} bytes; add B, KB or MB", place, text,
+					size.toBytes());
 		}
 	}
 
@@ -49,9 +99,19 @@ final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 				ConfigurationProperty property = context.getConfigurationProperty();
 				if (PREFIX.isAncestorOf(name) && property != null
 						&& (result instanceof Duration || result instanceof DataSize)) {
-					checkUnit(name + " (" + property.getOrigin() + ")", text(property, context), result);
+					checkUnit(name + " (" + property.getOrigin() + ")", text(name, context), result);
 				}
 				return super.onSuccess(name, target, context, result);
+			}
+
+			@Override
+			public @Nullable Object onFailure(ConfigurationPropertyName name, Bindable<?> target, BindContext context,
+					Exception error) throws Exception {
+				Class<?> type = target.getType().toClass();
+				boolean isTyped = type == Duration.class || type == DataSize.class || type == QueueProperties.Dlq.class;
+				Object value = (isTyped && PREFIX.isAncestorOf(name)) ? reread(text(name, context), type) : null;
+				return (value != null) ? onSuccess(name, target, context, value)
+						: super.onFailure(name, target, context, error);
 			}
 
 			@Override
@@ -70,11 +130,8 @@ final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 	}
 
 	/** Binding the key as text resolves its placeholders. */
-	private static String text(ConfigurationProperty property, BindContext context) {
-		return context.getBinder()
-			.bind(property.getName(), Bindable.of(String.class), BindHandler.DEFAULT)
-			.orElse("")
-			.strip();
+	private static String text(ConfigurationPropertyName name, BindContext context) {
+		return context.getBinder().bind(name, Bindable.of(String.class), BindHandler.DEFAULT).orElse("").strip();
 	}
 
 }

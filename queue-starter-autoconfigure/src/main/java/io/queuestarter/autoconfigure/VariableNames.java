@@ -20,8 +20,9 @@ import io.queuestarter.setting.QueueProperties;
  * dot or a dash, so only the list of keys can tell where a queue's id ends.
  *
  * @param written the keys that are set elsewhere, whose ids and lane names are kept
+ * @param chosen the first spelling of each name that only variables have
  */
-record VariableNames(Collection<ConfigurationPropertyName> written) {
+record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, String> chosen) {
 
 	static final String PREFIX = "kafka-queue";
 
@@ -98,7 +99,8 @@ record VariableNames(Collection<ConfigurationPropertyName> written) {
 		return word.matches("\\d{1,4}");
 	}
 
-	private Match entry(Match map, Class<?> values, String name) {
+	private Match entry(Match map, Class<?> values, String typed) {
+		String name = this.chosen.computeIfAbsent(Names.fold(map.key()) + "." + Names.fold(typed), (same) -> typed);
 		ConfigurationPropertyName root = ConfigurationPropertyName.adapt(map.key(), '.');
 		int depth = root.getNumberOfElements();
 		List<ConfigurationPropertyName> others = this.written.stream()

@@ -5,12 +5,14 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.context.TypedHeaders;
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.TimeSource;
 
@@ -122,7 +124,9 @@ final class PendingRecords {
 		byte[] none = {};
 		this.dropped = new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
 				record.timestampType(), 0, Assignment.sizeOf(record), none, none,
-				new RecordHeaders(record.headers().headers(QueueSchedule.HEADER)), record.leaderEpoch());
+				new RecordHeaders(
+						Stream.ofNullable(TypedHeaders.last(record.headers(), QueueSchedule.HEADER)).toList()),
+				record.leaderEpoch());
 	}
 
 	/** The consumer has reached a position; a dropped record below it is gone. */

@@ -92,7 +92,7 @@ public final class HeaderNames {
 		Header[] all = headers.toArray();
 		boolean isExact = TypedHeaders.hasExactly(all, this.header);
 		for (Header candidate : all) {
-			if ((isExact ? candidate.key().equals(this.header) : candidate.key().equalsIgnoreCase(this.header))
+			if ((isExact ? candidate.key().equals(this.header) : TypedHeaders.isNamed(candidate.key(), this.header))
 					&& candidate.value() != null) {
 				String name = nameOf(candidate.value());
 				if (found != null && !found.equals(name)) {

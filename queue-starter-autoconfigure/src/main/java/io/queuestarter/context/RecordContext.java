@@ -60,7 +60,7 @@ public record RecordContext(String lane, int index, @Nullable String zone, boole
 				Header[] all = from.toArray();
 				boolean isExact = TypedHeaders.hasExactly(all, key);
 				for (Header header : all) {
-					if (isExact ? header.key().equals(key) : header.key().equalsIgnoreCase(key)) {
+					if (isExact ? header.key().equals(key) : TypedHeaders.isNamed(header.key(), key)) {
 						to.add(key, header.value());
 					}
 				}

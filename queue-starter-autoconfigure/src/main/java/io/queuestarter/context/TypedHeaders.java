@@ -7,8 +7,8 @@ import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads headers that producers set. Gateways change the case of names, and Spring writes
- * values such as enums as JSON.
+ * Reads headers that producers set. Gateways change the case and the dashes of names, and
+ * Spring writes values such as enums as JSON.
  */
 public final class TypedHeaders {
 
@@ -16,7 +16,8 @@ public final class TypedHeaders {
 	}
 
 	/**
-	 * Finds the last header with a name, or else with that name in another case.
+	 * Finds the last header with a name, or else with {@link #isNamed another spelling}
+	 * of it.
 	 * @param headers headers of a record
 	 * @param name the name
 	 * @return the header, or {@code null}
@@ -24,12 +25,32 @@ public final class TypedHeaders {
 	public static @Nullable Header last(Headers headers, String name) {
 		Header found = null;
 		for (Header header : headers.toArray()) {
-			if (header.key().equalsIgnoreCase(name)
+			if (isNamed(header.key(), name)
 					&& (found == null || header.key().equals(name) || !found.key().equals(name))) {
 				found = header;
 			}
 		}
 		return found;
+	}
+
+	/**
+	 * Compares the names of headers, without case, surrounding spaces, and the difference
+	 * between '-' and '_'.
+	 * @param key the name in a record
+	 * @param name the expected name
+	 * @return whether they are the same
+	 */
+	public static boolean isNamed(String key, String name) {
+		String typed = key.strip();
+		boolean isSame = typed.length() == name.length();
+		for (int index = 0; isSame && index < name.length(); index++) {
+			isSame = fold(typed.charAt(index)) == fold(name.charAt(index));
+		}
+		return isSame;
+	}
+
+	private static char fold(char character) {
+		return (character == '_') ? '-' : Character.toLowerCase(character);
 	}
 
 	/**
@@ -66,7 +87,7 @@ public final class TypedHeaders {
 				|| character == '\'' || character == '\uFEFF';
 	}
 
-	/** Whether the exact name has a value, so that other cases do not count. */
+	/** Whether the exact name has a value, so that other spellings do not count. */
 	static boolean hasExactly(Header[] headers, String name) {
 		for (Header header : headers) {
 			if (header.key().equals(name) && header.value() != null) {

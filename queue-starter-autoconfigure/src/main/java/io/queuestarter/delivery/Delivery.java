@@ -43,6 +43,9 @@ public final class Delivery extends PolledRecord {
 	/** Volatile; whether an attempt had started when the delivery was released. */
 	private volatile boolean begun;
 
+	/** Volatile; whether filter and interceptors have let an attempt pass. */
+	private volatile boolean isWanted;
+
 	/** Volatile; null while no attempt has failed. */
 	private volatile @Nullable FailedAttempts failures;
 
@@ -403,6 +406,21 @@ public final class Delivery extends PolledRecord {
 	 */
 	public boolean waitedFor(WaitReason why) {
 		return this.reason == why;
+	}
+
+	/**
+	 * Notes that filter and interceptors have let the record pass.
+	 */
+	public void wanted() {
+		this.isWanted = true;
+	}
+
+	/**
+	 * Whether they have let it pass before.
+	 * @return {@code true} if they must not drop its retries
+	 */
+	public boolean isWanted() {
+		return this.isWanted;
 	}
 
 	/**

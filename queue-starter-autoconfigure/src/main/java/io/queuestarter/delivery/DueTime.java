@@ -40,7 +40,7 @@ final class DueTime {
 
 	/** Java appends the region, Go an abbreviation and its monotonic clock. */
 	private static final Pattern OFFSET = Pattern.compile(
-			"(?i)(?:(?:UTC|GMT)?([+-]\\d\\d(?::?\\d\\d){0,2})|Z|UTC|GMT)(?:\\[[^]]+]| [A-Z]{3,5}| [+-]\\d{2,4})?(?: m=[+-][\\d.]+)?");
+			"(?i)(?:(?:(?:UTC|GMT) ?)?([+-]\\d\\d?(?::?\\d\\d){0,2})(?: [A-Z]{3,5}| [+-]\\d{2,4})?|Z|UTC|GMT)(?:\\[[^]]+])?(?: m=[+-][\\d.]+)?");
 
 	private static final Pattern REGION = Pattern.compile("\\[?([A-Za-z]+/[\\w/+-]+)]?");
 

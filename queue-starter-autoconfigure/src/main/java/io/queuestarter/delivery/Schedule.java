@@ -76,7 +76,7 @@ public final class Schedule {
 	public static void check(Header header, Attempt attempt) {
 		// More than 30 days ahead, so it runs at once and is rejected here. The margin
 		// allows for clock differences.
-		if (header.key().equalsIgnoreCase(QueueSchedule.HEADER)
+		if (TypedHeaders.isNamed(header.key(), QueueSchedule.HEADER)
 				&& DueTime.read(header.value()) > attempt.deadline().toEpochMilli() + MOST_MILLIS / 2) {
 			throw DueTime.invalid(header.value(), "at most 30 days ahead", null);
 		}

@@ -5,7 +5,6 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 
 import org.jspecify.annotations.Nullable;
-import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.support.KafkaNull;
 import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.messaging.Message;
@@ -28,10 +27,9 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 
 	private final boolean acknowledging;
 
-	private final @Nullable ProducerFactory<?, ?> transactions;
+	private final @Nullable SendTransactions transactions;
 
-	AnsweringHandlerMethod(InvocableHandlerMethod delegate, ResultKind kind,
-			@Nullable ProducerFactory<?, ?> transactions) {
+	AnsweringHandlerMethod(InvocableHandlerMethod delegate, ResultKind kind, @Nullable SendTransactions transactions) {
 		super(delegate.getBean(), delegate.getMethod());
 		this.delegate = delegate;
 		this.kind = kind;

@@ -4,7 +4,6 @@ import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 
 import org.jspecify.annotations.Nullable;
-import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
@@ -15,16 +14,15 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 
 	private final MessageHandlerMethodFactory delegate;
 
-	private final @Nullable ProducerFactory<?, ?> transactions;
+	private final @Nullable SendTransactions transactions;
 
 	/**
 	 * Creates a factory.
 	 * @param delegate creates the methods that resolve arguments
-	 * @param transactions the producers of the application's Kafka transactions, or
-	 * {@code null}
+	 * @param transactions the application's Kafka transactions, or {@code null}
 	 */
 	public AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate,
-			@Nullable ProducerFactory<?, ?> transactions) {
+			@Nullable SendTransactions transactions) {
 		this.transactions = transactions;
 		this.delegate = delegate;
 	}
@@ -32,7 +30,8 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 	@Override
 	public InvocableHandlerMethod createInvocableHandlerMethod(Object bean, Method method) {
 		ResultKind kind = ResultKind.of(method);
-		Object target = (kind == ResultKind.RETURN) ? AsyncBypass.of(bean, method) : bean;
+		Object target = (kind == ResultKind.RETURN || kind == ResultKind.ACKNOWLEDGMENT) ? AsyncBypass.of(bean, method)
+				: bean;
 		return new AnsweringHandlerMethod(
 				NullablePayloads.allow(this.delegate.createInvocableHandlerMethod(target, method)), kind,
 				this.transactions);

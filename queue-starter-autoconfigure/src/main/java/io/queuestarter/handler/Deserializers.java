@@ -1,26 +1,32 @@
 package io.queuestarter.handler;
 
+import java.util.IdentityHashMap;
+import java.util.Map;
 import java.util.concurrent.BlockingDeque;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lends deserializers to one thread at a time. Each instance has its own cache of
- * schemas, so there is only one, unless it is slow all the time or hangs.
- * <em>Thread-safe.</em>
+ * schemas, so there is only one, unless it stays slow or hangs. <em>Thread-safe.</em>
  */
 final class Deserializers {
 
 	private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-	/** More than the look-ups of a few schemas. */
-	private static final int SLOW_IN_A_ROW = 10;
+	/** The first calls of an instance look up schemas, and are not measured. */
+	private static final int WARM_UP_CALLS = 32;
+
+	/** A few slow calls may be pauses of the JVM. */
+	private static final int SLOW_CALLS = 10;
+
+	private static final int MEASURED_CALLS = 1000;
 
 	private static final long HANGING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -31,7 +37,17 @@ final class Deserializers {
 	/** Null if there cannot be more than one. */
 	private final @Nullable Supplier<Deserializer<?>> more;
 
-	private final AtomicInteger slowInARow = new AtomicInteger();
+	@GuardedBy("this")
+	private final Map<Deserializer<?>, Integer> warmUps = new IdentityHashMap<>();
+
+	@GuardedBy("this")
+	private int calls;
+
+	@GuardedBy("this")
+	private int slowCalls;
+
+	@GuardedBy("this")
+	private long usedNanos;
 
 	/** Time at which one was last lent. */
 	private final AtomicLong lentNanos = new AtomicLong(System.nanoTime());
@@ -54,16 +70,44 @@ final class Deserializers {
 
 	/** Only one of the waiting threads is told so. */
 	private boolean needsAnother() {
-		int slow = this.slowInARow.get();
 		long lent = this.lentNanos.get();
 		long now = System.nanoTime();
-		return (slow >= SLOW_IN_A_ROW && this.slowInARow.compareAndSet(slow, 0))
-				|| (now - lent >= HANGING_NANOS && this.lentNanos.compareAndSet(lent, now));
+		return isSlowOnAverage() || (now - lent >= HANGING_NANOS && this.lentNanos.compareAndSet(lent, now));
 	}
 
-	void giveBack(Deserializer<?> deserializer, long usedNanos) {
-		this.slowInARow.updateAndGet((slow) -> (usedNanos >= SLOW_NANOS) ? Math.min(slow + 1, SLOW_IN_A_ROW) : 0);
+	private synchronized boolean isSlowOnAverage() {
+		boolean isSlow = this.slowCalls >= SLOW_CALLS && this.usedNanos >= this.calls * SLOW_NANOS;
+		if (isSlow) {
+			measureAnew();
+		}
+		return isSlow;
+	}
+
+	void giveBack(Deserializer<?> deserializer, long nanos) {
+		if (this.more != null) {
+			measure(deserializer, nanos);
+		}
 		this.idle.addFirst(deserializer);
+	}
+
+	private synchronized void measure(Deserializer<?> deserializer, long nanos) {
+		if (this.warmUps.getOrDefault(deserializer, 0) < WARM_UP_CALLS) {
+			this.warmUps.merge(deserializer, 1, Integer::sum);
+			return;
+		}
+		if (this.calls == MEASURED_CALLS) {
+			measureAnew();
+		}
+		this.calls++;
+		this.slowCalls += (nanos >= SLOW_NANOS) ? 1 : 0;
+		this.usedNanos += nanos;
+	}
+
+	@GuardedBy("this")
+	private void measureAnew() {
+		this.calls = 0;
+		this.slowCalls = 0;
+		this.usedNanos = 0;
 	}
 
 }

@@ -44,7 +44,9 @@ record JsonReader(JsonPayloads json) {
 
 	private static String whole(MatchResult token) {
 		BigDecimal number = (token.group(1) != null) ? new BigDecimal(token.group(1)).stripTrailingZeros() : null;
-		return (number != null && number.scale() <= 0) ? number.toPlainString() : token.group();
+		// Jackson reads it as a double, which has 15 exact digits.
+		return (number != null && number.scale() <= 0 && number.precision() - number.scale() <= 15)
+				? number.toPlainString() : token.group();
 	}
 
 	/** What is wrong with a value, without its data. */

@@ -138,8 +138,11 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 		if (this.converters.get().canConvert(String.class, type)) {
 			return new String(bytes, StandardCharsets.UTF_8);
 		}
-		return (this.json != null && bytes.length > 0 && bytes[0] == '{') ? fromJson(bytes, type, record)
-				: Protobufs.read(bytes, type);
+		Object payload = (this.json != null && bytes.length > 0 && bytes[0] == '{') ? fromJson(bytes, type, record)
+				: null;
+		// Without such a module, Jackson ignores all fields.
+		boolean isRead = payload != null && (bytes.length == "{}".length() || Protobufs.write(payload).length > 0);
+		return (payload != null && isRead) ? payload : Protobufs.read(bytes, type);
 	}
 
 	private Object fromJson(Object value, Type type, ConsumerRecord<?, ?> record) {

@@ -6,7 +6,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -20,20 +19,22 @@ import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.util.ClassUtils;
 
-import io.queuestarter.QueueSchedule;
 import io.queuestarter.context.TypedHeaders;
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.HandlerCall;
 
 /**
  * Passes decoded records through the application's interceptors and filter. A record that
- * they drop is settled without a call of the handler. <em>Thread-safe.</em>
+ * they drop is settled without a call of the handler. They cannot drop its retries: one
+ * that drops what it has seen before would lose every record that fails once.
+ * <em>Thread-safe.</em>
  *
  * @param interceptors the interceptors, or {@code null}
  * @param filter the filter, or {@code null}
+ * @param readBefore the headers that interceptors must not set, besides lane and zone
  */
-public record Screening(@Nullable UnaryOperator<ConsumerRecords<Object, Object>> interceptors,
-		@Nullable RecordFilterStrategy<Object, Object> filter) {
+public record Screening(@Nullable Interception interceptors, @Nullable RecordFilterStrategy<Object, Object> filter,
+		List<String> readBefore) {
 
 	private static final boolean HAS_NEXT_OFFSETS = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
 
@@ -47,10 +48,11 @@ public record Screening(@Nullable UnaryOperator<ConsumerRecords<Object, Object>>
 		return isEmpty() ? handler : (record, acknowledgment, consumer) -> {
 			Attempt attempt = (Attempt) Objects.requireNonNull(acknowledgment);
 			ConsumerRecord<Object, Object> kept = intercept(record, attempt);
-			if (kept == null || (this.filter != null && this.filter.filter(kept))) {
+			if (kept == null || (this.filter != null && !attempt.delivery().isWanted() && this.filter.filter(kept))) {
 				attempt.filtered();
 			}
 			else {
+				attempt.delivery().wanted();
 				handler.onMessage(kept, acknowledgment, consumer);
 			}
 		};
@@ -87,22 +89,34 @@ public record Screening(@Nullable UnaryOperator<ConsumerRecords<Object, Object>>
 				left.put(attempts.get(index), record);
 			}
 		}
-		if (this.filter != null && !left.isEmpty()) {
-			List<ConsumerRecord<Object, Object>> passed = this.filter.filterBatch(new ArrayList<>(left.values()));
-			Map<String, ConsumerRecord<Object, Object>> byPlace = new HashMap<>();
-			passed.forEach((record) -> byPlace.put(placeOf(record), record));
-			left.values().removeIf((record) -> !byPlace.containsKey(placeOf(record)));
-			// A filter may replace records. A merged one has the place of its original.
-			left.replaceAll((attempt, record) -> passed.contains(record) ? record
-					: Objects.requireNonNull(byPlace.get(placeOf(record))));
+		if (this.filter != null) {
+			filter(left, this.filter);
 		}
 		for (Attempt attempt : attempts) {
-			if (!left.containsKey(attempt)) {
+			if (left.containsKey(attempt)) {
+				attempt.delivery().wanted();
+			}
+			else {
 				call.omit(attempt);
 				attempt.filtered();
 			}
 		}
 		return new ArrayList<>(left.values());
+	}
+
+	private static void filter(Map<Attempt, ConsumerRecord<Object, Object>> records,
+			RecordFilterStrategy<Object, Object> filter) {
+		Map<Attempt, ConsumerRecord<Object, Object>> fresh = new LinkedHashMap<>(records);
+		fresh.keySet().removeIf((attempt) -> attempt.delivery().isWanted());
+		List<ConsumerRecord<Object, Object>> passed = fresh.isEmpty() ? List.of()
+				: filter.filterBatch(new ArrayList<>(fresh.values()));
+		// A filter may replace records. A merged one has the place of its original.
+		Map<String, ConsumerRecord<Object, Object>> replacements = new HashMap<>();
+		passed.stream()
+			.filter((record) -> !fresh.containsValue(record))
+			.forEach((record) -> replacements.put(placeOf(record), record));
+		fresh.forEach((attempt, record) -> records.compute(attempt,
+				(same, own) -> passed.contains(record) ? record : replacements.get(placeOf(record))));
 	}
 
 	private static String placeOf(ConsumerRecord<?, ?> record) {
@@ -114,13 +128,14 @@ public record Screening(@Nullable UnaryOperator<ConsumerRecords<Object, Object>>
 			return record;
 		}
 		List<ConsumerRecord<Object, Object>> result = new ArrayList<>();
-		this.interceptors.apply(polled(record)).forEach(result::add);
+		this.interceptors.apply(polled(record), !attempt.delivery().isWanted()).forEach(result::add);
 		if (result.size() > 1) {
 			throw new ConversionException("An interceptor changed one record into several. A queue settles each alone",
 					null);
 		}
 		result.forEach((changed) -> refuseOtherRoute(changed, attempt));
-		return result.isEmpty() ? null : result.get(0);
+		// One may also have emptied the list that it was given.
+		return !result.isEmpty() ? result.get(0) : attempt.delivery().isWanted() ? record : null;
 	}
 
 	/** Interceptors may change the lists. Kafka 3 knows no next offsets. */
@@ -135,17 +150,31 @@ public record Screening(@Nullable UnaryOperator<ConsumerRecords<Object, Object>>
 	}
 
 	/** Otherwise a record that it marks as a test would run in production's lane. */
-	private static void refuseOtherRoute(ConsumerRecord<?, ?> changed, Attempt attempt) {
-		Stream.concat(attempt.delivery().context().headers().stream(), Stream.of(QueueSchedule.HEADER))
-			.forEach((name) -> {
-				String value = TypedHeaders.text(changed.headers(), name);
-				if (value != null && !value.equals(TypedHeaders.text(RecordDecoder.asSent(attempt).headers(), name))) {
-					throw new ConversionException(
-							"An interceptor changed the header '" + name + "' after the queue had read it. "
-									+ "Declare it as ConsumerInterceptor<byte[], byte[]>, which runs before",
-							null);
-				}
-			});
+	private void refuseOtherRoute(ConsumerRecord<?, ?> changed, Attempt attempt) {
+		Stream.concat(attempt.delivery().context().headers().stream(), this.readBefore.stream()).forEach((name) -> {
+			String value = TypedHeaders.text(changed.headers(), name);
+			if (value != null && !value.equals(TypedHeaders.text(RecordDecoder.asSent(attempt).headers(), name))) {
+				throw new ConversionException(
+						"An interceptor changed the header '" + name + "' after the queue had read it. "
+								+ "Declare it as ConsumerInterceptor<byte[], byte[]>, which runs before",
+						null);
+			}
+		});
+	}
+
+	/**
+	 * The application's interceptors.
+	 */
+	public interface Interception {
+
+		/**
+		 * Passes a record through all of them.
+		 * @param records one record
+		 * @param mayDrop whether an empty result counts, or is ignored
+		 * @return what they have made of it
+		 */
+		ConsumerRecords<Object, Object> apply(ConsumerRecords<Object, Object> records, boolean mayDrop);
+
 	}
 
 }

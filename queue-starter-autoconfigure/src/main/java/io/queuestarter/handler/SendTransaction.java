@@ -5,6 +5,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 
 import org.apache.kafka.clients.producer.Producer;
@@ -22,6 +23,7 @@ import io.queuestarter.delivery.AfterCommit;
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.HandlerCall;
 import io.queuestarter.delivery.RolledBackException;
+import io.queuestarter.handler.SendTransactions.Turn;
 
 /**
  * The Kafka transaction of one handler call, as the container of a {@code @KafkaListener}
@@ -45,6 +47,8 @@ final class SendTransaction implements InvocationHandler {
 
 	private final ProducerFactory<?, ?> producers;
 
+	private final SendTransactions all;
+
 	private final HandlerCall call;
 
 	private final SimpleTransactionStatus status = new SimpleTransactionStatus();
@@ -52,13 +56,16 @@ final class SendTransaction implements InvocationHandler {
 	private final Holder<?, ?> holder = new Holder<>((Producer<?, ?>) Proxy
 		.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { Producer.class }, this));
 
+	private @Nullable Turn turn;
+
 	private @Nullable Producer<?, ?> producer;
 
 	/** The outermost open transaction of the handler itself. */
 	private @Nullable TransactionExecution own;
 
-	SendTransaction(ProducerFactory<?, ?> producers, HandlerCall call) {
-		this.producers = producers;
+	SendTransaction(SendTransactions all, HandlerCall call) {
+		this.all = all;
+		this.producers = all.producers();
 		this.call = call;
 	}
 
@@ -73,13 +80,19 @@ final class SendTransaction implements InvocationHandler {
 		boolean isCommitted = false;
 		try {
 			Object result = handler.call();
+			Optional.ofNullable(this.turn).ifPresent(Turn::handlerReturned);
 			isCommitted = commit(this.holder.isRollbackOnly());
 			return result;
 		}
 		finally {
 			CURRENT.remove();
 			TransactionSynchronizationManager.unbindResourceIfPossible(this.producers);
-			end(isCommitted);
+			try {
+				end(isCommitted);
+			}
+			finally {
+				Optional.ofNullable(this.turn).ifPresent(Turn::end);
+			}
 		}
 	}
 
@@ -161,7 +174,10 @@ final class SendTransaction implements InvocationHandler {
 
 	private Producer<?, ?> begun() {
 		if (this.producer == null) {
+			Turn own = (this.turn != null) ? this.turn : this.all.awaitTurn();
+			this.turn = own;
 			this.producer = this.producers.createProducer();
+			own.handlerContinues();
 			AfterCommit.begun(this.status);
 			this.producer.beginTransaction();
 		}

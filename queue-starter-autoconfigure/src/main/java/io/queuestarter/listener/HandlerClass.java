@@ -42,6 +42,8 @@ final class HandlerClass implements PayloadTypes {
 
 	private final boolean hasDefault;
 
+	private final @Nullable Class<?> parent;
+
 	/** What a record without a type header is read as; null to leave it as it is. */
 	private final @Nullable Type common;
 
@@ -51,9 +53,12 @@ final class HandlerClass implements PayloadTypes {
 		this.hasDefault = methods.stream()
 			.map((method) -> AnnotationUtils.findAnnotation(method, KafkaHandler.class))
 			.anyMatch((handler) -> handler != null && handler.isDefault());
-		this.common = common(this.types.stream()
+		List<ResolvableType> payloads = this.types.stream()
 			.filter((type) -> type.toClass() != Object.class && type.toClass() != KafkaNull.class)
-			.toList());
+			.toList();
+		this.parent = parentOf(payloads);
+		this.common = (this.parent == null && payloads.size() == 1 && !this.hasDefault) ? typeOf(payloads.get(0))
+				: this.parent;
 	}
 
 	private static Optional<ResolvableType> payloadOf(Method method, Class<?> bean) {
@@ -66,13 +71,12 @@ final class HandlerClass implements PayloadTypes {
 			.findFirst();
 	}
 
-	/** The only type, or a supertype whose JSON names its subtype. */
-	private @Nullable Type common(List<ResolvableType> payloads) {
-		if (payloads.size() <= 1) {
-			return payloads.isEmpty() ? null : typeOf(payloads.get(0));
-		}
-		return MergedAnnotations.from(payloads.get(0).toClass(), SearchStrategy.TYPE_HIERARCHY)
-			.stream("com.fasterxml.jackson.annotation.JsonTypeInfo")
+	/** A supertype of all whose JSON names its subtype. */
+	private static @Nullable Class<?> parentOf(List<ResolvableType> payloads) {
+		return payloads.stream()
+			.limit(1)
+			.flatMap((first) -> MergedAnnotations.from(first.toClass(), SearchStrategy.TYPE_HIERARCHY)
+				.stream("com.fasterxml.jackson.annotation.JsonTypeInfo"))
 			.map((annotation) -> (Class<?>) Objects.requireNonNull(annotation.getSource()))
 			.filter((parent) -> payloads.stream().allMatch((type) -> parent.isAssignableFrom(type.toClass())))
 			.findFirst()
@@ -100,7 +104,7 @@ final class HandlerClass implements PayloadTypes {
 			String simple = Names.fold(name.substring(Math.max(name.lastIndexOf('.'), name.lastIndexOf('$')) + 1));
 			named = matching((type) -> Names.fold(type.getSimpleName()).equals(simple));
 		}
-		return (named.size() == 1) ? typeOf(named.get(0)) : null;
+		return (named.size() == 1) ? typeOf(named.get(0)) : this.parent;
 	}
 
 	private List<ResolvableType> matching(Predicate<Class<?>> condition) {

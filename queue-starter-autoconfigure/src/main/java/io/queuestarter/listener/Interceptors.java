@@ -4,11 +4,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -26,6 +24,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueException;
+import io.queuestarter.handler.Screening;
 import io.queuestarter.log.Errors;
 import io.queuestarter.log.LogLimit;
 
@@ -34,7 +34,7 @@ import io.queuestarter.log.LogLimit;
  * records, but its consumers fetch bytes. So they run on the workers, one call at a time.
  * Those declared for bytes stay in the consumers. <em>Thread-safe.</em>
  */
-final class Interceptors implements UnaryOperator<ConsumerRecords<Object, Object>>, AutoCloseable {
+final class Interceptors implements Screening.Interception, AutoCloseable {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Interceptors.class);
 
@@ -53,10 +53,7 @@ final class Interceptors implements UnaryOperator<ConsumerRecords<Object, Object
 	private final LogLimit failures = new LogLimit(System::nanoTime);
 
 	@SuppressWarnings("unchecked")
-	Interceptors(ConsumerSettings settings, String queue, String group) {
-		Map<String, Object> properties = settings.all();
-		properties.put(ConsumerConfig.GROUP_ID_CONFIG, group);
-		properties.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, "consumer-" + group + "-" + queue);
+	Interceptors(ConsumerSettings settings, String queue) {
 		for (Object name : listOf(settings.get(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG))) {
 			Class<?> type = classOf(name, queue);
 			ResolvableType declared = ResolvableType.forClass(type).as(ConsumerInterceptor.class);
@@ -66,7 +63,7 @@ final class Interceptors implements UnaryOperator<ConsumerRecords<Object, Object
 			else {
 				ConsumerInterceptor<Object, Object> interceptor = (ConsumerInterceptor<Object, Object>) Utils
 					.newInstance(type);
-				interceptor.configure(properties);
+				interceptor.configure(settings.all());
 				this.ofValues.add(interceptor);
 			}
 		}
@@ -112,13 +109,14 @@ final class Interceptors implements UnaryOperator<ConsumerRecords<Object, Object
 
 	/** As in Kafka's consumer, the records go on if an interceptor fails. */
 	@Override
-	public ConsumerRecords<Object, Object> apply(ConsumerRecords<Object, Object> records) {
+	public ConsumerRecords<Object, Object> apply(ConsumerRecords<Object, Object> records, boolean mayDrop) {
 		ConsumerRecords<Object, Object> current = records;
-		this.lock.lock();
+		awaitTurn();
 		try {
 			for (ConsumerInterceptor<Object, Object> interceptor : this.ofValues) {
 				try {
-					current = Objects.requireNonNull(interceptor.onConsume(current));
+					ConsumerRecords<Object, Object> result = interceptor.onConsume(current);
+					current = (result.count() > 0 || mayDrop) ? result : current;
 				}
 				catch (RuntimeException ex) {
 					failed(interceptor, ex);
@@ -129,6 +127,17 @@ final class Interceptors implements UnaryOperator<ConsumerRecords<Object, Object
 		}
 		finally {
 			this.lock.unlock();
+		}
+	}
+
+	/** The timeout of the attempt ends the wait. */
+	private void awaitTurn() {
+		try {
+			this.lock.lockInterruptibly();
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new QueueException("Interrupted while waiting for an interceptor", ex);
 		}
 	}
 

@@ -21,6 +21,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.SendTo;
 import org.springframework.messaging.handler.annotation.ValueConstants;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ReflectionUtils.MethodFilter;
 
 import io.queuestarter.QueueConfigurationException;
@@ -145,6 +146,11 @@ final class MethodChecks {
 							+ "', which is only available for single records.",
 					"Take a List of Messages or ConsumerRecords, which include their headers.");
 		}
+	}
+
+	static boolean isAsync(Method method) {
+		return AnnotatedElementUtils.hasAnnotation(method, Async.class)
+				|| AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class);
 	}
 
 	private static boolean isMany(Class<?> type) {

@@ -16,9 +16,7 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.kafka.config.KafkaListenerEndpoint;
-import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.util.StringUtils;
@@ -70,6 +68,9 @@ final class QueueChecks {
 		String annotated = this.endpoint.getGroupId();
 		String group = (StringUtils.hasText(settings.properties().group())
 				&& (isOwn || !StringUtils.hasText(annotated))) ? settings.properties().group() : annotated;
+		if (origin != null && group != null && !group.equals(settings.properties().group())) {
+			settings.origins().put("group", new Origin(group, "'groupId' of @QueueListener on " + method()));
+		}
 		group = (group != null) ? group : property(ConsumerConfig.GROUP_ID_CONFIG);
 		if (!StringUtils.hasText(group)) {
 			throw new QueueConfigurationException(
@@ -150,10 +151,9 @@ final class QueueChecks {
 					"Queue method " + name + " has an inbox, but its record may be settled after it has returned.",
 					"Return void and take no Acknowledgment, or set 'inbox' to none.");
 		}
-		if (AnnotatedElementUtils.hasAnnotation(method, Async.class)
-				|| AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class)) {
+		if (MethodChecks.isAsync(method)) {
 			throw new QueueConfigurationException(
-					"Queue method " + name + " has an inbox, but @Async runs it after the inbox has committed.",
+					"Queue method " + name + " has an inbox, but @Async asks for a thread outside its transaction.",
 					"Remove @Async. The queue already runs records in parallel.");
 		}
 		TransactionAttribute transaction = QueueDefinition.transactionOf(method);

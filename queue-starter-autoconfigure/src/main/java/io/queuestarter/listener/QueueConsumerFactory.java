@@ -1,5 +1,6 @@
 package io.queuestarter.listener;
 
+import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -47,10 +48,12 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		this.isolationLevel = isolationLevel;
 		this.application = application;
 		this.queue = queue;
-		this.annotated = new ConsumerSettings(application.getConfigurationProperties(),
-				(listener != null) ? listener : new Properties());
+		Map<String, Object> properties = new HashMap<>(application.getConfigurationProperties());
+		properties.put(ConsumerConfig.GROUP_ID_CONFIG, queue.group());
+		properties.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, "consumer-" + queue.group() + "-" + legal(queue.id()));
+		this.annotated = new ConsumerSettings(properties, (listener != null) ? listener : new Properties());
 		this.decoders = new Decoders(application, this.annotated);
-		this.interceptors = new Interceptors(this.annotated, queue.id(), queue.group());
+		this.interceptors = new Interceptors(this.annotated, queue.id());
 	}
 
 	Queue queue() {

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -21,6 +22,7 @@ import org.springframework.util.ClassUtils;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueLaneListener;
 import io.queuestarter.QueueListener;
+import io.queuestarter.handler.AnsweringHandlerMethodFactory;
 
 /**
  * Collects and validates the {@link QueueListener} and {@link QueueLaneListener} methods
@@ -76,17 +78,17 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 	}
 
 	private String addQueue(QueueListener annotation, AnnotatedElement element) {
-		String id = this.resolver.apply(annotation.id()).strip();
+		String id = this.resolver.apply(annotation.id());
 		QueueDefinition definition;
 		if (element instanceof Method method) {
 			MethodChecks.check(method, QueueDefinition.takesBatch(method));
-			definition = new QueueDefinition(id.isEmpty()
+			definition = new QueueDefinition(id.isBlank()
 					? ClassUtils.getShortNameAsProperty(method.getDeclaringClass()) + "-" + method.getName() : id,
 					annotation, method);
 		}
 		else {
 			Class<?> type = ClassUtils.getUserClass((Class<?>) element);
-			definition = new QueueDefinition(id.isEmpty() ? ClassUtils.getShortNameAsProperty(type) : id, annotation,
+			definition = new QueueDefinition(id.isBlank() ? ClassUtils.getShortNameAsProperty(type) : id, annotation,
 					MethodChecks.handlersOf(type), type);
 		}
 		add(definition);
@@ -129,6 +131,24 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 					"Remove one.");
 		}
 		return handler.id();
+	}
+
+	/**
+	 * Rejects {@code @Async} handlers without a result. Call it if AspectJ weaves that
+	 * annotation, because the queue can only bypass a proxy.
+	 */
+	public void refuseAsync() {
+		Stream
+			.concat(this.definitions.values().stream().flatMap((queue) -> queue.methods().stream()),
+					this.laneHandlers.values().stream().map(LaneHandler::method))
+			.filter((method) -> AnsweringHandlerMethodFactory.isDoneOnReturn(method) && MethodChecks.isAsync(method))
+			.findFirst()
+			.ifPresent((method) -> {
+				throw new QueueConfigurationException(
+						"Queue method " + QueueDefinition.nameOf(method)
+								+ " has @Async, so its records would be committed before they have run.",
+						"Remove @Async. The queue already runs records in parallel.");
+			});
 	}
 
 	@Nullable LaneHandler findLaneHandler(@Nullable String id) {

@@ -1,16 +1,15 @@
 package io.queuestarter.listener;
 
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 
-import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.IsolationLevel;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -21,8 +20,6 @@ import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
 import org.springframework.kafka.config.MultiMethodKafkaListenerEndpoint;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.ProducerFactory;
-import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
-import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchInterceptor;
 import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
@@ -30,22 +27,17 @@ import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
+import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.browse.Spelling;
-import io.queuestarter.delivery.IdentityRule;
 import io.queuestarter.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.handler.AttemptObserver;
-import io.queuestarter.handler.BatchHandlerRunner;
-import io.queuestarter.handler.HandlerRunner;
 import io.queuestarter.handler.OnDemandMessageConverter;
-import io.queuestarter.handler.RecordDecoder;
-import io.queuestarter.handler.Screening;
-import io.queuestarter.handler.Surroundings;
+import io.queuestarter.handler.SendTransactions;
 import io.queuestarter.inbox.Inbox;
 import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.queue.Queues;
@@ -80,7 +72,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	private Supplier<@Nullable Inbox> inbox = () -> null;
 
-	private Supplier<@Nullable ProducerFactory<?, ?>> transactions = () -> null;
+	private Supplier<@Nullable SendTransactions> transactions = () -> null;
 
 	/** The queue whose container is being created; Spring Kafka creates one at a time. */
 	private @Nullable QueueConsumerFactory current;
@@ -88,7 +80,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	/** The lane handler whose container is being created. */
 	private @Nullable LaneHandler currentLane;
 
-	private final Map<String, Bound> bound = new HashMap<>();
+	private final Map<String, QueueBinding> bound = new HashMap<>();
 
 	private final Map<LaneHandler, Handler> laneAdapters = new HashMap<>();
 
@@ -156,7 +148,9 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	 * Kafka, or {@code null} if it has none
 	 */
 	public void setTransactions(Supplier<@Nullable ProducerFactory<?, ?>> supplier) {
-		this.transactions = supplier;
+		SingletonSupplier<Optional<SendTransactions>> once = SingletonSupplier
+			.of(() -> Optional.ofNullable(supplier.get()).map(SendTransactions::new));
+		this.transactions = () -> once.obtain().orElse(null);
 	}
 
 	@Override
@@ -195,7 +189,11 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		this.current = consumers;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
-			bind(consumers, Handler.of(container, definition.methods(), types), container);
+			this.bound.put(queue.id(),
+					new QueueBinding(consumers, Handler.of(container, definition.methods(), types),
+							new QueueBinding.Options(this.converter instanceof OnDemandMessageConverter, this.mdc,
+									this.observer, this.inbox)));
+			queue.bind(container, consumers.fetchMinBytes());
 			this.queues.add(queue);
 			this.laneAdapters.forEach(this::bindLane);
 			return container;
@@ -226,7 +224,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	/** Until now the queue's own method would have processed its records. */
 	private void refuseLate(LaneHandler handler) {
-		Bound binding = this.bound.get(handler.queue());
+		QueueBinding binding = this.bound.get(handler.queue());
 		if (binding != null && binding.queue().isStarted()) {
 			throw new QueueConfigurationException(
 					handler.methodName() + " handles lane '" + handler.lane() + "' of queue '" + handler.queue()
@@ -251,13 +249,9 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	 * Queue and lane handler may be created in any order, but before the queue starts.
 	 */
 	private void bindLane(LaneHandler handler, Handler adapter) {
-		Bound queue = this.bound.get(handler.queue());
+		QueueBinding queue = this.bound.get(handler.queue());
 		if (queue != null) {
-			queue.queue()
-				.engines()
-				.stream()
-				.filter((engine) -> engine.lane().equals(handler.lane()))
-				.forEach((engine) -> bind(engine, adapter, queue));
+			queue.bindLane(handler.lane(), adapter);
 		}
 	}
 
@@ -285,61 +279,6 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		}
 	}
 
-	private void bind(QueueConsumerFactory consumers, Handler handler,
-			ConcurrentMessageListenerContainer<byte[], byte[]> container) {
-		Queue queue = consumers.queue();
-		Interceptors interceptors = consumers.interceptors();
-		Bound binding = new Bound(consumers,
-				new Screening(interceptors.isEmpty() ? null : interceptors, handler.filter()));
-		this.bound.put(queue.id(), binding);
-		queue.engines().forEach((engine) -> bind(engine, handler, binding));
-		queue.bind(container, consumers.fetchMinBytes());
-	}
-
-	@SuppressWarnings("unchecked")
-	private void bind(QueueEngine engine, Handler handler, Bound binding) {
-		Queue queue = binding.queue();
-		Object adapter = handler.adapter();
-		RecordDecoder decoder = binding.consumers()
-			.decoders()
-			.of(engine.lane(), handler.types().areBinary() && this.converter instanceof OnDemandMessageConverter);
-		String id = queue.id();
-		if (this.observer != null) {
-			this.observer.prepare(adapter);
-		}
-		String part = queue.settings().inbox();
-		IdentityRule identities = new IdentityRule(queue.group(), (part != null) ? part : IdentityRule.RECORD,
-				queue.settings().lanes().isImplied(engine.lane()) ? "" : engine.lane());
-		int isolation = QueueDefinition.isolationOf(handler.methods());
-		Inbox own = (part != null) ? inbox(id) : null;
-		Surroundings surroundings = new Surroundings(id, identities, this.mdc, this.observer);
-		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
-			var batches = (BatchAcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
-			engine.runners()
-				.bind(new BatchHandlerRunner(decoder,
-						binding.screening().guard((own != null) ? own.guard(batches, identities, isolation) : batches),
-						guard(id), engine.opener(), surroundings));
-		}
-		else {
-			var records = (AcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
-			engine.runners()
-				.bind(new HandlerRunner(decoder,
-						binding.screening().guard((own != null) ? own.guard(records, identities, isolation) : records),
-						guard(id), engine.opener(), surroundings));
-		}
-	}
-
-	private Inbox inbox(String queue) {
-		Inbox created = this.inbox.get();
-		if (created == null) {
-			throw new QueueConfigurationException(
-					"Queue '" + queue + "' has an inbox, but the application has no database.",
-					"Add spring-boot-starter-jdbc or spring-boot-starter-data-jpa and a DataSource, or define a "
-							+ "QueueInbox bean and a transaction manager.");
-		}
-		return created;
-	}
-
 	@Override
 	protected ConcurrentMessageListenerContainer<byte[], byte[]> createContainerInstance(
 			KafkaListenerEndpoint endpoint) {
@@ -360,10 +299,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	/** All containers have stopped by now. */
 	@Override
 	public synchronized void destroy() {
-		for (Bound binding : this.bound.values()) {
-			binding.consumers().decoders().close();
-			binding.consumers().interceptors().close();
-		}
+		this.bound.values().forEach(QueueBinding::close);
 	}
 
 	@Override
@@ -385,30 +321,6 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		return new QueueConfigurationException(
 				"'" + QueueListener.CONTAINER_FACTORY + "' has " + what + ", which queues do not support.",
 				"Remove it; kafka-queue.*.retry and kafka-queue.*.dlq configure what happens to failed records.");
-	}
-
-	private static Consumer<?, ?> guard(String id) {
-		return (Consumer<?, ?>) Proxy.newProxyInstance(QueueListenerContainerFactory.class.getClassLoader(),
-				new Class<?>[] { Consumer.class }, (proxy, method, args) -> {
-					if (method.getDeclaringClass() == Object.class) {
-						return switch (method.getName()) {
-							case "equals" -> args != null && proxy == args[0];
-							case "hashCode" -> System.identityHashCode(proxy);
-							default -> "Consumer of queue '" + id + "', not available to handlers";
-						};
-					}
-					throw new UnsupportedOperationException("Handlers of queue '" + id
-							+ "' run outside the consumer thread and must not use the consumer");
-				});
-	}
-
-	/** A queue whose method is bound to its lanes. */
-	private record Bound(QueueConsumerFactory consumers, Screening screening) {
-
-		Queue queue() {
-			return this.consumers.queue();
-		}
-
 	}
 
 }

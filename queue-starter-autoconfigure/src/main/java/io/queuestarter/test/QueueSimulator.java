@@ -184,7 +184,8 @@ public final class QueueSimulator implements AutoCloseable {
 	private Running start(String id) {
 		Queue queue = this.context.getBean(Queues.class)
 			.find(id)
-			.orElseThrow(() -> new IllegalArgumentException("There is no queue '" + id + "'"));
+			.orElseThrow(() -> new IllegalArgumentException("There is no queue '" + id + "'; the ids are "
+					+ this.context.getBean(Queues.class).all().stream().map(Queue::id).toList()));
 		queue.starting();
 		return new Running(queue, this.clock);
 	}

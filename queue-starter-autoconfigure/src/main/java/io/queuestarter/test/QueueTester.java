@@ -27,6 +27,7 @@ import io.queuestarter.cluster.Compression;
 import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.handler.JsonPayloads;
+import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.Queues;
 import io.queuestarter.send.Payloads;
@@ -94,7 +95,8 @@ public final class QueueTester implements AutoCloseable {
 
 	private String topicOf(String queue) {
 		return this.queues.find(queue)
-			.orElseThrow(() -> new IllegalArgumentException("There is no queue '" + queue + "'"))
+			.orElseThrow(() -> new IllegalArgumentException("There is no queue '" + queue + "'; the ids are "
+					+ this.queues.all().stream().map(Queue::id).toList()))
 			.topics()
 			.subscription()
 			.get(0);

@@ -68,13 +68,15 @@ public final class TestRecord {
 		this.bed.await(() -> condition.getAsBoolean() || outcomes().contains(AttemptOutcome.ACKED) || isDeadLettered());
 		if (!condition.getAsBoolean()) {
 			throw new AssertionError(this + " was not " + what + "; attempts: " + outcomes()
-					+ (outcomes().isEmpty() ? " (not recorded for methods that take a List)" : "") + (isDeadLettered()
+					+ ((outcomes().isEmpty() && !isDeadLettered())
+							? " (it still waits, was skipped, or its method takes a List)" : "")
+					+ (isDeadLettered()
 							? "; dead-lettered: " + reason() + ", " + exception() + ": " + exceptionMessage() : ""));
 		}
 	}
 
 	private boolean isDeadLettered() {
-		if (this.letter == null && outcomes().stream().anyMatch((outcome) -> outcome != AttemptOutcome.ACKED)) {
+		if (this.letter == null && !outcomes().contains(AttemptOutcome.ACKED)) {
 			this.letter = this.bed.deadLetters()
 				.stream()
 				.filter((headers) -> this.partition.topic().equals(text(headers, KafkaHeaders.DLT_ORIGINAL_TOPIC))

@@ -93,6 +93,7 @@ class QueueConfigurationTests {
 			Queue queue = context.getBean(Queues.class).find("billing").orElseThrow();
 
 			assertThat(queue.group()).isEqualTo("billing-group");
+			assertThat(value(queue.settings(), "group")).isEqualTo("billing-group");
 		});
 		this.billing.withPropertyValues("kafka-queue.defaults.group=all", "kafka-queue.listeners.billing.group=own")
 			.run((context) -> assertThat(context.getBean(Queues.class).find("billing").orElseThrow().group())

@@ -14,6 +14,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.inbox.Inbox;
@@ -82,6 +84,7 @@ class TypedSettingsTests {
 		})).isEmpty();
 		assertThat(warnings(with(alone, Map.of(variable, "12"), file), (queue) -> {
 			assertThat(queue.settings().properties().dispatch().maxInFlight()).isEqualTo(12);
+			assertThat(queue.settings().origins().get("dispatch.max-in-flight").source()).contains(variable);
 			assertThat(queue.settings().properties().timeout()).hasSeconds(7);
 		})).isEmpty();
 	}
@@ -113,6 +116,48 @@ class TypedSettingsTests {
 			.singleElement()
 			.asString()
 			.contains(variable, "no effect");
+	}
+
+	@Test
+	void wovenAsyncMethodFailsStartup() {
+		this.runner.withBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME, Object.class)
+			.withBean(Detached.class)
+			.run((context) -> assertThat(context).getFailure().hasStackTraceContaining("Detached.charge has @Async"));
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "'120s ', 2mb", "120 s, 2 MiB", "2min, 2048kb", "2 Minutes, 2M", "120sec, 2 MB" })
+	void unitMayBeWrittenAsPeopleDo(String duration, String size) {
+		run(with(this.runner, Map.of(), Map.of("timeout", duration, OWN + "delay", duration, OWN + "buffer.max-size",
+				size, OWN + "dlq", "none")), (queue) -> {
+					assertThat(queue.settings().properties().timeout()).hasMinutes(2);
+					assertThat(queue.settings().properties().delay()).hasMinutes(2);
+					assertThat(queue.settings().properties().buffer().maxSize().toKilobytes()).isEqualTo(2048);
+					assertThat(queue.settings().properties().dlq().enabled()).isFalse();
+				});
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "1 0s", "2 months", "1,5s" })
+	void durationThatIsNotClearFailsStartup(String duration) {
+		this.runner.withPropertyValues(OWN + "delay=" + duration)
+			.run((context) -> assertThat(context).getFailure().hasStackTraceContaining(duration));
+	}
+
+	@Test
+	void variablesMaySpellOneNameInSeveralWays() {
+		Map<String, Object> variables = Map.of("KAFKA_QUEUE_LISTENERS_TRIP_BILLING_LANES_HEADER", "lane",
+				"KAFKA_QUEUE_LISTENERS_TRIPBILLING_TIMEOUT", "4s", "KAFKAQUEUE_LISTENERS_TRIPBILLING_DELAY", "1s");
+
+		run(with(this.runner, variables, Map.of()), (queue) -> {
+			assertThat(queue.settings().properties().lanes().header()).isEqualTo("lane");
+			assertThat(queue.settings().properties().timeout()).hasSeconds(4);
+			assertThat(queue.settings().properties().delay()).hasSeconds(1);
+		});
+		run(with(this.runner, Map.of("KAFKA_QUEUE_LISTENERS_TRIP_BILLING_LANES_NAMED_LOAD_TEST_TIMEOUT", "3s"),
+				Map.of(OWN + "lanes.header", "lane", OWN + "lanes.named.loadTest.values", "test")),
+				(queue) -> assertThat(queue.settings().lanes().served().get("loadTest").properties().timeout())
+					.hasSeconds(3));
 	}
 
 	@Test
@@ -187,6 +232,15 @@ class TypedSettingsTests {
 			run(runner, check);
 			return lines.texts(Level.WARN);
 		}
+	}
+
+	static class Detached {
+
+		@Async
+		@QueueListener(topics = "others", groupId = "others", autoStartup = "false")
+		void charge(String trip) {
+		}
+
 	}
 
 	static class Billing {

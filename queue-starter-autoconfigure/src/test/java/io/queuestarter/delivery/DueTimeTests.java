@@ -28,8 +28,9 @@ class DueTimeTests {
 			"2026-12-24 08:00:00+0000", "2026-12-24T08:00:00.000+0000", "2026-12-24 08:00:00 +0000 UTC",
 			"2026-12-24 09:00:00 +0100 CET m=+0.000000001", "2026-12-24 11:00:00 +0300 +03",
 			"2026-12-24T09:00:00+01:00[Europe/Berlin]", "2026-12-24T08:00Z[UTC]", "2026-12-24 08:00:00 UTC",
-			"2026-12-24 02:30:00 -05:30", "2026-12-24 09:00:00 Europe/Berlin", "2026-12-24 09:00:00 GMT+01:00",
-			"2026-12-24T08:00:00,000Z", "Thu, 24 Dec 2026 08:00:00 GMT" })
+			"2026-12-24 03:00:00 UTC -0500", "2026-12-24 02:30:00 -05:30", "2026-12-24 09:00:00 Europe/Berlin",
+			"2026-12-24 09:00:00 GMT+01:00", "2026-12-24 09:00:00 GMT+1", "2026-12-24T08:00:00,000Z",
+			"Thu, 24 Dec 2026 08:00:00 GMT" })
 	void ordinaryFormIsTheSameTime(String text) {
 		assertThat(DueTime.read(Broker.bytes(text))).isEqualTo(DUE);
 	}
@@ -53,8 +54,9 @@ class DueTimeTests {
 	@ParameterizedTest
 	@CsvSource({ "40000, not a delay", "-1, not a delay", "20261224, not a delay", "179809920000, not a delay",
 			"1e99, not a delay", "2026-12-24T08:00:00, with a zone", "2026-12-24 08:00:00 CST, with a zone",
-			"2026-12-24, a time such as", "2026-02-30T08:00:00Z, a time such as", "tomorrow, a time such as",
-			"PT5M, a time such as", "'', a time such as" })
+			"2026-12-24 08:00:00Z -05, with a zone", "2026-12-24, a time such as",
+			"2026-02-30T08:00:00Z, a time such as", "tomorrow, a time such as", "PT5M, a time such as",
+			"'', a time such as" })
 	void ambiguousFormNamesItsValueAndTheCause(String text, String cause) {
 		assertThatExceptionOfType(ConversionException.class).isThrownBy(() -> DueTime.read(Broker.bytes(text)))
 			.withMessageContainingAll(cause, "but is '" + text + "'");

@@ -22,9 +22,9 @@ class DeserializersTests {
 	});
 
 	@Test
-	void oneThatIsAlwaysSlowGetsCompany() throws InterruptedException {
-		for (int call = 0; call < 10; call++) {
-			this.instances.giveBack(this.instances.take(), SLOW);
+	void oneThatStaysSlowOnAverageGetsCompany() throws InterruptedException {
+		for (int call = 0; call < 100; call++) {
+			this.instances.giveBack(this.instances.take(), (call % 2 == 0) ? 0 : SLOW);
 		}
 
 		assertThat(this.instances.take()).isNotSameAs(this.instances.take());
@@ -32,9 +32,9 @@ class DeserializersTests {
 	}
 
 	@Test
-	void aFewSlowCallsAreWaitedForUntilTheAttemptIsInterrupted() throws InterruptedException {
+	void lookUpsOfSchemasAreWaitedForUntilTheAttemptIsInterrupted() throws InterruptedException {
 		for (int call = 0; call < 100; call++) {
-			this.instances.giveBack(this.instances.take(), (call % 5 == 0) ? 0 : SLOW);
+			this.instances.giveBack(this.instances.take(), (call < 20 || call == 70) ? 10 * SLOW : 0);
 		}
 		this.instances.take();
 		Thread.currentThread().interrupt();

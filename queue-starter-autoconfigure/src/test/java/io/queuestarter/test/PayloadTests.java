@@ -48,10 +48,9 @@ class PayloadTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource(delimiter = '|',
-			value = { "{\"cents\":25.99}|cents", "{\"cents\":25.0,\"stops\":[1,2.5]}|stops[1]",
-					"{\"cents\":1e-1}|cents", "{\"cents\":1,\"day\":\"24.12.2026\"}|day",
-					"{\"cents\":99999999999}|cents", "{\"cents\":\"many\"}|cents" })
+	@CsvSource(delimiter = '|', value = { "{\"cents\":25.99}|cents", "{\"cents\":25.0,\"stops\":[1,2.5]}|stops[1]",
+			"{\"cents\":1e-1}|cents", "{\"cents\":1,\"stops\":[9007199254740993.0]}|stops[0]",
+			"{\"cents\":1,\"day\":\"24.12.2026\"}|day", "{\"cents\":99999999999}|cents", "{\"cents\":\"many\"}|cents" })
 	void valueThatDoesNotFitNamesItsField(String json, String field) {
 		TestRecord fare = QUEUES.send("fares", json).awaitDeadLettered();
 
@@ -70,6 +69,8 @@ class PayloadTests {
 
 	@Test
 	void malformedJsonIsCalledThat() {
+		QUEUES.send("fares", "{\"cents\":1}{\"cents\":2}").awaitDeadLettered();
+		QUEUES.send("times", "{\"seconds\":5}").awaitDeadLettered();
 		assertThat(QUEUES.send("fares", "{\"cents\":").awaitDeadLettered().exceptionMessage())
 			.contains("is not valid JSON");
 	}
@@ -93,8 +94,8 @@ class PayloadTests {
 	void classHasOneMethodForEachTypeInTheHeader() {
 		QUEUES.send("by-header", new Trip("visa")).awaitProcessed();
 		QUEUES.send("by-header", new Refund(5)).awaitProcessed();
-		QUEUES.send(typed("com.other.Refund", "{\"cents\":6}")).awaitProcessed();
-		TestRecord unknown = QUEUES.send(typed("com.other.Tip", "{}")).awaitDeadLettered();
+		QUEUES.send(typed("by-header", "com.other.Refund", "{\"cents\":6}")).awaitProcessed();
+		TestRecord unknown = QUEUES.send(typed("by-header", "com.other.Tip", "{}")).awaitDeadLettered();
 		TestRecord untyped = QUEUES.send("by-header", "{\"cents\":7}").awaitDeadLettered();
 
 		assertThat(RECEIVED).containsExactly(new Trip("visa"), new Refund(5), new Refund(6));
@@ -103,8 +104,8 @@ class PayloadTests {
 		assertThat(untyped.exceptionMessage()).contains("without the header __TypeId__");
 	}
 
-	private static ProducerRecord<byte[], byte[]> typed(String type, String json) {
-		return new ProducerRecord<byte[], byte[]>("by-header", null, null, Broker.bytes(json),
+	private static ProducerRecord<byte[], byte[]> typed(String topic, String type, String json) {
+		return new ProducerRecord<byte[], byte[]>(topic, null, null, Broker.bytes(json),
 				List.of(new RecordHeader("__TypeId__", Broker.bytes(type))));
 	}
 
@@ -112,8 +113,9 @@ class PayloadTests {
 	void classHasOneMethodForEachTypeInTheJson() {
 		QUEUES.send("byJson", "{\"type\":\"closed\",\"hour\":18}").awaitProcessed();
 		QUEUES.send("byJson", "{\"type\":\"opened\",\"hour\":8}").awaitProcessed();
+		QUEUES.send(typed("by-json", "com.other.Start", "{\"type\":\"opened\",\"hour\":9}")).awaitProcessed();
 
-		assertThat(RECEIVED).containsExactly("closed at 18", "opened at 8");
+		assertThat(RECEIVED).containsExactly("closed at 18", "opened at 8", "opened at 9");
 		assertThat(QUEUES.send("byJson", "{\"hour\":8.5,\"type\":\"opened\"}").awaitDeadLettered().exceptionMessage())
 			.contains("'hour'");
 	}

@@ -1,17 +1,28 @@
 package io.queuestarter.test;
 
 import java.net.ConnectException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
+import org.apache.kafka.clients.consumer.ConsumerInterceptor;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
+import org.springframework.util.Assert;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
@@ -37,7 +48,7 @@ class TypedRecordTests {
 	private static QueueSimulator start(Billing billing) {
 		SETTINGS.forEach(System::setProperty);
 		try {
-			return QueueSimulator.of(billing, new Heartbeats());
+			return QueueSimulator.of(billing, new Heartbeats(), new Seen());
 		}
 		finally {
 			SETTINGS.keySet().forEach(System::clearProperty);
@@ -58,7 +69,7 @@ class TypedRecordTests {
 	@Test
 	void laneIsFoundAndAnUnknownOneIsLogged() {
 		try (LogLines lines = LogLines.of("io.queuestarter.admission", Level.WARN)) {
-			send("laned", "Tenancy", "\"LOAD_TEST\"").awaitProcessed();
+			send("laned", "Tenancy ", "\"LOAD_TEST\"").awaitProcessed();
 			send("laned", "tenancy", "tset");
 
 			assertThat(this.billing.runs).containsExactly("load-test");
@@ -85,7 +96,7 @@ class TypedRecordTests {
 	void scheduleInSecondsIsKeptAndADelayIsDeadLettered() {
 		long due = this.queues.now().getEpochSecond() + 60;
 
-		send("paid", "Kafka_Queue-Deliver-At", due).awaitProcessed();
+		send("paid", "Kafka-Queue-Deliver-At", due).awaitProcessed();
 		assertThat(this.queues.now().getEpochSecond()).isEqualTo(due);
 
 		assertThat(send("paid", QueueSchedule.HEADER, 40000).awaitDeadLettered().exceptionMessage())
@@ -102,11 +113,50 @@ class TypedRecordTests {
 		assertThat(this.billing.runs).as("calls before the pause").hasSizeLessThan(100);
 	}
 
-	static class Heartbeats implements RecordFilterStrategy<String, String> {
+	@ParameterizedTest
+	@ValueSource(strings = { "once", "once-batches" })
+	void filterOrInterceptorThatDropsWhatItHasSeenDoesNotDropARetry(String queue) {
+		this.queues.send(queue, "trip");
+		this.queues.advance(Duration.ofSeconds(1));
+		this.queues.send(queue, "trip");
+		this.queues.advance(Duration.ofSeconds(1));
+
+		assertThat(this.billing.runs).as("fails, succeeds, is dropped").hasSize(2);
+	}
+
+	public static class Seen implements RecordFilterStrategy<String, String>, ConsumerInterceptor<String, String> {
+
+		private final Set<String> values = new HashSet<>();
 
 		@Override
 		public boolean filter(ConsumerRecord<String, String> record) {
-			return record.headers().lastHeader("heartbeat") != null;
+			return !this.values.add(record.value());
+		}
+
+		@Override
+		public ConsumerRecords<String, String> onConsume(ConsumerRecords<String, String> records) {
+			return filter(records.iterator().next()) ? ConsumerRecords.empty() : records;
+		}
+
+		@Override
+		public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {
+		}
+
+		@Override
+		public void configure(Map<String, ?> properties) {
+		}
+
+		@Override
+		public void close() {
+		}
+
+	}
+
+	static class Heartbeats {
+
+		@Bean
+		static RecordFilterStrategy<String, String> heartbeats() {
+			return (record) -> record.headers().lastHeader("heartbeat") != null;
 		}
 
 	}
@@ -125,8 +175,20 @@ class TypedRecordTests {
 			this.runs.add(trip);
 		}
 
-		@QueueListener(id = "filtered", topics = "filtered", groupId = "filtered",
-				filter = "typedRecordTests.Heartbeats")
+		@QueueListener(id = "once", topics = "once", groupId = "once", filter = "typedRecordTests.Seen",
+				properties = "interceptor.classes=io.queuestarter.test.TypedRecordTests$Seen")
+		void failsOnce(String trip) {
+			this.runs.add(trip);
+			Assert.state(this.runs.size() > 1, "Declined");
+		}
+
+		@QueueListener(id = "once-batches", topics = "once", groupId = "once-batches", filter = "typedRecordTests.Seen",
+				batchSize = "1")
+		void failOnce(List<String> trips) {
+			trips.forEach(this::failsOnce);
+		}
+
+		@QueueListener(id = "filtered", topics = "filtered", groupId = "filtered", filter = "heartbeats")
 		void down(String trip) throws ConnectException {
 			this.runs.add(trip);
 			throw new ConnectException("refused");

@@ -39,7 +39,9 @@ public final class QueueJsonAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	JsonPayloads queueJsonPayloads(ObjectMapper mapper) {
-		ObjectReader strict = mapper.reader().without(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
+		ObjectReader strict = mapper.reader()
+			.without(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+			.with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 		return new JsonPayloads() {
 
 			@Override

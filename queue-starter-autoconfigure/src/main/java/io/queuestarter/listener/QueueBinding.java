@@ -1,0 +1,139 @@
+package io.queuestarter.listener;
+
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.function.Supplier;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.delivery.IdentityRule;
+import io.queuestarter.handler.AttemptObserver;
+import io.queuestarter.handler.BatchHandlerRunner;
+import io.queuestarter.handler.HandlerRunner;
+import io.queuestarter.handler.RecordDecoder;
+import io.queuestarter.handler.Screening;
+import io.queuestarter.handler.Surroundings;
+import io.queuestarter.inbox.Inbox;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueEngine;
+
+/**
+ * Connects the lanes of one queue to their handlers, and owns what runs before those.
+ */
+final class QueueBinding implements AutoCloseable {
+
+	private final QueueConsumerFactory consumers;
+
+	private final Screening screening;
+
+	private final Options options;
+
+	/** Binds all lanes to the queue's own handler, whose filter stays with all. */
+	QueueBinding(QueueConsumerFactory consumers, Handler handler, Options options) {
+		this.consumers = consumers;
+		this.options = options;
+		this.screening = new Screening(consumers.interceptors().isEmpty() ? null : consumers.interceptors(),
+				handler.filter(), readBefore(queue().settings().inbox()));
+		queue().engines().forEach((engine) -> bind(engine, handler));
+	}
+
+	private static List<String> readBefore(@Nullable String inbox) {
+		return (inbox != null && inbox.startsWith(IdentityRule.HEADER))
+				? List.of(QueueSchedule.HEADER, inbox.substring(IdentityRule.HEADER.length()))
+				: List.of(QueueSchedule.HEADER);
+	}
+
+	Queue queue() {
+		return this.consumers.queue();
+	}
+
+	void bindLane(String lane, Handler handler) {
+		queue().engines()
+			.stream()
+			.filter((engine) -> engine.lane().equals(lane))
+			.forEach((engine) -> bind(engine, handler));
+	}
+
+	@SuppressWarnings("unchecked")
+	private void bind(QueueEngine engine, Handler handler) {
+		Queue queue = queue();
+		Object adapter = handler.adapter();
+		RecordDecoder decoder = this.consumers.decoders()
+			.of(engine.lane(), handler.types().areBinary() && this.options.isOwnConverter());
+		String id = queue.id();
+		AttemptObserver observer = this.options.observer();
+		if (observer != null) {
+			observer.prepare(adapter);
+		}
+		String part = queue.settings().inbox();
+		IdentityRule identities = new IdentityRule(queue.group(), (part != null) ? part : IdentityRule.RECORD,
+				queue.settings().lanes().isImplied(engine.lane()) ? "" : engine.lane());
+		int isolation = QueueDefinition.isolationOf(handler.methods());
+		Inbox own = (part != null) ? inbox(id) : null;
+		Surroundings surroundings = new Surroundings(id, identities, this.options.hasMdc(), observer);
+		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
+			var batches = (BatchAcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
+			engine.runners()
+				.bind(new BatchHandlerRunner(decoder,
+						this.screening.guard((own != null) ? own.guard(batches, identities, isolation) : batches),
+						guard(id), engine.opener(), surroundings));
+		}
+		else {
+			var records = (AcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
+			engine.runners()
+				.bind(new HandlerRunner(decoder,
+						this.screening.guard((own != null) ? own.guard(records, identities, isolation) : records),
+						guard(id), engine.opener(), surroundings));
+		}
+	}
+
+	private Inbox inbox(String queue) {
+		Inbox created = this.options.inbox().get();
+		if (created == null) {
+			throw new QueueConfigurationException(
+					"Queue '" + queue + "' has an inbox, but the application has no database.",
+					"Add spring-boot-starter-jdbc or spring-boot-starter-data-jpa and a DataSource, or define a "
+							+ "QueueInbox bean and a transaction manager.");
+		}
+		return created;
+	}
+
+	private static Consumer<?, ?> guard(String id) {
+		return (Consumer<?, ?>) Proxy.newProxyInstance(QueueBinding.class.getClassLoader(),
+				new Class<?>[] { Consumer.class }, (proxy, method, args) -> {
+					if (method.getDeclaringClass() == Object.class) {
+						return switch (method.getName()) {
+							case "equals" -> args != null && proxy == args[0];
+							case "hashCode" -> System.identityHashCode(proxy);
+							default -> "Consumer of queue '" + id + "', not available to handlers";
+						};
+					}
+					throw new UnsupportedOperationException("Handlers of queue '" + id
+							+ "' run outside the consumer thread and must not use the consumer");
+				});
+	}
+
+	@Override
+	public void close() {
+		this.consumers.decoders().close();
+		this.consumers.interceptors().close();
+	}
+
+	/**
+	 * What the application has set for all queues.
+	 *
+	 * @param isOwnConverter whether payloads are converted by the starter
+	 * @param hasMdc whether the MDC identifies the record
+	 * @param observer observes attempts, or {@code null}
+	 * @param inbox returns the inbox, or {@code null} without a database
+	 */
+	record Options(boolean isOwnConverter, boolean hasMdc, @Nullable AttemptObserver observer,
+			Supplier<@Nullable Inbox> inbox) {
+	}
+
+}
