@@ -1,19 +1,32 @@
 package io.queuestarter.cluster;
 
 import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.annotation.Bean;
+import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
+import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 
+import io.queuestarter.QueueContext;
+import io.queuestarter.QueueListener;
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.QueueTemplate;
 import io.queuestarter.jobs.JobAction;
 import io.queuestarter.jobs.JobTarget;
 import io.queuestarter.observe.DeadLetterWatch;
@@ -75,6 +88,42 @@ class CompanyClusterTests {
 			assertThat(Charges.findings(first)).isEmpty();
 			assertThat(this.rig.denials(this.service.name())).isEmpty();
 		}
+	}
+
+	@Test
+	void twoInstancesSendAndScreenWithTypedHeaders() {
+		this.service.grantAll();
+		int count = Effort.of(2_000, 20_000);
+		try (QueueApp first = screening(); QueueApp second = screening()) {
+			RigService.patiently().until(() -> second.queue(Charges.ID).partitions().size() == 1);
+			QueueTemplate.Draft draft = first.bean(QueueTemplate.class).to(this.service.name());
+			String due = Long.toString(Instant.now().getEpochSecond() + 5);
+			List<QueueTemplate.Draft> drafts = List.of(draft, draft.header("Tenancy", "\"TEST\""),
+					draft.lane("test").header(QueueSchedule.HEADER, due), draft.header("heartbeat", ""));
+			IntStream.range(0, count)
+				.mapToObj((number) -> drafts.get(number % 4).key("card" + number).send(new Fare(number)))
+				.toList()
+				.forEach(CompletableFuture::join);
+
+			Supplier<List<String>> runs = () -> Stream.of(first, second)
+				.flatMap((app) -> app.bean(Fares.class).runs.stream())
+				.toList();
+			RigService.patiently().until(() -> runs.get().size() >= count / 4 * 3);
+			this.service.awaitCommitted(count);
+			assertThat(runs.get().stream().sorted().toList()).isEqualTo(IntStream.range(0, count)
+				.filter((number) -> number % 4 < 3)
+				.mapToObj((number) -> number + ((number % 4 == 0) ? " default" : " test"))
+				.sorted()
+				.toList());
+			assertThat(this.rig.denials(this.service.name())).isEmpty();
+		}
+	}
+
+	private QueueApp screening() {
+		return this.service.app(Fares.class)
+			.with("kafka-queue.defaults.lanes.header", "tenancy")
+			.with("kafka-queue.defaults.lanes.named.test.timeout", "20 s")
+			.start();
 	}
 
 	private QueueApp operated(String protocol) {
@@ -228,6 +277,26 @@ class CompanyClusterTests {
 			assertThat(DeadLetter.awaitOne(this.service.name()).value()).isEqualTo("bad elsewhere");
 			assertThat(this.rig.records(this.service.deadLetters())).isEqualTo(3);
 		}
+	}
+
+	record Fare(int number) {
+	}
+
+	@QueueListener(id = Charges.ID, topics = "${topic}", groupId = "${topic}", filter = "heartbeats")
+	static class Fares {
+
+		final Collection<String> runs = new ConcurrentLinkedQueue<>();
+
+		@Bean
+		static RecordFilterStrategy<String, String> heartbeats() {
+			return (record) -> record.headers().lastHeader("heartbeat") != null;
+		}
+
+		@KafkaHandler
+		void on(Fare fare, QueueContext context) {
+			this.runs.add(fare.number() + " " + context.lane());
+		}
+
 	}
 
 }
