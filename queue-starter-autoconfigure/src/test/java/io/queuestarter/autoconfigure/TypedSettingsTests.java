@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 import ch.qos.logback.classic.Level;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,6 +30,7 @@ import static org.mockito.Mockito.mock;
 /**
  * Settings as people type them. No broker is needed, since none of the queues starts.
  */
+@Tag("slow")
 class TypedSettingsTests {
 
 	private static final String OWN = "kafka-queue.listeners.trip-billing.";

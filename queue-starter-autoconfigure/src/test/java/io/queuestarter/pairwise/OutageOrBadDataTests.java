@@ -2,6 +2,7 @@ package io.queuestarter.pairwise;
 
 import java.util.List;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -14,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Bad data pauses no queue, and an outage dead-letters no record, with default settings.
  */
+@Tag("slow")
 class OutageOrBadDataTests {
 
 	private static final long MINUTE = 60_000;
