@@ -197,8 +197,20 @@
 		<profile>
 			<id>boot-3.5</id>
 			<properties>
-				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommitMetadataTests,!ConsumerGateTests,!DocumentationTests,!FailureMatrixTests,!GuideExamplesTests,!InboxTableTests,!IntakeTests,!JpaInboxTests,!MariaDbInboxTests,!OnDemandMessageConverterTests,!OverflowTests,!PayloadAccessTests,!ReleasedApiTests#additionsAreListed,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SurroundingsTests</boot3.tests>
+				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommitMetadataTests,!ConsumerGateTests,!DocumentationTests,!FailureMatrixTests,!GuideExamplesTests,!InboxTableTests,!IntakeTests,!JpaInboxTests,!MariaDbInboxTests,!OnDemandMessageConverterTests,!OverflowTests,!PayloadAccessTests,!ReleasedApiTests#additionsAreListed,!QueueUiTests,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SurroundingsTests</boot3.tests>
 			</properties>
+			<dependencies>
+				<dependency>
+					<groupId>io.grpc</groupId>
+					<artifactId>grpc-api</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.springframework.security</groupId>
+					<artifactId>spring-security-oauth2-client</artifactId>
+					<scope>test</scope>
+				</dependency>
+			</dependencies>
 		</profile>
 	</profiles>
 </project>
