@@ -83,7 +83,18 @@
 			<optional>true</optional>
 		</dependency>
 
+		<dependency>
+			<groupId>org.webjars.npm</groupId>
+			<artifactId>uplot</artifactId>
+			<scope>runtime</scope>
+		</dependency>
+
 		<!-- Compile time only -->
+		<dependency>
+			<groupId>jakarta.servlet</groupId>
+			<artifactId>jakarta.servlet-api</artifactId>
+			<scope>provided</scope>
+		</dependency>
 		<dependency>
 			<groupId>com.google.errorprone</groupId>
 			<artifactId>error_prone_annotations</artifactId>
@@ -135,6 +146,11 @@
 		<dependency>
 			<groupId>org.springframework.boot</groupId>
 			<artifactId>spring-boot-health</artifactId>
+			<optional>true</optional>
+		</dependency>
+		<dependency>
+			<groupId>org.springframework</groupId>
+			<artifactId>spring-web</artifactId>
 			<optional>true</optional>
 		</dependency>
 		<dependency>
@@ -368,8 +384,8 @@
 					<scope>test</scope>
 				</dependency>
 				<dependency>
-					<groupId>org.springframework</groupId>
-					<artifactId>spring-web</artifactId>
+					<groupId>org.springframework.boot</groupId>
+					<artifactId>spring-boot-webflux</artifactId>
 					<scope>test</scope>
 				</dependency>
 				<dependency>

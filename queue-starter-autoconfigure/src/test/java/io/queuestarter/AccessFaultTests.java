@@ -33,6 +33,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import io.queuestarter.actuate.PayloadAccess;
 import io.queuestarter.actuate.QueueAudit;
+import io.queuestarter.actuate.QueueDetail;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.browse.LetterFilter;
 import io.queuestarter.jobs.DeadLetterJobs;
@@ -48,6 +49,7 @@ import io.queuestarter.observe.QueueHealth;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueState;
 import io.queuestarter.queue.Queues;
+import io.queuestarter.report.Reports;
 import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;
@@ -231,9 +233,9 @@ class AccessFaultTests {
 	private static void awaitProblem(QueueApp app, String queue, String problem) {
 		QueueApp.eventually().untilAsserted(() -> {
 			assertThat(details(app, queue).get("pollProblem")).asString().contains(problem);
-			QueuesEndpoint.QueueDetail detail = Objects.requireNonNull(new QueuesEndpoint(app.bean(Queues.class),
+			QueueDetail detail = Objects.requireNonNull(new QueuesEndpoint(app.bean(Queues.class),
 					app.bean(Doctor.class), app.bean(DeadLetterWatch.class), new QueueAudit((event) -> {
-					}), new PayloadAccess(Show.NEVER, Set.of(), List.of()))
+					}), new PayloadAccess(Show.NEVER, Set.of(), List.of()), app.bean(Reports.class))
 				.detail(queue, null));
 			assertThat(detail.pollProblem()).contains(problem);
 		});

@@ -80,10 +80,12 @@ class ArchitectureTests {
 		Map.entry("send", Set.of("", "setting", "context", "handler", "queue")),
 		Map.entry("jobs", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "admission", "browse", "queue")),
 		Map.entry("observe", Set.of("", "setting", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue")),
-		Map.entry("actuate", Set.of("", "setting", "cluster", "context", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue", "observe")),
+		Map.entry("report", Set.of("", "setting", "cluster", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue", "observe")),
+			Map.entry("search", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "browse", "queue", "report")),
+			Map.entry("actuate", Set.of("", "setting", "cluster", "context", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue", "observe", "report", "search")),
 		Map.entry("compat", Set.of("", "setting", "deadletter", "settle", "outage", "consumer", "queue", "listener")),
 			Map.entry("autoconfigure", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
-				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "send", "push", "observe", "actuate", "compat")),
+				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "send", "push", "observe", "report", "actuate", "compat")),
 		Map.entry("test", Set.of("", "setting", "cluster", "delivery", "handler", "inbox", "deadletter", "waiting", "settle", "outage", "consumer", "queue", "listener", "send"))
 	// @formatter:on
 	);

@@ -29,6 +29,7 @@ import io.queuestarter.jobs.Plan;
 import io.queuestarter.jobs.PlanEnds;
 import io.queuestarter.jobs.Planner;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.report.Reports;
 
 /**
  * Turns action requests into plans and jobs. All parameters are checked before anything
@@ -54,6 +55,8 @@ public final class DeadLetterActions {
 
 	private final int mergeRate;
 
+	private final Reports reports;
+
 	/** By plan id, so that a repeated request does not start a second job. */
 	private final Map<String, CarriedOut> carriedOut = new ConcurrentHashMap<>();
 
@@ -64,9 +67,11 @@ public final class DeadLetterActions {
 	 * @param audit audit trail for actions that are not jobs
 	 * @param access who may select dead letters by their content
 	 * @param mergeRate default number of dead letters merged per second, 0 for no limit
+	 * @param reports the reports of all instances
 	 */
 	public DeadLetterActions(DeadLetterJobs jobs, Planner planner, QueueAudit audit, PayloadAccess access,
-			int mergeRate) {
+			int mergeRate, Reports reports) {
+		this.reports = reports;
 		this.jobs = jobs;
 		this.planner = planner;
 		this.audit = audit;
@@ -122,11 +127,12 @@ public final class DeadLetterActions {
 				"confirm");
 		parameters.refuseFilters("omit it for action give-up");
 		boolean dryRun = parameters.flag("dryRun", true);
-		int records = queue.giveUpPaused(dryRun);
+		GivenUp result = dryRun ? GivenUp.count(queue, this.reports)
+				: GivenUp.give(queue, this.reports, by, parameters.text("reason", ""));
 		if (!dryRun) {
-			this.audit.gaveUp(queue.id(), records, by, parameters.text("reason"));
+			this.audit.gaveUp(queue.id(), result.records(), by, parameters.text("reason"));
 		}
-		return new WebEndpointResponse<>(new GivenUp(dryRun, records));
+		return new WebEndpointResponse<>(result);
 	}
 
 	private static JobAction action(String text) {
@@ -228,7 +234,9 @@ public final class DeadLetterActions {
 
 	private WebEndpointResponse<?> start(Queue queue, JobRequest request) {
 		try {
-			return accepted(this.jobs.start(queue, request));
+			JobView job = this.jobs.start(queue, request);
+			this.reports.hurry(queue);
+			return accepted(job);
 		}
 		catch (JobRunningException ex) {
 			return Problem.jobRunning(ex).response();
@@ -237,16 +245,6 @@ public final class DeadLetterActions {
 
 	private static WebEndpointResponse<Started> accepted(JobView job) {
 		return new WebEndpointResponse<>(new Started(job), 202);
-	}
-
-	/**
-	 * Result of action {@code give-up}.
-	 *
-	 * @param dryRun whether the records were only counted
-	 * @param records number of paused records that are dead-lettered, or would be
-	 */
-	record GivenUp(boolean dryRun, int records) {
-
 	}
 
 	/**

@@ -24,14 +24,14 @@ import io.queuestarter.cluster.UnreadableException;
 
 /**
  * Rejects unknown parameters of the queue endpoints. Spring Boot would ignore them, so a
- * misspelt filter would select everything.
+ * misspelt filter would select everything. It also rejects parameters that replace a part
+ * of the path, which access rules would not notice.
  * <p>
- * It also turns exceptions into {@link Problem} responses, and unwraps web responses for
- * JMX.
+ * It turns exceptions into {@link Problem} responses, and unwraps web responses for JMX.
  */
 public final class OperationGuard implements OperationInvokerAdvisor {
 
-	private static final Set<String> ENDPOINTS = Set.of("queues", "queuedlq", "queuejobs");
+	static final Set<String> ENDPOINTS = Set.of("queues", "queuedlq", "queuejobs", "queuesearch");
 
 	@Override
 	public OperationInvoker apply(EndpointId endpoint, OperationType type, OperationParameters parameters,
@@ -46,6 +46,9 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 
 		private final List<String> allowed;
 
+		/** Parameters that the path sets, in its order. */
+		private final List<String> selectors;
+
 		private final OperationInvoker invoker;
 
 		Guarded(List<OperationParameter> parameters, OperationInvoker invoker) {
@@ -57,14 +60,16 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 				.filter((parameter) -> parameter.getAnnotation(Selector.class) == null)
 				.map(OperationParameter::getName)
 				.toList();
+			this.selectors = this.known.stream().filter((name) -> !this.allowed.contains(name)).toList();
 			this.invoker = invoker;
 		}
 
 		@Override
 		public @Nullable Object invoke(InvocationContext context) {
-			Problem problem = examine(context.getArguments());
-			Object result = (problem != null) ? problem.response() : answer(context);
 			boolean web = context.canResolve(WebServerNamespace.class);
+			Problem problem = web ? examinePath(context.getArguments()) : null;
+			problem = (problem != null) ? problem : examine(context.getArguments());
+			Object result = (problem != null) ? problem.response() : answer(context);
 			return (!web && result instanceof WebEndpointResponse<?> response) ? response.getBody() : result;
 		}
 
@@ -89,10 +94,25 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 			}
 		}
 
+		private @Nullable Problem examinePath(Map<String, ? extends @Nullable Object> arguments) {
+			List<String> path = RequestPath.segments(arguments);
+			int first = path.size() - this.selectors.size();
+			for (int index = 0; first >= 0 && index < this.selectors.size(); index++) {
+				String name = this.selectors.get(index);
+				if (!path.get(first + index).equals(arguments.get(name))) {
+					return Problem.of("queue/path-overridden", "Parameter contradicts the path", 400,
+							"'" + name + "' is '" + path.get(first + index)
+									+ "' in the path, but the body or query has another value; nothing was done.",
+							"Set it in the path only.");
+				}
+			}
+			return null;
+		}
+
 		/** JMX passes all parameters of an operation, with null for missing ones. */
 		private @Nullable Problem examine(Map<String, ? extends @Nullable Object> arguments) {
 			for (Map.Entry<String, ? extends @Nullable Object> argument : arguments.entrySet()) {
-				if (argument.getValue() == null) {
+				if (argument.getValue() == null || argument.getKey().equals(RequestPath.PARAMETER)) {
 					continue;
 				}
 				if (!this.known.contains(argument.getKey())) {

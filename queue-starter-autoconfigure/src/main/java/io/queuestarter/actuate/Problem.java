@@ -8,6 +8,8 @@ import org.springframework.util.MimeType;
 
 import io.queuestarter.browse.Spelling;
 import io.queuestarter.jobs.JobRunningException;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.Queues;
 
 /**
  * Error response of an endpoint. Nothing was changed.
@@ -33,11 +35,12 @@ public record Problem(String type, String title, int status, String detail, @Nul
 	static Problem jobRunning(JobRunningException error) {
 		return new Problem("queue/job-running", "Another job is running", 409, String.valueOf(error.getMessage()),
 				"Wait until it ends, or cancel it with DELETE queuejobs/" + error.getJob()
-						+ " on that instance. If the instance was killed, retry after 10 seconds.",
+						+ ". If the instance was killed, retry after 10 seconds.",
 				null, error.getJob());
 	}
 
-	static Problem unknownQueue(String id, List<String> known) {
+	static Problem unknownQueue(String id, Queues queues) {
+		List<String> known = queues.all().stream().map(Queue::id).toList();
 		return new Problem("queue/unknown-queue", "No such queue", 404, "There is no queue '" + id + "'.",
 				hint(Spelling.suggestion(id, known)), known);
 	}

@@ -63,6 +63,19 @@ public final class QueueAudit implements JobListener {
 		this.publisher.publishEvent(new AuditApplicationEvent(new AuditEvent(by, type, data)));
 	}
 
+	/** A null value ends the change. */
+	void limited(String queue, String setting, @Nullable String value, QueueCommands.Request request) {
+		Map<String, @Nullable Object> data = new LinkedHashMap<>();
+		data.put("queue", queue);
+		data.put("setting", setting);
+		putIfKnown(data, "value", value);
+		putIfKnown(data, "target", request.target());
+		putIfKnown(data, "reason", request.reason());
+		putIfKnown(data, "duration", request.duration());
+		this.publisher.publishEvent(new AuditApplicationEvent(
+				new AuditEvent(request.by(), (value != null) ? "QUEUE_LIMIT_SET" : "QUEUE_LIMIT_RESET", data)));
+	}
+
 	private void publish(String type, @Nullable String by, JobView job) {
 		Map<String, @Nullable Object> data = new LinkedHashMap<>();
 		data.put("job", job.id());

@@ -3,78 +3,148 @@ package io.queuestarter.actuate;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.browse.InvalidParameterException;
+import io.queuestarter.cluster.TopicAdmin;
 import io.queuestarter.consumer.OpenRecords;
 import io.queuestarter.queue.Command;
 import io.queuestarter.queue.Command.Action;
+import io.queuestarter.queue.LiveSetting;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueLane;
+import io.queuestarter.report.Group;
 
 /**
  * Checks commands of operators and gives them to a queue.
  *
  * @param audit audit trail
+ * @param group reaches all instances
  */
-record QueueCommands(QueueAudit audit) {
+record QueueCommands(QueueAudit audit, GroupCommands group) {
 
 	private static final String RESUME = "resume";
 
-	private static final List<String> ACTIONS = Stream
-		.concat(Stream.of(RESUME), Arrays.stream(Action.values()).map(Action::id))
+	/** The value that ends the change of a limit. */
+	private static final String CONFIGURED = "configured";
+
+	private static final List<Action> OFFERED = List.of(Action.PAUSE, Action.RETRY, Action.DEAD_LETTER, Action.SKIP);
+
+	private static final List<String> ACTIONS = Stream.concat(Stream.of(RESUME), OFFERED.stream().map(Action::id))
 		.sorted()
 		.toList();
 
 	/** The broker limits the size of what all instances share. */
-	private static final int LONGEST_REASON = 300;
+	static final int LONGEST_REASON = 300;
 
 	/** Time in which the instance that has the record must carry out the command. */
 	private static final Duration RECORD_LIFE = Duration.ofMinutes(1);
 
 	/**
 	 * Gives a command.
-	 * @return the problem, or null if the command was given
+	 * @param answer makes the body of the response
 	 */
-	@Nullable Problem give(Queue queue, @Nullable String name, @Nullable String target, @Nullable String duration,
-			@Nullable String reason, String by) {
-		String place = (target != null) ? target.trim() : "";
+	WebEndpointResponse<?> give(Queue queue, @Nullable String name, Request request,
+			Function<CommandResult, Object> answer) {
+		String place = request.place();
 		if (RESUME.equals(name)) {
 			requirePlace(queue, place);
 			queue.commands().resume(place);
-			this.audit.commanded("QUEUE_RESUMED", queue.id(), place, by, reason, null);
-			return null;
+			this.audit.commanded("QUEUE_RESUMED", queue.id(), place, request.by(), request.reason(), null);
+			return new WebEndpointResponse<>(answer.apply(this.group.confirmed(queue, place, null)));
 		}
-		Action action = Arrays.stream(Action.values())
+		Action action = OFFERED.stream()
 			.filter((each) -> each.id().equals(name))
 			.findAny()
 			.orElseThrow(() -> new InvalidParameterException("action", (name != null) ? name : "", ACTIONS));
-		if (!StringUtils.hasText(reason) || reason.length() > LONGEST_REASON) {
-			throw new InvalidParameterException("reason", (reason != null) ? reason : "",
-					List.of("a text of up to " + LONGEST_REASON + " characters"));
-		}
+		String reason = request.requiredReason();
 		Instant now = Instant.now();
-		Command command = new Command(action, place, now,
-				(action == Action.PAUSE) ? end(now, duration) : now.plus(RECORD_LIFE), by, reason);
-		if (action == Action.PAUSE) {
-			requirePlace(queue, place);
+		if (action != Action.PAUSE) {
+			return onRecord(queue, new Command(action, place, now, now.plus(RECORD_LIFE), request.by(), reason),
+					answer);
+		}
+		Command pause = new Command(action, place, now, end(now, request.duration()), request.by(), reason);
+		requirePlace(queue, place);
+		queue.commands().give(pause);
+		this.audit.commanded("QUEUE_PAUSED", queue.id(), place, request.by(), reason, request.duration());
+		return new WebEndpointResponse<>(answer.apply(this.group.confirmed(queue, place, pause)));
+	}
+
+	private WebEndpointResponse<?> onRecord(Queue queue, Command command, Function<CommandResult, Object> answer) {
+		Problem problem = examine(queue, command);
+		if (problem != null) {
+			return problem.response();
+		}
+		Group asked = this.group.askOne(queue, command);
+		List<Integer> results = GroupCommands.results(asked, command);
+		if (!results.isEmpty() && !results.contains(1)) {
+			// Otherwise the next owner of the partition would try it again.
+			queue.commands().resume(command.target());
+			return noSuchRecord(command, "It is finished, or was not read yet.").response();
+		}
+		this.audit.commanded("QUEUE_" + command.action().past(), queue.id(), command.target(), command.by(),
+				command.reason(), null);
+		return results.isEmpty()
+				? new WebEndpointResponse<>(answer.apply(new CommandResult(false,
+						"It is stored for a minute, for the instance that has the record. "
+								+ GroupCommands.missing(asked))),
+						(asked.problem() != null) ? 200 : 202)
+				: new WebEndpointResponse<>(
+						answer.apply(new CommandResult(true, "The instance that has the record has carried it out.")));
+	}
+
+	/** Changes a limit for all instances, or ends such a change. */
+	CommandResult limit(Queue queue, String name, @Nullable String value, Request request) {
+		LiveSetting setting = Stream.of(LiveSetting.values())
+			.filter((each) -> each.id().equals(name))
+			.findAny()
+			.orElseThrow(() -> new InvalidParameterException("setting", name,
+					Stream.of(LiveSetting.values()).map(LiveSetting::id).toList()));
+		List<String> lanes = queue.servedLanes().stream().map(QueueLane::name).toList();
+		if (!request.place().isEmpty() && !lanes.contains(request.place())) {
+			throw new InvalidParameterException("target", request.place(),
+					Stream.concat(Stream.of("none, for the whole queue"), lanes.stream()).toList());
+		}
+		String target = setting.target(request.place());
+		String text = (value != null) ? value.trim() : "";
+		Instant now = Instant.now();
+		Command change = text.equalsIgnoreCase(CONFIGURED) ? null : new Command(Action.LIMIT, target, now,
+				end(now, request.duration()), request.by(), request.requiredReason(), stored(setting, text));
+		if (change != null) {
+			queue.commands().give(change);
 		}
 		else {
-			Problem problem = examine(queue, command);
-			if (problem != null) {
-				return problem;
+			queue.commands().resume(target);
+		}
+		this.audit.limited(queue.id(), setting.id(), (change != null) ? change.value() : null, request);
+		return this.group.confirmed(queue, target, change);
+	}
+
+	private static String stored(LiveSetting setting, String text) {
+		InvalidParameterException invalid = new InvalidParameterException("value", text,
+				List.of(setting.allowed(), CONFIGURED));
+		try {
+			// A number without a unit is probably not meant as milliseconds.
+			String value = (setting == LiveSetting.TIMEOUT && !text.matches("[0-9]+"))
+					? DurationStyle.detectAndParse(text).toString() : text;
+			if (setting.accepts(value)) {
+				return value;
 			}
 		}
-		queue.commands().give(command);
-		this.audit.commanded("QUEUE_" + action.past(), queue.id(), place, by, reason, duration);
-		return null;
+		catch (IllegalArgumentException | ArithmeticException ex) {
+			invalid.addSuppressed(ex);
+		}
+		throw invalid;
 	}
 
 	/** Requires a lane or partition of the queue, or no target. */
@@ -82,7 +152,11 @@ record QueueCommands(QueueAudit audit) {
 		List<String> lanes = queue.servedLanes().stream().map(QueueLane::name).toList();
 		TopicPartition partition = Command.partitionOf(place);
 		boolean isOwn = partition != null && partition.toString().equals(place) && reads(queue, partition);
-		if (!place.isEmpty() && !isOwn && !lanes.contains(place)) {
+		boolean isMissing = isOwn && partition != null
+				&& partition.partition() >= queue.sourcePartitions().getOrDefault(partition.topic(), Integer.MAX_VALUE)
+				&& queue.commands().pauses().stream().noneMatch((pause) -> pause.target().equals(place))
+				&& !queue.cluster().topics().state(partition.topic()).partitions().contains(partition);
+		if (!place.isEmpty() && (!isOwn || isMissing) && !lanes.contains(place)) {
 			throw new InvalidParameterException("target", place,
 					Stream
 						.concat(Stream.of("none, for the whole queue"),
@@ -98,7 +172,10 @@ record QueueCommands(QueueAudit audit) {
 				|| queue.records().stream().anyMatch((records) -> records.partition().equals(partition));
 	}
 
-	/** Other instances cannot be asked, so only records of this one are looked up. */
+	/**
+	 * Refuses what no instance could carry out now. A command must never wait for a
+	 * record that is still to come.
+	 */
 	private static @Nullable Problem examine(Queue queue, Command command) {
 		TopicPartition partition = Command.partitionOf(command.target());
 		if (partition == null || !command.target().matches(".+@\\d{1,18}") || !reads(queue, partition)) {
@@ -109,13 +186,27 @@ record QueueCommands(QueueAudit audit) {
 					"Queue '" + queue.id() + "' writes no dead letters.", "Use action 'skip' to drop the record.");
 		}
 		for (OpenRecords records : queue.records()) {
-			if (records.partition().equals(partition) && records.find(command.offset()) == null) {
-				return Problem.of("queue/no-such-record", "No such record", 404,
-						"No record " + command.target() + " is waiting or running.",
-						"It is finished, or was not read yet.");
+			if (records.partition().equals(partition)) {
+				return (records.find(command.offset()) != null) ? null
+						: noSuchRecord(command, "It is finished, or was not read yet.");
 			}
 		}
-		return null;
+		TopicAdmin topics = queue.cluster().topics();
+		if (!topics.state(partition.topic()).partitions().contains(partition)) {
+			return noSuchRecord(command, "There is no partition " + partition + ".");
+		}
+		long end = topics.offsets(List.of(partition), OffsetSpec.latest()).getOrDefault(partition, 0L);
+		if (command.offset() >= end) {
+			return noSuchRecord(command,
+					"It does not exist yet; the next record of the partition gets offset " + end + ".");
+		}
+		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);
+		return (commit != null && command.offset() < commit.offset()) ? noSuchRecord(command, "It is finished.") : null;
+	}
+
+	private static Problem noSuchRecord(Command command, String hint) {
+		return Problem.of("queue/no-such-record", "No such record", 404,
+				"No record " + command.target() + " is waiting or running.", hint);
 	}
 
 	private static @Nullable Instant end(Instant now, @Nullable String duration) {
@@ -132,6 +223,30 @@ record QueueCommands(QueueAudit audit) {
 		catch (IllegalArgumentException | ArithmeticException | DateTimeException ex) {
 			throw new InvalidParameterException("duration", duration, List.of("a duration such as 15m"));
 		}
+	}
+
+	/**
+	 * What all commands may have.
+	 *
+	 * @param target a lane, partition or record, or {@code null} for the whole queue
+	 * @param duration after this time it ends by itself, or {@code null}
+	 * @param reason why, or {@code null}
+	 * @param by who gives it
+	 */
+	record Request(@Nullable String target, @Nullable String duration, @Nullable String reason, String by) {
+
+		String place() {
+			return (this.target != null) ? this.target.trim() : "";
+		}
+
+		String requiredReason() {
+			if (!StringUtils.hasText(this.reason) || this.reason.length() > LONGEST_REASON) {
+				throw new InvalidParameterException("reason", (this.reason != null) ? this.reason : "",
+						List.of("a text of up to " + LONGEST_REASON + " characters"));
+			}
+			return this.reason;
+		}
+
 	}
 
 }

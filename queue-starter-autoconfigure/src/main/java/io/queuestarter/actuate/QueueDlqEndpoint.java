@@ -207,7 +207,7 @@ public class QueueDlqEndpoint {
 	}
 
 	/** Map of alternating names and values, without null values. */
-	private static Map<String, String> named(@Nullable String... parts) {
+	static Map<String, String> named(@Nullable String... parts) {
 		Map<String, String> named = new HashMap<>();
 		for (int i = 0; i < parts.length; i += 2) {
 			String value = parts[i + 1];
@@ -221,7 +221,7 @@ public class QueueDlqEndpoint {
 	private WebEndpointResponse<?> withLetters(String id, Function<Queue, WebEndpointResponse<?>> answer) {
 		Optional<Queue> queue = this.queues.find(id);
 		if (queue.isEmpty()) {
-			return Problem.unknownQueue(id, this.queues.all().stream().map(Queue::id).toList()).response();
+			return Problem.unknownQueue(id, this.queues).response();
 		}
 		if (!queue.get().topics().writesDeadLetters()) {
 			return Problem

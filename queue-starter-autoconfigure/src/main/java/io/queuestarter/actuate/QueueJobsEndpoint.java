@@ -1,8 +1,13 @@
 package io.queuestarter.actuate;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
@@ -11,27 +16,46 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
-import org.springframework.lang.Nullable;
 
 import io.queuestarter.browse.InvalidParameterException;
 import io.queuestarter.jobs.DeadLetterJobs;
+import io.queuestarter.jobs.JobCommands;
 import io.queuestarter.jobs.JobView;
+import io.queuestarter.queue.Command;
+import io.queuestarter.queue.Command.Action;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.Queues;
+import io.queuestarter.report.GroupJobs;
+import io.queuestarter.report.Reports;
 
 /**
- * Endpoint {@code queuejobs}: this instance's jobs on dead letters. It lists active jobs
- * and the last 100 that ended.
+ * Endpoint {@code queuejobs}: the jobs on dead letters, of all instances. It lists active
+ * jobs and the last 100 that ended.
  */
 @Endpoint(id = "queuejobs", defaultAccess = Access.READ_ONLY)
 public class QueueJobsEndpoint {
 
+	/**
+	 * Time in which the report on a job follows its start, or the answer to a command.
+	 */
+	private static final Duration REPORT = Duration.ofMillis(500);
+
 	private final DeadLetterJobs jobs;
+
+	private final Queues queues;
+
+	private final Reports reports;
 
 	/**
 	 * Creates the endpoint.
-	 * @param jobs the jobs
+	 * @param jobs the jobs of this instance
+	 * @param queues the queues
+	 * @param reports the reports of all instances
 	 */
-	public QueueJobsEndpoint(DeadLetterJobs jobs) {
+	public QueueJobsEndpoint(DeadLetterJobs jobs, Queues queues, Reports reports) {
 		this.jobs = jobs;
+		this.queues = queues;
+		this.reports = reports;
 	}
 
 	/**
@@ -40,7 +64,8 @@ public class QueueJobsEndpoint {
 	 */
 	@ReadOperation
 	public JobList list() {
-		return new JobList(this.jobs.instance(), this.jobs.all());
+		GroupJobs all = this.reports.jobs();
+		return new JobList(this.jobs.instance(), all.jobs(), all.age().toString(), all.problem());
 	}
 
 	/**
@@ -50,8 +75,17 @@ public class QueueJobsEndpoint {
 	 */
 	@ReadOperation
 	public WebEndpointResponse<?> find(@Selector String id) {
-		Optional<JobView> job = this.jobs.find(id);
+		Optional<JobView> job = job(id);
 		return job.isPresent() ? new WebEndpointResponse<>(job.get()) : unknown(id);
+	}
+
+	private Optional<JobView> job(String id) {
+		return this.jobs.find(id).or(() -> this.reports.jobs().find(id)).or(() -> reportedSoon(id));
+	}
+
+	private Optional<JobView> reportedSoon(String id) {
+		LockSupport.parkNanos(REPORT.toNanos());
+		return this.reports.jobs().find(id);
 	}
 
 	/**
@@ -63,16 +97,8 @@ public class QueueJobsEndpoint {
 	 */
 	@DeleteOperation
 	public WebEndpointResponse<?> cancel(@Selector String id, @Nullable SecurityContext securityContext) {
-		boolean cancelled = this.jobs.cancel(id, DeadLetterActions.nameOf(securityContext));
-		Optional<JobView> job = this.jobs.find(id);
-		if (job.isEmpty()) {
-			return unknown(id);
-		}
-		return cancelled ? new WebEndpointResponse<>(job.get(), 202)
-				: Problem
-					.of("queue/job-ended", "Job already ended", 409,
-							"Job '" + id + "' is already " + job.get().status() + ".", null)
-					.response();
+		return command(id, Action.CANCEL_JOB, securityContext, 202, (job) -> Problem.of("queue/job-ended",
+				"Job already ended", 409, "Job '" + id + "' is already " + job.status() + ".", null));
 	}
 
 	/**
@@ -88,23 +114,44 @@ public class QueueJobsEndpoint {
 		if (action == null || !List.of("pause", "resume").contains(action)) {
 			throw new InvalidParameterException("action", (action != null) ? action : "", List.of("pause", "resume"));
 		}
-		boolean done = this.jobs.pause(id, action.equals("pause"), DeadLetterActions.nameOf(securityContext));
-		Optional<JobView> job = this.jobs.find(id);
-		if (job.isEmpty()) {
+		return command(id, action.equals("pause") ? Action.PAUSE_JOB : Action.RESUME_JOB, securityContext, 200,
+				(job) -> Problem.of("queue/job-status", "Not possible now", 409,
+						"Job '" + id + "' is " + job.status() + " and cannot be " + action + "d.", null));
+	}
+
+	private WebEndpointResponse<?> command(String id, Action action, @Nullable SecurityContext user, int status,
+			Function<JobView, Problem> refusal) {
+		JobView before = job(id).orElse(null);
+		if (before == null) {
 			return unknown(id);
 		}
-		return done ? new WebEndpointResponse<>(job.get())
-				: Problem
-					.of("queue/job-status", "Not possible now", 409,
-							"Job '" + id + "' is " + job.get().status() + " and cannot be " + action + "d.", null)
-					.response();
+		Instant now = Instant.now();
+		Command command = new Command(action, JobCommands.target(id), now, now.plus(GroupCommands.BRIEF),
+				DeadLetterActions.nameOf(user), "");
+		Queue queue = this.queues.find(before.queue()).orElseThrow();
+		Integer local = new JobCommands(this.jobs).carryOut(command);
+		this.reports.hurry(queue);
+		List<Integer> results = (local != null) ? List.of(local) : before.status().isEnded() ? List.of(0)
+				: GroupCommands.results(new GroupCommands(this.reports).askOne(queue, command), command);
+		if (results.isEmpty()) {
+			return Problem
+				.of("queue/job-silent", "No answer", 503,
+						"Instance " + before.instance() + " runs job '" + id + "', but has not confirmed the command.",
+						"It may still follow within " + GroupCommands.BRIEF.toSeconds()
+								+ " seconds. Look at the job, then try again.")
+				.response();
+		}
+		JobView after = this.jobs.find(id).or(() -> reportedSoon(id)).orElse(before);
+		return results.contains(1) ? new WebEndpointResponse<>(after, status) : refusal.apply(after).response();
 	}
 
 	private WebEndpointResponse<?> unknown(String id) {
+		GroupJobs all = this.reports.jobs();
 		return new Problem("queue/unknown-job", "No such job", 404,
-				"Instance " + this.jobs.instance() + " has no job '" + id + "'.",
-				"Ask the instance that runs the job. It keeps the last 100 jobs that ended.",
-				this.jobs.all().stream().map(JobView::id).toList())
+				"Instance " + this.jobs.instance() + " knows no job '" + id + "'.",
+				(all.problem() != null) ? "Ask the instance that runs the job. " + all.problem()
+						: "The last 100 jobs that ended are kept for a week.",
+				all.jobs().stream().map(JobView::id).toList())
 			.response();
 	}
 
@@ -112,10 +159,11 @@ public class QueueJobsEndpoint {
 	 * Response of the list.
 	 *
 	 * @param instance name of this instance
-	 * @param jobs its jobs, latest first
+	 * @param jobs the jobs of all instances, latest first
+	 * @param age age of the oldest report on an active job
+	 * @param problem why jobs of other instances may be missing, or {@code null}
 	 */
-	public record JobList(String instance, List<JobView> jobs) {
-
+	public record JobList(String instance, List<JobView> jobs, String age, @Nullable String problem) {
 	}
 
 }

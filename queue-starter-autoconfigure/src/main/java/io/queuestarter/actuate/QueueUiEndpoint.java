@@ -1,5 +1,7 @@
 package io.queuestarter.actuate;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
@@ -12,7 +14,9 @@ import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.core.io.Resource;
+import org.springframework.core.io.support.PropertiesLoaderUtils;
 import org.springframework.util.MimeType;
+import org.springframework.util.StringUtils;
 
 /**
  * Endpoint {@code queueui}: a page for people. It shows the other endpoints and acts
@@ -27,8 +31,11 @@ public class QueueUiEndpoint {
 
 	private static final String SCRIPT = "text/javascript";
 
-	private static final Map<String, String> FILES = Map.of("index.html", HTML, "queueui.css", CSS, "queueui.js",
-			SCRIPT);
+	/** Media types by extension. */
+	private static final Map<String, String> TYPES = Map.of("html", HTML, "css", CSS, "js", SCRIPT);
+
+	/** Files of the chart library, by their name here. */
+	private static final Map<String, String> CHARTS = Map.of("uplot.js", "uPlot.esm.js", "uplot.css", "uPlot.min.css");
 
 	/**
 	 * Leads to the page. Its links need an address that ends with a file name.
@@ -54,8 +61,26 @@ public class QueueUiEndpoint {
 	 */
 	@ReadOperation(produces = { HTML, CSS, SCRIPT })
 	public @Nullable WebEndpointResponse<Resource> file(@Selector String name) {
-		String type = FILES.get(name);
-		return (type != null) ? answer(new ClassPathResource("ui/" + name, QueueUiEndpoint.class), type) : null;
+		String type = name.matches("[a-z]+\\.[a-z]+") ? TYPES.get(StringUtils.getFilenameExtension(name)) : null;
+		if (type == null) {
+			return null;
+		}
+		Resource file = new ClassPathResource(
+				CHARTS.containsKey(name) ? chartFolder() + CHARTS.get(name) : "ui/" + name, QueueUiEndpoint.class);
+		return file.exists() ? answer(file, type) : null;
+	}
+
+	/** The application may have chosen another version. */
+	private static String chartFolder() {
+		try {
+			return "/META-INF/resources/webjars/uplot/" + PropertiesLoaderUtils
+				.loadAllProperties("META-INF/maven/org.webjars.npm/uplot/pom.properties",
+						QueueUiEndpoint.class.getClassLoader())
+				.getProperty("version") + "/dist/";
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
 	}
 
 	private static WebEndpointResponse<Resource> answer(Resource content, String type) {

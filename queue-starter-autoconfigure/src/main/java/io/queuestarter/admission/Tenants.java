@@ -16,7 +16,8 @@ public final class Tenants {
 
 	private final String header;
 
-	private final int most;
+	/** Volatile; operators change it. */
+	private volatile int most;
 
 	/** Contains only tenants with unfinished records. */
 	private final Map<String, Integer> unfinished = new ConcurrentHashMap<>();
@@ -28,6 +29,14 @@ public final class Tenants {
 	 */
 	public Tenants(String header, int slots) {
 		this.header = header;
+		resize(slots);
+	}
+
+	/**
+	 * Follows the slots of the lane.
+	 * @param slots their number
+	 */
+	public void resize(int slots) {
 		// With some to spare, a single tenant can use all slots.
 		this.most = slots + (slots + 3) / 4;
 	}

@@ -66,6 +66,7 @@ import io.queuestarter.observe.SourceCheck;
 import io.queuestarter.queue.LogWatch;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.Queues;
+import io.queuestarter.report.Reports;
 
 /**
  * Auto-configuration of queues, which are methods annotated with {@link QueueListener}.
@@ -214,6 +215,13 @@ public final class KafkaQueueAutoConfiguration {
 	@ConditionalOnMissingBean
 	QueuesHealth queueHealth(Queues queues, Doctor doctor) {
 		return new QueuesHealth(queues, doctor);
+	}
+
+	@Bean(initMethod = "start")
+	@Lazy(false)
+	@ConditionalOnMissingBean
+	Reports queueReports(Queues queues, Doctor doctor, DeadLetterJobs jobs, QueueRuntime runtime) {
+		return new Reports(queues, doctor, jobs, runtime);
 	}
 
 	@Bean

@@ -1,16 +1,21 @@
 package io.queuestarter.autoconfigure;
 
+import java.util.Optional;
+
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.EndpointAutoConfiguration;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.endpoint.Show;
+import org.springframework.boot.actuate.endpoint.web.PathMappedEndpoints;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.core.Ordered;
 
 import io.queuestarter.QueuePayloadMask;
@@ -20,8 +25,10 @@ import io.queuestarter.actuate.PayloadAccess;
 import io.queuestarter.actuate.QueueAudit;
 import io.queuestarter.actuate.QueueDlqEndpoint;
 import io.queuestarter.actuate.QueueJobsEndpoint;
+import io.queuestarter.actuate.QueueSearchEndpoint;
 import io.queuestarter.actuate.QueueUiEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
+import io.queuestarter.actuate.RequestPathFilter;
 import io.queuestarter.browse.DeadLetterBrowser;
 import io.queuestarter.compat.HealthDetails;
 import io.queuestarter.jobs.DeadLetterJobs;
@@ -30,6 +37,7 @@ import io.queuestarter.observe.DeadLetterWatch;
 import io.queuestarter.observe.Doctor;
 import io.queuestarter.observe.QueuesHealth;
 import io.queuestarter.queue.Queues;
+import io.queuestarter.report.Reports;
 
 /**
  * Auto-configuration of the actuator endpoints.
@@ -49,18 +57,26 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
 	QueuesEndpoint queuesEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
+			PayloadAccess access, Reports reports) {
+		return new QueuesEndpoint(queues, doctor, deadLetters, audit, access, reports);
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
+	@ConditionalOnAvailableEndpoint
+	QueueSearchEndpoint queueSearchEndpoint(Queues queues, Reports reports, DeadLetterBrowser browser,
 			PayloadAccess access) {
-		return new QueuesEndpoint(queues, doctor, deadLetters, audit, access);
+		return new QueueSearchEndpoint(queues, reports, browser, access);
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
 	QueueDlqEndpoint queueDlqEndpoint(Queues queues, DeadLetterBrowser browser, KafkaQueueProperties properties,
-			PayloadAccess access, DeadLetterJobs jobs, QueueAudit audit) {
+			PayloadAccess access, DeadLetterJobs jobs, QueueAudit audit, Reports reports) {
 		Planner planner = new Planner(browser, jobs.rules());
 		return new QueueDlqEndpoint(queues, browser, access,
-				new DeadLetterActions(jobs, planner, audit, access, properties.dlq().validMergeRate()));
+				new DeadLetterActions(jobs, planner, audit, access, properties.dlq().validMergeRate(), reports));
 	}
 
 	@Bean
@@ -80,8 +96,8 @@ public final class QueueEndpointAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
-	QueueJobsEndpoint queueJobsEndpoint(DeadLetterJobs jobs) {
-		return new QueueJobsEndpoint(jobs);
+	QueueJobsEndpoint queueJobsEndpoint(DeadLetterJobs jobs, Queues queues, Reports reports) {
+		return new QueueJobsEndpoint(jobs, queues, reports);
 	}
 
 	@Bean
@@ -102,6 +118,18 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnMissingBean
 	HealthDetails queueHealthDetails(ObjectProvider<QueuesHealth> health) {
 		return new HealthDetails(() -> health.getObject().components());
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
+	static class ReactiveConfiguration {
+
+		@Bean
+		RequestPathFilter queueRequestPathFilter(ObjectProvider<PathMappedEndpoints> endpoints) {
+			return new RequestPathFilter(
+					(id) -> Optional.ofNullable(endpoints.getIfAvailable()).map((all) -> all.getPath(id)).orElse(null));
+		}
+
 	}
 
 }

@@ -15,9 +15,15 @@ import org.springframework.kafka.listener.adapter.AbstractFilteringMessageListen
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.util.ReflectionUtils;
 
+import io.queuestarter.actuate.PartitionRecords;
+import io.queuestarter.actuate.QueueSearchEndpoint;
 import io.queuestarter.context.ContextInterceptor;
+import io.queuestarter.jobs.JobView;
 import io.queuestarter.listener.CommitRelay;
 import io.queuestarter.push.PushHandler;
+import io.queuestarter.report.LastHour;
+import io.queuestarter.report.Sample;
+import io.queuestarter.report.Status;
 
 /**
  * Tells Spring's AOT engine which files, proxies and members the starter finds by name.
@@ -28,6 +34,8 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 	public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
 		hints.resources()
 			.registerPattern("io/queuestarter/actuate/ui/*")
+			.registerPattern("META-INF/resources/webjars/uplot/**")
+			.registerPattern("META-INF/maven/org.webjars.npm/uplot/pom.properties")
 			.registerPattern("io/queuestarter/inbox/*.sql");
 		hints.proxies()
 			.registerJdkProxy(Consumer.class)
@@ -39,7 +47,9 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 					RecordMessageConverter.class)
 			.forEach((type) -> hints.reflection()
 				.registerType(type, MemberCategory.INVOKE_PUBLIC_CONSTRUCTORS, MemberCategory.INVOKE_DECLARED_METHODS));
-		new BindingReflectionHintsRegistrar().registerReflectionHints(hints.reflection(), KafkaQueueProperties.class);
+		new BindingReflectionHintsRegistrar().registerReflectionHints(hints.reflection(), KafkaQueueProperties.class,
+				Status.class, Sample.class, JobView.class, LastHour.class, PartitionRecords.class,
+				QueueSearchEndpoint.Found.class);
 		field(hints, DefaultKafkaConsumerFactory.class, "configureDeserializers");
 		field(hints, DefaultKafkaConsumerFactory.class, "bootstrapServersSupplier");
 		field(hints, AbstractFilteringMessageListener.class, "recordFilterStrategy");

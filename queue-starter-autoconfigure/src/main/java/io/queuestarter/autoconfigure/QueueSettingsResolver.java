@@ -98,6 +98,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 	private QueueSettings settings(SettingLookup lookup, QueueDefinition definition, String breaker,
 			Map<String, Origin> origins) {
 		readInbox(lookup);
+		readReports(lookup);
 		deriveSlots(lookup, definition);
 		deriveBuffers(lookup);
 		lookup.derive("lanes.on-foreign", LaneResolver.defaultForForeign(lookup));
@@ -122,6 +123,14 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		lookup.require(part.matches("none|record|key|header:.+"), "inbox",
 				"'record', 'key', 'header:' and the name of a header, or 'none'");
 		lookup.use("inbox", part);
+	}
+
+	private static void readReports(SettingLookup lookup) {
+		String key = "reports.topic";
+		String topic = lookup.get(key, String.class);
+		lookup.require(SettingLookup.isNone(topic) || topic.replace("{group}", "g").matches(TOPIC), key,
+				"a topic name, optionally with {group} for the consumer group, or 'none'");
+		lookup.use(key, SettingLookup.isNone(topic) ? "none" : topic);
 	}
 
 	private static Set<String> omitted(SettingLookup lookup, QueueDefinition definition) {

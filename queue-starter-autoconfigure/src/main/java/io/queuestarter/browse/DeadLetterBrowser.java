@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -18,7 +19,6 @@ import java.util.stream.Collectors;
 
 import org.apache.kafka.common.TopicPartition;
 
-import io.queuestarter.QueueException;
 import io.queuestarter.cluster.KafkaCluster;
 
 /**
@@ -109,6 +109,21 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	public boolean advance(LetterSource source, LetterPass pass) {
 		return this.scanners.lend(source.cluster(),
 				(scanner) -> pass.advance(logs(source, scanner), scanner.get(), this.scanners.deadline()));
+	}
+
+	/**
+	 * Lends a scanner to another kind of search. It counts toward the limit of searches
+	 * at a time.
+	 * @param <T> type of the result
+	 * @param source dead letters of a queue
+	 * @param task gets the scanner, and what reads the state of the dead-letter
+	 * partitions
+	 * @return the result of the task
+	 */
+	public <T> T lend(LetterSource source,
+			BiFunction<LetterScanner, Supplier<Map<TopicPartition, LetterLog>>, T> task) {
+		return this.scanners.lend(source.cluster(),
+				(scanner) -> task.apply(scanner.get(), () -> logs(source, scanner)));
 	}
 
 	/**

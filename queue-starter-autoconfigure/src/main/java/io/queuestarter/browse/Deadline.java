@@ -8,23 +8,23 @@ import java.util.function.LongSupplier;
 /**
  * End of a timeout. Immutable.
  */
-final class Deadline {
+public final class Deadline {
 
 	private final LongSupplier nanoTime;
 
 	private final long end;
 
-	Deadline(Duration time, LongSupplier nanoTime) {
+	public Deadline(Duration time, LongSupplier nanoTime) {
 		this.nanoTime = nanoTime;
 		this.end = nanoTime.getAsLong() + time.toNanos();
 	}
 
 	/** Remaining time, at least 0. */
-	Duration remaining() {
+	public Duration remaining() {
 		return Duration.ofNanos(Math.max(0, this.end - this.nanoTime.getAsLong()));
 	}
 
-	boolean isOver() {
+	public boolean isOver() {
 		return remaining().isZero();
 	}
 

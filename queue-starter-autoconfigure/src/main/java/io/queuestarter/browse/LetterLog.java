@@ -11,7 +11,7 @@ import io.queuestarter.ledger.OffsetRanges;
  * @param span start and end offset
  * @param resolved resolved offsets
  */
-record LetterLog(Uuid topic, LogSpan span, Resolved resolved) {
+public record LetterLog(Uuid topic, LogSpan span, Resolved resolved) {
 
 	/**
 	 * Lowest unresolved offset.

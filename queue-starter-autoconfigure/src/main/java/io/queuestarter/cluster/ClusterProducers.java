@@ -23,7 +23,10 @@ final class ClusterProducers implements CopyProducers {
 	private static final Logger LOGGER = LoggerFactory.getLogger(ClusterProducers.class);
 
 	/** Longer than the default delivery timeout. */
-	private static final Duration CLOSE = Duration.ofSeconds(20);
+	static final Duration PATIENT = Duration.ofSeconds(20);
+
+	/** Time in which a producer may finish its writes when it is closed. */
+	private final Duration close;
 
 	private final Users users;
 
@@ -40,7 +43,8 @@ final class ClusterProducers implements CopyProducers {
 
 	private final Map<Variant, Producer<byte[], byte[]>> producers = new ConcurrentHashMap<>();
 
-	ClusterProducers(Users users, String client, boolean overlaps) {
+	ClusterProducers(Users users, String client, boolean overlaps, Duration close) {
+		this.close = close;
 		this.overlaps = overlaps;
 		this.users = users;
 		this.client = client;
@@ -106,7 +110,7 @@ final class ClusterProducers implements CopyProducers {
 		for (Variant variant : this.producers.keySet()) {
 			Producer<byte[], byte[]> producer = this.producers.remove(variant);
 			if (producer != null) {
-				producer.close(CLOSE);
+				producer.close(this.close);
 			}
 		}
 	}

@@ -1,5 +1,6 @@
 package io.queuestarter.cluster;
 
+import java.time.Duration;
 import java.util.Map;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -20,7 +21,7 @@ public final class KafkaCluster {
 
 	KafkaCluster(Users users) {
 		this.users = users;
-		this.producers = new ClusterProducers(users, "queue-dead-letters", false);
+		this.producers = new ClusterProducers(users, "queue-dead-letters", false, ClusterProducers.PATIENT);
 	}
 
 	/**
@@ -69,7 +70,16 @@ public final class KafkaCluster {
 	 * @return the producers; the caller must reset them when it is done
 	 */
 	public CopyProducers newJobProducers() {
-		return new ClusterProducers(this.users, "queue-jobs", true);
+		return new ClusterProducers(this.users, "queue-jobs", true, ClusterProducers.PATIENT);
+	}
+
+	/**
+	 * Creates producers for reports, which delay neither the queues' writes nor a
+	 * shutdown.
+	 * @return the producers; the caller must reset them when it is done
+	 */
+	public CopyProducers newReportProducers() {
+		return new ClusterProducers(this.users, "queue-reports", false, Duration.ofSeconds(1));
 	}
 
 	/**

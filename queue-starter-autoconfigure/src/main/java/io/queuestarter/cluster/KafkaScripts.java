@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -54,6 +55,18 @@ public record KafkaScripts(String server) {
 	public String create(String topic, int partitions, TopicSafety safety) {
 		return script("topics") + " --create --topic " + quoted(topic) + " --partitions " + partitions
 				+ " --replication-factor " + safety.replicas() + " --config " + join(safety.settings(), " --config ");
+	}
+
+	/**
+	 * Creates a topic with the default number of replicas.
+	 * @param topic its name
+	 * @param partitions number of partitions
+	 * @param settings its settings
+	 * @return the command
+	 */
+	public String create(String topic, int partitions, Map<String, String> settings) {
+		return script("topics") + " --create --topic " + quoted(topic) + " --partitions " + partitions + " --config "
+				+ join(new TreeMap<>(settings), " --config ");
 	}
 
 	/**

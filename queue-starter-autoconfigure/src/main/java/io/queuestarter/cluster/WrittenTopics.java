@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -106,6 +107,38 @@ public final class WrittenTopics {
 	public TopicState create(String topic, int partitions, TopicSafety safety) {
 		return this.admin.apply(this.users.consumer())
 			.unlessRefused(topic, () -> createAsAllowed(topic, partitions, safety));
+	}
+
+	/**
+	 * Creates a topic with the first settings that the cluster accepts.
+	 * @param topic its name
+	 * @param partitions number of partitions
+	 * @param model a topic whose number of replicas it gets
+	 * @param choices its settings, the best first
+	 * @return its state afterwards
+	 */
+	public TopicState create(String topic, int partitions, TopicState model, List<Map<String, String>> choices) {
+		return this.admin.apply(this.users.consumer()).unlessRefused(topic, () -> {
+			ClusterException refusal = null;
+			for (Optional<Short> replicas : List.of(Optional.of((short) model.replicas()), Optional.<Short>empty())) {
+				for (Map<String, String> settings : choices) {
+					try {
+						if (create(new NewTopic(topic, Optional.of(partitions), replicas).configs(settings))) {
+							LOGGER.info("Created topic '{}' with {} partitions and {}", topic, partitions,
+									new TreeMap<>(settings));
+						}
+						return awaitVisible(topic);
+					}
+					catch (ClusterException ex) {
+						if (!ex.isRefused()) {
+							throw ex;
+						}
+						refusal = ex;
+					}
+				}
+			}
+			throw Objects.requireNonNull(refusal);
+		});
 	}
 
 	private TopicState createAsAllowed(String topic, int partitions, TopicSafety safety) {

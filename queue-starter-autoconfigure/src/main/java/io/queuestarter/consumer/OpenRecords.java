@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +88,18 @@ public final class OpenRecords {
 			WaitReason reason = delivery.waitsFor();
 			if (reason != null) {
 				counts.merge(reason, 1, Integer::sum);
+			}
+		});
+	}
+
+	/**
+	 * Visits the records.
+	 * @param visitor called for each, lowest offset first
+	 */
+	public void forEach(Consumer<Delivery> visitor) {
+		this.assignment.ledger().forEachOutstanding((delivery) -> {
+			if (!delivery.isEnded()) {
+				visitor.accept(delivery);
 			}
 		});
 	}

@@ -76,15 +76,35 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	 */
 	public long backlog() {
 		boolean isHeld = this.head != null && this.head.waitsFor() == WaitReason.SCHEDULE;
-		return Math.max(0, lag() - notDue() - (isHeld ? this.settled : 0));
+		return this.scheduled ? 0 : Math.max(0, lag() - notDue() - (isHeld ? this.settled : 0));
+	}
+
+	/**
+	 * Records that are not settled, in memory or in the log.
+	 * @return their number, with the scheduled ones
+	 */
+	public long unfinished() {
+		long read = Math.max(this.next, Math.max(committed(), this.log.start()));
+		return this.outstanding + Math.max(0, end() - Math.max(0, read));
+	}
+
+	/**
+	 * Time for which a fault holds the watermark. A pause, an outage, a requested delay
+	 * and a backlog are no such faults.
+	 * @param now current time
+	 * @return the time, or zero
+	 */
+	public Duration stuckFor(Instant now) {
+		boolean isStuck = (this.head != null) ? this.head.isStuck() : !this.paused && !this.held;
+		return (isStuck && this.unmovedSince.isBefore(now)) ? Duration.between(this.unmovedSince, now) : Duration.ZERO;
 	}
 
 	/**
 	 * Records that are not due.
-	 * @return the lag of a schedule topic, otherwise the scheduled records in memory
+	 * @return all of a schedule topic, otherwise the scheduled records in memory
 	 */
 	public long notDue() {
-		return this.scheduled ? Math.max(0, lag()) : this.scheduledInMemory;
+		return this.scheduled ? unfinished() : this.scheduledInMemory;
 	}
 
 	/**

@@ -69,7 +69,13 @@ public record IdentityRule(String group, String part, String lane) {
 		return !this.part.equals(RECORD) && named(attempt.record()) == null;
 	}
 
-	String of(ConsumerRecord<byte[], byte[]> record, Stage stage) {
+	/**
+	 * Identity of a record.
+	 * @param record the record
+	 * @param stage role of its topic
+	 * @return a UUID
+	 */
+	public String of(ConsumerRecord<byte[], byte[]> record, Stage stage) {
 		byte[] named = named(record);
 		return (named != null)
 				? hash(this.part + "\n" + stage.source() + (this.lane.isEmpty() ? "" : "\n" + this.lane), named, null)

@@ -45,7 +45,7 @@ final class Brake {
 
 	private final Symptoms symptoms;
 
-	private final int most;
+	private int most;
 
 	private final int batchSize;
 
@@ -85,6 +85,13 @@ final class Brake {
 
 	int limit() {
 		return (int) this.level;
+	}
+
+	/** Changes the highest limit. A brake that is released stays so. */
+	void resize(int newMost) {
+		boolean isReleased = this.level == this.most;
+		this.most = newMost;
+		set(isReleased ? newMost : Math.min(this.level, newMost));
 	}
 
 	LimitReason reason() {

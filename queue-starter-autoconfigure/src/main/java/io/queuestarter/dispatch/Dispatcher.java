@@ -233,10 +233,18 @@ public final class Dispatcher<T> {
 
 	/**
 	 * Number of slots, which is the highest possible limit.
-	 * @return the number; never changes
+	 * @return the number; never falls
 	 */
 	public int size() {
 		return this.roster.slots.size();
+	}
+
+	/**
+	 * Adds slots. The limit stays.
+	 * @param size number of slots; a smaller number changes nothing
+	 */
+	public void grow(int size) {
+		this.roster.change(() -> this.roster.slots.grow(size));
 	}
 
 	/**

@@ -43,7 +43,7 @@ final class LimitSearch {
 
 	private static final double NANOS_PER_MILLI = 1_000_000;
 
-	private final int most;
+	private int most;
 
 	/** The low limit, unrounded. */
 	private double level;
@@ -90,6 +90,17 @@ final class LimitSearch {
 
 	int limit() {
 		return this.limit;
+	}
+
+	/** Changes the highest limit. */
+	void resize(int newMost) {
+		this.most = newMost;
+		if (this.doubling != null) {
+			follow(new Doubling(newMost));
+		}
+		else {
+			lower(Math.min(this.limit, newMost));
+		}
 	}
 
 	void share(double share) {

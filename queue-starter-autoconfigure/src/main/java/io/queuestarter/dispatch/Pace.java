@@ -30,7 +30,8 @@ public final class Pace {
 
 	private final Dispatcher<?> dispatcher;
 
-	private final int most;
+	@GuardedBy("lock")
+	private int most;
 
 	private final Successes successes = new Successes();
 
@@ -207,6 +208,30 @@ public final class Pace {
 	}
 
 	/**
+	 * Changes the highest limit. Running tasks continue.
+	 * @param newMost at least 1
+	 */
+	public void resize(int newMost) {
+		this.lock.lock();
+		try {
+			this.dispatcher.grow(newMost);
+			this.brake.resize(newMost);
+			if (this.search != null) {
+				this.search.resize(newMost);
+				want(this.search.limit(), this.reason);
+			}
+			else {
+				want((this.wanted == this.most) ? newMost : Math.min(this.wanted, newMost), this.reason);
+			}
+			this.most = newMost;
+			apply();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
 	 * The partitions of this instance have changed.
 	 * @param share its part of the group's partitions, above 0 and at most 1
 	 * @param nowNanos current time
@@ -280,9 +305,9 @@ public final class Pace {
 		int lower = Math.min(this.wanted, this.brake.limit());
 		if (lower != this.limit) {
 			this.limit = lower;
-			this.isFull = lower == this.most && this.search == null;
 			this.dispatcher.limit(lower);
 		}
+		this.isFull = lower == this.most && this.search == null;
 	}
 
 	/**

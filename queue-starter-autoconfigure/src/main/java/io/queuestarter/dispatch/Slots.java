@@ -1,5 +1,6 @@
 package io.queuestarter.dispatch;
 
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
@@ -17,13 +18,13 @@ final class Slots<T> {
 	static final int NONE = -1;
 
 	/** Tasks by slot. Written under the lock, read without it. */
-	private final AtomicReferenceArray<@Nullable T> tasks;
+	private volatile AtomicReferenceArray<@Nullable T> tasks;
 
 	/** Queues of the tasks, by slot. */
-	private final TaskQueue<T>[] owners;
+	private TaskQueue<T>[] owners;
 
 	/** Stack of free slots. */
-	private final int[] freeSlots;
+	private int[] freeSlots;
 
 	/** Number of free slots. */
 	private int free;
@@ -32,7 +33,7 @@ final class Slots<T> {
 	private int limit;
 
 	/** Null if tasks may start at any rate. */
-	private @Nullable Throttle<T> throttle;
+	private volatile @Nullable Throttle<T> throttle;
 
 	Slots(int size) {
 		this.tasks = new AtomicReferenceArray<>(size);
@@ -54,6 +55,25 @@ final class Slots<T> {
 		return this.tasks.length();
 	}
 
+	/** Adds slots until there are as many. */
+	void grow(int size) {
+		int added = size - size();
+		if (added <= 0) {
+			return;
+		}
+		AtomicReferenceArray<@Nullable T> more = new AtomicReferenceArray<>(size);
+		for (int slot = 0; slot < size(); slot++) {
+			more.set(slot, this.tasks.get(slot));
+		}
+		int[] stack = new int[size];
+		Arrays.setAll(stack, (index) -> size - 1 - index);
+		System.arraycopy(this.freeSlots, 0, stack, added, this.free);
+		this.tasks = more;
+		this.owners = Arrays.copyOf(this.owners, size);
+		this.freeSlots = stack;
+		this.free += added;
+	}
+
 	int occupied() {
 		return size() - this.free;
 	}
@@ -61,7 +81,8 @@ final class Slots<T> {
 	/** Number of slots that may be occupied now. */
 	int available() {
 		int available = Math.max(0, this.limit - occupied());
-		return (this.throttle != null) ? Math.min(available, this.throttle.left()) : available;
+		Throttle<T> limits = this.throttle;
+		return (limits != null) ? Math.min(available, limits.left()) : available;
 	}
 
 	int limit() {
@@ -72,18 +93,20 @@ final class Slots<T> {
 		this.limit = newLimit;
 	}
 
-	void throttle(Throttle<T> limits) {
+	void throttle(@Nullable Throttle<T> limits) {
 		this.throttle = limits;
 	}
 
+	/** Whether only the rate keeps waiting tasks from starting. */
 	boolean isThrottled() {
-		return this.throttle != null && this.throttle.left() == 0;
+		return this.throttle != null && occupied() < this.limit;
 	}
 
-	/** Needs no lock: the throttle is set before the first task. */
+	/** Needs no lock. */
 	void refund(T task) {
-		if (this.throttle != null) {
-			this.throttle.refund(task);
+		Throttle<T> limits = this.throttle;
+		if (limits != null) {
+			limits.refund(task);
 		}
 	}
 
@@ -93,8 +116,9 @@ final class Slots<T> {
 		this.tasks.set(slot, task);
 		this.owners[slot] = queue;
 		queue.share.occupied();
-		if (this.throttle != null) {
-			this.throttle.started(task);
+		Throttle<T> limits = this.throttle;
+		if (limits != null) {
+			limits.started(task);
 		}
 		return slot;
 	}

@@ -6,6 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits how many tasks, and how much data, one or several {@link Dispatcher}s start per
@@ -43,6 +44,18 @@ public final class Throttle<T> {
 	@GuardedBy("this")
 	private int turn;
 
+	/** Time since {@link #need()}. */
+	@GuardedBy("this")
+	private double watchedSeconds;
+
+	/** How much of that time tasks waited for the rate. */
+	@GuardedBy("this")
+	private double waitedSeconds;
+
+	/** How long the tasks of that time would have taken at the full rate. */
+	@GuardedBy("this")
+	private double usedSeconds;
+
 	/**
 	 * Creates a limit. No task starts before the first refill.
 	 * @param rate the limits
@@ -57,11 +70,38 @@ public final class Throttle<T> {
 
 	/**
 	 * Limits a dispatcher.
-	 * @param dispatcher the dispatcher, before it gets tasks
+	 * @param dispatcher a dispatcher without a limit
 	 */
 	public void limit(Dispatcher<T> dispatcher) {
 		dispatcher.roster.change(() -> dispatcher.roster.slots.throttle(this));
 		this.dispatchers.add(dispatcher);
+	}
+
+	/**
+	 * Ends the limit of a dispatcher.
+	 * @param dispatcher the dispatcher
+	 * @param next the limit that replaces this one, or {@code null}
+	 */
+	public void release(Dispatcher<T> dispatcher, @Nullable Throttle<T> next) {
+		this.dispatchers.remove(dispatcher);
+		if (next != null) {
+			next.limit(dispatcher);
+		}
+		else {
+			dispatcher.roster.change(() -> dispatcher.roster.slots.throttle(null));
+		}
+	}
+
+	/**
+	 * Part of the limits that the tasks need, judged by the time since the last call.
+	 * @return 1 if they mostly waited for the rate, otherwise the part that they used
+	 */
+	public synchronized double need() {
+		double need = (2 * this.waitedSeconds >= this.watchedSeconds) ? 1 : this.usedSeconds / this.watchedSeconds;
+		this.watchedSeconds = 0;
+		this.waitedSeconds = 0;
+		this.usedSeconds = 0;
+		return need;
 	}
 
 	/** Number of tasks that may start now. */
@@ -88,22 +128,26 @@ public final class Throttle<T> {
 	 * @param nowNanos current time
 	 */
 	public void refill(double share, long nowNanos) {
-		int first = fill(share, nowNanos);
-		for (int index = 0; index < this.dispatchers.size(); index++) {
-			this.dispatchers.get((first + index) % this.dispatchers.size()).roster.change(() -> {
+		List<Dispatcher<T>> all = List.copyOf(this.dispatchers);
+		int first = fill(share, nowNanos, all.stream().anyMatch((each) -> each.waiting() > 0 && !each.isPaused()));
+		for (int index = 0; index < all.size(); index++) {
+			all.get((first + index) % all.size()).roster.change(() -> {
 			});
 		}
 	}
 
 	/** Dispatchers take turns only when there is something to take. */
-	private synchronized int fill(double share, long nowNanos) {
+	private synchronized int fill(double share, long nowNanos, boolean isWanted) {
 		boolean wasEmpty = left() == 0;
-		double seconds = share * Math.max(0, nowNanos - this.filledNanos) / NANOS;
+		double seconds = Math.max(0, nowNanos - this.filledNanos) / NANOS;
 		this.filledNanos = Math.max(this.filledNanos, nowNanos);
-		this.tasks.add(this.rate.records() * seconds, saved(this.rate.records(), share));
-		this.bytes.add(this.rate.bytes() * seconds, saved(this.rate.bytes(), share));
+		double usedTasks = this.tasks.fill(this.rate.records() * (share * seconds), saved(this.rate.records(), share));
+		double usedBytes = this.bytes.fill(this.rate.bytes() * (share * seconds), saved(this.rate.bytes(), share));
+		this.watchedSeconds += seconds;
+		this.waitedSeconds += (wasEmpty && isWanted) ? seconds : 0;
+		this.usedSeconds += Math.max(usedTasks / this.rate.records(), usedBytes / this.rate.bytes());
 		if (wasEmpty && left() > 0) {
-			this.turn = (this.turn + 1) % this.dispatchers.size();
+			this.turn = (this.turn + 1) % Math.max(1, this.dispatchers.size());
 		}
 		return this.turn;
 	}
@@ -126,6 +170,17 @@ public final class Throttle<T> {
 	private static final class Balance {
 
 		private final AtomicLong bits = new AtomicLong();
+
+		/** The balance after the last fill; guarded by the throttle. */
+		private double filled;
+
+		/** Returns how much was used since the last fill. */
+		double fill(double amount, double most) {
+			double used = Math.max(0, this.filled - get());
+			add(amount, most);
+			this.filled = Math.min(this.filled - used + amount, most);
+			return used;
+		}
 
 		double get() {
 			return Double.longBitsToDouble(this.bits.get());

@@ -1,6 +1,7 @@
 package io.queuestarter.handler;
 
 import java.time.Duration;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,8 @@ import io.queuestarter.outage.Circuit;
  * @param maxTimeout the same if its handler asks for more time
  * @param gate decides whether a record starts
  */
-public record AttemptOpener(Answers answers, TimeSource time, Duration timeout, Duration maxTimeout, Gate gate) {
+public record AttemptOpener(Answers answers, TimeSource time, Supplier<Duration> timeout, Duration maxTimeout,
+		Gate gate) {
 
 	/**
 	 * Creates an opener whose attempts cannot be extended.
@@ -29,7 +31,7 @@ public record AttemptOpener(Answers answers, TimeSource time, Duration timeout, 
 	 * @param gate decides whether a record starts
 	 */
 	public AttemptOpener(Answers answers, TimeSource time, Duration timeout, Gate gate) {
-		this(answers, time, timeout, timeout, gate);
+		this(answers, time, () -> timeout, timeout, gate);
 	}
 
 	/**
@@ -39,8 +41,8 @@ public record AttemptOpener(Answers answers, TimeSource time, Duration timeout, 
 	@Nullable Attempt open(Delivery delivery, int slot) {
 		try {
 			Circuit circuit = this.gate.pass(delivery);
-			Attempt attempt = (circuit != null) ? delivery.start(this.answers, slot, this.time, this.timeout, circuit)
-					: null;
+			Attempt attempt = (circuit != null)
+					? delivery.start(this.answers, slot, this.time, this.timeout.get(), circuit) : null;
 			if (attempt != null) {
 				attempt.limit(this.maxTimeout);
 			}

@@ -51,6 +51,22 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 		@Nullable String lastError) {
 
 	/**
+	 * Copies the snapshot for another instance.
+	 * @param shownFilter the conditions that it may see
+	 * @param newStatus status of the job
+	 * @param newEnd when it ended, or {@code null}
+	 * @param newError the last error, or {@code null}
+	 * @return the copy
+	 */
+	public JobView with(Map<String, Object> shownFilter, JobStatus newStatus, @Nullable Instant newEnd,
+			@Nullable String newError) {
+		return new JobView(this.id, this.queue, this.action, newStatus, this.by, this.reason, shownFilter, this.target,
+				this.edited, this.rate, this.max, this.instance, this.created, this.started, newEnd, this.snapshotEnd,
+				this.position, this.toScan, this.scanned, this.moved, this.notDeleted, this.failedAgain, this.skipped,
+				this.skippedLetters, this.failed, this.inFlight, this.ratePerSecond, this.eta, this.waitsFor, newError);
+	}
+
+	/**
 	 * A dead letter that was skipped or failed.
 	 *
 	 * @param dlq its position, {@code topic-partition@offset}

@@ -71,8 +71,7 @@ final class QueueBinding implements AutoCloseable {
 			observer.prepare(adapter);
 		}
 		String part = queue.settings().inbox();
-		IdentityRule identities = new IdentityRule(queue.group(), (part != null) ? part : IdentityRule.RECORD,
-				queue.settings().lanes().isImplied(engine.lane()) ? "" : engine.lane());
+		IdentityRule identities = queue.identities(engine.lane());
 		int isolation = QueueDefinition.isolationOf(handler.methods());
 		Inbox own = (part != null) ? inbox(id) : null;
 		Surroundings surroundings = new Surroundings(id, identities, this.options.hasMdc(), observer);

@@ -1,37 +1,48 @@
 package io.queuestarter.observe;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.queue.Queue;
 
 /**
  * Estimates how many records a queue should process at a time, so that its backlog is
- * gone within a minute. Rises at once, and falls after some minutes. <em>For one
- * thread</em>, except {@link #wanted()}.
+ * gone within a minute. <em>For one thread</em>, except {@link #wanted()}.
  */
 /*
  * Little's law: the number in flight is the rate times the time that each record takes.
- * That time follows from how many were in flight, and how many were finished.
+ * That time follows from how many were in flight, and how many attempts ended.
+ *
+ * More slots help only while records wait for one. An outage, a pause, a rate limit,
+ * ordering and an overloaded service all leave slots free.
+ *
+ * Nothing is remembered for long: after a scale-out, the old estimate of one instance
+ * would be added to the new ones of the others.
  */
 final class Demand {
 
 	private static final double TARGET_SECONDS = 60;
 
-	/** Number of estimates of which the highest counts. */
-	private static final int REMEMBERED = 10;
-
-	private final Deque<Double> estimates = new ArrayDeque<>();
-
 	private double inFlight;
 
 	private int samples;
 
-	private long finished;
+	/** Samples in which records waited because all slots were in use. */
+	private int fullSamples;
 
-	private long unfinished;
+	/**
+	 * Time that records have spent in flight since the last look at which attempts had
+	 * ended.
+	 */
+	private double busySeconds;
+
+	/** Records per second that arrived before the last look. */
+	private double arrived;
+
+	private Counts last;
 
 	private long lookedNanos;
 
@@ -39,61 +50,71 @@ final class Demand {
 	private volatile double wanted;
 
 	/** Starts to watch a queue. */
-	Demand(long finished, long unfinished, long nowNanos) {
-		this.finished = finished;
-		this.unfinished = unfinished;
+	Demand(Counts counts, long nowNanos) {
+		this.last = counts;
 		this.lookedNanos = nowNanos;
 	}
 
-	static long finishedBy(Queue queue) {
-		return queue.outcomes().acknowledgedCount() + queue.deadLetters().published();
-	}
-
-	static long unfinishedIn(Queue queue) {
-		return queue.partitions().stream().filter((view) -> !view.scheduled()).mapToLong(Demand::unfinished).sum();
-	}
-
-	private static long unfinished(PartitionView view) {
-		return view.outstanding() - view.scheduledInMemory() + Math.max(0, view.end() - Math.max(view.next(), 0));
-	}
-
 	/** Notes how many records are in flight. Call it several times between two looks. */
-	void sample(int number) {
+	void sample(int number, boolean isShortOfSlots) {
 		this.inFlight += number;
 		this.samples++;
+		this.fullSamples += isShortOfSlots ? 1 : 0;
 	}
 
-	/**
-	 * Estimates again.
-	 * @param finishedSoFar number of finished records since the start
-	 * @param unfinishedNow number of records that wait or run
-	 * @param nowNanos current time
-	 */
-	void look(long finishedSoFar, long unfinishedNow, long nowNanos) {
+	/** Estimates again. */
+	void look(Counts counts, long nowNanos) {
 		double seconds = (double) (nowNanos - this.lookedNanos) / TimeUnit.SECONDS.toNanos(1);
 		if (this.samples == 0 || seconds <= 0) {
 			return;
 		}
-		long done = finishedSoFar - this.finished;
-		double arrived = Math.max(0, done + unfinishedNow - this.unfinished);
-		double secondsPerRecord = this.inFlight / this.samples * seconds / Math.max(1, done);
-		boolean stands = secondsPerRecord == 0 && unfinishedNow > 0;
-		this.estimates
-			.add(stands ? this.wanted : secondsPerRecord * (arrived / seconds + unfinishedNow / TARGET_SECONDS));
-		if (this.estimates.size() > REMEMBERED) {
-			this.estimates.remove();
-		}
-		this.wanted = this.estimates.stream().mapToDouble(Double::doubleValue).max().orElse(0);
+		double used = this.inFlight / this.samples;
+		long ended = counts.attempts() - this.last.attempts();
+		this.busySeconds += used * seconds;
+		// If none has ended, each takes at least as long as it has run.
+		double secondsPerRecord = this.busySeconds / ((ended > 0) ? ended : Math.max(1, used));
+		double arriving = Math.max(0,
+				counts.finished() - this.last.finished() + counts.unfinished() - this.last.unfinished()) / seconds;
+		// A burst is part of the backlog. Only traffic that lasts is expected to go on.
+		double needed = secondsPerRecord * (Math.min(arriving, this.arrived) + counts.runnable() / TARGET_SECONDS);
+		this.wanted = (2 * this.fullSamples > this.samples) ? Math.min(needed, counts.runnable()) : used;
+		this.busySeconds = (ended > 0 || used == 0) ? 0 : this.busySeconds;
+		this.arrived = arriving;
 		this.inFlight = 0;
 		this.samples = 0;
-		this.finished = finishedSoFar;
-		this.unfinished = unfinishedNow;
+		this.fullSamples = 0;
+		this.last = counts;
 		this.lookedNanos = nowNanos;
 	}
 
 	/** Number of records that should be in flight. Thread-safe. */
 	double wanted() {
 		return this.wanted;
+	}
+
+	/**
+	 * Records of a queue on this instance.
+	 *
+	 * @param finished records settled since the start
+	 * @param attempts attempts ended since the start
+	 * @param unfinished records that are due and not settled
+	 * @param runnable how many of them run, or would with more slots
+	 */
+	record Counts(long finished, long attempts, long unfinished, long runnable) {
+
+		static Counts of(Queue queue) {
+			long finished = queue.outcomes().acknowledgedCount() + queue.deadLetters().published();
+			List<PartitionView> views = queue.partitions().stream().filter((view) -> !view.scheduled()).toList();
+			long unread = views.stream()
+				.filter((view) -> !view.held() && view.delayedUntil() == null)
+				.mapToLong((view) -> view.unfinished() - view.outstanding())
+				.sum();
+			Map<WaitReason, Integer> waiting = queue.waiting();
+			return new Counts(finished, finished + queue.outcomes().retriedCount(),
+					views.stream().mapToLong((view) -> view.unfinished() - view.notDue()).sum(),
+					unread + queue.inFlight() + waiting.getOrDefault(WaitReason.SLOT, 0));
+		}
+
 	}
 
 }

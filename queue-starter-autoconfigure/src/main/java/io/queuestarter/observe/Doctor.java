@@ -96,7 +96,7 @@ public final class Doctor implements AutoCloseable {
 	}
 
 	private void sample() {
-		this.queues.all().forEach((queue) -> demand(queue).sample(queue.inFlight()));
+		this.queues.all().forEach((queue) -> demand(queue).sample(queue.inFlight(), queue.isShortOfSlots()));
 	}
 
 	private void look() {
@@ -104,9 +104,7 @@ public final class Doctor implements AutoCloseable {
 			this.sourceFindings = this.sources.look(this.queues.all());
 			this.logs.look(this.queues.all());
 			this.loadFindings = this.load.look(this.queues.all(), Instant.now());
-			this.queues.all()
-				.forEach((queue) -> demand(queue).look(Demand.finishedBy(queue), Demand.unfinishedIn(queue),
-						System.nanoTime()));
+			this.queues.all().forEach((queue) -> demand(queue).look(Demand.Counts.of(queue), System.nanoTime()));
 			report();
 		}
 		catch (RuntimeException ex) {
@@ -116,14 +114,24 @@ public final class Doctor implements AutoCloseable {
 	}
 
 	private Demand demand(Queue queue) {
-		return this.demands.computeIfAbsent(queue.id(),
-				(id) -> new Demand(Demand.finishedBy(queue), Demand.unfinishedIn(queue), System.nanoTime()));
+		return this.demands.computeIfAbsent(queue.id(), (id) -> new Demand(Demand.Counts.of(queue), System.nanoTime()));
 	}
 
 	/** Number of records that a queue should have in flight on this instance. */
 	double wanted(Queue queue) {
 		Demand demand = this.demands.get(queue.id());
 		return (demand != null) ? demand.wanted() : 0;
+	}
+
+	/**
+	 * Number of instances that the partitions of this one need. Each needs a partition.
+	 */
+	double wantedInstances(Queue queue) {
+		return Math.min(wanted(queue) / queue.mostInFlight(),
+				(double) queue.partitions()
+					.stream()
+					.filter((view) -> queue.topics().consumes(view.partition().topic()))
+					.count());
 	}
 
 	private void report() {

@@ -92,8 +92,11 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 
 	}
 
-	/** Affected topic or partition; only for findings with a topic. */
-	String place() {
+	/**
+	 * Affected topic or partition; only for findings with a topic.
+	 * @return its name
+	 */
+	public String place() {
 		return this.topic + ((this.partition != null) ? "-" + this.partition : "");
 	}
 

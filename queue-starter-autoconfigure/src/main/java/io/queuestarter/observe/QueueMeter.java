@@ -56,6 +56,13 @@ public enum QueueMeter {
 	/** Age of the oldest record at a watermark, since it was polled. */
 	HEAD_AGE("head.age", Kind.GAUGE, "seconds", (queue) -> queue.headAge().toMillis() / 1000.0),
 
+	/** Longest time for which a fault has held a watermark; intended waiting is none. */
+	STUCK("stuck", Kind.GAUGE, "seconds", max((view) -> (double) view.stuckFor(Instant.now()).toSeconds())),
+
+	/** 1 while an operator has paused the whole queue. */
+	OPERATOR_PAUSED("operator.paused", Kind.GAUGE,
+			(queue) -> queue.commands().pauses().stream().anyMatch((pause) -> pause.target().isEmpty()) ? 1 : 0),
+
 	/** Partitions assigned to this instance. */
 	PARTITIONS("partitions", Kind.GAUGE, (queue) -> queue.partitions().size()),
 

@@ -138,7 +138,7 @@ public final class QueueMeters implements MeterBinder {
 				.register(registry);
 		}
 		Gauge.builder(WANTED_CONCURRENCY, queue, this.doctor::wanted).tag("queue", queue.id()).register(registry);
-		Gauge.builder(WANTED_INSTANCES, queue, (current) -> this.doctor.wanted(current) / current.mostInFlight())
+		Gauge.builder(WANTED_INSTANCES, queue, this.doctor::wantedInstances)
 			.tag("queue", queue.id())
 			.register(registry);
 		Gauge.builder(DLQ_DEPTH, queue, this::depth).tag("queue", queue.id()).register(registry);

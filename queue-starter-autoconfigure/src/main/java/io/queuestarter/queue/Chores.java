@@ -46,7 +46,7 @@ public final class Chores implements AutoCloseable {
 	 * @param task does the work and returns the time until its next run
 	 * @return wakes the task; if it is running, it runs again afterwards
 	 */
-	Runnable add(Supplier<Duration> task) {
+	public Runnable add(Supplier<Duration> task) {
 		return new Chore(task)::wake;
 	}
 

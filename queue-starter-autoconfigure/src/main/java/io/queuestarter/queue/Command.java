@@ -12,13 +12,37 @@ import org.jspecify.annotations.Nullable;
  *
  * @param action the action
  * @param target name of a lane, a partition such as {@code trips-0}, a record such as
- * {@code trips-0@1042}, or an empty text for the whole queue
+ * {@code trips-0@1042}, or an empty text for the whole queue; targets of limits and jobs
+ * contain a slash
  * @param since when it was given
  * @param until when it ends by itself, or {@code null} for never
  * @param by who gave it
  * @param reason why
+ * @param value the new value of a limit, otherwise {@code null}
  */
-public record Command(Action action, String target, Instant since, @Nullable Instant until, String by, String reason) {
+public record Command(Action action, String target, Instant since, @Nullable Instant until, String by, String reason,
+		@Nullable String value) {
+
+	/**
+	 * Creates a command without a value.
+	 * @param action the action
+	 * @param target what it applies to
+	 * @param since when it was given
+	 * @param until when it ends by itself, or {@code null} for never
+	 * @param by who gave it
+	 * @param reason why
+	 */
+	public Command(Action action, String target, Instant since, @Nullable Instant until, String by, String reason) {
+		this(action, target, since, until, by, reason, null);
+	}
+
+	/**
+	 * Names the command in reports.
+	 * @return a text that no other command has
+	 */
+	public String id() {
+		return this.since + " " + this.target;
+	}
 
 	boolean isOver(Instant now) {
 		return this.until != null && !this.until.isAfter(now);
@@ -46,10 +70,13 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 
 	@Override
 	public String toString() {
-		return (this.target.isEmpty() ? "" : this.target + " ") + this.action.done + " by " + this.by
-				+ ((this.action == Action.PAUSE && this.until != null)
-						? " until " + this.until.truncatedTo(ChronoUnit.SECONDS) : "")
-				+ ": " + this.reason;
+		String subject = (this.action == Action.GIVE_UP) ? "records that wait for the end of an outage"
+				: this.target.replaceFirst("^/", "");
+		return (subject.isEmpty() ? "" : subject + " ") + this.action.done
+				+ ((this.value != null) ? " to " + this.value : "") + " by " + this.by
+				+ ((this.action.lasts() && this.until != null) ? " until " + this.until.truncatedTo(ChronoUnit.SECONDS)
+						: "")
+				+ (this.reason.isEmpty() ? "" : ": " + this.reason);
 	}
 
 	/**
@@ -67,12 +94,40 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		DEAD_LETTER("dead-lettered"),
 
 		/** Settles a record without processing it. */
-		SKIP("skipped");
+		SKIP("skipped"),
+
+		/** Changes a {@link LiveSetting}. */
+		LIMIT("set"),
+
+		/** Dead-letters the records that wait for the end of an outage. */
+		GIVE_UP("dead-lettered"),
+
+		/** Pauses a job. */
+		PAUSE_JOB("paused"),
+
+		/** Resumes a job. */
+		RESUME_JOB("resumed"),
+
+		/** Cancels a job. */
+		CANCEL_JOB("cancelled");
 
 		private final String done;
 
 		Action(String done) {
 			this.done = done;
+		}
+
+		/** Whether it holds until it ends, instead of being carried out once. */
+		boolean lasts() {
+			return this == PAUSE || this == LIMIT;
+		}
+
+		/**
+		 * Whether its target is one record.
+		 * @return {@code true} for retry, dead-letter and skip
+		 */
+		public boolean isForRecord() {
+			return this == RETRY || this == DEAD_LETTER || this == SKIP;
 		}
 
 		/**

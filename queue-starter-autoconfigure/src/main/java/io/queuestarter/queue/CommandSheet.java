@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * The first line is a heading, with the format version as its target, the queue as its
  * author and the writers as its reason. It has the shape of a command that ended in 1970,
  * so readers of version 2 skip it and follow the others.
+ *
+ * Version 2 erases lines with an action that it does not know. So a later action has the
+ * shape of a RETRY of no record, with action, value and target in the second field.
  */
 record CommandSheet(@Nullable String queue, Map<String, Long> writers, List<Command> commands,
 		List<String> unreadable) {
@@ -89,12 +92,28 @@ record CommandSheet(@Nullable String queue, Map<String, Long> writers, List<Comm
 			Command command = new Command(Command.Action.valueOf(fields.get(0)), fields.get(1),
 					Instant.parse(fields.get(2)), fields.get(3).isEmpty() ? null : Instant.parse(fields.get(3)),
 					fields.get(4), fields.get(5));
-			return (command.action() == Command.Action.PAUSE || command.target().matches(".+@[0-9]{1,18}")) ? command
-					: null;
+			boolean isPlain = command.action() == Command.Action.PAUSE
+					|| (command.action().isForRecord() && command.target().matches(".+@[0-9]{1,18}"));
+			return isPlain ? command : unwrap(command);
 		}
 		catch (DateTimeException | IllegalArgumentException ex) {
 			return null;
 		}
+	}
+
+	private static @Nullable Command unwrap(Command line) {
+		String[] parts = line.target().split(" ", 3);
+		if (line.action() != Command.Action.RETRY || parts.length != 3) {
+			return null;
+		}
+		Command command = new Command(Command.Action.valueOf(parts[0]), parts[2], line.since(), line.until(), line.by(),
+				line.reason(), parts[1].isEmpty() ? null : parts[1]);
+		return (isWrapped(command) && (command.action() != Command.Action.LIMIT || LiveSetting.isValid(command)))
+				? command : null;
+	}
+
+	private static boolean isWrapped(Command command) {
+		return command.action() != Command.Action.PAUSE && !command.action().isForRecord();
 	}
 
 	String text() {
@@ -111,6 +130,11 @@ record CommandSheet(@Nullable String queue, Map<String, Long> writers, List<Comm
 	}
 
 	private static String write(Command command) {
+		if (isWrapped(command)) {
+			String target = command.action() + " " + Objects.toString(command.value(), "") + " " + command.target();
+			return write(new Command(Command.Action.RETRY, target, command.since(), command.until(), command.by(),
+					command.reason()));
+		}
 		return Stream
 			.of(command.action().name(), command.target(), command.since().toString(),
 					Objects.toString(command.until(), ""), command.by(), command.reason())

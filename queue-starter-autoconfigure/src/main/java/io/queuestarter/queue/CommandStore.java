@@ -139,7 +139,7 @@ final class CommandStore {
 				CommandSheet.of(mine)
 					.inForce()
 					.stream()
-					.filter((command) -> command.action() == Command.Action.PAUSE)
+					.filter((command) -> command.action().lasts())
 					.forEach(forgotten::add);
 			}
 			else if (theirs.offset() > 0 && theirs.offset() < mine.offset()
@@ -153,7 +153,7 @@ final class CommandStore {
 			.filter((change) -> !change.isOutdatedBy(CommandSheet.of(stored.get(change.place()))))
 			.toList()
 			.forEach((lost) -> redo(stored, lost.place(), lost.target(), lost.added()));
-		// A pause outlives the topic that held it.
+		// A pause or limit outlives the topic that held it.
 		forgotten.forEach((pause) -> redo(stored, place(pause.target()), pause.target(), List.of(pause)));
 		this.known = stored;
 	}

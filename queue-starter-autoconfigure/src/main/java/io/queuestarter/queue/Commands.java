@@ -2,7 +2,6 @@ package io.queuestarter.queue;
 
 import java.time.Instant;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -10,6 +9,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.common.TopicPartition;
@@ -20,10 +20,9 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.QueueException;
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.consumer.OpenRecords;
-import io.queuestarter.delivery.Delivery;
 
 /**
- * Commands of operators to a queue: pauses, and actions on single records.
+ * Commands of operators to a queue: pauses, limits, and {@link Errands}.
  * <p>
  * All instances follow within seconds. No record starts before the stored commands are
  * read. <em>Thread-safe.</em>
@@ -68,13 +67,15 @@ public final class Commands {
 	/** Volatile; the number of doubts when the last successful read began. */
 	private volatile int answered;
 
-	/** Pauses in force at the last look. */
+	/** Pauses and limits in force at the last look. */
 	@GuardedBy("this")
 	private List<Command> followed = List.of();
 
-	/** Commands for single records that were carried out. */
-	@GuardedBy("this")
-	private final Set<Command> done = new HashSet<>();
+	private final Errands errands;
+
+	/** Volatile; called after other commands were found. */
+	private volatile Runnable listener = () -> {
+	};
 
 	Commands(Queue queue, QueueLanes lanes, QueueTopics topics) {
 		this.queue = queue.id();
@@ -83,6 +84,7 @@ public final class Commands {
 		this.topic = topics::any;
 		this.announcements = new Announcements(topics);
 		this.troubles = queue.troubles();
+		this.errands = new Errands(queue, lanes);
 		this.store = new CommandStore(queue.group(), queue::cluster,
 				new CommandStore.Owner(queue.id(), topics::reads, this::place));
 	}
@@ -116,11 +118,44 @@ public final class Commands {
 	 * @return the pauses that are in force
 	 */
 	public List<Command> pauses() {
+		return inForce(Command.Action.PAUSE);
+	}
+
+	/**
+	 * Changes of {@link LiveSetting settings}.
+	 * @return the changes that are in force
+	 */
+	public List<Command> limits() {
+		return inForce(Command.Action.LIMIT);
+	}
+
+	private List<Command> inForce(Command.Action action) {
 		Instant now = Instant.now();
-		return this.known.stream()
-			.filter((command) -> !command.isOver(now))
-			.filter((command) -> command.action() == Command.Action.PAUSE)
-			.toList();
+		return this.known.stream().filter((command) -> command.action() == action && !command.isOver(now)).toList();
+	}
+
+	/**
+	 * Pauses and limits that the lanes of this instance follow.
+	 * @return the commands
+	 */
+	public synchronized List<Command> followed() {
+		return this.followed;
+	}
+
+	/**
+	 * Commands that apply once.
+	 * @return their results
+	 */
+	public Errands errands() {
+		return this.errands;
+	}
+
+	/**
+	 * Sets who is told that this instance has followed new commands.
+	 * @param changed must not block
+	 */
+	public void onChange(Runnable changed) {
+		this.listener = changed;
 	}
 
 	/**
@@ -142,8 +177,8 @@ public final class Commands {
 	}
 
 	/**
-	 * Ends a pause on all instances.
-	 * @param target what was paused
+	 * Ends a pause or another command on all instances.
+	 * @param target target of the command
 	 * @throws QueueException if the broker did not accept or confirm the change
 	 */
 	public void resume(String target) {
@@ -245,24 +280,26 @@ public final class Commands {
 
 	/** Applies the stored commands. */
 	synchronized void follow(List<Command> found) {
+		boolean isNew = !Set.copyOf(found).equals(Set.copyOf(this.known));
 		this.known = found;
-		applyPauses();
-		this.done.retainAll(found);
-		for (Command command : found) {
-			if (command.action() != Command.Action.PAUSE && !this.done.contains(command) && carryOut(command)) {
-				this.done.add(command);
-				LOGGER.warn("Queue '{}': {}", this.queue, command);
-			}
+		apply();
+		this.errands.follow(found);
+		if (isNew) {
+			this.listener.run();
 		}
 	}
 
 	/**
-	 * Applies the pauses in force. Call it regularly, so that they end in time.
+	 * Applies the pauses and limits in force. Call it regularly, so that they end in
+	 * time.
 	 */
-	public synchronized void applyPauses() {
-		List<Command> now = pauses();
-		Set<String> targets = now.stream().map(Command::target).collect(Collectors.toUnmodifiableSet());
+	public synchronized void apply() {
+		List<Command> pauses = pauses();
+		List<Command> limits = limits();
+		List<Command> now = Stream.concat(pauses.stream(), limits.stream()).toList();
+		Set<String> targets = pauses.stream().map(Command::target).collect(Collectors.toUnmodifiableSet());
 		for (QueueEngine engine : this.lanes.engines()) {
+			engine.limit(Limits.of(engine.settings(), engine.lane(), limits));
 			engine.room().pause(targets);
 			engine.pause(isPaused("") || isPaused(engine.lane()));
 		}
@@ -270,23 +307,11 @@ public final class Commands {
 		List<Command> before = this.followed;
 		this.followed = now;
 		now.stream()
-			.filter((pause) -> !before.contains(pause))
-			.forEach((pause) -> LOGGER.warn("Queue '{}': {}", this.queue, pause));
+			.filter((added) -> !before.contains(added))
+			.forEach((added) -> LOGGER.warn("Queue '{}': {}", this.queue, added));
 		before.stream()
-			.filter((pause) -> !now.contains(pause))
-			.forEach((pause) -> LOGGER.info("Queue '{}': pause ended ({})", this.queue, pause));
-	}
-
-	/** Returns false if the record is not on this instance, or is settled. */
-	private boolean carryOut(Command command) {
-		TopicPartition partition = Command.partitionOf(command.target());
-		for (OpenRecords records : this.partitions.get()) {
-			Delivery delivery = records.partition().equals(partition) ? records.find(command.offset()) : null;
-			if (delivery != null) {
-				return this.lanes.carryOut(command, delivery);
-			}
-		}
-		return false;
+			.filter((ended) -> !now.contains(ended))
+			.forEach((ended) -> LOGGER.info("Queue '{}': {} ended ({})", this.queue, ended.action().id(), ended));
 	}
 
 }

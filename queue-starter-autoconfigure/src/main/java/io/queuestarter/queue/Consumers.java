@@ -87,6 +87,9 @@ final class Consumers implements ConsumerHost {
 	/** Written by {@link LogWatch}; may be stale. */
 	private volatile Map<TopicPartition, LogBounds> logs = Map.of();
 
+	/** Ends of the partitions that are not fetched. Written by {@link LogWatch}. */
+	private volatile Map<TopicPartition, Long> ends = Map.of();
+
 	Consumers(Queue queue, QueueLanes lanes, QueueTopics topics, QueueRuntime runtime, Upkeep upkeep) {
 		QueueSettings settings = queue.settings();
 		this.settings = settings;
@@ -164,9 +167,17 @@ final class Consumers implements ConsumerHost {
 		return this.all.stream().mapToInt((consumer) -> consumer.views().size()).max().orElse(0);
 	}
 
+	Map<String, Integer> sizes() {
+		return Map.copyOf(this.sizes);
+	}
+
 	/** Sets the log bounds that the broker reported. */
 	void logs(Map<TopicPartition, LogBounds> bounds) {
 		this.logs = bounds;
+	}
+
+	void ends(Map<TopicPartition, Long> offsets) {
+		this.ends = offsets;
 	}
 
 	@Nullable Instant lastPoll() {
@@ -290,7 +301,9 @@ final class Consumers implements ConsumerHost {
 
 	@Override
 	public LogBounds log(TopicPartition partition) {
-		return this.logs.getOrDefault(partition, LogBounds.UNKNOWN);
+		LogBounds log = this.logs.getOrDefault(partition, LogBounds.UNKNOWN);
+		long end = this.ends.getOrDefault(partition, -1L);
+		return (end > log.end()) ? new LogBounds(log.start(), end, log.transaction(), log.retention()) : log;
 	}
 
 	@Override

@@ -24,6 +24,7 @@ import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.cluster.TopicAdmin;
 import io.queuestarter.cluster.TopicState;
 import io.queuestarter.consumer.LogBounds;
+import io.queuestarter.consumer.PartitionView;
 
 /**
  * Asks the broker for the start offset, end offset and retention of each assigned
@@ -41,6 +42,26 @@ public final class LogWatch {
 	 */
 	public void look(Collection<Queue> queues) {
 		queues.stream().collect(Collectors.groupingBy(Queue::cluster)).forEach(LogWatch::look);
+	}
+
+	/**
+	 * Reads the ends of the partitions that are not fetched, so that their lag still
+	 * grows. Waits for the broker.
+	 * @param cluster the cluster
+	 * @param queues queues that read from it
+	 */
+	public static void lookAtPaused(KafkaCluster cluster, Collection<Queue> queues) {
+		List<TopicPartition> paused = queues.stream()
+			.flatMap((queue) -> queue.partitions().stream())
+			.filter((view) -> view.paused() || view.held() || view.delayedUntil() != null)
+			.map(PartitionView::partition)
+			.distinct()
+			.toList();
+		Map<TopicPartition, Long> ends = paused.isEmpty() ? Map.of()
+				: cluster.topics()
+					.within(Duration.ofSeconds(2))
+					.knownOffsets(paused, OffsetSpec.latest(), cluster.isolation());
+		queues.forEach((queue) -> queue.consumers().ends(ends));
 	}
 
 	private static void look(KafkaCluster cluster, List<Queue> queues) {

@@ -2,6 +2,7 @@ package io.queuestarter.queue;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 
@@ -23,6 +24,7 @@ import io.queuestarter.consumer.QueueConsumer;
 import io.queuestarter.consumer.StaticMembers;
 import io.queuestarter.deadletter.DeadLetterPublisher;
 import io.queuestarter.deadletter.Destination;
+import io.queuestarter.delivery.IdentityRule;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.waiting.Readers;
 import io.queuestarter.waiting.SideTopics;
@@ -253,6 +255,16 @@ public final class Queue extends QueueFigures {
 	}
 
 	/**
+	 * How the records of a lane get their id.
+	 * @param lane name of the lane
+	 * @return the rule
+	 */
+	public IdentityRule identities(String lane) {
+		return new IdentityRule(this.group, Objects.requireNonNullElse(this.settings.inbox(), IdentityRule.RECORD),
+				this.settings.lanes().isImplied(lane) ? "" : lane);
+	}
+
+	/**
 	 * Where the dead letters of this queue are, and which they are.
 	 * @return their current topics and cluster
 	 */
@@ -274,6 +286,14 @@ public final class Queue extends QueueFigures {
 	 */
 	public Commands commands() {
 		return this.commands;
+	}
+
+	/**
+	 * Limits per second.
+	 * @return the limits of all lanes
+	 */
+	public Rates rates() {
+		return this.lanes.rates();
 	}
 
 	/**

@@ -57,8 +57,13 @@ public final class QueueEngine {
 
 	private final Dispatcher<Delivery> dispatcher;
 
-	/** Lets more records start; null if they may start at any rate. */
-	private final @Nullable Runnable refill;
+	private final Rates rates;
+
+	/** Volatile; lets more records start; null if they may start at any rate. */
+	private volatile @Nullable Runnable refill;
+
+	/** Volatile; written under this object's lock. */
+	private volatile Limits limits;
 
 	private final Lane parts;
 
@@ -105,7 +110,9 @@ public final class QueueEngine {
 		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),
 				settings.limits().records() / 2, (worker) -> this.workers.execute(() -> runIn(group, worker)),
 				this.runners, roomListener, order, batching());
-		this.refill = rates.limit(this.dispatcher, settings);
+		this.rates = rates;
+		this.limits = Limits.of(settings);
+		this.refill = rates.limit(this.dispatcher, this.limits);
 		this.pace = new Pace(this.dispatcher, settings.properties().dispatch().adaptive().enabled(),
 				runtime.time().nanoTime());
 		this.room = new WaitingRoom(runtime.timer(), this.dispatcher, runtime.time());
@@ -187,21 +194,60 @@ public final class QueueEngine {
 
 	/** Starts or restarts the dispatcher and the timeout checks. */
 	void start() {
-		stopTimeouts();
 		this.standstill.restart();
+		startTimeouts();
+		this.dispatcher.start();
+	}
+
+	private synchronized void startTimeouts() {
+		stopTimeouts();
 		long longest = (this.refill != null) ? REFILL_NANOS
 				: this.settings.properties().dispatch().adaptive().enabled() ? ADAPTIVE_LOOK_NANOS : LONGEST_LOOK_NANOS;
-		long period = Math.max(SHORTEST_LOOK_NANOS,
-				Math.min(this.settings.properties().timeout().toNanos() / 10, longest));
+		long period = Math.max(SHORTEST_LOOK_NANOS, Math.min(this.limits.timeout().toNanos() / 10, longest));
 		this.timeouts = this.workers.look(this::look, period);
-		this.dispatcher.start();
+	}
+
+	/**
+	 * Limits in force.
+	 * @return the configured ones, with the changes by operators
+	 */
+	public Limits limits() {
+		return this.limits;
+	}
+
+	/** Changes the limits. Running attempts continue, and keep their deadline. */
+	synchronized void limit(Limits next) {
+		Limits before = this.limits;
+		if (next.equals(before)) {
+			return;
+		}
+		this.limits = next;
+		this.refill = this.rates.limit(this.dispatcher, next);
+		if (next.maxInFlight() != before.maxInFlight()) {
+			resize(next.maxInFlight());
+		}
+		ScheduledFuture<?> current = this.timeouts;
+		if (current != null && !current.isCancelled()) {
+			startTimeouts();
+		}
+	}
+
+	private void resize(int slots) {
+		this.overstays.grow(slots);
+		this.workers.grow(slots + this.settings.properties().dispatch().maxLeaked());
+		this.pace.resize(slots);
+		Tenants tenants = this.parts.tenants();
+		if (tenants != null) {
+			tenants.resize(slots);
+		}
 	}
 
 	private void look() {
 		this.standstill.tick();
 		try {
-			if (this.refill != null) {
-				this.refill.run();
+			Runnable more = this.refill;
+			if (more != null) {
+				more.run();
 			}
 			this.settler.look();
 			this.pace.look(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());
@@ -243,7 +289,7 @@ public final class QueueEngine {
 		this.workers.close();
 	}
 
-	void stopTimeouts() {
+	synchronized void stopTimeouts() {
 		ScheduledFuture<?> current = this.timeouts;
 		if (current != null) {
 			current.cancel(false);
@@ -267,7 +313,7 @@ public final class QueueEngine {
 	 * @return the opener
 	 */
 	public AttemptOpener opener() {
-		return new AttemptOpener(this.settler, this.runtime.time(), this.settings.properties().timeout(),
+		return new AttemptOpener(this.settler, this.runtime.time(), () -> this.limits.timeout(),
 				this.settings.properties().maxTimeout(), this.gate);
 	}
 

@@ -25,6 +25,11 @@ import io.queuestarter.settle.Outcomes;
  */
 public abstract class QueueFigures {
 
+	/**
+	 * Share of the slots from which all count as used; some are always changing hands.
+	 */
+	private static final double FULL = 0.9;
+
 	abstract QueueLanes lanes();
 
 	abstract Consumers consumers();
@@ -130,10 +135,37 @@ public abstract class QueueFigures {
 
 	/**
 	 * Maximum number of records in flight, over all lanes, if no service is busy.
-	 * @return the configured number
+	 * @return the configured number, or that of an operator
 	 */
 	public int mostInFlight() {
-		return lanes().sum((engine) -> engine.settings().properties().dispatch().maxInFlight());
+		return lanes().sum((engine) -> engine.limits().maxInFlight());
+	}
+
+	/**
+	 * Whether records wait only because all slots of a lane are in use.
+	 * @return {@code false} if more slots would start no further record
+	 */
+	public boolean isShortOfSlots() {
+		return lanes().engines()
+			.stream()
+			.anyMatch((engine) -> engine.dispatcher().waiting() > 0 && !engine.dispatcher().isPaused()
+					&& engine.dispatcher().inFlight() >= FULL * engine.limits().maxInFlight());
+	}
+
+	/**
+	 * Whether this instance has no work, and knows of none.
+	 * @return {@code true} also without partitions
+	 */
+	public boolean isIdle() {
+		return partitions().stream().allMatch((view) -> view.unfinished() == view.notDue());
+	}
+
+	/**
+	 * Partitions of the source topics, on all instances.
+	 * @return their number by topic, as of the last rebalance
+	 */
+	public Map<String, Integer> sourcePartitions() {
+		return consumers().sizes();
 	}
 
 	/**

@@ -98,6 +98,10 @@ final class QueueLanes {
 		return this.admission;
 	}
 
+	Rates rates() {
+		return this.rates;
+	}
+
 	void start() {
 		this.engines.forEach(QueueEngine::start);
 	}
@@ -126,7 +130,7 @@ final class QueueLanes {
 			case RETRY -> interventions.retry(delivery, why);
 			case DEAD_LETTER -> letters != null && interventions.deadLetter(delivery, letters, why);
 			case SKIP -> interventions.skip(delivery, why);
-			case PAUSE -> throw new IllegalArgumentException("Not for a record: " + command);
+			default -> throw new IllegalArgumentException("Not for a record: " + command);
 		};
 	}
 

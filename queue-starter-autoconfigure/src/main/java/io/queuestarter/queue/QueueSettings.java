@@ -61,6 +61,15 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	}
 
 	/**
+	 * Name of the topic for reports.
+	 * @return the name, which may contain <code>{group}</code>; or {@code null} for none
+	 */
+	public @Nullable String reportTopic() {
+		String topic = this.properties.reports().topic();
+		return topic.equals("none") ? null : topic;
+	}
+
+	/**
 	 * Limits of buffered records.
 	 * @return the limits
 	 */

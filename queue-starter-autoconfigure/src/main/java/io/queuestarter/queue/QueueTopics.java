@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +26,7 @@ import io.queuestarter.cluster.TopicState;
 import io.queuestarter.cluster.WrittenTopics;
 import io.queuestarter.deadletter.Destination;
 import io.queuestarter.deadletter.TargetTopic;
+import io.queuestarter.delivery.Stage;
 import io.queuestarter.waiting.SideTopics;
 
 /**
@@ -103,7 +105,14 @@ public final class QueueTopics {
 			.collect(Collectors.joining());
 		// Also those of an earlier id, whose records must keep their origin.
 		String schedules = source + "-.+-retry" + SideTopics.SCHEDULED;
-		return Pattern.compile("(?=(?:" + topics + ")$)(?!(?:" + written + schedules + ")$).+", topics.flags());
+		// And the reports of any group, unless their name could be that of any topic.
+		String reports = Stream.of("queue-reports-{group}", Objects.toString(this.settings.reportTopic(), "{group}"))
+			.distinct()
+			.filter((name) -> !name.equals("{group}"))
+			.map((name) -> Pattern.quote(name).replace("{group}", "\\E.+\\Q") + "|")
+			.collect(Collectors.joining());
+		return Pattern.compile("(?=(?:" + topics + ")$)(?!(?:" + written + reports + schedules + ")$).+",
+				topics.flags());
 	}
 
 	/** Sets the topic pattern of the container, if it has one. */
@@ -283,7 +292,7 @@ public final class QueueTopics {
 	}
 
 	/** Source topics; with a pattern, those seen since the start. */
-	Collection<String> sources() {
+	public Collection<String> sources() {
 		return (this.pattern != null) ? this.seen : this.sources;
 	}
 
@@ -310,6 +319,24 @@ public final class QueueTopics {
 	 */
 	public Map<TopicPartition, TopicPartition> sidePartitions() {
 		return this.sideTopics.places();
+	}
+
+	/**
+	 * Role of a topic that the queue reads.
+	 * @param topic its name
+	 * @return its stage
+	 */
+	public Stage stage(String topic) {
+		return this.sideTopics.stage(topic);
+	}
+
+	/**
+	 * Topics in which records of the queue may wait.
+	 * @return names of side and schedule topics, also of those that do not exist
+	 */
+	public Set<String> waiting() {
+		return Stream.concat(sources().stream().flatMap(this.sideTopics::allFor), this.sideTopics.toRead().stream())
+			.collect(Collectors.toSet());
 	}
 
 }

@@ -1,8 +1,12 @@
 package io.queuestarter.queue;
 
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.DoubleSupplier;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
@@ -17,9 +21,10 @@ import io.queuestarter.setting.QueueProperties.Scope;
  * The limits per second of one queue. Lanes share one unless they set their own.
  * <em>Thread-safe.</em>
  */
-final class Rates {
+public final class Rates {
 
-	private final Map<Owned, Throttle<Delivery>> throttles = new ConcurrentHashMap<>();
+	/** Written under this object's lock. */
+	private final Map<Dispatcher<Delivery>, Limit> limits = new ConcurrentHashMap<>();
 
 	private final DoubleSupplier share;
 
@@ -35,35 +40,79 @@ final class Rates {
 	}
 
 	/**
-	 * Limits the dispatcher of a lane.
+	 * Sets or changes the limit of a lane's dispatcher.
 	 * @return lets more records start; to be run several times a second; null if the lane
 	 * has no rate
 	 */
-	@Nullable Runnable limit(Dispatcher<Delivery> dispatcher, QueueSettings lane) {
-		Rate rate = lane.properties().dispatch().rate();
-		if (rate.records() == null && rate.size() == null) {
-			return null;
+	synchronized @Nullable Runnable limit(Dispatcher<Delivery> dispatcher, Limits lane) {
+		Limit limit = (lane.rate().records() != null || lane.rate().size() != null) ? limitOf(lane) : null;
+		Limit before = (limit != null) ? this.limits.put(dispatcher, limit) : this.limits.remove(dispatcher);
+		if (before != null && !before.equals(limit)) {
+			before.throttle().release(dispatcher, (limit != null) ? limit.throttle() : null);
 		}
-		Owned owned = new Owned(rate, lane.rateOwner());
-		Throttle.Rate limits = new Throttle.Rate((rate.records() != null) ? rate.records() : Double.MAX_VALUE,
-				(rate.size() != null) ? rate.size().toBytes() : Double.MAX_VALUE);
-		Throttle<Delivery> throttle = this.throttles.computeIfAbsent(owned,
-				(key) -> new Throttle<>(limits, Delivery::size, this.time.nanoTime()));
-		throttle.limit(dispatcher);
-		return () -> throttle.refill(owned.isShared() ? this.share.getAsDouble() : 1, this.time.nanoTime());
+		else if (before == null && limit != null) {
+			limit.throttle().limit(dispatcher);
+		}
+		return (limit != null) ? () -> refill(limit) : null;
 	}
 
-	/** Whether all instances of the group share a rate. */
-	boolean isShared() {
-		return this.throttles.keySet().stream().anyMatch(Owned::isShared);
+	private Limit limitOf(Limits lane) {
+		Rate rate = lane.rate();
+		Throttle.Rate most = new Throttle.Rate((rate.records() != null) ? rate.records() : Double.MAX_VALUE,
+				(rate.size() != null) ? rate.size().toBytes() : Double.MAX_VALUE);
+		List<Limit> owned = this.limits.values()
+			.stream()
+			.filter((limit) -> limit.lane().equals(lane.rateOwner()))
+			.toList();
+		// Loans stay valid if the rate changes.
+		RateShare loans = owned.isEmpty() ? new RateShare() : owned.get(0).loans();
+		return owned.stream()
+			.filter((limit) -> limit.rate().equals(rate))
+			.findAny()
+			.orElseGet(() -> new Limit(rate, lane.rateOwner(),
+					new Throttle<>(most, Delivery::size, this.time.nanoTime()), loans));
+	}
+
+	private void refill(Limit limit) {
+		long now = this.time.nanoTime();
+		limit.throttle().refill(limit.isShared() ? limit.loans().of(this.share.getAsDouble(), now) : 1, now);
+	}
+
+	private Stream<Limit> shared() {
+		return this.limits.values().stream().filter(Limit::isShared).distinct();
 	}
 
 	/** Whether this instance has no part of a shared rate. */
 	boolean hasNoShare() {
-		return isShared() && this.share.getAsDouble() == 0;
+		return shared().findAny().isPresent() && this.share.getAsDouble() == 0;
 	}
 
-	private record Owned(Rate rate, String lane) {
+	/**
+	 * Whether this instance has a part of a rate, and others have the rest.
+	 * @return {@code true} if an {@link #exchange} can be useful
+	 */
+	public boolean isDivided() {
+		double own = this.share.getAsDouble();
+		return shared().findAny().isPresent() && own > 0 && own < 1;
+	}
+
+	/**
+	 * Borrows from other instances, and lends to them.
+	 * @param self id of this instance
+	 * @param peers their reports on the rate of a lane, or on that of the queue for an
+	 * empty name
+	 * @return what to report to them, by that name
+	 */
+	public Map<String, RateShare.Use> exchange(String self, Function<String, List<RateShare.Peer>> peers) {
+		Map<String, RateShare.Use> uses = new HashMap<>();
+		shared().forEach((limit) -> uses.put(limit.lane(),
+				limit.loans()
+					.exchange(self, this.share.getAsDouble(), limit.throttle().need(), peers.apply(limit.lane()),
+							this.time.nanoTime())));
+		return uses;
+	}
+
+	private record Limit(Rate rate, String lane, Throttle<Delivery> throttle, RateShare loans) {
 
 		boolean isShared() {
 			return this.rate.scope() == Scope.GROUP;

@@ -91,12 +91,12 @@ final class Upkeep {
 
 	private Duration readCommands() {
 		this.queue.commands().look();
-		return COMMANDS;
+		return (this.queue.isIdle() && this.queue.commands().areKnown()) ? COMMANDS.multipliedBy(2) : COMMANDS;
 	}
 
 	/** Apart from reading, so that a pause also ends in time without a broker. */
 	private Duration endPauses() {
-		this.queue.commands().applyPauses();
+		this.queue.commands().apply();
 		return COMMANDS;
 	}
 

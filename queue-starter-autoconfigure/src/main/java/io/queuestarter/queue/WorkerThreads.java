@@ -71,6 +71,14 @@ final class WorkerThreads implements Executor, AutoCloseable {
 		this.delegate.execute(worker);
 	}
 
+	/** Lets a pool start as many threads. */
+	void grow(int threads) {
+		if (this.delegate instanceof ThreadPoolExecutor pool && threads > pool.getMaximumPoolSize()) {
+			pool.setMaximumPoolSize(threads);
+			pool.setCorePoolSize(threads);
+		}
+	}
+
 	/** Schedules a periodic check on the timeout thread. */
 	ScheduledFuture<?> look(Runnable look, long periodNanos) {
 		return this.lookout.scheduleWithFixedDelay(look, periodNanos, periodNanos, TimeUnit.NANOSECONDS);

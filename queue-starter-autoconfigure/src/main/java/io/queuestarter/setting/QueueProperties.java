@@ -40,6 +40,7 @@ import io.queuestarter.context.Foreign;
  * @param dlq Dead-letter topic for failed records.
  * @param circuitBreaker Circuit breaker for the dependencies of handlers.
  * @param shutdown Draining before partitions are revoked or the queue stops.
+ * @param reports Reports, through which each instance answers for the whole group.
  * @param lanes Lanes, which isolate traffic by a header.
  * @param zone Zones, which give priority to records from nearby.
  * @param push Endpoint to which the queue delivers its records. Such a queue needs no
@@ -51,7 +52,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 		@Setting(builtIn = "0s", min = "0ms", max = "365d", attribute = "delay") Duration delay, Priority priority,
 		@Setting(builtIn = "30s", min = "1ms", max = "1d", attribute = "timeout") Duration timeout,
 		@Setting(builtIn = "1h", min = "0ms", max = "1d") Duration maxTimeout, Retry retry, Ledger ledger, Dlq dlq,
-		CircuitBreaker circuitBreaker, Shutdown shutdown, Lanes lanes, Zone zone, @Nullable Push push) {
+		CircuitBreaker circuitBreaker, Shutdown shutdown, Reporting reports, Lanes lanes, Zone zone,
+		@Nullable Push push) {
 
 	/**
 	 * Whether records wait for earlier ones of their key or partition.
@@ -288,6 +290,16 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * are revoked or the queue stops. With 0, there is no wait.
 	 */
 	public record Shutdown(@Setting(builtIn = "10s", min = "0ms", max = "1h") Duration drainTimeout) {
+
+	}
+
+	/**
+	 * Reports, through which each instance answers for the whole group.
+	 *
+	 * @param topic Topic for the reports of all instances. '{group}' stands for the
+	 * consumer group. With 'none', each instance shows only itself.
+	 */
+	public record Reporting(@Setting(builtIn = "queue-reports-{group}") String topic) {
 
 	}
 

@@ -1,9 +1,11 @@
 package io.queuestarter.settle;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.concurrent.atomic.AtomicReference;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,8 +37,8 @@ public final class Overstays {
 
 	private final int allowed;
 
-	/** Attempts with a running handler, by slot. */
-	private final AtomicReferenceArray<@Nullable Attempt> handlers;
+	/** Running handlers by slot. Volatile; a longer list keeps the elements. */
+	private volatile List<AtomicReference<@Nullable Attempt>> handlers = List.of();
 
 	private final ConcurrentLinkedQueue<Overstay> cancelled = new ConcurrentLinkedQueue<>();
 
@@ -57,19 +59,32 @@ public final class Overstays {
 		this.dispatcher = dispatcher;
 		this.graceNanos = grace.toNanos();
 		this.allowed = allowed;
-		this.handlers = new AtomicReferenceArray<>(dispatcher.size());
+
 		this.answered = new LogLimit(time::nanoTime);
 		this.leaks = new LogLimit(time::nanoTime);
+		grow(dispatcher.size());
+	}
+
+	/**
+	 * Prepares for more slots. Call it before the dispatcher gets them.
+	 * @param slots their number
+	 */
+	public synchronized void grow(int slots) {
+		List<AtomicReference<@Nullable Attempt>> more = new ArrayList<>(this.handlers);
+		while (more.size() < slots) {
+			more.add(new AtomicReference<>());
+		}
+		this.handlers = more;
 	}
 
 	/** Called on the worker thread before the handler. */
 	void entered(Attempt attempt) {
-		this.handlers.lazySet(attempt.slot(), attempt);
+		this.handlers.get(attempt.slot()).lazySet(attempt);
 	}
 
 	/** Called on the worker thread after the handler. */
 	void left(Attempt attempt) {
-		this.handlers.compareAndSet(attempt.slot(), attempt, null);
+		this.handlers.get(attempt.slot()).compareAndSet(attempt, null);
 	}
 
 	/** An attempt was cancelled while its handler ran. May be called more than once. */
@@ -82,8 +97,8 @@ public final class Overstays {
 	 * be called concurrently.
 	 */
 	void look(long nowNanos) {
-		for (int slot = 0; slot < this.handlers.length(); slot++) {
-			Attempt attempt = this.handlers.get(slot);
+		for (AtomicReference<@Nullable Attempt> slot : this.handlers) {
+			Attempt attempt = slot.get();
 			if (attempt != null && attempt.isOverstaying(nowNanos)) {
 				attempt.cancel();
 				add(attempt, nowNanos);

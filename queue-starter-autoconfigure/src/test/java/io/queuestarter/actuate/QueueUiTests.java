@@ -1,32 +1,19 @@
 package io.queuestarter.actuate;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-import com.deque.html.axecore.playwright.AxeBuilder;
-import com.microsoft.playwright.Browser;
-import com.microsoft.playwright.BrowserType;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
-import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
-import com.microsoft.playwright.options.ColorScheme;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest;
@@ -54,42 +41,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * The page for operators, in a real browser.
  */
 @Tag("slow")
-class QueueUiTests {
-
-	private static final Path PICTURES = Path.of("target", "queueui");
-
-	private static Playwright playwright;
-
-	private static Browser browser;
-
-	private final List<String> errors = new CopyOnWriteArrayList<>();
-
-	/** Answers that the page must get, which the browser reports as errors. */
-	private String refusals = "none";
-
-	@BeforeAll
-	static void open() {
-		List<Path> found = List.of("/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome")
-			.stream()
-			.map(Path::of)
-			.filter(Files::isExecutable)
-			.toList();
-		// Continuous integration has a browser; other machines may not.
-		Assumptions.assumeTrue(!found.isEmpty() || System.getenv("CI") != null, "Chromium is not installed");
-		// Other tests keep the machine busy.
-		PlaywrightAssertions.setDefaultAssertionTimeout(30_000);
-		playwright = Playwright
-			.create(new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
-		browser = playwright.chromium()
-			.launch(new BrowserType.LaunchOptions().setExecutablePath(found.get(0)).setArgs(List.of("--no-sandbox")));
-	}
-
-	@AfterAll
-	static void close() {
-		if (playwright != null) {
-			playwright.close();
-		}
-	}
+class QueueUiTests extends BrowserVisits {
 
 	@Test
 	void operatorFindsTheStuckRecordAndMergesSomeDeadLetters() {
@@ -195,13 +147,6 @@ class QueueUiTests {
 		}
 	}
 
-	/** Sends a command for the only unfinished record. */
-	private static void command(Page page, String name) {
-		button(page, name).click();
-		page.getByLabel("Reason").fill("INC-7");
-		confirm(page, name);
-	}
-
 	private static void openLetters(Page page, String exception) {
 		link(page, "Queues").click();
 		page.locator("#letters-billing").click();
@@ -289,6 +234,24 @@ class QueueUiTests {
 	}
 
 	@Test
+	void refusedSearchNamesItsCauseAndMissingReportsAreExplained() {
+		this.refusals = "403";
+		try (QueueApp app = app(Broker.newTopic("ui", 1)).web().start()) {
+			visit(app, "", null, (page) -> {
+				page.getByText("Other instances may be missing here").click();
+				PlaywrightAssertions.assertThat(page.getByText("'reports.topic' is 'none'")).isVisible();
+				link(page, "billing").click();
+				link(page, "Find a record").click();
+				page.getByLabel("Value").fill("4711");
+				button(page, "Search").click();
+				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.STATUS))
+					.containsText("kafka-queue.dlq.show-payloads");
+				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.STATUS)).not().containsText("CSRF");
+			});
+		}
+	}
+
+	@Test
 	void pageFollowsPortAndPathOfTheActuatorAndOnlyLooksByDefault() {
 		this.refusals = "40[45]";
 		String topic = Broker.newTopic("ui", 1);
@@ -344,64 +307,10 @@ class QueueUiTests {
 		page.keyboard().press("Enter");
 	}
 
-	private static Locator button(Page page, String name) {
-		return page.getByRole(AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name));
-	}
-
-	private static Locator link(Page page, String name) {
-		return page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName(name).setExact(true)).first();
-	}
-
-	/** Presses the button of the open dialog. */
-	private static void confirm(Page page, String name) {
-		page.getByRole(AriaRole.DIALOG)
-			.getByRole(AriaRole.BUTTON, new Locator.GetByRoleOptions().setName(name))
-			.click();
-	}
-
-	private void visit(QueueApp app, String base, @Nullable String user, Consumer<Page> visitor) {
-		String port = app.context().getEnvironment().getProperty("local.server.port");
-		visit("http://localhost:" + port + base + "/actuator/queueui", user, visitor);
-	}
-
-	/** Runs a visit, after which the console must be empty. */
-	private void visit(String address, @Nullable String user, Consumer<Page> visitor) {
-		Browser.NewPageOptions options = new Browser.NewPageOptions().setViewportSize(1200, 800);
-		if (user != null) {
-			options.setHttpCredentials(user, user);
-		}
-		try (Page page = browser.newPage(options)) {
-			page.onConsoleMessage((message) -> {
-				if (List.of("error", "warning").contains(message.type())
-						&& !message.text().matches(".* responded with a status of (?:" + this.refusals + ") .*")) {
-					this.errors.add(message.text());
-				}
-			});
-			page.onPageError(this.errors::add);
-			page.navigate(address);
-			visitor.accept(page);
-		}
-		assertThat(this.errors).isEmpty();
-	}
-
-	/** Takes pictures, and looks for what people with disabilities could not use. */
-	private static void look(Page page, String name) {
-		page.setViewportSize(400, 800);
-		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name + ", narrow").isEmpty();
-		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + "-narrow.png")));
-		page.setViewportSize(1200, 800);
-		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name).isEmpty();
-		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + ".png")));
-		page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
-		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + "-dark.png")));
-		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name + ", dark").isEmpty();
-		page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.LIGHT));
-	}
-
 	private static QueueApp.Builder app(String topic, Class<?>... security) {
 		return QueueApp.of(Stream.concat(Stream.of(Handler.class), Stream.of(security)).toArray(Class<?>[]::new))
 			.with("topic", topic)
-			.with("management.endpoints.web.exposure.include", "queues,queueui,queuedlq,queuejobs")
+			.with("management.endpoints.web.exposure.include", "queues,queueui,queuedlq,queuejobs,queuesearch")
 			.with("management.endpoint.queues.access", "unrestricted")
 			.with("management.endpoint.queuedlq.access", "unrestricted")
 			.with("management.endpoint.queuejobs.access", "unrestricted");

@@ -108,6 +108,7 @@ public final class QueueApp implements AutoCloseable {
 			with("kafka-queue.defaults.retry.initial-interval", "20ms");
 			// To create them costs time, and few tests need them.
 			with("kafka-queue.defaults.retry.side-topic", "none");
+			with("kafka-queue.defaults.reports.topic", "none");
 			with("spring.main.banner-mode", "off");
 		}
 

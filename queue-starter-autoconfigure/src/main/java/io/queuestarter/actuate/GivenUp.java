@@ -1,0 +1,50 @@
+package io.queuestarter.actuate;
+
+import java.time.Instant;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.cluster.ClusterException;
+import io.queuestarter.cluster.UnreadableException;
+import io.queuestarter.queue.Command;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.report.Group;
+import io.queuestarter.report.Reports;
+
+/**
+ * Result of action {@code give-up}.
+ *
+ * @param dryRun whether the records were only counted
+ * @param records number of paused records that are dead-lettered, or would be
+ * @param complete whether the number covers all instances
+ */
+record GivenUp(boolean dryRun, int records, boolean complete) {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(GivenUp.class);
+
+	static GivenUp count(Queue queue, Reports reports) {
+		Group group = reports.of(queue);
+		return new GivenUp(true,
+				group.fresh().stream().mapToInt((report) -> report.status().commands().toGiveUp()).sum(),
+				group.isComplete());
+	}
+
+	static GivenUp give(Queue queue, Reports reports, String by, String reason) {
+		Instant now = Instant.now();
+		Command command = new Command(Command.Action.GIVE_UP, "/outage", now, now.plus(GroupCommands.BRIEF), by,
+				reason.substring(0, Math.min(reason.length(), QueueCommands.LONGEST_REASON)));
+		try {
+			Group group = new GroupCommands(reports).askAll(queue, command);
+			return new GivenUp(false, GroupCommands.results(group, command).stream().mapToInt(Integer::intValue).sum(),
+					group.isComplete() && GroupCommands.haveAnswered(group, command));
+		}
+		catch (ClusterException | UnreadableException ex) {
+			LOGGER.warn(
+					"Queue '{}' gives up only the records of this instance, because the command does not reach the others. {}",
+					queue.id(), ex.getMessage());
+			return new GivenUp(false, queue.giveUpPaused(false), false);
+		}
+	}
+
+}

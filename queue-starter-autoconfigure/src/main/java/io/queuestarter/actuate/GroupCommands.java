@@ -1,0 +1,92 @@
+package io.queuestarter.actuate;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.queue.Command;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueState;
+import io.queuestarter.report.Group;
+import io.queuestarter.report.Report;
+import io.queuestarter.report.Reports;
+
+/**
+ * Gives commands to all instances, and waits some seconds for what they make of them.
+ * <em>Thread-safe.</em>
+ *
+ * @param reports the reports of the instances
+ */
+record GroupCommands(Reports reports) {
+
+	/** Time in which an instance must find a command for jobs or for an outage. */
+	static final Duration BRIEF = Duration.ofSeconds(15);
+
+	/** Waits until all instances follow a pause or limit, or no longer do. */
+	CommandResult confirmed(Queue queue, String target, @Nullable Command command) {
+		Predicate<Report> follows = (report) -> report.status().state() == QueueState.STOPPED || report.status()
+			.commands()
+			.inForce()
+			.stream()
+			.filter((id) -> id.endsWith("Z " + target))
+			.toList()
+			.equals(Stream.ofNullable(command).map(Command::id).toList());
+		Group group = this.reports.await(queue, (current) -> current.fresh().stream().allMatch(follows));
+		List<String> late = group.fresh().stream().filter(follows.negate()).map(group::nameOf).toList();
+		if (late.isEmpty() && group.isComplete()) {
+			int count = group.fresh().size();
+			return new CommandResult(true, (count > 1) ? "All " + count + " instances follow it."
+					: "The only instance that reports follows it.");
+		}
+		return new CommandResult(false, "It is stored, and instances follow within seconds. "
+				+ (late.isEmpty() ? missing(group) : "Not confirmed by " + String.join(", ", late) + "."));
+	}
+
+	/** Why the answer of an instance may be missing. */
+	static String missing(Group group) {
+		return (group.problem() != null)
+				? "Other instances cannot confirm it. "
+						+ group.problem().lines().findFirst().orElse("").replaceFirst("(?<=\\.) [^.]*:$", "")
+				: "The instance that should confirm it does not report.";
+	}
+
+	/** Gives a command that one instance carries out, and waits for that one. */
+	Group askOne(Queue queue, Command command) {
+		queue.commands().give(command);
+		return this.reports.await(queue, (group) -> !results(group, command).isEmpty());
+	}
+
+	/**
+	 * Gives a command that each instance carries out, and waits for those that read
+	 * partitions.
+	 */
+	Group askAll(Queue queue, Command command) {
+		queue.commands().give(command);
+		return this.reports.await(queue, (group) -> haveAnswered(group, command));
+	}
+
+	static boolean haveAnswered(Group group, Command command) {
+		return group.fresh()
+			.stream()
+			.map(Report::status)
+			.allMatch(
+					(status) -> status.partitions().isEmpty() || status.commands().results().containsKey(command.id()));
+	}
+
+	/**
+	 * For each instance that has tried a command, the number of records or jobs that were
+	 * affected.
+	 */
+	static List<Integer> results(Group group, Command command) {
+		return group.reports()
+			.stream()
+			.map((report) -> report.status().commands().results().get(command.id()))
+			.filter(Objects::nonNull)
+			.toList();
+	}
+
+}

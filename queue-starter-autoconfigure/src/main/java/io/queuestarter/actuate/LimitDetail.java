@@ -1,0 +1,53 @@
+package io.queuestarter.actuate;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.queue.Command;
+import io.queuestarter.queue.Limits;
+import io.queuestarter.queue.LiveSetting;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueEngine;
+
+/**
+ * A limit that operators can change.
+ *
+ * @param setting its name in requests
+ * @param lane the lane that it applies to; empty for the queue
+ * @param configured its configured value, or {@code null} for no limit
+ * @param value its value now, or {@code null} for no limit
+ * @param change the command that has set it for this queue or lane, or {@code null}
+ */
+public record LimitDetail(String setting, String lane, @Nullable String configured, @Nullable String value,
+		@Nullable Command change) {
+
+	static List<LimitDetail> of(Queue queue) {
+		List<LimitDetail> all = new ArrayList<>();
+		for (LiveSetting setting : LiveSetting.values()) {
+			Command change = change(queue, setting.target(""));
+			String configured = setting.of(Limits.of(queue.settings()));
+			all.add(new LimitDetail(setting.id(), "", configured, (change != null) ? change.value() : configured,
+					change));
+		}
+		for (QueueEngine lane : queue.servedLanes().isEmpty() ? List.<QueueEngine>of() : queue.engines()) {
+			Stream.of(LiveSetting.values())
+				.forEach((setting) -> all
+					.add(new LimitDetail(setting.id(), lane.lane(), setting.of(Limits.of(lane.settings())),
+							setting.of(lane.limits()), change(queue, setting.target(lane.lane())))));
+		}
+		return all;
+	}
+
+	private static @Nullable Command change(Queue queue, String target) {
+		return queue.commands()
+			.limits()
+			.stream()
+			.filter((command) -> command.target().equals(target))
+			.findAny()
+			.orElse(null);
+	}
+
+}

@@ -1,0 +1,84 @@
+package io.queuestarter.actuate;
+
+import java.time.Duration;
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.consumer.OpenRecord;
+import io.queuestarter.consumer.OpenRecords;
+import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.report.Group;
+import io.queuestarter.report.PartitionStatus;
+import io.queuestarter.report.RecordDetail;
+
+/**
+ * Records of a partition, from the last commit on.
+ *
+ * @param partition name of the partition
+ * @param committed committed offset, where the row of cells begins
+ * @param next offset after the last polled record, where the row ends
+ * @param end end offset, -1 if unknown
+ * @param cells state of the offsets in between, in up to 200 cells of equal length
+ * @param records the first unsettled records: at most 50, or 10 without content if
+ * another instance reads them
+ * @param unfinished number of records that are not settled, polled or not
+ * @param instance the instance that reads the partition
+ * @param age age of these figures
+ * @param silent whether that instance has stopped reporting
+ */
+public record PartitionRecords(String partition, long committed, long next, long end, List<OpenRecords.Cell> cells,
+		List<UnfinishedRecord> records, long unfinished, String instance, String age, boolean silent) {
+
+	private static final int MOST_RECORDS = 50;
+
+	static @Nullable PartitionRecords of(Queue queue, String partition, Contents contents, Group group) {
+		OpenRecords open = queue.records()
+			.stream()
+			.filter((records) -> records.partition().toString().equals(partition))
+			.findAny()
+			.orElse(null);
+		PartitionView view = queue.partitions()
+			.stream()
+			.filter((each) -> each.partition().toString().equals(partition))
+			.findAny()
+			.orElse(null);
+		if (open == null || view == null) {
+			return reported(group, group.partitions().get(partition));
+		}
+		long from = (view.committed() >= 0) ? view.committed() : view.watermark();
+		return new PartitionRecords(partition, from, view.next(), view.end(), open.cells(from, view.next()),
+				open.first(MOST_RECORDS).stream().map((record) -> UnfinishedRecord.of(record, contents)).toList(),
+				view.unfinished(), group.nameOf(group.reports().get(0)), Duration.ZERO.toString(), false);
+	}
+
+	private static @Nullable PartitionRecords reported(Group group, Group.@Nullable Owned owned) {
+		if (owned == null) {
+			return null;
+		}
+		PartitionStatus status = owned.status();
+		return new PartitionRecords(status.name(), status.committed(), status.next(), status.end(), status.row(),
+				status.records().stream().map((record) -> new UnfinishedRecord(record, null, null)).toList(),
+				status.unfinished(), group.nameOf(owned.report()), owned.report().age().toString(),
+				!owned.report().isFresh());
+	}
+
+	/**
+	 * An unfinished record with its content, masked for the user.
+	 *
+	 * @param detail what happens to it
+	 * @param key its key, or {@code null}
+	 * @param payload its payload, or {@code null}
+	 */
+	public record UnfinishedRecord(RecordDetail detail, @Nullable String key, @Nullable String payload) {
+
+		static UnfinishedRecord of(OpenRecord open, Contents contents) {
+			return new UnfinishedRecord(RecordDetail.of(open, Integer.MAX_VALUE),
+					contents.of("key", open.record().key()).text(),
+					contents.of("payload", open.record().value()).text());
+		}
+
+	}
+
+}

@@ -1,0 +1,144 @@
+package io.queuestarter.actuate;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.actuate.endpoint.Access;
+import org.springframework.boot.actuate.endpoint.SecurityContext;
+import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
+import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
+import org.springframework.boot.actuate.endpoint.annotation.Selector;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+
+import io.queuestarter.browse.DeadLetterBrowser;
+import io.queuestarter.browse.InvalidParameterException;
+import io.queuestarter.browse.LetterFilter;
+import io.queuestarter.delivery.IdentityRule;
+import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.Queues;
+import io.queuestarter.report.Reports;
+import io.queuestarter.search.Fate;
+import io.queuestarter.search.Hit;
+import io.queuestarter.search.Query;
+import io.queuestarter.search.RecordSearch;
+
+/** Endpoint {@code queuesearch}: where a record is, and which records are scheduled. */
+@Endpoint(id = "queuesearch", defaultAccess = Access.READ_ONLY)
+public class QueueSearchEndpoint {
+
+	/** Maximum length of a key or payload, in characters. */
+	private static final int LONGEST_CONTENT = 200;
+
+	private final Queues queues;
+
+	private final Reports reports;
+
+	private final DeadLetterBrowser browser;
+
+	private final PayloadAccess access;
+
+	/**
+	 * Creates the endpoint.
+	 * @param queues the queues
+	 * @param reports tells what the instances do
+	 * @param browser provides consumers
+	 * @param access who may see keys and payloads
+	 */
+	public QueueSearchEndpoint(Queues queues, Reports reports, DeadLetterBrowser browser, PayloadAccess access) {
+		this.queues = queues;
+		this.reports = reports;
+		this.browser = browser;
+		this.access = access;
+	}
+
+	/**
+	 * Runs one step of a search. All given conditions must hold.
+	 * @param id id of the queue
+	 * @param key the whole key
+	 * @param contains a part of the payload
+	 * @param header name of a header, optionally with {@code =} and its value
+	 * @param record id of the record, or its position such as {@code trips-0@1042}
+	 * @param scheduled {@code true} for records that are not due
+	 * @param cursor the {@code nextCursor} of the last step
+	 * @param securityContext the user
+	 * @return what this step has found, or a problem
+	 */
+	@ReadOperation
+	public WebEndpointResponse<?> search(@Selector String id, @Nullable String key, @Nullable String contains,
+			@Nullable String header, @Nullable String record, @Nullable String scheduled, @Nullable String cursor,
+			@Nullable SecurityContext securityContext) {
+		Queue queue = this.queues.find(id).orElse(null);
+		if (queue == null) {
+			return Problem.unknownQueue(id, this.queues).response();
+		}
+		Map<String, String> content = QueueDlqEndpoint.named("key", key, "contains", contains, "header", header);
+		ActionParameters given = new ActionParameters(QueueDlqEndpoint.named("key", key, "contains", contains, "header",
+				header, "record", record, "scheduled", scheduled, "cursor", cursor));
+		Query query = new Query(LetterFilter.parse(content), (record != null) ? record.trim() : null,
+				given.flag("scheduled", false));
+		if (content.isEmpty() && record == null && !query.isScheduled()) {
+			throw new InvalidParameterException("key", "",
+					List.of("one of key, contains, header, record and scheduled"));
+		}
+		// Anybody can compute the id of a key or header.
+		boolean isIdSecret = queue.settings().inbox() != null && !IdentityRule.RECORD.equals(queue.settings().inbox());
+		Problem hidden = this.access.refusal(securityContext,
+				(isIdSecret && query.hasIdentity()) ? Map.of("key", "id") : content);
+		if (hidden != null) {
+			return hidden.response();
+		}
+		RecordSearch.Step step = RecordSearch.step(queue, query, cursor, this.reports, this.browser);
+		Contents contents = this.access.contents(id, securityContext, LONGEST_CONTENT);
+		return new WebEndpointResponse<>(
+				new Found(step.hits().stream().map((hit) -> FoundRecord.of(hit, contents)).toList(), step.matched(),
+						step.scanned(), step.toScan(), step.cursor() == null, step.cursor(), step.gaps()));
+	}
+
+	/**
+	 * Result of one step.
+	 *
+	 * @param records at most 50 records of this step: the latest, or those that are due
+	 * first
+	 * @param matched number of all records that this step has found
+	 * @param scanned offsets searched since the start
+	 * @param toScan offsets to search in total
+	 * @param complete whether the search is over
+	 * @param nextCursor continues it, or {@code null}
+	 * @param gaps what cannot be searched, and why
+	 */
+	public record Found(List<FoundRecord> records, long matched, long scanned, long toScan, boolean complete,
+			@Nullable String nextCursor, List<String> gaps) {
+	}
+
+	/**
+	 * A record and its fate.
+	 *
+	 * @param position where the queue first read it
+	 * @param place where it or its copy is now
+	 * @param id its id as its handler sees it, or {@code null} if contents are hidden
+	 * @param timestamp its timestamp
+	 * @param state its state
+	 * @param waitsFor what it waits for, or {@code null}
+	 * @param until when that wait ends, or {@code null} if unknown
+	 * @param instance the instance that reads its partition, or {@code null}
+	 * @param error error of its last attempt, or {@code null}
+	 * @param key its key, or {@code null}
+	 * @param payload its payload, or {@code null}
+	 */
+	public record FoundRecord(String position, String place, @Nullable String id, Instant timestamp, Fate.State state,
+			@Nullable WaitReason waitsFor, @Nullable Instant until, @Nullable String instance, @Nullable String error,
+			@Nullable String key, @Nullable String payload) {
+
+		static FoundRecord of(Hit hit, Contents contents) {
+			Fate fate = hit.fate();
+			return new FoundRecord(hit.position(), hit.place(), contents.shown() ? hit.id() : null, hit.timestamp(),
+					fate.state(), fate.waitsFor(), fate.until(), fate.instance(), fate.error(),
+					contents.of("key", hit.record().key()).text(), contents.of("payload", hit.record().value()).text());
+		}
+
+	}
+
+}

@@ -1,0 +1,93 @@
+package io.queuestarter.queue;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.consumer.OpenRecords;
+import io.queuestarter.delivery.Delivery;
+
+/**
+ * Carries out the commands that apply once, and keeps what came of them.
+ * <em>Thread-safe.</em>
+ */
+public final class Errands {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Errands.class);
+
+	private final Queue queue;
+
+	private final QueueLanes lanes;
+
+	/** Results of the commands in force. Written by one thread at a time. */
+	private final Map<Command, Integer> results = new ConcurrentHashMap<>();
+
+	/** Volatile; set before the queue starts. */
+	private volatile Function<Command, @Nullable Integer> jobs = (command) -> null;
+
+	Errands(Queue queue, QueueLanes lanes) {
+		this.queue = queue;
+		this.lanes = lanes;
+	}
+
+	/**
+	 * Sets who carries out commands for jobs.
+	 * @param handler returns 1 if it did, 0 if the job refused, or {@code null} if this
+	 * instance does not have the job
+	 */
+	public void jobs(Function<Command, @Nullable Integer> handler) {
+		this.jobs = handler;
+	}
+
+	/**
+	 * What this instance has done. It tries each command once.
+	 * @return the number of records or jobs that were affected, by {@link Command#id()}
+	 */
+	public Map<String, Integer> results() {
+		Map<String, Integer> byId = new HashMap<>();
+		this.results.forEach((command, result) -> byId.put(command.id(), result));
+		return byId;
+	}
+
+	void follow(List<Command> commands) {
+		this.results.keySet().retainAll(commands);
+		for (Command command : commands) {
+			Integer result = this.results.containsKey(command) ? null : carryOut(command);
+			if (result != null) {
+				this.results.put(command, result);
+				if (result > 0 && (command.action().isForRecord() || command.action() == Command.Action.GIVE_UP)) {
+					LOGGER.warn("Queue '{}': {}", this.queue.id(), command);
+				}
+			}
+		}
+	}
+
+	/** Returns null if the command is not for this instance. */
+	private @Nullable Integer carryOut(Command command) {
+		return switch (command.action()) {
+			case RETRY, DEAD_LETTER, SKIP -> onRecord(command);
+			case GIVE_UP -> this.queue.giveUpPaused(false);
+			case PAUSE_JOB, RESUME_JOB, CANCEL_JOB -> this.jobs.apply(command);
+			case PAUSE, LIMIT -> null;
+		};
+	}
+
+	private @Nullable Integer onRecord(Command command) {
+		TopicPartition partition = Command.partitionOf(command.target());
+		for (OpenRecords records : this.queue.records()) {
+			if (records.partition().equals(partition)) {
+				Delivery delivery = records.find(command.offset());
+				return (delivery != null && this.lanes.carryOut(command, delivery)) ? 1 : 0;
+			}
+		}
+		return null;
+	}
+
+}

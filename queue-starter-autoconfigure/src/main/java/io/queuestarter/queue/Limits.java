@@ -1,0 +1,57 @@
+package io.queuestarter.queue;
+
+import java.time.Duration;
+import java.util.List;
+
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * The limits of a lane that operators can change while it runs.
+ *
+ * @param maxInFlight maximum number of records in flight on this instance
+ * @param timeout maximum duration of an attempt
+ * @param rate limits per second
+ * @param rateOwner the lane that has the rate to itself; empty for that of the queue
+ */
+public record Limits(int maxInFlight, Duration timeout, QueueProperties.Rate rate, String rateOwner) {
+
+	/**
+	 * The limits without changes by operators.
+	 * @param settings settings of a queue or lane
+	 * @return its limits
+	 */
+	public static Limits of(QueueSettings settings) {
+		QueueProperties.Dispatch dispatch = settings.properties().dispatch();
+		return new Limits(dispatch.maxInFlight(), settings.properties().timeout(), dispatch.rate(),
+				settings.rateOwner());
+	}
+
+	/**
+	 * The limits of a lane. It inherits a change for the queue unless it has a value of
+	 * its own.
+	 */
+	static Limits of(QueueSettings settings, String lane, List<Command> changes) {
+		Limits limits = of(settings);
+		for (LiveSetting setting : LiveSetting.values()) {
+			String own = setting.valueIn(changes, lane);
+			String shared = setting.isSetFor(lane, settings) ? null : setting.valueIn(changes, "");
+			if (own != null) {
+				limits = limits.with(setting, own, lane);
+			}
+			else if (shared != null) {
+				limits = limits.with(setting, shared, "");
+			}
+		}
+		return limits;
+	}
+
+	private Limits with(LiveSetting setting, String value, String owner) {
+		return switch (setting) {
+			case MAX_IN_FLIGHT -> new Limits(Integer.parseInt(value), this.timeout, this.rate, this.rateOwner);
+			case TIMEOUT -> new Limits(this.maxInFlight, Duration.parse(value), this.rate, this.rateOwner);
+			case RATE -> new Limits(this.maxInFlight, this.timeout,
+					new QueueProperties.Rate(Integer.valueOf(value), this.rate.size(), this.rate.scope()), owner);
+		};
+	}
+
+}

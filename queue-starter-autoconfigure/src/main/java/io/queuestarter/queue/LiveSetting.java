@@ -1,0 +1,119 @@
+package io.queuestarter.queue;
+
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A setting that operators can change for a running consumer group.
+ */
+public enum LiveSetting {
+
+	/** Maximum number of records in flight on each instance. */
+	MAX_IN_FLIGHT("max-in-flight", "dispatch.max-in-flight", "a whole number from 1 to 100000"),
+
+	/** Maximum number of records per second. */
+	RATE("rate", "dispatch.rate.", "a whole number of records per second, from 1 to 999999999"),
+
+	/** Maximum duration of an attempt. */
+	TIMEOUT("timeout", "timeout", "a duration from 1ms to 1d, such as 30s");
+
+	private static final int MOST_IN_FLIGHT = 100_000;
+
+	private final String id;
+
+	/** Start of its keys. */
+	private final String key;
+
+	private final String allowed;
+
+	LiveSetting(String id, String key, String allowed) {
+		this.id = id;
+		this.key = key;
+		this.allowed = allowed;
+	}
+
+	/**
+	 * Name in requests.
+	 * @return the name
+	 */
+	public String id() {
+		return this.id;
+	}
+
+	/**
+	 * Valid values.
+	 * @return a description for operators
+	 */
+	public String allowed() {
+		return this.allowed;
+	}
+
+	/**
+	 * Target of the command that changes the setting.
+	 * @param lane name of a lane; empty for the queue
+	 * @return the target
+	 */
+	public String target(String lane) {
+		return lane + "/" + this.id;
+	}
+
+	/**
+	 * Checks a stored value.
+	 * @param value a number, or a duration in the format of ISO 8601
+	 * @return whether it is within the limits of the setting
+	 */
+	public boolean accepts(String value) {
+		if (this != TIMEOUT) {
+			return value.matches("[1-9][0-9]{0,8}") && (this == RATE || Integer.parseInt(value) <= MOST_IN_FLIGHT);
+		}
+		try {
+			Duration timeout = Duration.parse(value);
+			return timeout.compareTo(Duration.ofMillis(1)) >= 0 && timeout.compareTo(Duration.ofDays(1)) <= 0;
+		}
+		catch (DateTimeException ex) {
+			return false;
+		}
+	}
+
+	/**
+	 * Reads the setting.
+	 * @param limits limits of a queue or lane
+	 * @return the value as it is stored, or {@code null} for no limit
+	 */
+	public @Nullable String of(Limits limits) {
+		return switch (this) {
+			case MAX_IN_FLIGHT -> Integer.toString(limits.maxInFlight());
+			case RATE -> Objects.toString(limits.rate().records(), null);
+			case TIMEOUT -> limits.timeout().toString();
+		};
+	}
+
+	/** Whether a command changes a known setting to a valid value. */
+	static boolean isValid(Command command) {
+		return Stream.of(values())
+			.anyMatch((setting) -> command.target().endsWith(setting.target(""))
+					&& setting.accepts(String.valueOf(command.value())));
+	}
+
+	@Nullable String valueIn(List<Command> changes, String lane) {
+		return changes.stream()
+			.filter((change) -> change.target().equals(target(lane)))
+			.findAny()
+			.map(Command::value)
+			.orElse(null);
+	}
+
+	/** Whether the configuration gives a lane a value of its own. */
+	boolean isSetFor(String lane, QueueSettings settings) {
+		return settings.origins()
+			.keySet()
+			.stream()
+			.anyMatch((name) -> name.startsWith("lanes.named." + lane + "." + this.key));
+	}
+
+}

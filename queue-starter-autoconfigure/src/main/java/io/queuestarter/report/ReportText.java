@@ -1,0 +1,149 @@
+package io.queuestarter.report;
+
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanInstantiationException;
+import org.springframework.beans.BeanUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Writes a Java record as properties, and reads it again. Unknown properties are ignored,
+ * and missing ones are zero, empty or {@code null}. So versions can add components.
+ */
+/*
+ * An application without a web server may have no JSON library. A property is named by
+ * its path, such as partitions.0.topic. The property of a list or map is its size.
+ */
+final class ReportText {
+
+	private static final Map<Class<?>, Function<String, Object>> PARSERS = Map.of(String.class, (text) -> text,
+			Object.class, (text) -> text, int.class, Integer::valueOf, Integer.class, Integer::valueOf, long.class,
+			Long::valueOf, Long.class, Long::valueOf, boolean.class, Boolean::valueOf, double.class, Double::valueOf,
+			Double.class, Double::valueOf);
+
+	private final Properties properties = new Properties();
+
+	private ReportText() {
+	}
+
+	static byte[] write(Record report) {
+		ReportText text = new ReportText();
+		text.putAll("", report);
+		StringWriter writer = new StringWriter();
+		try {
+			text.properties.store(writer, null);
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
+		return writer.toString().getBytes(StandardCharsets.UTF_8);
+	}
+
+	/** Throws an {@link IllegalArgumentException} if the bytes are no such record. */
+	static <T extends Record> T read(byte[] bytes, Class<T> type) {
+		ReportText text = new ReportText();
+		try {
+			text.properties.load(new StringReader(new String(bytes, StandardCharsets.UTF_8)));
+			return text.record("", type);
+		}
+		catch (IOException | DateTimeException | BeanInstantiationException ex) {
+			throw new IllegalArgumentException("Not a " + type.getSimpleName(), ex);
+		}
+	}
+
+	private void putAll(String prefix, Record record) {
+		for (RecordComponent part : record.getClass().getRecordComponents()) {
+			Object value = ReflectionUtils.invokeMethod(part.getAccessor(), record);
+			if (!part.getType().isPrimitive() || !String.valueOf(value).matches("0|0.0|false")) {
+				put(prefix + part.getName(), value);
+			}
+		}
+	}
+
+	private void put(String path, @Nullable Object value) {
+		if (value instanceof Record record) {
+			putAll(path + ".", record);
+		}
+		else if (value instanceof Map<?, ?> map) {
+			put(path, List.copyOf(map.entrySet()));
+		}
+		else if (value instanceof Map.Entry<?, ?> entry) {
+			put(path + ".key", entry.getKey());
+			put(path + ".value", entry.getValue());
+		}
+		else if (value instanceof List<?> list) {
+			for (int index = 0; index < list.size(); index++) {
+				put(path + "." + index, list.get(index));
+			}
+			put(path, list.isEmpty() ? null : list.size());
+		}
+		else if (value != null) {
+			this.properties.setProperty(path, (value instanceof Enum<?> constant) ? constant.name() : value.toString());
+		}
+	}
+
+	private <T> T record(String prefix, Class<T> type) {
+		@Nullable Object[] arguments = Stream.of(type.getRecordComponents()).map((part) -> {
+			String path = prefix + part.getName();
+			boolean isAbsent = !this.properties.containsKey(path)
+					&& part.getAnnotatedType().isAnnotationPresent(Nullable.class);
+			return isAbsent ? null : get(path, part.getGenericType());
+		}).toArray();
+		return BeanUtils.instantiateClass(BeanUtils.getResolvableConstructor(type), arguments);
+	}
+
+	private Object get(String path, Type type) {
+		if (type instanceof ParameterizedType generic) {
+			Type[] parts = generic.getActualTypeArguments();
+			Stream<String> paths = IntStream.range(0, Integer.parseInt(this.properties.getProperty(path, "0")))
+				.limit(this.properties.size())
+				.mapToObj((index) -> path + "." + index);
+			return (generic.getRawType() == List.class) ? paths.map((each) -> get(each, parts[0])).toList()
+					: paths.collect(Collectors.toMap((each) -> get(each + ".key", parts[0]),
+							(each) -> get(each + ".value", parts[1]), (first, second) -> first, LinkedHashMap::new));
+		}
+		Class<?> plain = (Class<?>) type;
+		if (plain.isRecord()) {
+			return record(path + ".", plain);
+		}
+		String text = this.properties.getProperty(path, plain.isPrimitive() ? "0" : null);
+		if (text == null) {
+			throw new IllegalArgumentException("'" + path + "' is missing");
+		}
+		return parse(text, plain);
+	}
+
+	private static Object parse(String text, Class<?> type) {
+		if (type.isEnum()) {
+			return Stream.of(type.getEnumConstants())
+				.filter((constant) -> ((Enum<?>) constant).name().equals(text))
+				.findAny()
+				.orElseThrow(() -> new IllegalArgumentException("Unknown " + type.getSimpleName()));
+		}
+		if (type == Instant.class) {
+			return Instant.parse(text);
+		}
+		return (type == Duration.class) ? Duration.parse(text) : Objects.requireNonNull(PARSERS.get(type)).apply(text);
+	}
+
+}

@@ -1,0 +1,230 @@
+package io.queuestarter.report;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.jobs.JobView;
+import io.queuestarter.observe.Doctor;
+import io.queuestarter.observe.QueuesHealth;
+import io.queuestarter.outage.CircuitState;
+import io.queuestarter.queue.Command;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.RateShare;
+import io.queuestarter.report.ReportKey.Kind;
+
+/**
+ * Makes the reports of one queue on this instance, and keeps those of the others.
+ * <em>Thread-safe</em>; one thread takes samples, and one takes what is to be written.
+ */
+final class Reporter {
+
+	/** Parts of a job's filter that may quote records. */
+	private static final Set<String> CONTENT = Set.of("key", "contains", "header");
+
+	private final Queue queue;
+
+	private final Doctor doctor;
+
+	private final Instance instance;
+
+	private final Board board = new Board();
+
+	private final Sampler sampler;
+
+	private final AtomicReference<@Nullable Sample> unwritten = new AtomicReference<>();
+
+	private final AtomicBoolean isUrgent = new AtomicBoolean();
+
+	/** Ids of ended jobs whose last report is written, or is on its way. */
+	private final Set<String> ended = ConcurrentHashMap.newKeySet();
+
+	/** Volatile; the result of the last exchange. */
+	private volatile Map<String, RateShare.Use> rates = Map.of();
+
+	/** Confined to the writer; the second of the last report. */
+	private long written;
+
+	/** Confined to the writer; changes with the state and the partitions. */
+	private int outline;
+
+	Reporter(Queue queue, Doctor doctor, Instance instance) {
+		this.queue = queue;
+		this.doctor = doctor;
+		this.instance = instance;
+		this.sampler = new Sampler(queue);
+	}
+
+	Queue queue() {
+		return this.queue;
+	}
+
+	Board board() {
+		return this.board;
+	}
+
+	/** Name of the report topic, or null for none. */
+	@Nullable String topic() {
+		String name = this.queue.settings().reportTopic();
+		return (name != null) ? name.replace("{group}", this.queue.group().replaceAll("[^a-zA-Z0-9._-]", "_")) : null;
+	}
+
+	void sampleIfDue(Instant now) {
+		Sample sample = this.sampler.sampleIfDue(now);
+		if (sample != null) {
+			this.board.add(this.instance.run(), sample);
+			this.unwritten.set(sample);
+		}
+	}
+
+	/** The next look writes a report. */
+	void hurry() {
+		this.isUrgent.set(true);
+	}
+
+	/** Intervals follow the clock, so that the reports of all queues share a request. */
+	boolean isDue(Instant now, List<JobView> jobs) {
+		int current = Objects.hash(this.queue.state(),
+				this.queue.partitions().stream().map(PartitionView::partition).toList());
+		boolean isLively = !unwritten(jobs).isEmpty()
+				|| this.rates.values().stream().anyMatch((use) -> use.lack() > 0 || !use.loans().isEmpty());
+		long seconds = isLively ? 1 : this.queue.isIdle() ? 4 : 2;
+		boolean isDue = this.isUrgent.getAndSet(false) || current != this.outline
+				|| now.getEpochSecond() / seconds != this.written / seconds;
+		this.outline = current;
+		this.written = isDue ? now.getEpochSecond() : this.written;
+		return isDue;
+	}
+
+	private List<JobView> unwritten(List<JobView> jobs) {
+		return jobs.stream()
+			.filter((job) -> job.queue().equals(this.queue.id()) && !this.ended.contains(job.id()))
+			.toList();
+	}
+
+	/**
+	 * Borrows and lends parts of the group's rates. Call it after the others' reports
+	 * were read.
+	 */
+	void exchangeRates() {
+		List<Report> others = this.board.reports().stream().filter(Report::isFresh).toList();
+		this.rates = this.queue.rates()
+			.exchange(this.instance.run(),
+					(lane) -> others.stream()
+						.flatMap((report) -> Stream.ofNullable(report.status().rates().get(lane))
+							.map((use) -> new RateShare.Peer(report.run(), report.age(), use)))
+						.toList());
+	}
+
+	/** The records to write now. */
+	Map<ReportKey, Record> take(List<JobView> jobs) {
+		Map<ReportKey, Record> reports = new LinkedHashMap<>();
+		reports.put(statusKey(), status());
+		Sample sample = this.unwritten.getAndSet(null);
+		if (sample != null) {
+			reports.put(key(Kind.SAMPLE, this.instance.run(), Long.toString(sample.slot())), sample);
+		}
+		this.ended.retainAll(jobs.stream().map(JobView::id).collect(Collectors.toSet()));
+		for (JobView job : unwritten(jobs)) {
+			reports.put(key(Kind.JOB, "", job.id()),
+					job.with(withoutContent(job.filter()), job.status(), job.ended(), job.lastError()));
+			if (job.status().isEnded()) {
+				this.ended.add(job.id());
+			}
+		}
+		return reports;
+	}
+
+	private static Map<String, Object> withoutContent(Map<String, Object> filter) {
+		Map<String, Object> safe = new LinkedHashMap<>(filter);
+		safe.replaceAll((name, value) -> CONTENT.contains(name) ? "(hidden)" : value.toString());
+		return safe;
+	}
+
+	/** A write has failed, so ended jobs are written again. */
+	void failed() {
+		this.ended.clear();
+	}
+
+	ReportKey statusKey() {
+		return key(Kind.STATUS, this.instance.run(), "");
+	}
+
+	private ReportKey key(Kind kind, String run, String item) {
+		return new ReportKey(kind, this.queue.group(), this.queue.id(), run, item);
+	}
+
+	/** The reports of all instances; that of this one is the first, and is made now. */
+	List<Report> reports() {
+		return Stream
+			.concat(Stream.of(new Report(this.instance.run(), Duration.ZERO, status())), this.board.reports().stream())
+			.toList();
+	}
+
+	private Status status() {
+		Queue own = this.queue;
+		List<PartitionView> views = own.partitions();
+		PartitionStatuses partitions = new PartitionStatuses(own);
+		List<PartitionStatus> described = partitions.describe(views);
+		return new Status(this.instance.name(), own.state(), load(views), own.limitReason(), partitions.waiting(),
+				this.doctor.findings(own), errors(),
+				own.circuitStates().stream().filter(CircuitState::paused).map(CircuitState::name).toList(),
+				own.sourcePartitions(), described,
+				own.servedLanes()
+					.stream()
+					.map((lane) -> new Status.Lane(lane.name(), lane.inFlight(), lane.limit(), lane.outstanding(),
+							lane.outcomes().acknowledgedCount()))
+					.toList(),
+				new Status.Followed(own.commands().followed().stream().map(Command::id).toList(),
+						own.commands().errands().results(), own.giveUpPaused(true)),
+				this.rates);
+	}
+
+	private Status.Load load(List<PartitionView> views) {
+		ToLongFunction<PartitionView> due = (view) -> view.unfinished() - view.notDue();
+		return new Status.Load(views.stream().mapToLong(due).sum(),
+				views.stream()
+					.filter((view) -> !this.queue.topics().consumes(view.partition().topic()))
+					.mapToLong(due)
+					.sum(),
+				views.stream().mapToLong(PartitionView::notDue).sum(), this.queue.inFlight(), this.queue.limit(),
+				this.sampler.perSecond());
+	}
+
+	private List<String> errors() {
+		return Stream
+			.of(error("The queue stopped", QueuesHealth.failure(this.queue)),
+					error("Polling fails", this.queue.pollProblem()), error("Commits fail", this.queue.commitProblem()),
+					error("Dead letters cannot be written", this.queue.deadLetters().problem()))
+			.flatMap(Function.identity())
+			.toList();
+	}
+
+	private static Stream<String> error(String what, @Nullable String why) {
+		return Stream.ofNullable(why).map((text) -> what + ": " + text);
+	}
+
+	/**
+	 * This instance.
+	 *
+	 * @param name its name for operators
+	 * @param run its id; a restart changes it
+	 */
+	record Instance(String name, String run) {
+	}
+
+}

@@ -1,0 +1,96 @@
+// Calls the actuator endpoints beside this page, and explains their errors.
+
+export class Failure extends Error {
+
+  /**
+   * @param {number} code
+   * @param {string} endpoint
+   * @param {boolean} isRead
+   * @param {Problem} problem
+   */
+  constructor(code, endpoint, isRead, problem) {
+    super(problem.type?.startsWith('queue/') ? [problem.detail, problem.hint, code === 400 && problem.allowed && `Allowed: ${problem.allowed.join('; ')}.`].filter(Boolean).join(' ')
+      : reason(code, endpoint, isRead));
+    this.code = code;
+    this.allowed = problem.allowed;
+  }
+
+}
+
+/**
+ * Explains a status that does not come from the endpoint itself.
+ * @param {number} code
+ * @param {string} endpoint
+ * @param {boolean} isRead
+ */
+function reason(code, endpoint, isRead) {
+  switch (code) {
+    case 401: return 'Please sign in again.';
+    case 403: return isRead ? 'You may not see this.' : 'You may not do this.' + (token() ? '' : ' If you may, the page lacks a CSRF token; see the page Setup.');
+    case 404: return endpoint ? `The endpoint '${endpoint}' is not exposed. See the page Setup.` : 'No instance reports on this queue or partition.';
+    case 405: return `The endpoint '${endpoint || 'queues'}' is read-only. See the page Setup.`;
+    default: return `The request failed with status ${code}.`;
+  }
+}
+
+const token = () => /(?:^|; )XSRF-TOKEN=([^;]+)/.exec(document.cookie)?.[1];
+
+/**
+ * @param {string[]} parts
+ * @param {RequestInit} options
+ * @param {Record<string, string>} query
+ */
+const request = (parts, options, query = {}) => fetch(['../' + parts.map(encodeURIComponent).join('/'), String(new URLSearchParams(query))].filter(Boolean).join('?'), options);
+
+/**
+ * @param {string[]} parts
+ * @param {Response} response
+ * @param {boolean} isRead
+ */
+async function answer(parts, response, isRead) {
+  const text = await response.text();
+  const json = text.startsWith('{') ? JSON.parse(text) : {};
+  if (response.redirected || !response.ok) {
+    // The endpoint 'queues' answers 404 for what it does not know.
+    throw new Failure(response.redirected ? 401 : response.status, parts[0] === 'queues' && parts.length > 1 ? '' : parts[0], isRead, json);
+  }
+  return json;
+}
+
+/**
+ * Reads. If an instance has died, a balancer sends the second try to another one.
+ * @param {string[]} parts of the path
+ * @param {Record<string, string>} query
+ */
+export async function get(parts, query = {}) {
+  const ask = () => request(parts, { headers: { Accept: 'application/json' } }, query);
+  return answer(parts, await ask().then((response) => response.status === 502 || response.status === 504 ? ask() : response, ask), true);
+}
+
+/**
+ * Acts.
+ * @param {string[]} parts of the path
+ * @param {Record<string, string | boolean> | null} body null for DELETE
+ */
+export async function send(parts, body) {
+  const secret = token();
+  const headers = { Accept: 'application/json', ...(secret && { 'X-XSRF-TOKEN': decodeURIComponent(secret) }), ...(body && { 'Content-Type': 'application/json' }) };
+  return answer(parts, await request(parts, { method: body ? 'POST' : 'DELETE', headers, body: body && JSON.stringify(body) }), false);
+}
+
+/**
+ * Methods that a path accepts; none if its endpoint is not exposed.
+ * @param {string[]} parts
+ */
+export async function methods(parts) {
+  const response = await request(parts, { method: 'OPTIONS' });
+  return response.ok ? response.headers.get('Allow') ?? '' : '';
+}
+
+/** @param {unknown} error */
+export function explain(error) {
+  if (error instanceof Failure) {
+    return error.message;
+  }
+  return error instanceof TypeError && /fetch|network|load/i.test(error.message) ? 'No instance answers.' : `The page has failed: ${error}`;
+}

@@ -1,0 +1,80 @@
+// The last hour of a queue.
+
+import { h } from './dom.js';
+import uPlot from './uplot.js';
+import { duration, number } from './words.js';
+
+/** Seconds between two samples. */
+const STEP = 10;
+
+/** A young queue is drawn on a shorter axis, but not on one below this many seconds. */
+const SHORTEST = 120;
+
+const HEIGHT = 150;
+
+/** @typedef {{ title: string, format: (value: number) => string, lines: [Exclude<keyof Sample, 'time'>, string, string][] }} Kind each line has a field, a name and a colour */
+
+/** @type {Kind[]} */
+const KINDS = [
+  { title: 'Throughput, per second', format: number, lines: [['processed', 'processed', '--good']] },
+  { title: 'Failures, per second', format: number, lines: [['failed', 'retried', '--wait'], ['deadLettered', 'dead-lettered', '--bad']] },
+  { title: 'Waiting time', format: (value) => value < 60 ? number(value) + ' s' : duration(`PT${Math.round(value / 60)}M`), lines: [['waitingSeconds', 'longest wait', '--violet']] },
+  { title: 'Backlog', format: number, lines: [['backlog', 'records', '--busy']] }
+];
+
+/** @param {string} name of a variable in the style sheet */
+const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
+
+/** @param {Kind} kind */
+function chart({ title, format, lines }) {
+  const area = h('div', { className: 'plot' });
+  const axis = { stroke: () => colour('--quiet'), grid: { stroke: () => colour('--faint'), width: 1 }, ticks: { show: false }, font: '11px system-ui, sans-serif' };
+  const plot = new uPlot({
+    width: 280, height: HEIGHT, padding: [8, 16, 0, 0], cursor: { y: false, drag: { x: false, y: false } }, legend: { show: false },
+    scales: { x: { range: (_, first, last) => [Math.min(first, last - SHORTEST), last] }, y: { range: (_, __, most) => [0, Math.max(1, most * 1.1)] } },
+    axes: [{ ...axis, size: 28, space: 70, incrs: [60, 120, 300, 600, 900, 1200, 1800], values: (_, ticks) => ticks.map((tick) => new Date(tick * 1000).toLocaleTimeString([], { timeStyle: 'short' })) },
+      { ...axis, size: 54, values: (_, ticks) => ticks.map(format) }],
+    series: [{}, ...lines.map(([, label, paint]) => ({ label, width: 2, stroke: () => colour(paint), fill: () => colour(paint) + '22', points: { show: false } }))],
+    hooks: { setCursor: [() => read()], setData: [() => read()] }
+  }, [[], ...lines.map(() => [])], area);
+  const values = h('p', { className: 'quiet' });
+
+  /** The values under the pointer, or else the latest. */
+  function read() {
+    const index = plot.cursor.idx ?? plot.data[0].length - 1;
+    values.replaceChildren(...lines.flatMap(([, label, paint], line) => {
+      const value = plot.data[line + 1][index];
+      const key = h('span', { className: 'key' });
+      key.style.background = `var(${paint})`;
+      return [key, `${label}: ${typeof value === 'number' ? format(value) : 'no sample'}`];
+    }));
+  }
+
+  const sizes = new ResizeObserver(() => area.isConnected ? plot.setSize({ width: area.clientWidth, height: HEIGHT }) : end());
+  const scheme = matchMedia('(prefers-color-scheme: dark)');
+  const repaint = () => plot.redraw();
+  const end = () => {
+    sizes.disconnect();
+    scheme.removeEventListener('change', repaint);
+    plot.destroy();
+  };
+  sizes.observe(area);
+  scheme.addEventListener('change', repaint);
+
+  /** @param {Sample[]} samples */
+  function draw(samples) {
+    const byTime = new Map(samples.map((sample) => [Date.parse(sample.time) / 1000, sample]));
+    // A time without a sample is a gap, not a zero.
+    const first = Math.min(...byTime.keys());
+    const times = Array.from({ length: Math.max(0, (Math.max(...byTime.keys()) - first) / STEP + 1) }, (_, index) => first + index * STEP);
+    plot.setData([times, ...lines.map(([field]) => times.map((at) => byTime.get(at)?.[field] ?? null))]);
+  }
+
+  return { element: h('figure', { className: 'card' }, h('figcaption', {}, title), area, values), draw };
+}
+
+/** Creates the charts. They end when their element leaves the page. */
+export function charts() {
+  const all = KINDS.map(chart);
+  return { element: h('div', { className: 'charts' }, all.map((each) => each.element)), draw: (/** @type {Sample[]} */ samples) => all.forEach((each) => each.draw(samples)) };
+}

@@ -1,0 +1,103 @@
+// The buttons that send commands to all instances.
+
+import { act, ask, say } from './actions.js';
+import { send } from './api.js';
+import { h, quiet, select, table } from './dom.js';
+import { duration, number, seconds, some, time } from './words.js';
+
+/**
+ * Sends a command, and says whether it was carried out.
+ * @param {string[]} parts of the path, after the endpoint
+ * @param {Record<string, string>} body
+ * @param {string} done the command in the past tense
+ */
+export async function command(parts, body, done) {
+  say('Waiting for the instances ...');
+  /** @type {{ command: { carriedOut: boolean, detail: string } }} */
+  const { command: result } = await send(['queues', ...parts], body);
+  return `${result.carriedOut ? done : 'Not confirmed yet'}. ${result.detail}`;
+}
+
+/**
+ * @param {string} never the text for no end
+ * @returns {Field}
+ */
+const lasting = (never) => ['Duration', select([['', never], ['5m', '5 minutes'], ['15m', '15 minutes'], ['1h', '1 hour'], ['8h', '8 hours']])];
+
+/**
+ * The button that pauses or resumes a queue, lane or partition.
+ * @param {string} id
+ * @param {Command[]} pauses
+ * @param {string} target empty for the queue
+ */
+export function pause(id, pauses, target) {
+  const what = target || 'the queue';
+  /** @type {Record<string, string>} */
+  const place = target ? { target } : {};
+  if (pauses.some((each) => each.target === target)) {
+    return h('button', { id: 'resume-' + target, className: 'go', onclick: () => act(() => command([id], { action: 'resume', ...place }, 'Resumed ' + what)) }, 'Resume ' + what);
+  }
+  return h('button', { id: 'pause-' + target, onclick: () => act(async () => {
+    const given = await ask(`Pause ${what} on all instances? Records in flight finish, and no others start.`, 'Pause', { duration: lasting('until I resume it') });
+    return given ? command([id], { action: 'pause', ...place, ...given }, 'Paused ' + what) : '';
+  }) }, 'Pause ' + what);
+}
+
+/**
+ * @param {string} id
+ * @param {number} waiting
+ */
+export function giveUp(id, waiting) {
+  return h('div', { className: 'panel' }, h('p', {}, `Waiting for the end of the outage: ${some(waiting, 'record')}. Dead-letter them only if the records themselves are bad.`),
+    h('button', { id: 'give-up', className: 'danger', onclick: () => act(async () => {
+      const given = await ask('The waiting records of all instances are dead-lettered.', 'Dead-letter');
+      if (!given) {
+        return '';
+      }
+      say('Waiting for the instances ...');
+      /** @type {{ records: number, complete: boolean }} */
+      const result = await send(['queuedlq', id], { action: 'give-up', dryRun: false, ...given });
+      return `Dead-lettered ${some(result.records, 'record')}.` + (result.complete ? '' : ' Not all instances have answered.');
+    }) }, 'Dead-letter them'));
+}
+
+/** @type {Record<string, [string, string]>} */
+const LIMITS = { 'max-in-flight': ['Records in flight, per instance', '50'], rate: ['Records per second', '200'], timeout: ['Timeout', '30s'] };
+
+/**
+ * @param {Limit} limit
+ * @param {string | null | undefined} value
+ */
+function valueOf(limit, value) {
+  if (!value) {
+    return 'no limit';
+  }
+  if (limit.setting !== 'timeout') {
+    return number(Number(value));
+  }
+  return Number.isInteger(seconds(value)) ? duration(value) : `${seconds(value)} s`;
+}
+
+/**
+ * The limits beside their configured values.
+ * @param {string} id
+ * @param {Limit[]} all
+ */
+export function limits(id, all) {
+  return table('Limits', ['Limit', '#Now', '#Configured', 'Changed', 'Control'], all.map((limit) => {
+    const [name, example] = LIMITS[limit.setting];
+    const what = limit.lane ? `${name}, in lane ${limit.lane}` : name;
+    /** @type {Record<string, string>} */
+    const place = limit.lane ? { target: limit.lane } : {};
+    const { change } = limit;
+    const edit = h('button', { id: `change-${limit.lane}-${limit.setting}`, ariaLabel: 'Change: ' + what, onclick: () => act(async () => {
+      const given = await ask(`${what}: change it on all instances?`, 'Change',
+        { value: ['New value', h('input', { required: true, placeholder: example })], duration: lasting('until I reset it') });
+      return given ? command([id, limit.setting], { ...place, ...given }, 'Changed') : '';
+    }) }, 'Change');
+    const reset = change && h('button', { id: `reset-${limit.lane}-${limit.setting}`, ariaLabel: 'Reset: ' + what,
+      onclick: () => act(() => command([id, limit.setting], { ...place, value: 'configured' }, 'Reset')) }, 'Reset');
+    return [what, h('span', { className: limit.value === limit.configured ? '' : 'changed' }, valueOf(limit, limit.value)), valueOf(limit, limit.configured),
+      change ? `by ${change.by}${change.until ? ' until ' + time(change.until) : ''}: ${change.reason}` : limit.value !== limit.configured && quiet('for the whole queue'), [edit, ' ', reset]];
+  }));
+}

@@ -1,0 +1,104 @@
+// Builds elements. All values become text nodes, never markup.
+
+/**
+ * Creates an element.
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} tag
+ * @param {Partial<HTMLElementTagNameMap[Tag]>} properties
+ * @param {...Content} children
+ * @returns {HTMLElementTagNameMap[Tag]}
+ */
+export function h(tag, properties = {}, ...children) {
+  const element = Object.assign(document.createElement(tag), properties);
+  element.append(...nodes(children));
+  return element;
+}
+
+/**
+ * @param {Content} content
+ * @returns {(Node | string)[]}
+ */
+function nodes(content) {
+  if (Array.isArray(content)) {
+    return content.flatMap(nodes);
+  }
+  return content === null || content === undefined || content === false ? [] : [typeof content === 'number' ? String(content) : content];
+}
+
+/**
+ * Replaces the content of an element. Elements with an id keep the focus, and stay unfolded.
+ * @param {HTMLElement} parent
+ * @param {...Content} children
+ */
+export function show(parent, ...children) {
+  const focused = document.activeElement?.id;
+  const unfolded = new Set([...parent.querySelectorAll('details[open][id]')].map((details) => details.id));
+  parent.replaceChildren(...nodes(children));
+  parent.querySelectorAll('details').forEach((details) => {
+    details.open ||= unfolded.has(details.id);
+  });
+  const again = focused ? document.getElementById(focused) : null;
+  if (again !== document.activeElement) {
+    again?.focus({ preventScroll: true });
+  }
+}
+
+/** @param {...Content} children */
+export const quiet = (...children) => h('p', { className: 'quiet' }, children);
+
+/**
+ * A table. The name of a column of numbers starts with '#'.
+ * @param {string} caption
+ * @param {string[]} columns
+ * @param {Content[][]} rows
+ * @param {string} empty shown instead of a table without rows
+ */
+export function table(caption, columns, rows, empty = '') {
+  if (rows.length === 0) {
+    return quiet(empty);
+  }
+  const head = columns.map((column) => h('th', { scope: 'col', className: column.startsWith('#') ? 'number' : '' }, column.replace('#', '')));
+  const body = rows.map((row) => h('tr', {}, columns.map((column, index) => {
+    const cell = h('td', { className: column.startsWith('#') ? 'number' : 'wrap' }, row[index]);
+    // Narrow screens show the name of the column beside the value.
+    cell.dataset.column = column.replace('#', '');
+    return cell;
+  })));
+  return h('div', { className: 'table' }, h('table', { ariaLabel: caption }, h('thead', {}, h('tr', {}, head)), h('tbody', {}, body)));
+}
+
+/**
+ * A bar of parts, each with a class and a size.
+ * @param {string} label the same in words
+ * @param {[string, number][]} parts
+ */
+export function bar(label, parts) {
+  const shown = parts.filter(([, size]) => size > 0);
+  const total = shown.reduce((sum, [, size]) => sum + size, 0);
+  return h('div', { className: 'bar', role: 'img', ariaLabel: label, title: label }, shown.map(([kind, size]) => {
+    const part = h('span', { className: kind });
+    part.style.width = 100 * size / total + '%';
+    return part;
+  }));
+}
+
+/**
+ * Explains the colours of bars.
+ * @param {Record<string, string>} texts by class
+ */
+export const legend = (texts) => quiet(Object.entries(texts).map(([kind, text]) => [h('span', { className: 'key ' + kind }), text]));
+
+/** @param {...string} parts */
+export const link = (...parts) => '#/' + parts.map(encodeURIComponent).join('/');
+
+/** @param {[string, string][]} choices pairs of value and text */
+export const select = (choices) => h('select', {}, choices.map(([value, text]) => h('option', { value }, text)));
+
+/**
+ * A text, with its shell commands in a block of their own.
+ * @param {string} text
+ */
+export function withCommands(text) {
+  const start = text.search(/\n(kafka-|echo )/);
+  return start < 0 ? text : [text.slice(0, start), h('pre', { tabIndex: 0 }, text.slice(start + 1))];
+}

@@ -1,0 +1,42 @@
+// The jobs of all instances.
+
+import { act, say } from './actions.js';
+import { get, send } from './api.js';
+import { bar, h, quiet, show, table } from './dom.js';
+import { missing } from './parts.js';
+import { duration, number, plain, time } from './words.js';
+
+/**
+ * @param {Job} job
+ * @param {string} label Pause, Resume or Cancel
+ */
+function control(job, label) {
+  const action = label.toLowerCase();
+  return h('button', { id: `${action}-${job.id}`, onclick: () => act(async () => {
+    say('Waiting for the instance ...');
+    await send(['queuejobs', job.id], action === 'cancel' ? null : { action });
+    return `Job ${job.id}: ${action} requested.`;
+  }) }, label);
+}
+
+/** @param {Job} job */
+function row(job) {
+  const stay = Object.values(job.skipped).reduce((sum, part) => sum + part, job.failed);
+  return [[`${plain(job.action)} ${job.queue}`, quiet('on ' + job.instance)], time(job.created),
+    [plain(job.status), job.waitsFor && quiet('Waits for ' + job.waitsFor), job.lastError && h('p', { className: 'bad' }, job.lastError)],
+    [bar(`${number(job.scanned)} of ${number(job.toScan)} read`, [['done', job.scanned], ['rest', job.toScan - job.scanned]]), !job.ended && job.eta && quiet(duration(job.eta) + ' left')],
+    `${number(job.moved)} done, ${number(job.failedAgain)} failed again, ${number(stay)} stay`, [job.by, job.reason].filter(Boolean).join(': '),
+    !job.ended && h('div', { className: 'buttons' }, control(job, job.status === 'PAUSED' ? 'Resume' : 'Pause'), control(job, 'Cancel'))];
+}
+
+/** @returns {View} */
+export function jobs() {
+  const body = h('div');
+  return { content: [h('h1', {}, 'Jobs'), body], update: async () => {
+    /** @type {{ jobs: Job[], age: string, problem?: string | null }} */
+    const list = await get(['queuejobs']);
+    show(body, missing(list.problem),
+      table('Jobs', ['Job', 'Since', 'State', 'Progress', 'Result', 'By', 'Control'], list.jobs.map(row), list.problem ? 'This instance has no jobs.' : 'No jobs. Merge or purge dead letters to start one.'),
+      list.jobs.some((job) => !job.ended) && quiet(`The figures are up to ${duration(list.age)} old.`));
+  } };
+}

@@ -1,0 +1,65 @@
+// One partition: its offsets as a row of cells, and its first unfinished records.
+
+import { act, ask } from './actions.js';
+import { get } from './api.js';
+import { command, pause } from './controls.js';
+import { h, legend, quiet, show, table } from './dom.js';
+import { describe, head } from './parts.js';
+import { duration, number, some, time } from './words.js';
+
+/** @type {Record<string, string>} */
+const CELLS = { FINISHED: 'done', WAITING: 'rest', RUNNING: 'busy', FAILED: 'failed' };
+
+const ACTIONS = [
+  ['retry', 'Retry', 'Retried', 'It is processed again at once. A running handler is interrupted.'],
+  ['dead-letter', 'Dead-letter', 'Dead-lettered', 'It goes to the dead-letter topic, from where it can be merged.'],
+  ['skip', 'Skip', 'Skipped', 'It is not processed again, and no dead letter is written.']
+];
+
+/**
+ * @param {string} id
+ * @param {string} target
+ */
+const controls = (id, target) => h('div', { className: 'buttons' }, ACTIONS.map(([action, label, done, effect]) =>
+  h('button', { id: `${action}-${target}`, className: action === 'skip' ? 'danger' : '', onclick: () => act(async () => {
+    const given = await ask(`${label} ${target}? ${effect}`, label);
+    return given ? command([id], { action, target, ...given }, `${done} ${target}`) : '';
+  }) }, label)));
+
+/** @param {PartitionRecords} found */
+function offsets({ cells, committed, next, end, records }) {
+  if (cells.length === 0) {
+    return records.length === 0 && quiet(`All records before offset ${Math.max(0, next, committed)} are finished.`);
+  }
+  const shares = Object.keys(CELLS).filter((cell) => cells.includes(cell))
+    .map((cell) => `${Math.round(100 * cells.filter((each) => each === cell).length / cells.length)} % ${cell.toLowerCase()}`);
+  return [h('div', { className: 'ribbon', role: 'img', ariaLabel: 'From committed to last read offset: ' + shares.join(', ') }, cells.map((cell) => h('span', { className: CELLS[cell] }))),
+    h('p', { className: 'quiet ends' }, h('span', {}, `${committed} committed`), h('span', {}, `${next} read next, ${number(Math.max(0, end - next))} more in Kafka`)),
+    legend({ done: 'finished', busy: 'running', failed: 'failed, runs again', rest: 'waiting' })];
+}
+
+/**
+ * @param {string} id
+ * @param {string} name
+ * @returns {View}
+ */
+export function partition(id, name) {
+  const body = h('div');
+  /** Only the owner of the partition sends contents, and a balancer may ask another instance next. */
+  let contents = new Map();
+  return { content: [head(id, 'partition'), h('h2', {}, 'Partition ', name), body], update: async () => {
+    /** @type {[QueueDetail, PartitionRecords]} */
+    const [{ pauses }, found] = await Promise.all([get(['queues', id]), get(['queues', id, name])]);
+    const records = found.records.slice(0, 10);
+    contents = new Map(records.map(({ detail, key, payload }) => [detail.offset, [key, payload].filter(Boolean).join(': ') || contents.get(detail.offset)]));
+    const more = found.unfinished - records.length;
+    show(body, h('div', { className: 'lead' }, h('p', { className: found.silent ? 'bad' : 'quiet' }, `Read by ${found.instance}${found.silent ? ', which is silent' : ''}. The figures are ${duration(found.age)} old.`),
+      pause(id, pauses, pauses.some((each) => each.target === '') ? '' : name)),
+    h('ul', { className: 'problems', ariaLabel: 'Problems' }, pauses.filter((each) => ['', name].includes(each.target)).map((each) => h('li', {},
+      `${each.target || 'The queue'} is paused by ${each.by}${each.until ? ' until ' + time(each.until) : ''}: ${each.reason}`))),
+    offsets(found), h('h2', {}, 'Unfinished records'),
+    table('Unfinished records', ['Record', 'Content', 'Control'], records.map(({ detail }) => [describe(detail, name), contents.get(detail.offset), controls(id, `${name}@${detail.offset}`)]),
+      more > 0 ? `${some(more, 'record')} in Kafka, not read yet.` : 'None'),
+    records.length > 0 && more > 0 && quiet(`And ${number(more)} more.`));
+  } };
+}

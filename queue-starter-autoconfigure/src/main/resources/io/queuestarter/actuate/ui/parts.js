@@ -1,0 +1,53 @@
+// What several views show.
+
+import { h, link, quiet, withCommands } from './dom.js';
+import { duration, time, waits } from './words.js';
+
+/** The class of each level, and a sign for those who do not see its colour. */
+const LEVELS = { GOOD: ['good', '✓'], WAITING: ['wait', '…'], UNKNOWN: ['unknown', '?'], BAD: ['bad', '!'] };
+
+/**
+ * The sentence that says whether a queue is well.
+ * @param {string} id
+ * @param {Verdict} judged
+ * @param {boolean} isLarge
+ */
+export function verdict(id, judged, isLarge = false) {
+  const [kind, sign] = LEVELS[judged.level];
+  return h('p', { className: `verdict is-${kind}${isLarge ? ' large' : ''}` }, h('span', { className: 'sign', ariaHidden: 'true' }, sign),
+    h('span', {}, judged.text, judged.partition && [' ', h('a', { href: link('queue', id, judged.partition), id: 'held-' + id }, 'Show it')]));
+}
+
+/**
+ * Says what is missing to see the other instances.
+ * @param {string | null | undefined} problem
+ */
+export const missing = (problem) => problem && h('details', { id: 'missing', className: 'note' }, h('summary', { id: 'missing-summary' }, 'Other instances may be missing here'),
+  h('div', {}, withCommands(problem)));
+
+/**
+ * The heading and the tabs of a queue's views.
+ * @param {string} id
+ * @param {string} current name of the view
+ */
+export function head(id, current) {
+  const tabs = { queue: 'Overview', search: 'Find a record', scheduled: 'Scheduled', letters: 'Dead letters' };
+  return [h('h1', {}, 'Queue ', h('a', { href: link('queue', id) }, id)), h('nav', { className: 'tabs', ariaLabel: 'Views of the queue' },
+    Object.entries(tabs).map(([view, name]) => h('a', { href: link(view, id), ariaCurrent: view === current ? 'page' : null }, name)))];
+}
+
+/**
+ * What a record is doing, with the stack of its handler.
+ * @param {OpenRecord} record
+ * @param {string} place makes the ids of its elements unique
+ */
+export function describe(record, place) {
+  const refused = record.waitsFor === 'MOVE' ? 'cannot be moved yet' : 'cannot be dead-lettered yet';
+  const doing = record.waitsFor ? waits(record.waitsFor) : 'is running' + (record.running ? ' for ' + duration(record.running) : '');
+  const more = [record.attempt > 0 && 'attempt ' + record.attempt, `read ${duration(record.age)} ago`, record.nextAttempt && 'next attempt ' + time(record.nextAttempt)];
+  const id = `stack-${place}-${record.offset}`;
+  return [`Offset ${record.offset} ${record.state === 'DEAD_LETTER_HELD' ? refused : doing}`, quiet(more.filter(Boolean).join(', ')),
+    record.error && h('p', { className: 'bad' }, record.error),
+    record.stack.length > 0 && h('details', { id }, h('summary', { id: id + '-summary' }, 'in ', record.stack.find((frame) => !/^(java|jdk|sun)\./.test(frame)) ?? record.stack[0]),
+      h('pre', {}, record.stack.join('\n')))];
+}

@@ -1,0 +1,113 @@
+// One queue on all instances.
+
+import { get } from './api.js';
+import { charts } from './charts.js';
+import { giveUp, limits, pause } from './controls.js';
+import { bar, h, legend, link, quiet, show, table, withCommands } from './dom.js';
+import { describe, head, missing, verdict } from './parts.js';
+import { duration, number, plain, seconds, some, time, waits } from './words.js';
+
+/** @type {Record<string, string>} */
+const LIMIT = { SLOW_START: 'the queue is still speeding up', THROUGHPUT: 'more would not be faster', TIMEOUTS: 'many attempts timed out', REFUSALS: 'a service is busy' };
+
+/**
+ * @param {QueueDetail} detail
+ * @param {QueueHistory} history
+ */
+function figures({ summary: { id, dlqDepth, all: { load } } }, { catchUp }) {
+  const figure = (/** @type {string} */ name, /** @type {Content} */ value, /** @type {Content} */ note) =>
+    h('div', { className: 'card' }, h('dt', {}, name), h('dd', {}, value), h('dd', { className: 'quiet' }, note));
+  const gone = catchUp && seconds(catchUp) > 0 ? `gone in about ${duration(catchUp)}` : 'not shrinking';
+  return h('dl', { className: 'figures' },
+    figure('Processed', number(load.perSecond), 'records per second'),
+    figure('Backlog', number(load.backlog), load.backlog <= Math.max(load.inFlight, load.perSecond) ? 'caught up' : gone),
+    figure('Running', number(load.inFlight), `of ${some(load.limit, 'slot')}`),
+    figure('Waiting', number(load.moved), 'in side topics'),
+    figure('Scheduled', h('a', { href: link('scheduled', id), id: 'scheduled' }, number(load.scheduled)), 'for later'),
+    figure('Dead letters', h('a', { href: link('letters', id), id: 'letters' }, typeof dlqDepth === 'number' ? number(dlqDepth) : 'count'), 'unresolved'));
+}
+
+/** @param {QueueDetail} detail */
+function problems({ summary, all }) {
+  const others = all.problems.filter((problem) => problem.text.toLowerCase() + '.' !== summary.all.verdict.text.toLowerCase());
+  return h('ul', { className: 'problems', ariaLabel: 'Problems' }, others.map((problem) => h('li', {}, withCommands(problem.text),
+    quiet([problem.since && 'Since ' + time(problem.since), problem.instances.length < summary.all.instances && 'On ' + problem.instances.join(', ')].filter(Boolean).join('. ')))));
+}
+
+/**
+ * @param {string} id
+ * @param {SourcePartition} partition
+ * @param {CommittedPartition[]} committed what the broker knows
+ */
+function partitionRow(id, { name, instance, silent, progress, side }, committed) {
+  const moved = side.length === 0 ? '0' : side.map((each) => h('div', {}, h('a', { href: link('queue', id, each.name), id: 'partition-' + each.name, title: each.name }, number(each.unfinished))));
+  if (!progress) {
+    const known = committed.find((each) => `${each.topic}-${each.partition}` === name);
+    return [name, known?.reader ?? '', '', known ? number(Math.max(0, known.end - Math.max(0, known.committed) - known.finished)) : '?', '?', quiet('No instance reports on it.')];
+  }
+  const { finished, outstanding, unfinished, head: first, delayedUntil, paused } = progress;
+  const rest = unfinished - outstanding;
+  const held = seconds(progress.stuck) >= 10;
+  return [[h('a', { href: link('queue', id, name), id: 'partition-' + name, className: 'name' }, name), paused && quiet('paused')], [instance, silent && h('p', { className: 'bad' }, 'silent; these figures are old')],
+    bar(`${number(finished)} finished, ${number(outstanding)} unfinished, ${number(rest)} not read`, [['done', finished], [held ? 'failed' : 'busy', outstanding], ['rest', rest]]),
+    number(unfinished), moved, first ? describe(first, name) : delayedUntil && 'Waits until ' + time(delayedUntil)];
+}
+
+/** @param {Instance} instance */
+function instanceRow({ name, state, silent, partitions, load, limitReason, age }) {
+  return [name, h('span', { className: silent || state === 'FAILED' ? 'bad' : '' }, silent ? 'silent' : plain(state)), number(partitions), number(load.perSecond),
+    [`${number(load.inFlight)} of ${number(load.limit)}`, limitReason in LIMIT && quiet('Not more, because ' + LIMIT[limitReason])], duration(age)];
+}
+
+/**
+ * @param {string} id
+ * @param {QueueDetail} detail
+ * @param {CommittedPartition[]} committed
+ */
+function tables(id, { all, pauses, limits: changeable, settings }, committed) {
+  const waiting = Object.entries(all.waiting);
+  return [
+    h('h2', {}, 'Partitions'),
+    table('Partitions', ['Partition', 'Instance', 'Progress', '#Unfinished', '#Waiting', 'Oldest record'], all.partitions.map((each) => partitionRow(id, each, committed)), 'No instance that reports has a partition.'),
+    legend({ done: 'finished, not yet committed', busy: 'unfinished', failed: 'held by one record', rest: 'not read yet' }),
+    waiting.length > 0 && [h('h2', {}, 'Why records wait'), table('Why records wait', ['Each record', '#Records in memory'], waiting.map(([reason, count]) => [waits(reason), number(count)]))],
+    all.lanes.length > 0 && [h('h2', {}, 'Lanes'), table('Lanes', ['Lane', 'Running', '#Unfinished', '#Processed', 'Control'], all.lanes.map((lane) => [
+      lane.name, `${number(lane.inFlight)} of ${number(lane.limit)}`, number(lane.outstanding), number(lane.acked), pause(id, pauses, lane.name)]))],
+    h('h2', {}, 'Instances'),
+    table('Instances', ['Instance', 'State', '#Partitions', '#Per second', 'Running', '#Age of report'], all.instances.map(instanceRow)),
+    h('h2', {}, 'Limits'), limits(id, changeable),
+    h('details', { id: 'settings' }, h('summary', { id: 'settings-summary' }, 'All configured settings'),
+      table('Settings', ['Setting', 'Value', 'From'], Object.keys(settings).sort().map((name) => [name, settings[name].value, settings[name].source])))
+  ];
+}
+
+/**
+ * @param {string} id
+ * @returns {View}
+ */
+export function queue(id) {
+  const [top, bottom] = [h('div'), h('div')];
+  const plots = charts();
+  /** @type {CommittedPartition[]} */
+  let committed = [];
+  let askAt = 0;
+  /** @type {QueueHistory} */
+  let drawn = { samples: [], catchUp: null };
+  let updates = 0;
+  return { content: [head(id, 'queue'), top, plots.element, bottom], update: async () => {
+    /** @type {[QueueDetail, QueueHistory]} */
+    const [detail, history] = await Promise.all([get(['queues', id]), updates++ % 5 === 0 ? get(['queues', id, 'history']) : drawn]);
+    drawn = history;
+    const { all } = detail.summary;
+    if (!all.complete && Date.now() > askAt) {
+      // The broker knows a little of the other partitions. The page does not wait for it, and shows them as unknown without it.
+      askAt = Date.now() + 10000;
+      get(['queues', id], { group: 'true' }).then((found) => found.group, () => []).then((found) => committed = found);
+    }
+    show(top, h('div', { className: 'lead' }, verdict(id, all.verdict, true), pause(id, detail.pauses, '')),
+      quiet(`Group ${detail.summary.group}, ${some(all.instances, 'instance')}. The figures are up to ${duration(all.age)} old.`),
+      missing(all.problem), problems(detail), detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), figures(detail, history));
+    plots.draw(history.samples);
+    show(bottom, tables(id, detail, committed));
+  } };
+}

@@ -1,0 +1,48 @@
+// Numbers, times and states in words.
+
+const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
+const precise = new Intl.NumberFormat('en', { maximumFractionDigits: 1 });
+
+/** @param {number} value */
+export const number = (value) => (value < 10 ? precise : whole).format(value);
+
+/**
+ * @param {number} count
+ * @param {string} noun in the singular
+ */
+export const some = (count, noun) => `${number(count)} ${noun}${count === 1 ? '' : 's'}`;
+
+/** @param {string} text a time in the format of ISO 8601 */
+export function time(text) {
+  const date = new Date(text);
+  return date.toDateString() === new Date().toDateString() ? date.toLocaleTimeString() : date.toLocaleString();
+}
+
+/** @param {string} text a duration such as PT1H2M3.5S */
+export function seconds(text) {
+  const [, hours = 0, minutes = 0, rest = 0] = /^PT(?:(\d+)H)?(?:(\d+)M)?(?:([\d.]+)S)?$/.exec(text) ?? [];
+  return Number(hours) * 3600 + Number(minutes) * 60 + Number(rest);
+}
+
+/**
+ * PT1H2M3.5S becomes '1 h 2 min'.
+ * @param {string} text
+ */
+export function duration(text) {
+  const all = Math.floor(seconds(text));
+  const parts = { d: Math.floor(all / 86400), h: Math.floor(all / 3600) % 24, min: Math.floor(all / 60) % 60, s: all % 60 };
+  return Object.entries(parts).filter(([, value]) => value > 0).slice(0, 2).map(([unit, value]) => value + ' ' + unit).join(' ') || '0 s';
+}
+
+/** @param {string} name a constant such as NOT_READ */
+export const plain = (name) => name.toLowerCase().replaceAll('_', ' ');
+
+/** @type {Record<string, string>} */
+const WAITS = { SLOT: 'waits for a slot', KEY: 'waits for an earlier record', RATE: 'waits for the rate limit', RETRY: 'waits for its next attempt',
+  RETRY_AFTER: 'waits for its retry delay', OUTAGE: 'waits for the end of an outage', PAUSE: 'waits for the end of the pause',
+  SCHEDULE: 'waits for its scheduled time', ZONE: 'waits for its own zone', FETCH: 'is being fetched again', MOVE: 'is being moved',
+  DEAD_LETTER: 'is being dead-lettered', FOREIGN_LANE: 'waits for an instance that serves its lane', UNREADABLE: 'needs a later version',
+  SUSPECT: 'waits to run alone after a crash' };
+
+/** @param {string} reason what a record waits for */
+export const waits = (reason) => WAITS[reason] ?? 'waits for: ' + plain(reason);

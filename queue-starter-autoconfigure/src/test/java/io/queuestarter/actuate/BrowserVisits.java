@@ -1,0 +1,129 @@
+package io.queuestarter.actuate;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+
+import com.deque.html.axecore.playwright.AxeBuilder;
+import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.BrowserType;
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Playwright;
+import com.microsoft.playwright.assertions.PlaywrightAssertions;
+import com.microsoft.playwright.options.AriaRole;
+import com.microsoft.playwright.options.ColorScheme;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+
+import io.queuestarter.testkit.QueueApp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Opens the page in Chromium. A visit fails if the browser logs an error.
+ */
+abstract class BrowserVisits {
+
+	static final Path PICTURES = Path.of("target", "queueui");
+
+	private static Playwright playwright;
+
+	private static Browser browser;
+
+	private final List<String> errors = new CopyOnWriteArrayList<>();
+
+	/** Answers that the page must get, which the browser reports as errors. */
+	String refusals = "none";
+
+	@BeforeAll
+	static void open() {
+		List<Path> found = List.of("/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome")
+			.stream()
+			.map(Path::of)
+			.filter(Files::isExecutable)
+			.toList();
+		// Continuous integration has a browser; other machines may not.
+		Assumptions.assumeTrue(!found.isEmpty() || System.getenv("CI") != null, "Chromium is not installed");
+		// Other tests keep the machine busy.
+		PlaywrightAssertions.setDefaultAssertionTimeout(30_000);
+		playwright = Playwright
+			.create(new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
+		browser = playwright.chromium()
+			.launch(new BrowserType.LaunchOptions().setExecutablePath(found.get(0)).setArgs(List.of("--no-sandbox")));
+	}
+
+	@AfterAll
+	static void close() {
+		if (playwright != null) {
+			playwright.close();
+		}
+	}
+
+	static Locator button(Page page, String name) {
+		return page.getByRole(AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name));
+	}
+
+	static Locator link(Page page, String name) {
+		return page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName(name).setExact(true)).first();
+	}
+
+	/** Presses the button of the open dialog. */
+	static void confirm(Page page, String name) {
+		page.getByRole(AriaRole.DIALOG)
+			.getByRole(AriaRole.BUTTON, new Locator.GetByRoleOptions().setName(name))
+			.click();
+	}
+
+	void visit(QueueApp app, String base, @Nullable String user, Consumer<Page> visitor) {
+		String port = app.context().getEnvironment().getProperty("local.server.port");
+		visit("http://localhost:" + port + base + "/actuator/queueui", user, visitor);
+	}
+
+	/** Runs a visit, after which the console must be empty. */
+	void visit(String address, @Nullable String user, Consumer<Page> visitor) {
+		Browser.NewPageOptions options = new Browser.NewPageOptions().setViewportSize(1200, 800);
+		if (user != null) {
+			options.setHttpCredentials(user, user);
+		}
+		try (Page page = browser.newPage(options)) {
+			page.onConsoleMessage((message) -> {
+				if (List.of("error", "warning").contains(message.type())
+						&& !message.text().matches(".* responded with a status of (?:" + this.refusals + ") .*")) {
+					this.errors.add(message.text());
+				}
+			});
+			page.onPageError(this.errors::add);
+			page.navigate(address);
+			visitor.accept(page);
+		}
+		assertThat(this.errors).isEmpty();
+	}
+
+	/** Takes pictures, and looks for what people with disabilities could not use. */
+	static void look(Page page, String name) {
+		page.setViewportSize(400, 800);
+		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name + ", narrow").isEmpty();
+		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + "-narrow.png")));
+		page.setViewportSize(1200, 800);
+		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name).isEmpty();
+		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + ".png")));
+		page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
+		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + "-dark.png")));
+		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name + ", dark").isEmpty();
+		page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.LIGHT));
+	}
+
+	/** Sends a command for the only unfinished record. */
+	static void command(Page page, String name) {
+		button(page, name).click();
+		page.getByLabel("Reason").fill("INC-7");
+		confirm(page, name);
+	}
+
+}

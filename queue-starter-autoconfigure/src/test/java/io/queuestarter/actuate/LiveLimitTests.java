@@ -1,0 +1,105 @@
+package io.queuestarter.actuate;
+
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+import org.junit.jupiter.api.Test;
+
+import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.Checkout;
+import io.queuestarter.testkit.Http;
+import io.queuestarter.testkit.Http.Answer;
+import io.queuestarter.testkit.QueueApp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Operators change limits of a running queue.
+ */
+class LiveLimitTests {
+
+	private static final String QUEUE = "queues/" + Charges.ID;
+
+	private final String topic = Broker.newTopic("limits", 1);
+
+	@Test
+	void limitsChangeAtOnceAreAuditedAndSurviveARestart() {
+		try (QueueApp app = app().with("kafka-queue.defaults.dispatch.max-in-flight", 2).start()) {
+			Http http = Http.actuator(app);
+			Checkout handler = app.bean(Checkout.class);
+			IntStream.range(0, 12).forEach((number) -> Broker.send(this.topic, null, "stuck"));
+			handler.hold.awaitArrived(2);
+
+			Answer raised = limit(http, "max-in-flight", "9");
+			handler.hold.awaitArrived(9);
+			assertThat(raised.at("/limits/0/configured") + " " + raised.at("/limits/0/value")).isEqualTo("2 9");
+			assertThat(handler.audited).singleElement()
+				.satisfies((event) -> assertThat(event.getData()).containsEntry("value", "9")
+					.containsEntry("reason", "INC-7"));
+			assertThat(app.queue(Charges.ID).inFlight()).isEqualTo(9);
+
+			limit(http, "timeout", "50ms");
+			limit(http, "max-in-flight", "10");
+			QueueApp.eventually().until(() -> app.queue(Charges.ID).outcomes().timedOutCount() > 0);
+			limit(http, "rate", "1");
+			QueueApp.eventually().until(() -> app.queue(Charges.ID).waiting().containsKey(WaitReason.RATE));
+			http.post(QUEUE + "/timeout", Map.of("value", "configured"));
+			refuseBadValues(http);
+		}
+		try (QueueApp app = app().start()) {
+			app.bean(Checkout.class).hold.awaitArrived(1);
+			assertThat(Http.actuator(app).get(QUEUE).json().get("limits"))
+				.extracting((limit) -> limit.get("value").asString())
+				.containsExactly("10", "1", "PT20M");
+
+			Http.actuator(app).post(QUEUE + "/rate", Map.of("value", "configured"));
+			Http.actuator(app).post(QUEUE + "/max-in-flight", Map.of("value", 1, "duration", "1s", "reason", "INC-7"));
+			QueueApp.eventually().until(() -> app.queue(Charges.ID).mostInFlight() == 250);
+		}
+	}
+
+	private static void refuseBadValues(Http http) {
+		for (String bad : List.of("rate 0", "rate 1.5", "rate 99999999999", "max-in-flight -1", "max-in-flight 100001",
+				"timeout 30", "timeout 2d", "timeout 0s", "timeout soon", "delay 1s")) {
+			String[] parts = bad.split(" ");
+			assertThat(limit(http, parts[0], parts[1]).status()).as(bad).isEqualTo(400);
+		}
+		assertThat(http.post(QUEUE + "/rate", Map.of("value", 5)).at("/detail")).contains("'reason' is missing");
+		assertThat(http.post(QUEUE + "/rate", Map.of("value", 5, "reason", "x", "target", "test")).at("/detail"))
+			.contains("'target'");
+	}
+
+	@Test
+	void laneWithItsOwnValueKeepsIt() {
+		try (QueueApp app = app().with("kafka-queue.defaults.lanes.header", "tenancy")
+			.with("kafka-queue.defaults.lanes.serve", "default,test")
+			.with("kafka-queue.defaults.lanes.named.test.dispatch.max-in-flight", 2)
+			.start()) {
+			Http http = Http.actuator(app);
+
+			limit(http, "max-in-flight", "500");
+			assertThat(app.queue(Charges.ID).engines())
+				.extracting((lane) -> lane.lane() + " " + lane.limits().maxInFlight())
+				.containsExactlyInAnyOrder("default 500", "test 2");
+
+			http.post(QUEUE + "/max-in-flight", Map.of("value", 4, "target", "test", "reason", "INC-7"));
+			assertThat(app.queue(Charges.ID).mostInFlight()).isEqualTo(504);
+		}
+	}
+
+	private QueueApp.Builder app() {
+		return Checkout.app(this.topic)
+			.with("kafka-queue.defaults.reports.topic", "none")
+			.with("kafka-queue.defaults.retry.side-topic", "none")
+			.with("kafka-queue.defaults.retry.max-attempts", 1000)
+			.with("kafka-queue.defaults.retry.initial-interval", "10ms");
+	}
+
+	private static Answer limit(Http http, String setting, String value) {
+		return http.post(QUEUE + "/" + setting, Map.of("value", value, "reason", "INC-7"));
+	}
+
+}

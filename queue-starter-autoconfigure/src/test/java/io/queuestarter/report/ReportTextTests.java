@@ -1,0 +1,80 @@
+package io.queuestarter.report;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.dispatch.LimitReason;
+import io.queuestarter.jobs.JobView;
+import io.queuestarter.observe.Finding;
+import io.queuestarter.queue.QueueState;
+import io.queuestarter.queue.RateShare;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.entry;
+
+/**
+ * Tests for {@link ReportText} and {@link ReportKey}.
+ */
+class ReportTextTests {
+
+	@Test
+	void anyTextSurvives() {
+		String text = " a=b:c\n#ü\\u0041 <b>\0";
+		RecordDetail record = new RecordDetail(7, "", "PT1S", "IN_FLIGHT", null, 0, text, Instant.EPOCH,
+				List.of(text, ""), WaitReason.RATE);
+		Status status = new Status(text, QueueState.PAUSED, new Status.Load(1, 0, 3, 4, 5, 0.5), LimitReason.TIMEOUTS,
+				Map.of(WaitReason.KEY, 0),
+				List.of(new Finding(Finding.Kind.BROKER, null, 0, null, Instant.EPOCH, text)), List.of(), List.of(),
+				Map.of("a.b", 2),
+				List.of(new PartitionStatus("a.b-0", "a.b-0", false, true, -1, 0, 9, 9, 0, 1, 0, Duration.ofSeconds(3),
+						null, "012", List.of(record), List.of(new PartitionStatus.Span(0, 0, null, null)), 1)),
+				List.of(), new Status.Followed(List.of(), Map.of(text, 0), 0),
+				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))));
+		ReportKey key = new ReportKey(ReportKey.Kind.JOB, text, "a b", "", "+");
+
+		assertThat(ReportText.read(ReportText.write(status), Status.class)).isEqualTo(status);
+		assertThat(ReportKey.of(key.bytes())).isEqualTo(key);
+	}
+
+	@Test
+	void storedJobOfFormatVersion7IsReadWithFieldsOfLaterVersions() {
+		JobView job = ReportText.read("""
+				id=j1
+				queue=billing
+				action=MERGE
+				status=COMPLETED
+				instance=7@billing
+				created=2026-12-26T10\\:00\\:00Z
+				moved=12
+				skipped=1
+				skipped.0.key=too_many_merges
+				skipped.0.value=3
+				colour=green
+				""".getBytes(StandardCharsets.UTF_8), JobView.class);
+
+		assertThat(job.moved()).isEqualTo(12);
+		assertThat(job.skipped()).containsExactly(entry("too_many_merges", 3L));
+		assertThat(job.created()).isEqualTo("2026-12-26T10:00:00Z");
+		assertThat(ReportKey.of("qr1 JOB billing-svc billing  j1".getBytes(StandardCharsets.UTF_8)).item())
+			.isEqualTo("j1");
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "", "{\"json\":1}", "time=soon", "time=\\u00", "time=1970-01-01T00:00:00Z\nbacklog=many" })
+	void damagedReportIsRefused(String text) {
+		byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+
+		assertThatIllegalArgumentException().isThrownBy(() -> ReportText.read(bytes, Sample.class));
+		assertThatIllegalArgumentException().isThrownBy(() -> ReportKey.of(bytes));
+	}
+
+}

@@ -1,0 +1,85 @@
+// The parts of the endpoints' answers that the page reads. An application may leave out null values.
+
+type Maybe<T> = T | null | undefined;
+
+type Content = Node | string | number | false | null | undefined | Content[];
+
+/** A label and its input. */
+type Field = [string, HTMLInputElement | HTMLSelectElement];
+
+/** The elements of a view, and what refreshes them. */
+interface View { content: Content; update?: () => Promise<void> }
+
+interface Problem { type?: string; detail?: string; hint?: Maybe<string>; allowed?: Maybe<string[]> }
+
+interface Verdict { level: 'GOOD' | 'WAITING' | 'UNKNOWN' | 'BAD'; text: string; partition: Maybe<string> }
+
+interface Load { backlog: number; moved: number; scheduled: number; inFlight: number; limit: number; perSecond: number }
+
+interface QueueSummary {
+  id: string; group: string; dlqDepth: Maybe<number>;
+  all: { verdict: Verdict; instances: number; complete: boolean; age: string; load: Load; problem: Maybe<string> };
+}
+
+interface Command { target: string; until: Maybe<string>; by: string; reason: string }
+
+interface Limit { setting: string; lane: string; configured: Maybe<string>; value: Maybe<string>; change: Maybe<Command> }
+
+interface OpenRecord {
+  offset: number; age: string; state: string; running: Maybe<string>; attempt: number; error: Maybe<string>; nextAttempt: Maybe<string>; stack: string[]; waitsFor: Maybe<string>;
+}
+
+interface Progress { name: string; paused: boolean; unfinished: number; outstanding: number; finished: number; stuck: string; delayedUntil: Maybe<string>; head: Maybe<OpenRecord> }
+
+interface SourcePartition { name: string; instance: Maybe<string>; silent: boolean; progress: Maybe<Progress>; side: Progress[] }
+
+interface CommittedPartition { topic: string; partition: number; reader: Maybe<string>; committed: number; end: number; finished: number }
+
+interface Instance { name: string; age: string; silent: boolean; state: string; partitions: number; load: Load; limitReason: string }
+
+interface QueueDetail {
+  summary: QueueSummary; pauses: Command[]; limits: Limit[]; settings: Record<string, { value: string; source: string }>;
+  all: {
+    instances: Instance[]; partitions: SourcePartition[]; waiting: Record<string, number>; toGiveUp: number;
+    problems: { text: string; since: Maybe<string>; instances: string[] }[];
+    lanes: { name: string; inFlight: number; limit: number; outstanding: number; acked: number }[];
+  };
+}
+
+interface Sample { time: string; processed: number; failed: number; deadLettered: number; backlog: number; waitingSeconds: number }
+
+interface QueueHistory { samples: Sample[]; catchUp: Maybe<string> }
+
+interface PartitionRecords {
+  committed: number; next: number; end: number; cells: string[]; unfinished: number; instance: string; age: string; silent: boolean;
+  records: { detail: OpenRecord; key: Maybe<string>; payload: Maybe<string> }[];
+}
+
+interface FoundRecord {
+  position: string; place: string; timestamp: string; state: string; waitsFor: Maybe<string>; until: Maybe<string>; instance: Maybe<string>; error: Maybe<string>;
+  key: Maybe<string>; payload: Maybe<string>;
+}
+
+interface SearchStep { records: FoundRecord[]; matched: number; scanned: number; toScan: number; complete: boolean; nextCursor: Maybe<string>; gaps: string[] }
+
+interface LetterOverview {
+  id: string; problem: Maybe<string>;
+  topics: { scanned: number; toScan: number; others: number; complete: boolean; byException: Record<string, number> }[];
+}
+
+interface Letter {
+  dlq: string; timestamp: string; origin: { topic: Maybe<string>; partition: Maybe<number>; offset: Maybe<number> }; reason: Maybe<string>;
+  exception: Maybe<{ type: string; message: Maybe<string> }>; attempts: number; headers: { name: string; value: Maybe<string> }[];
+  masked: boolean; payload: Maybe<string>; payloadSize: number;
+}
+
+interface Planned {
+  planId: string; deletes: boolean;
+  plan: { complete: boolean; scanned: number; toScan: number; toMove: number; notDeleted: number; skipped: Record<string, number>; obstacles: Record<string, string> };
+}
+
+interface Job {
+  id: string; queue: string; action: string; status: string; instance: string; by: Maybe<string>; reason: Maybe<string>; created: string; ended: Maybe<string>;
+  toScan: number; scanned: number; moved: number; failedAgain: number; failed: number; skipped: Record<string, number>; eta: Maybe<string>;
+  waitsFor: Maybe<string>; lastError: Maybe<string>;
+}
