@@ -31,6 +31,8 @@ jobs:
           - { name: Slow tests on JDK 25, java: 25, run: mvn -B -ntp -Pslow verify }
           - { name: Spring Boot 4.1, java: 17, run: mvn -B -ntp -Pboot-4.1 verify }
           - { name: Spring Boot 3.5, java: 17, run: mvn -B -ntp -Pboot-3.5 -pl queue-starter-boot3 -am verify }
+          - { name: Scripts of the page, java: 17, run: cd src/page && npm ci && npm run check }
+          - { name: Alert rules, java: 17, run: sudo apt-get install -y prometheus && promtool test rules src/dashboards/alerts-test.yml }
           - { name: Quick start, java: 17, run: .ci/quick-start 3.5.16 4.1.3 4.2.0 }
           - { name: Broker in a container, java: 17, run: mvn -B -ntp -q -pl sample-app -am spring-boot:test-run -Dspring-boot.run.arguments=--once }
           - { name: Broker 3.7, java: 17, run: mvn -B -ntp -Dbroker=3.7.2 verify }

@@ -1,49 +1,69 @@
 # Prometheus rules. The runbook is in src/docs/guide/operations.md#alerts
+#
+# One cause pages once. A rule is silent while a cause exists that explains it, and for five minutes afterwards.
 groups:
   - name: queues
     rules:
-      - alert: QueueStuck
-        expr: max by (queue) (kafka_queue_head_age_seconds) > 60
-        for: 5m
+      - record: queue:cause
+        expr: max by (queue) (kafka_queue_findings{kind="broker"}) > 0
         labels:
-          severity: page
-        annotations:
-          summary: "A record of {{ $labels.queue }} has been unsettled for more than a minute"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
-      - alert: QueueWindowNearlyFull
-        expr: max by (queue) (kafka_queue_ledger_fill) > 0.9
-        for: 5m
+          cause: broker
+      # Without an instance there is no meter. To end the alert for a queue that you have removed, silence it for a day.
+      - record: queue:cause
+        expr: |
+          group by (queue) (last_over_time(kafka_queue_partitions[1d]))
+          unless sum by (queue) (kafka_queue_partitions) > 0
         labels:
-          severity: page
-        annotations:
-          summary: "A partition of {{ $labels.queue }} is about to stop"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
-      - alert: QueueStandsStill
-        expr: sum by (queue) (kafka_queue_outstanding) > 0 and sum by (queue) (increase(kafka_queue_records_total[10m])) == 0
-        for: 5m
+          cause: no_consumer
+      - record: queue:cause
+        expr: max by (queue) (kafka_queue_operator_paused) > 0
         labels:
-          severity: page
-        annotations:
-          summary: "{{ $labels.queue }} has records, but settled none for ten minutes"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
-      - alert: QueuePaused
+          cause: operator
+      - record: queue:cause
         expr: max by (queue) (kafka_queue_circuits_paused) > 0
+        labels:
+          cause: outage
+      - record: queue:cause
+        expr: sum by (queue) (increase(kafka_queue_dlq_publish_failures_total[2m])) > 0
+        labels:
+          cause: dead_letters
+      - record: queue:cause
+        expr: max by (queue) (kafka_queue_stuck_seconds) > 60
+        labels:
+          cause: stuck
+
+      - alert: QueueBrokerUnreachable
+        expr: count(queue:cause{cause="broker"})
         for: 5m
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.queue }} is paused because a service fails"
+          summary: "Queues get no answer from Kafka, or are denied"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
       - alert: QueueWithoutConsumer
-        expr: sum by (queue) (kafka_queue_partitions) == 0
+        expr: |
+          max by (queue) (queue:cause{cause="no_consumer"})
+          unless on (queue) max_over_time(queue:cause{cause=~"broker"}[5m])
         for: 5m
         labels:
           severity: page
         annotations:
           summary: "No instance reads {{ $labels.queue }}"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+      - alert: QueuePaused
+        expr: |
+          max by (queue) (queue:cause{cause="outage"})
+          unless on (queue) max_over_time(queue:cause{cause=~"broker|operator"}[5m])
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.queue }} is paused because a service fails"
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
       - alert: QueueCommitsFail
-        expr: sum by (queue) (kafka_queue_findings{kind="commits_failing"}) > 0
+        expr: |
+          sum by (queue) (kafka_queue_findings{kind="commits_failing"}) > 0
+          unless on (queue) max_over_time(queue:cause{cause=~"broker|no_consumer"}[5m])
         for: 5m
         labels:
           severity: page
@@ -51,12 +71,35 @@ groups:
           summary: "{{ $labels.queue }} cannot commit its offsets"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
       - alert: QueueDeadLettersNotWritten
-        expr: sum by (queue) (increase(kafka_queue_dlq_publish_failures_total[10m])) > 0
+        expr: |
+          max by (queue) (queue:cause{cause="dead_letters"})
+          unless on (queue) max_over_time(queue:cause{cause=~"broker"}[5m])
         for: 5m
         labels:
           severity: page
         annotations:
           summary: "Dead letters of {{ $labels.queue }} cannot be written"
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+      - alert: QueueStuck
+        expr: |
+          max by (queue) (queue:cause{cause="stuck"})
+          unless on (queue) max_over_time(queue:cause{cause=~"broker|operator|outage|dead_letters"}[5m])
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "A record has held a partition of {{ $labels.queue }} for more than five minutes"
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+      - alert: QueueStandsStill
+        expr: |
+          sum by (queue) (kafka_queue_waiting{reason=~"slot|fetch"}) > 0
+          and sum by (queue) (increase(kafka_queue_records_total[10m])) == 0
+          unless on (queue) max_over_time(queue:cause{cause=~".+"}[5m])
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.queue }} has records that could run, but settled none for ten minutes"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
       - alert: QueueRecordsExpired
         expr: sum by (queue) (increase(kafka_queue_retention_lost_total[10m])) > 0
@@ -65,6 +108,16 @@ groups:
           severity: page
         annotations:
           summary: "The broker deleted records of {{ $labels.queue }} before they were read"
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+      - alert: QueueWindowNearlyFull
+        expr: |
+          max by (queue) (kafka_queue_ledger_fill) > 0.9
+          unless on (queue) max_over_time(queue:cause{cause=~".+"}[5m])
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A partition of {{ $labels.queue }} is about to stop"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
       - alert: QueueDeadLetters
         expr: sum by (queue) (increase(kafka_queue_records_total{outcome="dlq"}[10m])) > 10
@@ -83,7 +136,9 @@ groups:
           summary: "A consumer of {{ $labels.queue }} has so many partitions that it can stall the brokers"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#overloaded-brokers
       - alert: QueueFinding
-        expr: sum by (queue, kind) (kafka_queue_findings{kind!~"paused|commits_failing|fetch_too_wide|topic_drained"}) > 0
+        expr: |
+          sum by (queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained"}) > 0
+          unless on (queue) max_over_time(queue:cause{cause=~"broker"}[5m])
         for: 10m
         labels:
           severity: ticket

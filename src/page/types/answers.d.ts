@@ -17,8 +17,8 @@ interface Verdict { level: 'GOOD' | 'WAITING' | 'UNKNOWN' | 'BAD'; text: string;
 interface Load { backlog: number; moved: number; scheduled: number; inFlight: number; limit: number; perSecond: number }
 
 interface QueueSummary {
-  id: string; group: string; dlqDepth: Maybe<number>;
-  all: { verdict: Verdict; instances: number; complete: boolean; age: string; load: Load; problem: Maybe<string> };
+  id: string; group: string;
+  all: { verdict: Verdict; instances: number; complete: boolean; age: string; load: Load; deadLetters: Maybe<number>; problem: Maybe<string> };
 }
 
 interface Command { target: string; until: Maybe<string>; by: string; reason: string }

@@ -3,6 +3,7 @@ package io.queuestarter.actuate;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -13,12 +14,16 @@ import org.springframework.web.context.request.ServletRequestAttributes;
 
 /**
  * The path of the current web request. Spring Boot passes an operation only one value for
- * a name, and lets body and query replace that of the path.
+ * a name, and lets the body replace that of the path. In some versions, so does the
+ * query.
  */
 final class RequestPath {
 
-	/** Holds the path in a reactive application; see {@link RequestPathFilter}. */
-	static final String PARAMETER = "kafka-queue-path";
+	/**
+	 * Holds the path in a reactive application; see {@link RequestPathFilter}. Its name
+	 * is secret, so that no client can set it.
+	 */
+	static final String PARAMETER = UUID.randomUUID().toString();
 
 	private static final boolean HAS_SERVLETS = Stream
 		.of("jakarta.servlet.http.HttpServletRequest", "org.springframework.web.context.request.RequestContextHolder")

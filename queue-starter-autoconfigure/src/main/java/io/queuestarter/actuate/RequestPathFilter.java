@@ -32,7 +32,7 @@ public record RequestPathFilter(Function<EndpointId, @Nullable String> paths) im
 			.noneMatch((own) -> own != null && path.contains(own + "/"))) {
 			return chain.filter(exchange);
 		}
-		// The query replaces the body, and this value replaces that of a client.
+
 		MultiValueMap<String, String> query = new LinkedMultiValueMap<>(exchange.getRequest().getQueryParams());
 		query.set(RequestPath.PARAMETER, address.getRawPath());
 		return chain.filter(exchange.mutate().request(new ServerHttpRequestDecorator(exchange.getRequest()) {

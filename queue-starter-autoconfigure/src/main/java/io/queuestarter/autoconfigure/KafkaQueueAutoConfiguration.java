@@ -220,8 +220,9 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean(initMethod = "start")
 	@Lazy(false)
 	@ConditionalOnMissingBean
-	Reports queueReports(Queues queues, Doctor doctor, DeadLetterJobs jobs, QueueRuntime runtime) {
-		return new Reports(queues, doctor, jobs, runtime);
+	Reports queueReports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
+			QueueRuntime runtime) {
+		return new Reports(queues, doctor, deadLetters, jobs, runtime);
 	}
 
 	@Bean

@@ -26,22 +26,24 @@ import org.springframework.core.NestedExceptionUtils;
  * @param timeout maximum duration of a request
  * @param isQuiet whether a recent denial is returned without a request
  * @param denials denials by kind of request
+ * @param descriptions describes topics for checks that repeat
  */
-record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, Map<String, Denials> denials) {
+record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, Map<String, Denials> denials,
+		Descriptions descriptions) {
 
 	/** Lets the client end a request first, so that it is not sent after it failed. */
 	private static final long MARGIN_MILLIS = 2_000;
 
 	Requests(AdminConnection connection) {
-		this(connection, Duration.ofSeconds(10), false, new ConcurrentHashMap<>());
+		this(connection, Duration.ofSeconds(10), false, new ConcurrentHashMap<>(), new Descriptions());
 	}
 
 	Requests quietly() {
-		return new Requests(this.connection, this.timeout, true, this.denials);
+		return new Requests(this.connection, this.timeout, true, this.denials, this.descriptions);
 	}
 
 	Requests within(Duration limit) {
-		return new Requests(this.connection, limit, this.isQuiet, this.denials);
+		return new Requests(this.connection, limit, this.isQuiet, this.denials, this.descriptions);
 	}
 
 	int millis() {

@@ -108,10 +108,14 @@ public final class TopicAdmin {
 	}
 
 	private Map<String, KafkaFuture<TopicDescription>> describe(Collection<String> topics) {
-		DescribeTopicsOptions options = new DescribeTopicsOptions().includeAuthorizedOperations(true)
-			.timeoutMs(this.requests.millis());
 		return topics.isEmpty() ? Map.of()
-				: this.requests.send((admin) -> admin.describeTopics(topics, options).topicNameValues());
+				: this.requests
+					.send((admin) -> this.requests.isQuiet() ? this.requests.descriptions().of(admin, topics, options())
+							: admin.describeTopics(topics, options()).topicNameValues());
+	}
+
+	private DescribeTopicsOptions options() {
+		return new DescribeTopicsOptions().includeAuthorizedOperations(true).timeoutMs(this.requests.millis());
 	}
 
 	private TopicState state(String topic, KafkaFuture<TopicDescription> answer, Denials denials) {
@@ -134,7 +138,11 @@ public final class TopicAdmin {
 	 * @return the answers to come
 	 */
 	public TopicSightings sight(Collection<String> topics) {
-		return new TopicSightings(this.requests.send(this::clusterId), describe(topics));
+		Descriptions descriptions = this.requests.descriptions();
+		return this.requests.send((admin) -> {
+			Map<String, KafkaFuture<TopicDescription>> answers = descriptions.of(admin, topics, options());
+			return new TopicSightings(descriptions.cluster(answers.values(), () -> clusterId(admin)), answers);
+		});
 	}
 
 	String clusterId() {

@@ -45,6 +45,9 @@ final class ResolvedKeeper {
 	@GuardedBy("this")
 	private boolean isClosed;
 
+	/** For the thread that keeps. */
+	private boolean hadNoCommits;
+
 	ResolvedKeeper(Queue queue, String instance) {
 		this.queue = queue;
 		this.instance = instance;
@@ -55,9 +58,13 @@ final class ResolvedKeeper {
 	 * @throws KafkaException if the last member has failed; the next call starts another
 	 */
 	void keep() {
+		if (this.hadNoCommits && this.queue.rest().skips("keeper")) {
+			return;
+		}
 		KafkaCluster cluster = this.queue.cluster();
 		String group = Resolved.group(this.queue.group());
 		Map<TopicPartition, OffsetAndMetadata> commits = cluster.groups().quietly().commits(group);
+		this.hadNoCommits = commits.isEmpty();
 		Set<String> topics = (commits.isEmpty() || mustStayOut(cluster, commits)) ? Set.of()
 				: JobLock.subscription(cluster, group, Set.of());
 		if (!isMember(cluster, topics) && !topics.isEmpty() && cluster.groups().members(group).isEmpty()) {

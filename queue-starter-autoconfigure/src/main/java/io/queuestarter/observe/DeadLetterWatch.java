@@ -39,6 +39,9 @@ public final class DeadLetterWatch implements AutoCloseable {
 
 	private final Duration interval;
 
+	/** Volatile; when a count was last complete. */
+	private volatile Instant counted = Instant.EPOCH;
+
 	private final InboxCheck inbox;
 
 	private final ScheduledExecutorService thread;
@@ -110,6 +113,7 @@ public final class DeadLetterWatch implements AutoCloseable {
 		}
 		else {
 			this.depths.put(queue.id(), overview);
+			this.counted = Instant.now();
 			this.inbox.check(queue, overview);
 		}
 	}
@@ -136,6 +140,14 @@ public final class DeadLetterWatch implements AutoCloseable {
 	public @Nullable Long depth(Queue queue) {
 		SourceOverview depth = this.depths.get(queue.id());
 		return (depth != null) ? depth.depth() : null;
+	}
+
+	/**
+	 * Age of the counts.
+	 * @return the time since the last one was complete
+	 */
+	public Duration age() {
+		return Duration.between(this.counted, Instant.now()).abs();
 	}
 
 	/**

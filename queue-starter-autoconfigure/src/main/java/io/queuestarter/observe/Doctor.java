@@ -101,9 +101,12 @@ public final class Doctor implements AutoCloseable {
 
 	private void look() {
 		try {
-			this.sourceFindings = this.sources.look(this.queues.all());
-			this.logs.look(this.queues.all());
-			this.loadFindings = this.load.look(this.queues.all(), Instant.now());
+			if (this.queues.all().stream().filter((queue) -> queue.rest().skips("doctor")).count() < this.queues.all()
+				.size() || !this.known.isEmpty()) {
+				this.sourceFindings = this.sources.look(this.queues.all());
+				this.logs.look(this.queues.all());
+				this.loadFindings = this.load.look(this.queues.all(), Instant.now());
+			}
 			this.queues.all().forEach((queue) -> demand(queue).look(Demand.Counts.of(queue), System.nanoTime()));
 			report();
 		}

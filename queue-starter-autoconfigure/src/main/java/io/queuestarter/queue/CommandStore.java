@@ -193,6 +193,9 @@ final class CommandStore {
 
 	/** Commits the commands again, also unreadable ones, so that they do not expire. */
 	void renew() {
+		if (this.known.values().stream().allMatch((commit) -> CommandSheet.of(commit).isEmpty())) {
+			return;
+		}
 		read();
 		Map<TopicPartition, OffsetAndMetadata> needed = new HashMap<>(this.known);
 		needed.values().removeIf((commit) -> CommandSheet.of(commit).isEmpty());

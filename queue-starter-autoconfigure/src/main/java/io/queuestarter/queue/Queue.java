@@ -61,6 +61,8 @@ public final class Queue extends QueueFigures {
 
 	private final Upkeep upkeep;
 
+	private final Rest rest = new Rest(this);
+
 	/** Set once before the container starts. */
 	private volatile int fetchMinBytes = 1;
 
@@ -310,6 +312,14 @@ public final class Queue extends QueueFigures {
 	 */
 	public Troubles troubles() {
 		return this.troubles;
+	}
+
+	/**
+	 * Whether the queue has something to do.
+	 * @return its rest
+	 */
+	public Rest rest() {
+		return this.rest;
 	}
 
 	/**

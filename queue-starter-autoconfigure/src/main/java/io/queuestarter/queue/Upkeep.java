@@ -23,6 +23,8 @@ final class Upkeep {
 
 	private static final Duration COMMANDS = Duration.ofSeconds(2);
 
+	private static final Duration COMMANDS_AT_REST = Duration.ofSeconds(6);
+
 	private static final Duration SURVEY = Duration.ofSeconds(30);
 
 	/** Time between two surveys while something is wrong. */
@@ -63,7 +65,7 @@ final class Upkeep {
 		}
 		Runnable commands = runtime.chores("commands").add(this::readCommands);
 		this.place = runtime.chores("placement").add(this.placement::look);
-		this.chores = List.of(commands, runtime.chores("pauses").add(this::endPauses),
+		this.chores = List.of(commands, runtime.chores("pauses").add(() -> endPauses(commands)),
 				runtime.chores("survey").add(this::survey), this.place);
 		topics.sideTopics().onChange(() -> {
 			this.place.run();
@@ -83,6 +85,7 @@ final class Upkeep {
 
 	private void wake(Consumer<Commands> first) {
 		if (!this.chores.isEmpty()) {
+			this.queue.rest().end();
 			this.former.searchSoon();
 			first.accept(this.queue.commands());
 			this.chores.forEach(Runnable::run);
@@ -91,16 +94,22 @@ final class Upkeep {
 
 	private Duration readCommands() {
 		this.queue.commands().look();
-		return (this.queue.isIdle() && this.queue.commands().areKnown()) ? COMMANDS.multipliedBy(2) : COMMANDS;
+		return this.queue.rest().isResting() ? COMMANDS_AT_REST : COMMANDS;
 	}
 
 	/** Apart from reading, so that a pause also ends in time without a broker. */
-	private Duration endPauses() {
+	private Duration endPauses(Runnable commands) {
 		this.queue.commands().apply();
-		return COMMANDS;
+		if (this.queue.rest().look()) {
+			commands.run();
+		}
+		return COMMANDS.dividedBy(2);
 	}
 
 	private Duration survey() {
+		if (this.hint.isEmpty() && !this.former.isDraining() && this.queue.rest().skips("survey")) {
+			return SURVEY;
+		}
 		KafkaCluster cluster = this.queue.cluster();
 		TopicSurvey survey = new TopicSurvey(cluster, this.topics, this.former, this.queue.group());
 		try {

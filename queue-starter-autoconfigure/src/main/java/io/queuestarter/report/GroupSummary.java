@@ -16,10 +16,12 @@ import io.queuestarter.queue.Command;
  * @param complete whether they have all source partitions
  * @param age age of the oldest report
  * @param load the sums of their records
+ * @param deadLetters unresolved dead letters by the latest count of any instance, or
+ * {@code null} without one
  * @param problem why reports may be missing, or {@code null}
  */
 public record GroupSummary(Verdict verdict, int instances, boolean complete, String age, Status.Load load,
-		@Nullable String problem) {
+		@Nullable Long deadLetters, @Nullable String problem) {
 
 	/**
 	 * Sums up a queue.
@@ -32,8 +34,14 @@ public record GroupSummary(Verdict verdict, int instances, boolean complete, Str
 		Status.Load load = fresh.stream()
 			.map((report) -> report.status().load())
 			.reduce(Status.Load.NONE, Status.Load::plus);
+		Long deadLetters = fresh.stream()
+			.filter((report) -> report.status().deadLetters() != null)
+			.min(Comparator.comparing((Report report) -> report.age().plus(report.status().deadLettersAge())))
+			.map((report) -> report.status().deadLetters())
+			.orElse(null);
 		return new GroupSummary(Verdict.of(group, load, pauses), fresh.size(), group.isComplete(),
-				Collections.max(fresh, Comparator.comparing(Report::age)).age().toString(), load, group.problem());
+				Collections.max(fresh, Comparator.comparing(Report::age)).age().toString(), load, deadLetters,
+				group.problem());
 	}
 
 }

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.jobs.JobView;
+import io.queuestarter.observe.DeadLetterWatch;
 import io.queuestarter.observe.Doctor;
 import io.queuestarter.observe.QueuesHealth;
 import io.queuestarter.outage.CircuitState;
@@ -37,8 +38,6 @@ final class Reporter {
 	private static final Set<String> CONTENT = Set.of("key", "contains", "header");
 
 	private final Queue queue;
-
-	private final Doctor doctor;
 
 	private final Instance instance;
 
@@ -62,9 +61,9 @@ final class Reporter {
 	/** Confined to the writer; changes with the state and the partitions. */
 	private int outline;
 
-	Reporter(Queue queue, Doctor doctor, Instance instance) {
+	Reporter(Queue queue, Instance instance) {
 		this.queue = queue;
-		this.doctor = doctor;
+
 		this.instance = instance;
 		this.sampler = new Sampler(queue);
 	}
@@ -181,7 +180,7 @@ final class Reporter {
 		PartitionStatuses partitions = new PartitionStatuses(own);
 		List<PartitionStatus> described = partitions.describe(views);
 		return new Status(this.instance.name(), own.state(), load(views), own.limitReason(), partitions.waiting(),
-				this.doctor.findings(own), errors(),
+				this.instance.doctor().findings(own), errors(),
 				own.circuitStates().stream().filter(CircuitState::paused).map(CircuitState::name).toList(),
 				own.sourcePartitions(), described,
 				own.servedLanes()
@@ -191,7 +190,7 @@ final class Reporter {
 					.toList(),
 				new Status.Followed(own.commands().followed().stream().map(Command::id).toList(),
 						own.commands().errands().results(), own.giveUpPaused(true)),
-				this.rates);
+				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age());
 	}
 
 	private Status.Load load(List<PartitionView> views) {
@@ -223,8 +222,10 @@ final class Reporter {
 	 *
 	 * @param name its name for operators
 	 * @param run its id; a restart changes it
+	 * @param doctor provides its findings
+	 * @param deadLetters provides its counts of dead letters
 	 */
-	record Instance(String name, String run) {
+	record Instance(String name, String run, Doctor doctor, DeadLetterWatch deadLetters) {
 	}
 
 }

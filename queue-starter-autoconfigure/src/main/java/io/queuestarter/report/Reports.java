@@ -21,6 +21,7 @@ import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.JobCommands;
+import io.queuestarter.observe.DeadLetterWatch;
 import io.queuestarter.observe.Doctor;
 import io.queuestarter.queue.LogWatch;
 import io.queuestarter.queue.Queue;
@@ -39,15 +40,13 @@ public final class Reports implements AutoCloseable {
 	private static final Logger LOGGER = LoggerFactory.getLogger(Reports.class);
 
 	/** Longer than an idle instance needs to find a command and to report on it. */
-	private static final Duration ANSWER = Duration.ofSeconds(8);
+	private static final Duration ANSWER = Duration.ofSeconds(10);
 
 	private static final Duration ANSWER_PAUSE = Duration.ofMillis(200);
 
 	private static final Duration ENDS = Duration.ofSeconds(2);
 
 	private final Queues queues;
-
-	private final Doctor doctor;
 
 	private final DeadLetterJobs jobs;
 
@@ -63,15 +62,18 @@ public final class Reports implements AutoCloseable {
 	 * Creates the reports; {@link #start()} starts them.
 	 * @param queues the queues
 	 * @param doctor provides the findings
+	 * @param deadLetters provides the counts of dead letters
 	 * @param jobs the jobs of this instance
 	 * @param runtime provides the threads
 	 */
-	public Reports(Queues queues, Doctor doctor, DeadLetterJobs jobs, QueueRuntime runtime) {
+	public Reports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
+			QueueRuntime runtime) {
 		this.queues = queues;
-		this.doctor = doctor;
+
 		this.jobs = jobs;
 		this.runtime = runtime;
-		this.instance = new Reporter.Instance(jobs.instance(), UUID.randomUUID().toString().substring(0, 8));
+		this.instance = new Reporter.Instance(jobs.instance(), UUID.randomUUID().toString().substring(0, 8), doctor,
+				deadLetters);
 	}
 
 	/** Starts to sample and to write. */
@@ -89,6 +91,9 @@ public final class Reports implements AutoCloseable {
 		Instant now = Instant.now();
 		for (Queue queue : this.queues.all()) {
 			if (queue.isStarted()) {
+				if (this.jobs.active(queue.id()) > 0) {
+					queue.rest().end();
+				}
 				reporter(queue).sampleIfDue(now);
 				link(queue.cluster());
 			}
@@ -101,7 +106,7 @@ public final class Reports implements AutoCloseable {
 	}
 
 	private Reporter reporter(Queue queue) {
-		return this.reporters.computeIfAbsent(queue, (added) -> new Reporter(queue, this.doctor, this.instance));
+		return this.reporters.computeIfAbsent(queue, (added) -> new Reporter(queue, this.instance));
 	}
 
 	/** Also queues that were not started here show the other instances. */

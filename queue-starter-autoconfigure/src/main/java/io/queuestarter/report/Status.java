@@ -1,7 +1,10 @@
 package io.queuestarter.report;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
@@ -25,11 +28,14 @@ import io.queuestarter.queue.RateShare;
  * @param lanes its lanes; empty if the queue has none
  * @param commands what it has made of operators' commands
  * @param rates its part in the rates of the group, by the lane that has one to itself
+ * @param deadLetters unresolved dead letters of the group, or {@code null} without a
+ * count
+ * @param deadLettersAge age of that count
  */
 public record Status(String instance, QueueState state, Load load, LimitReason limitReason,
 		Map<WaitReason, Integer> waiting, List<Finding> findings, List<String> errors, List<String> outages,
 		Map<String, Integer> sources, List<PartitionStatus> partitions, List<Lane> lanes, Followed commands,
-		Map<String, RateShare.Use> rates) {
+		Map<String, RateShare.Use> rates, @Nullable Long deadLetters, Duration deadLettersAge) {
 
 	/**
 	 * Records of a queue, on one instance or on all.

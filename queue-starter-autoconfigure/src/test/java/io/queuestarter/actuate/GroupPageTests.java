@@ -95,7 +95,7 @@ class GroupPageTests extends BrowserVisits {
 			sees(page, "in io.queuestarter.testkit.Hold.await");
 		}
 		link(page, "Find a record").click();
-		page.getByLabel("Value").fill("4711");
+		page.getByLabel("Search for").fill("4711");
 		button(page, "Search").click();
 		sees(page, "4711: stuck " + MARKUP);
 		sees(page, "running");

@@ -242,7 +242,7 @@ class QueueUiTests extends BrowserVisits {
 				PlaywrightAssertions.assertThat(page.getByText("'reports.topic' is 'none'")).isVisible();
 				link(page, "billing").click();
 				link(page, "Find a record").click();
-				page.getByLabel("Value").fill("4711");
+				page.getByLabel("Search for").fill("4711");
 				button(page, "Search").click();
 				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.STATUS))
 					.containsText("kafka-queue.dlq.show-payloads");

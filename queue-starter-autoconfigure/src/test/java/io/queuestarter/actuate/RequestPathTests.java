@@ -51,17 +51,19 @@ class RequestPathTests {
 		properties.forEach(builder::with);
 		try (QueueApp app = builder.start()) {
 			Http http = Http.actuator(app.context().getEnvironment().getProperty("local.management.port"));
-			Map<String, String> pause = Map.of("action", "pause", "reason", "x");
+			Map<String, String> pause = Map.of("id", "charges", "action", "pause", "reason", "x");
 
-			assertThat(List.of(http.post("queues/harmless", Map.of("id", "charges", "action", "pause", "reason", "x")),
-					http.post("queues/harmless?id=charges", pause),
-					http.post("%71ueues/harmless?id=charges&kafka-queue-path=/charges", pause),
+			assertThat(List.of(http.post("queues/harmless", pause), http.post("%71ueues/harmless", pause),
 					http.post("queues/charges/rate", Map.of("setting", "timeout", "value", "1s", "reason", "x")),
 					http.post("queuedlq/harmless", Map.of("id", "charges", "action", "purge")),
-					http.get("queues/harmless?id=charges"), http.get("queuedlq/harmless/0/0?id=charges"),
-					http.get("queuesearch/harmless?id=charges&scheduled=true"), http.delete("queuejobs/j1?id=j2")))
+					http.post("queuejobs/j1", Map.of("id", "j2", "action", "pause"))))
 				.allSatisfy((answer) -> assertThat(answer.at("/type")).as(answer.body())
 					.isEqualTo("queue/path-overridden"));
+			// Whether the query or the path wins depends on the version of Spring Boot.
+			assertThat(List.of(http.post("queues/harmless?id=charges", Map.of("action", "resume")),
+					http.get("queues/harmless?id=charges"), http.get("queuedlq/harmless?id=charges"),
+					http.get("queuesearch/harmless?id=charges&scheduled=true")))
+				.allSatisfy((answer) -> assertThat(answer.status()).as(answer.body()).isIn(400, 404));
 			assertThat(app.bean(Checkout.class).audited).isEmpty();
 			assertThat(http.post("queues/%63harges", Map.of("id", "charges", "action", "resume")).status())
 				.isEqualTo(200);

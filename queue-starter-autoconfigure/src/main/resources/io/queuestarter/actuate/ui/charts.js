@@ -28,6 +28,7 @@ const colour = (name) => getComputedStyle(document.documentElement).getPropertyV
 /** @param {Kind} kind */
 function chart({ title, format, lines }) {
   const area = h('div', { className: 'plot' });
+  const values = h('p', { className: 'quiet' });
   const axis = { stroke: () => colour('--quiet'), grid: { stroke: () => colour('--faint'), width: 1 }, ticks: { show: false }, font: '11px system-ui, sans-serif' };
   const plot = new uPlot({
     width: 280, height: HEIGHT, padding: [8, 16, 0, 0], cursor: { y: false, drag: { x: false, y: false } }, legend: { show: false },
@@ -35,15 +36,17 @@ function chart({ title, format, lines }) {
     axes: [{ ...axis, size: 28, space: 70, incrs: [60, 120, 300, 600, 900, 1200, 1800], values: (_, ticks) => ticks.map((tick) => new Date(tick * 1000).toLocaleTimeString([], { timeStyle: 'short' })) },
       { ...axis, size: 54, values: (_, ticks) => ticks.map(format) }],
     series: [{}, ...lines.map(([, label, paint]) => ({ label, width: 2, stroke: () => colour(paint), fill: () => colour(paint) + '22', points: { show: false } }))],
-    hooks: { setCursor: [() => read()], setData: [() => read()] }
+    hooks: { setCursor: [read], setData: [read] }
   }, [[], ...lines.map(() => [])], area);
-  const values = h('p', { className: 'quiet' });
 
-  /** The values under the pointer, or else the latest. */
-  function read() {
-    const index = plot.cursor.idx ?? plot.data[0].length - 1;
+  /**
+   * Shows the values under the pointer, or else the latest.
+   * @param {uPlot} drawn
+   */
+  function read({ cursor, data }) {
+    const index = cursor.idx ?? data[0].length - 1;
     values.replaceChildren(...lines.flatMap(([, label, paint], line) => {
-      const value = plot.data[line + 1][index];
+      const value = data[line + 1][index];
       const key = h('span', { className: 'key' });
       key.style.background = `var(${paint})`;
       return [key, `${label}: ${typeof value === 'number' ? format(value) : 'no sample'}`];

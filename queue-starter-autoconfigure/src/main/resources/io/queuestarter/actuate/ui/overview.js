@@ -8,12 +8,12 @@ import { duration, number, seconds, some } from './words.js';
 const ORDER = ['BAD', 'UNKNOWN', 'WAITING', 'GOOD'];
 
 /** @param {QueueSummary} queue */
-function row({ id, all, dlqDepth }) {
+function row({ id, all }) {
   const { inFlight, limit, backlog, scheduled, perSecond } = all.load;
   return [h('a', { href: link('queue', id), id: 'queue-' + id, className: 'name' }, id), verdict(id, all.verdict), number(perSecond), number(backlog),
     [bar(`${inFlight} of ${limit} running`, [['busy', inFlight], ['rest', limit - inFlight]]), quiet(`${number(inFlight)} of ${number(limit)}`)],
     h('a', { href: link('scheduled', id), id: 'scheduled-' + id }, number(scheduled)),
-    h('a', { href: link('letters', id), id: 'letters-' + id }, typeof dlqDepth === 'number' ? number(dlqDepth) : 'show'), number(all.instances)];
+    h('a', { href: link('letters', id), id: 'letters-' + id }, typeof all.deadLetters === 'number' ? number(all.deadLetters) : 'show'), number(all.instances)];
 }
 
 /** @returns {View} */

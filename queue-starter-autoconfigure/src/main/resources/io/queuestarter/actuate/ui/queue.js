@@ -14,17 +14,18 @@ const LIMIT = { SLOW_START: 'the queue is still speeding up', THROUGHPUT: 'more 
  * @param {QueueDetail} detail
  * @param {QueueHistory} history
  */
-function figures({ summary: { id, dlqDepth, all: { load } } }, { catchUp }) {
+function figures({ summary: { id, all: { load, deadLetters, complete } } }, { catchUp }) {
   const figure = (/** @type {string} */ name, /** @type {Content} */ value, /** @type {Content} */ note) =>
     h('div', { className: 'card' }, h('dt', {}, name), h('dd', {}, value), h('dd', { className: 'quiet' }, note));
   const gone = catchUp && seconds(catchUp) > 0 ? `gone in about ${duration(catchUp)}` : 'not shrinking';
+  const trend = load.backlog <= Math.max(load.inFlight, load.perSecond) ? 'caught up' : gone;
   return h('dl', { className: 'figures' },
     figure('Processed', number(load.perSecond), 'records per second'),
-    figure('Backlog', number(load.backlog), load.backlog <= Math.max(load.inFlight, load.perSecond) ? 'caught up' : gone),
+    figure('Backlog', number(load.backlog), complete ? trend : 'in known partitions'),
     figure('Running', number(load.inFlight), `of ${some(load.limit, 'slot')}`),
     figure('Waiting', number(load.moved), 'in side topics'),
     figure('Scheduled', h('a', { href: link('scheduled', id), id: 'scheduled' }, number(load.scheduled)), 'for later'),
-    figure('Dead letters', h('a', { href: link('letters', id), id: 'letters' }, typeof dlqDepth === 'number' ? number(dlqDepth) : 'count'), 'unresolved'));
+    figure('Dead letters', h('a', { href: link('letters', id), id: 'letters' }, typeof deadLetters === 'number' ? number(deadLetters) : 'count'), 'unresolved'));
 }
 
 /** @param {QueueDetail} detail */
@@ -49,7 +50,7 @@ function partitionRow(id, { name, instance, silent, progress, side }, committed)
   const rest = unfinished - outstanding;
   const held = seconds(progress.stuck) >= 10;
   return [[h('a', { href: link('queue', id, name), id: 'partition-' + name, className: 'name' }, name), paused && quiet('paused')], [instance, silent && h('p', { className: 'bad' }, 'silent; these figures are old')],
-    bar(`${number(finished)} finished, ${number(outstanding)} unfinished, ${number(rest)} not read`, [['done', finished], [held ? 'failed' : 'busy', outstanding], ['rest', rest]]),
+    unfinished === 0 ? quiet('all finished') : bar(`${number(finished)} finished, ${number(outstanding)} unfinished, ${number(rest)} not read`, [['done', finished], [held ? 'failed' : 'busy', outstanding], ['rest', rest]]),
     number(unfinished), moved, first ? describe(first, name) : delayedUntil && 'Waits until ' + time(delayedUntil)];
 }
 

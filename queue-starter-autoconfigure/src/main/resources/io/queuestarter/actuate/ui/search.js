@@ -93,7 +93,7 @@ export function search(id) {
   return { content: [head(id, 'search'), h('form', { onsubmit: (event) => {
     event.preventDefault();
     run(id, { [by.value]: text.value.trim() }, results);
-  } }, h('label', {}, 'Search by', by), h('label', {}, 'Value', text), h('button', { className: 'go' }, 'Search')), results] };
+  } }, h('label', {}, 'Search by', by), h('label', {}, 'Search for', text), h('button', { className: 'go' }, 'Search')), results] };
 }
 
 /**

@@ -1,0 +1,159 @@
+package io.queuestarter.actuate;
+
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+
+import javax.management.MBeanServer;
+import javax.management.ObjectName;
+
+import org.junit.jupiter.api.Test;
+import org.springframework.kafka.annotation.KafkaListener;
+
+import io.queuestarter.QueueListener;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.Checkout;
+import io.queuestarter.testkit.Http;
+import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.RigService;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Measures what the operator's side costs. It is here for the browser, and is no test:
+ * <code>mvn -pl queue-starter-autoconfigure test -Dtest=OperatorBenchmark</code>. The
+ * figures are in {@code target/operator.txt}.
+ */
+class OperatorBenchmark extends BrowserVisits {
+
+	private static final Duration WARM_UP = Duration.ofSeconds(20);
+
+	/** A multiple of the intervals of all background checks. */
+	private static final Duration WATCH = Duration.ofSeconds(60);
+
+	private static final int QUEUES = 100;
+
+	@Test
+	void idleRequests() throws Exception {
+		String topic = Broker.newTopic("idle", 4);
+		Map<String, Long> broker = requests();
+		Map<String, Long> plain = requestsOf(Plain.class, topic, broker);
+		Map<String, Long> queue = requestsOf(Charges.class, topic, broker);
+
+		assertThat(queue).as("reports").containsKey("Produce");
+		print(String.format("Idle requests a minute: plain listener %d, queue %d, ratio %.2f%n  %s%n  %s", sum(plain),
+				sum(queue), (double) sum(queue) / sum(plain), plain, queue));
+	}
+
+	private static Map<String, Long> requestsOf(Class<?> listener, String topic, Map<String, Long> broker)
+			throws Exception {
+		try (QueueApp app = QueueApp.ofDefaults(listener)
+			.with("topic", topic)
+			.with("spring.kafka.consumer.fetch-max-wait", "500ms")
+			.start()) {
+			Thread.sleep(WARM_UP.toMillis());
+			Map<String, Long> requests = requests();
+			// The broker also sends requests to its controller.
+			requests.replaceAll((name, count) -> count - broker.getOrDefault(name, 0L));
+			requests.entrySet().removeIf((kind) -> kind.getValue() <= 0 || kind.getKey().startsWith("Broker"));
+			return requests;
+		}
+	}
+
+	/** Requests that the broker gets while it is watched, by kind. */
+	private static Map<String, Long> requests() throws Exception {
+		Map<String, Long> before = counts();
+		Thread.sleep(WATCH.toMillis());
+		Map<String, Long> after = counts();
+		after.replaceAll((name, count) -> count - before.getOrDefault(name, 0L));
+		return after;
+	}
+
+	private static Map<String, Long> counts() throws Exception {
+		MBeanServer server = ManagementFactory.getPlatformMBeanServer();
+		Map<String, Long> counts = new TreeMap<>();
+		for (ObjectName meter : server
+			.queryNames(new ObjectName("kafka.network:type=RequestMetrics,name=RequestsPerSec,*"), null)) {
+			counts.merge(meter.getKeyProperty("request"), (Long) server.getAttribute(meter, "Count"), Long::sum);
+		}
+		// It also counts as FetchConsumer.
+		counts.remove("Fetch");
+		return counts;
+	}
+
+	private static long sum(Map<String, Long> requests) {
+		return requests.values().stream().mapToLong(Long::longValue).sum();
+	}
+
+	@Test
+	void overviewOfAHundredQueues() throws IOException {
+		List<String> topics = IntStream.range(0, QUEUES).mapToObj((number) -> Broker.newTopic("queue", 3)).toList();
+		try (QueueApp first = instance(topics); QueueApp second = instance(topics); QueueApp third = instance(topics)) {
+			// The other two have read no report when the page asks them.
+			RigService.patiently()
+				.atMost(Duration.ofMinutes(5))
+				.until(() -> Http.actuator(first)
+					.get("queues")
+					.json()
+					.get("queues")
+					.valueStream()
+					.allMatch((queue) -> queue.at("/all/instances").asInt() == 3
+							&& queue.at("/all/complete").asBoolean()));
+			List<Long> millis = new ArrayList<>();
+			for (QueueApp app : List.of(second, third, second, third, second, third)) {
+				AtomicLong start = new AtomicLong(System.nanoTime());
+				visit(app, "", null, (page) -> {
+					page.waitForFunction("document.querySelectorAll('.is-good').length === " + QUEUES);
+					millis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start.get()));
+				});
+			}
+			assertThat(millis).hasSize(6);
+			print("Overview of " + QUEUES + " queues on 3 instances, from a new browser tab, in ms: first look "
+					+ millis.subList(0, 2) + ", later " + millis.subList(2, 6));
+		}
+	}
+
+	private static QueueApp instance(List<String> topics) {
+		return Checkout.exposed(QueueApp.ofDefaults())
+			.with("spring.kafka.consumer.fetch-max-wait", "500ms")
+			.with("spring.kafka.consumer.heartbeat-interval", "3s")
+			.prepare((context) -> topics
+				.forEach((topic) -> context.registerBean(topic, Many.class, () -> new Many(topic))))
+			.start();
+	}
+
+	private static void print(String text) throws IOException {
+		Files.writeString(Path.of("target", "operator.txt"), text + "\n", StandardOpenOption.CREATE,
+				StandardOpenOption.APPEND);
+	}
+
+	static class Plain {
+
+		@KafkaListener(topics = "${topic}", groupId = "${topic}-plain")
+		void charge(String value) {
+			throw new IllegalStateException("The topic is empty");
+		}
+
+	}
+
+	public record Many(String name) {
+
+		@QueueListener(id = "#{__listener.name}", topics = "#{__listener.name}", groupId = "#{__listener.name}")
+		void charge(String value) {
+			throw new IllegalStateException("The topic is empty");
+		}
+
+	}
+
+}

@@ -1,0 +1,185 @@
+# Each case lists all alerts that page within 80 minutes. Run them with: promtool test rules alerts-test.yml
+rule_files: [alerts.yml]
+
+tests:
+  - name: a healthy queue pages nobody
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing"}', values: 0+100x80 }
+      - { series: 'kafka_queue_waiting{queue="billing", reason="slot"}', values: 900x80 }
+    promql_expr_test:
+      - expr: &pages group by (alertname) (last_over_time(ALERTS{alertstate="firing", severity="page"}[80m]))
+        eval_time: 80m
+        exp_samples: []
+
+  - name: all instances die
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x10 stale }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="QueueWithoutConsumer"}', value: 1 }
+
+  - name: one of two instances dies
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 2x10 stale }
+      - { series: 'kafka_queue_partitions{queue="billing", instance="b"}', values: 2x10 4x70 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []
+
+  - name: a restart of two minutes pages nobody
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x10 stale _ 4x68 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []
+
+  - name: an operator's pause pages nobody
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing"}', values: 7x80 }
+      - { series: 'kafka_queue_outstanding{queue="billing"}', values: 500x80 }
+      - { series: 'kafka_queue_operator_paused{queue="billing"}', values: 1x80 }
+      - { series: 'kafka_queue_head_age_seconds{queue="billing"}', values: 0+60x80 }
+      - { series: 'kafka_queue_waiting{queue="billing", reason="pause"}', values: 500x80 }
+      - { series: 'kafka_queue_ledger_fill{queue="billing"}', values: 1x80 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []
+
+  - name: a retry delay of 30 minutes pages nobody
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing"}', values: 7x80 }
+      - { series: 'kafka_queue_outstanding{queue="billing"}', values: 500x80 }
+      - { series: 'kafka_queue_head_age_seconds{queue="billing"}', values: 0+60x80 }
+      - { series: 'kafka_queue_stuck_seconds{queue="billing"}', values: 0x80 }
+      - { series: 'kafka_queue_waiting{queue="billing", reason="retry_after"}', values: 1x80 }
+      - { series: 'kafka_queue_waiting{queue="billing", reason="key"}', values: 499x80 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []
+
+  - name: a backlog under a rate limit pages nobody
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing"}', values: 0+60x80 }
+      - { series: 'kafka_queue_head_age_seconds{queue="billing"}', values: 900x80 }
+      - { series: 'kafka_queue_stuck_seconds{queue="billing"}', values: 1x80 }
+      - { series: 'kafka_queue_waiting{queue="billing", reason="rate"}', values: 1000x80 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []
+
+  - name: an outage pages once, also while the queue recovers
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing"}', values: 7x50 8+100x30 }
+      - { series: 'kafka_queue_circuits_paused{queue="billing"}', values: 0x5 1x44 0x30 }
+      - { series: 'kafka_queue_stuck_seconds{queue="billing"}', values: 0x4 60+60x49 0x26 }
+      - { series: 'kafka_queue_ledger_fill{queue="billing"}', values: 1x55 0x25 }
+      - { series: 'kafka_queue_waiting{queue="billing", reason="slot"}', values: 20x80 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="QueuePaused"}', value: 1 }
+
+  - name: a cluster that is down pages once for all queues
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x5 0x75 }
+      - { series: 'kafka_queue_records_total{queue="billing"}', values: 7x80 }
+      - { series: 'kafka_queue_outstanding{queue="billing"}', values: 500x80 }
+      - { series: 'kafka_queue_partitions{queue="mail"}', values: 4x5 0x75 }
+      - { series: 'kafka_queue_findings{queue="billing", kind="broker"}', values: 0x6 1x74 }
+      - { series: 'kafka_queue_findings{queue="mail", kind="broker"}', values: 0x6 1x74 }
+      - { series: 'kafka_queue_findings{queue="billing", kind="commits_failing"}', values: 0x6 1x74 }
+      - { series: 'kafka_queue_dlq_publish_failures_total{queue="billing"}', values: 0x5 1+2x75 }
+      - { series: 'kafka_queue_stuck_seconds{queue="billing"}', values: 0x5 60+60x75 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="QueueBrokerUnreachable"}', value: 1 }
+
+  - name: a denied dead-letter topic pages once
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing"}', values: 7x80 }
+      - { series: 'kafka_queue_outstanding{queue="billing"}', values: 500x80 }
+      - { series: 'kafka_queue_dlq_publish_failures_total{queue="billing"}', values: 0+2x80 }
+      - { series: 'kafka_queue_stuck_seconds{queue="billing"}', values: 0+60x80 }
+      - { series: 'kafka_queue_waiting{queue="billing", reason="slot"}', values: 9x80 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="QueueDeadLettersNotWritten"}', value: 1 }
+
+  - name: one failed write pages nobody
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_dlq_publish_failures_total{queue="billing"}', values: 0x10 1x70 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []
+
+  - name: hanging handlers page once
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing"}', values: 7x80 }
+      - { series: 'kafka_queue_outstanding{queue="billing"}', values: 500x80 }
+      - { series: 'kafka_queue_stuck_seconds{queue="billing"}', values: 0+60x80 }
+      - { series: 'kafka_queue_ledger_fill{queue="billing"}', values: 1x80 }
+      - { series: 'kafka_queue_waiting{queue="billing", reason="slot"}', values: 250x80 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="QueueStuck"}', value: 1 }
+
+  - name: records that could run but do not page once
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing"}', values: 7x80 }
+      - { series: 'kafka_queue_outstanding{queue="billing"}', values: 500x80 }
+      - { series: 'kafka_queue_waiting{queue="billing", reason="slot"}', values: 500x80 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="QueueStandsStill"}', value: 1 }
+
+  - name: two causes page twice
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_findings{queue="billing", kind="commits_failing"}', values: 1x80 }
+      - { series: 'kafka_queue_retention_lost_total{queue="billing"}', values: 0x10 5x70 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="QueueCommitsFail"}', value: 1 }
+          - { labels: '{alertname="QueueRecordsExpired"}', value: 1 }
