@@ -108,7 +108,7 @@ management:
   endpoints:
     web:
       exposure:
-        include: health,metrics,prometheus,queues,queueui,queuedlq,queuejobs
+        include: health,metrics,prometheus,queues,queueui,queuesearch,queuedlq,queuejobs
 
 # The page shows what the plain listeners discard
 logging:

@@ -27,7 +27,7 @@ management:
   endpoints:
     web:
       exposure:
-        include: health,prometheus,queues,queuedlq,queuejobs
+        include: health,prometheus,queues,queuesearch,queuedlq,queuejobs
 
 logging:
   level:

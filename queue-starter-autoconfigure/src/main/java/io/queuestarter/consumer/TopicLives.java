@@ -57,6 +57,8 @@ public final class TopicLives {
 
 	private final AtomicInteger changes = new AtomicInteger();
 
+	private final AtomicInteger rounds = new AtomicInteger();
+
 	/**
 	 * Begins without a topic.
 	 * @param queue id of the queue
@@ -108,6 +110,22 @@ public final class TopicLives {
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
 		}
+	}
+
+	/**
+	 * Like {@link #await}, for the topics of all consumers. It replaces their next
+	 * regular request.
+	 * @param names the topics
+	 * @param limit maximum wait
+	 */
+	public void awaitAll(Collection<String> names, Duration limit) {
+		this.rounds.incrementAndGet();
+		await(names, limit);
+	}
+
+	/** Number of calls of {@link #awaitAll}. */
+	int rounds() {
+		return this.rounds.get();
 	}
 
 	private CountDownLatch query(Collection<String> names) {

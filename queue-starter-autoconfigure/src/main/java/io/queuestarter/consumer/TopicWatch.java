@@ -13,7 +13,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.ledger.AckedSetText;
@@ -42,6 +41,8 @@ final class TopicWatch {
 	private long lookedNanos;
 
 	private boolean doubted;
+
+	private int seenRounds;
 
 	TopicWatch(TopicLives topics) {
 		this.topics = topics;
@@ -100,6 +101,10 @@ final class TopicWatch {
 
 	/** Requests the topic ids if due, without waiting. */
 	void lookIfDue(Collection<OwnedPartition> partitions, long now) {
+		if (this.seenRounds != this.topics.rounds()) {
+			this.seenRounds = this.topics.rounds();
+			this.lookedNanos = now;
+		}
 		long since = now - this.lookedNanos;
 		if (!this.doubted && since < MISSING_LOOK_NANOS) {
 			return;

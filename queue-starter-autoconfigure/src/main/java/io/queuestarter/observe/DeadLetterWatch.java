@@ -23,6 +23,7 @@ import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.UnreadableException;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.Queues;
+import io.queuestarter.queue.Rest;
 import io.queuestarter.queue.Trouble;
 
 /**
@@ -82,7 +83,7 @@ public final class DeadLetterWatch implements AutoCloseable {
 
 	private void look() {
 		try {
-			boolean isCounting = true;
+			boolean isCounting = !Rest.skips(this.queues.all(), "dead letters") || !this.failing.isEmpty();
 			while (isCounting && !this.thread.isShutdown()) {
 				List<Queue> all = List.copyOf(this.queues.all());
 				List<SourceOverview> found = this.browser.overview(all.stream().map(Queue::letters).toList(), true);

@@ -24,6 +24,7 @@ import io.queuestarter.queue.Command;
 import io.queuestarter.queue.LogWatch;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.Queues;
+import io.queuestarter.queue.Rest;
 import io.queuestarter.queue.Trouble;
 
 /**
@@ -101,8 +102,7 @@ public final class Doctor implements AutoCloseable {
 
 	private void look() {
 		try {
-			if (this.queues.all().stream().filter((queue) -> queue.rest().skips("doctor")).count() < this.queues.all()
-				.size() || !this.known.isEmpty()) {
+			if (!Rest.skips(this.queues.all(), "doctor") || !this.known.isEmpty()) {
 				this.sourceFindings = this.sources.look(this.queues.all());
 				this.logs.look(this.queues.all());
 				this.loadFindings = this.load.look(this.queues.all(), Instant.now());

@@ -289,7 +289,7 @@ public final class Circuit {
 		if (paused) {
 			this.pauses.warn(LOGGER,
 					"Queue '{}' paused{}; one record per second is tried, and the queue resumes after the first success. "
-							+ "To dead-letter the waiting records, use endpoint queuedlq, action give-up",
+							+ "If the records themselves are bad, dead-letter them with endpoint queuedlq, action give-up",
 					this.breaker.getName(),
 					(next.reason() != null) ? " after repeated failures, last: " + next.reason() : "");
 		}

@@ -138,7 +138,7 @@ final class Consumers implements ConsumerHost {
 
 	/** Asks for the topic ids first: a recreated topic must not get the old offsets. */
 	void renewCommits() {
-		this.topicLives.await(partitions().stream().map((view) -> view.partition().topic()).distinct().toList(),
+		this.topicLives.awaitAll(partitions().stream().map((view) -> view.partition().topic()).distinct().toList(),
 				Duration.ofSeconds(3));
 		this.all.forEach(QueueConsumer::renewCommits);
 	}

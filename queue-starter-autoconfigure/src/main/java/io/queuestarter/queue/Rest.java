@@ -1,5 +1,6 @@
 package io.queuestarter.queue;
 
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -62,6 +63,17 @@ public final class Rest {
 	 */
 	public boolean skips(String check) {
 		return !this.skipped.remove(check) && isResting() && this.skipped.add(check);
+	}
+
+	/**
+	 * Whether a check of several queues may leave out its turn.
+	 * @param queues the queues
+	 * @param check its name
+	 * @return {@code true} at every other call while all of them rest
+	 */
+	public static boolean skips(Collection<Queue> queues, String check) {
+		return !queues.isEmpty() && queues.stream().allMatch((queue) -> queue.rest().isResting())
+				&& queues.iterator().next().rest().skips(check);
 	}
 
 }

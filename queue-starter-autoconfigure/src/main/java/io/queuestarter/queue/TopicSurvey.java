@@ -148,10 +148,12 @@ final class TopicSurvey {
 		if (partitions.isEmpty()) {
 			return;
 		}
-		Map<TopicPartition, Long> starts = this.cluster.topics()
-			.knownOffsets(partitions, OffsetSpec.earliest(), IsolationLevel.READ_UNCOMMITTED);
+
 		Map<TopicPartition, Long> ends = this.cluster.topics()
 			.knownOffsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
+		Map<TopicPartition, Long> starts = ends.values().stream().allMatch((end) -> end == 0) ? Map.of()
+				: this.cluster.topics()
+					.knownOffsets(partitions, OffsetSpec.earliest(), IsolationLevel.READ_UNCOMMITTED);
 		Set<String> unknown = new TreeSet<>();
 		for (TopicPartition partition : partitions) {
 			Long end = ends.get(partition);
