@@ -19,7 +19,10 @@ public final class Deadline {
 		this.end = nanoTime.getAsLong() + time.toNanos();
 	}
 
-	/** Remaining time, at least 0. */
+	/**
+	 * Remaining time.
+	 * @return the time, at least 0
+	 */
 	public Duration remaining() {
 		return Duration.ofNanos(Math.max(0, this.end - this.nanoTime.getAsLong()));
 	}

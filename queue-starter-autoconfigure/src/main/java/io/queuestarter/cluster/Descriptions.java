@@ -93,14 +93,16 @@ final class Descriptions {
 	private static <F, T> KafkaFuture<T> after(KafkaFuture<F> first,
 			BiFunction<KafkaFuture<F>, @Nullable Throwable, KafkaFuture<T>> next) {
 		KafkaFutureImpl<T> result = new KafkaFutureImpl<>();
-		first.whenComplete((ignored, error) -> next.apply(first, error).whenComplete((value, failure) -> {
-			if (failure != null) {
-				result.completeExceptionally(failure);
-			}
-			else {
-				result.complete(value);
-			}
-		}));
+		KafkaFuture<F> unused = first.whenComplete((ignored, error) -> {
+			KafkaFuture<T> unusedNext = next.apply(first, error).whenComplete((value, failure) -> {
+				if (failure != null) {
+					result.completeExceptionally(failure);
+				}
+				else {
+					result.complete(value);
+				}
+			});
+		});
 		return result;
 	}
 

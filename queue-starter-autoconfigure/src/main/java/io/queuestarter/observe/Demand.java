@@ -77,7 +77,7 @@ final class Demand {
 				counts.finished() - this.last.finished() + counts.unfinished() - this.last.unfinished()) / seconds;
 		// A burst is part of the backlog. Only traffic that lasts is expected to go on.
 		double needed = secondsPerRecord * (Math.min(arriving, this.arrived) + counts.runnable() / TARGET_SECONDS);
-		this.wanted = (2 * this.fullSamples > this.samples) ? Math.min(needed, counts.runnable()) : used;
+		this.wanted = (2 * this.fullSamples > this.samples) ? Math.min(needed, (double) counts.runnable()) : used;
 		this.busySeconds = (ended > 0 || used == 0) ? 0 : this.busySeconds;
 		this.arrived = arriving;
 		this.inFlight = 0;

@@ -67,6 +67,9 @@ public final class Commands {
 	/** Volatile; the number of doubts when the last successful read began. */
 	private volatile int answered;
 
+	/** Volatile; whether the last look has read the commands. */
+	private volatile boolean isReadable;
+
 	/** Pauses and limits in force at the last look. */
 	@GuardedBy("this")
 	private List<Command> followed = List.of();
@@ -111,6 +114,10 @@ public final class Commands {
 	 */
 	public boolean areKnown() {
 		return this.answered == this.doubts.get();
+	}
+
+	boolean isReadable() {
+		return this.isReadable;
 	}
 
 	/**
@@ -242,12 +249,14 @@ public final class Commands {
 			int asked = this.doubts.get();
 			try {
 				this.store.read();
+				this.isReadable = true;
 				followStore();
 				this.answered = asked;
 				this.store.repair();
 				this.announcements.exchange(this.store);
 			}
 			catch (QueueException ex) {
+				this.isReadable = false;
 				if (!(ex instanceof ClusterException cause && (cause.isDenied() || cause.isUnsupported()))) {
 					this.troubles.unknown("commands", areKnown() ? "commands of operators do not reach this instance"
 							: "no new record starts until the stored commands of operators are read", ex);

@@ -291,7 +291,10 @@ public final class QueueTopics {
 			.orElse(null);
 	}
 
-	/** Source topics; with a pattern, those seen since the start. */
+	/**
+	 * Source topics.
+	 * @return their names; for a pattern, those that it has matched so far
+	 */
 	public Collection<String> sources() {
 		return (this.pattern != null) ? this.seen : this.sources;
 	}

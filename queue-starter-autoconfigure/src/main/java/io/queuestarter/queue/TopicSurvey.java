@@ -67,9 +67,11 @@ final class TopicSurvey {
 	/**
 	 * Runs the check.
 	 * @param prepared runs once it is known which topics can be used
+	 * @param readsCommands whether the queue is known to have the permission for its
+	 * commands
 	 * @throws ClusterException if the cluster does not answer
 	 */
-	void run(Runnable prepared) {
+	void run(Runnable prepared, boolean readsCommands) {
 		Set<String> sources = new TreeSet<>(this.topics.sources());
 		this.targets.forEach((target) -> sources.addAll(target.sources()));
 		this.states.putAll(this.cluster.writtenTopics()
@@ -82,8 +84,10 @@ final class TopicSurvey {
 			findWaitingRecords(commits.keySet());
 			this.troubles.addAll(this.former.look(commits, this.grants));
 		});
-		commitsOf(CommandStore.groupOf(this.group),
-				"operators cannot pause the queue or act on records, and a stored pause is not seen");
+		if (!readsCommands) {
+			commitsOf(CommandStore.groupOf(this.group),
+					"operators cannot pause the queue or act on records, and a stored pause is not seen");
+		}
 		if (hasDeadLetters()) {
 			commitsOf(Resolved.group(this.group), NOT_BROWSED).ifPresent(this::checkResolved);
 		}

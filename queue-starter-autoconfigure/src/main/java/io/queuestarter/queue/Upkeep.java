@@ -117,7 +117,7 @@ final class Upkeep {
 				if (this.placement.surveyed()) {
 					this.place.run();
 				}
-			});
+			}, this.queue.commands().isReadable());
 		}
 		catch (QueueException ex) {
 			return failed(ex);

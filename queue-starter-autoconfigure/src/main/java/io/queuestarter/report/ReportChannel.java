@@ -1,7 +1,7 @@
 package io.queuestarter.report;
 
 import java.time.Instant;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -98,12 +98,16 @@ final class ReportChannel {
 			.filter((reporter) -> isFree(usableTopicOf(reporter)) && reporter.isDue(now, current))
 			.toList();
 		read(due.stream().filter((reporter) -> reporter.queue().rates().isDivided()).toList(), Kind.STATUS);
-		Map<Reporter, Map<ReportKey, Record>> reports = new LinkedHashMap<>();
+		List<Runnable> sends = new ArrayList<>();
 		for (Reporter reporter : due) {
 			reporter.exchangeRates();
-			reports.put(reporter, reporter.take(current));
+			reporter.take(current).forEach((key, report) -> {
+				byte[] value = ReportText.write(report);
+				sends.add(() -> send(reporter, key, value));
+			});
 		}
-		reports.forEach((reporter, own) -> own.forEach((key, report) -> send(reporter, key, ReportText.write(report))));
+		// Made first and sent together, so that they share a request.
+		sends.forEach(Runnable::run);
 	}
 
 	private boolean isFree(@Nullable ReportTopic topic) {
@@ -125,7 +129,7 @@ final class ReportChannel {
 		try {
 			Future<?> unused = this.producers.of(topic.name(), Compression.GZIP)
 				.send(new ProducerRecord<>(topic.name(), key.kind().partition, key.bytes(), value), (written,
-						error) -> answered(reporter, topic, sent, (error == null) ? written.timestamp() : -1, error));
+						error) -> answered(reporter, topic, sent, (error != null) ? -1 : written.timestamp(), error));
 		}
 		catch (KafkaException | QueueException | IllegalStateException ex) {
 			answered(reporter, topic, sent, -1, ex);
