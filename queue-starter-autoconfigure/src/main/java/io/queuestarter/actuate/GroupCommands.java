@@ -1,8 +1,10 @@
 package io.queuestarter.actuate;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -35,7 +37,13 @@ record GroupCommands(Reports reports) {
 			.filter((id) -> id.endsWith("Z " + target))
 			.toList()
 			.equals(Stream.ofNullable(command).map(Command::id).toList());
-		Group group = this.reports.await(queue, (current) -> current.fresh().stream().allMatch(follows));
+		BooleanSupplier isOver = () -> command != null && command.isOver(Instant.now());
+		Group group = this.reports.await(queue,
+				(current) -> isOver.getAsBoolean() || current.fresh().stream().allMatch(follows));
+		if (isOver.getAsBoolean()) {
+			return new CommandResult(false,
+					"It has ended before all instances confirmed it. Give it a longer duration.");
+		}
 		List<String> late = group.fresh().stream().filter(follows.negate()).map(group::nameOf).toList();
 		if (late.isEmpty() && group.isComplete()) {
 			int count = group.fresh().size();

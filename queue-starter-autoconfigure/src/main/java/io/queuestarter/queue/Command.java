@@ -44,7 +44,7 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		return this.since + " " + this.target;
 	}
 
-	boolean isOver(Instant now) {
+	public boolean isOver(Instant now) {
 		return this.until != null && !this.until.isAfter(now);
 	}
 

@@ -85,6 +85,11 @@ final class CommandStore {
 		return this.known.values().stream().anyMatch(CommandStore::mayHidePause);
 	}
 
+	/** Whether the last request has found nothing that could expire. */
+	boolean isEmpty() {
+		return this.known.values().stream().allMatch((commit) -> CommandSheet.of(commit).isEmpty());
+	}
+
 	/** Topics that had a commit at the last read. */
 	Set<String> topics() {
 		return this.known.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
@@ -193,9 +198,7 @@ final class CommandStore {
 
 	/** Commits the commands again, also unreadable ones, so that they do not expire. */
 	void renew() {
-		if (this.known.values().stream().allMatch((commit) -> CommandSheet.of(commit).isEmpty())) {
-			return;
-		}
+
 		read();
 		Map<TopicPartition, OffsetAndMetadata> needed = new HashMap<>(this.known);
 		needed.values().removeIf((commit) -> CommandSheet.of(commit).isEmpty());

@@ -273,7 +273,9 @@ public final class Commands {
 	/** Keeps the stored commands from expiring. Waits for the broker. */
 	void renew() {
 		synchronized (this.store) {
-			this.store.renew();
+			if (!this.isReadable || !this.store.isEmpty()) {
+				this.store.renew();
+			}
 		}
 	}
 

@@ -32,6 +32,9 @@ public record Limits(int maxInFlight, Duration timeout, QueueProperties.Rate rat
 	 */
 	static Limits of(QueueSettings settings, String lane, List<Command> changes) {
 		Limits limits = of(settings);
+		if (changes.isEmpty()) {
+			return limits;
+		}
 		for (LiveSetting setting : LiveSetting.values()) {
 			String own = setting.valueIn(changes, lane);
 			String shared = setting.isSetFor(lane, settings) ? null : setting.valueIn(changes, "");

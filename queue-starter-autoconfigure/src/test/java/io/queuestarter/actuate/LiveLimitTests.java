@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.delivery.WaitReason;
@@ -19,6 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Operators change limits of a running queue.
  */
+@Tag("slow")
 class LiveLimitTests {
 
 	private static final String QUEUE = "queues/" + Charges.ID;

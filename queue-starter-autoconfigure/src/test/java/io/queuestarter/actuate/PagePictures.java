@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
@@ -27,7 +28,6 @@ import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.MergeRules;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Checkout;
-import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 
@@ -39,14 +39,14 @@ import io.queuestarter.testkit.QueueApp;
  */
 class PagePictures extends BrowserVisits {
 
-	private static final int SECONDS = 360;
+	private static final int SECONDS = 345;
 
 	/** The provider is down for this time. */
-	private static final Predicate<Integer> OUTAGE = (second) -> second > 190 && second < 235;
+	private static final Predicate<Integer> OUTAGE = (second) -> second > 190 && second < 250;
 
 	private static final AtomicBoolean IS_DOWN = new AtomicBoolean();
 
-	private static final Hold HOLD = new Hold(Duration.ofMinutes(5));
+	private static final CountDownLatch ANSWER = new CountDownLatch(1);
 
 	private final Random random = new Random(1);
 
@@ -61,31 +61,31 @@ class PagePictures extends BrowserVisits {
 			for (int time = 0; time < SECONDS; time++) {
 				IS_DOWN.set(OUTAGE.test(time));
 				send((int) (70 + 25 * Math.sin(time / 25.0)) + this.random.nextInt(20));
-				if (time == SECONDS - 25) {
+				if (time == SECONDS - 60) {
 					Broker.send(new ProducerRecord<>("trips", 1, Broker.bytes("trip-4711"),
 							Broker.bytes("{\"card\":\"visa\",\"cents\":0}")));
 				}
-				if (time == 260) {
+				if (time == 265) {
 					Http.actuator(second)
 						.post("queues/billing/rate",
-								Map.of("value", 110, "reason", "INC-7, the provider is recovering"));
+								Map.of("value", 105, "reason", "INC-7, the provider is recovering"));
 				}
 				Thread.sleep(1000);
 			}
 			visit(first, "", null, (page) -> {
 				link(page, "billing").click();
 				PlaywrightAssertions.assertThat(page.getByText("has held trips-1")).isVisible();
-				page.setViewportSize(1280, 1290);
+				page.setViewportSize(1280, 800);
 				picture(page, "page");
 				page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
 				picture(page, "page-dark");
 				page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.LIGHT));
-				page.setViewportSize(400, 760);
+				page.setViewportSize(400, 720);
 				link(page, "Show it").click();
 				PlaywrightAssertions.assertThat(button(page, "Skip").first()).isVisible();
 				picture(page, "page-narrow");
 			});
-			HOLD.release();
+			ANSWER.countDown();
 		}
 	}
 
@@ -102,7 +102,7 @@ class PagePictures extends BrowserVisits {
 	private static void picture(Page page, String name) {
 		// The charts follow the size and the colours of the page.
 		page.waitForTimeout(500);
-		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + ".png")));
+		page.screenshot(new Page.ScreenshotOptions().setFullPage(true).setPath(PICTURES.resolve(name + ".png")));
 	}
 
 	private static QueueApp instance(String name) {
@@ -119,7 +119,7 @@ class PagePictures extends BrowserVisits {
 		void charge(String trip) throws InterruptedException, ConnectException {
 			int luck = ThreadLocalRandom.current().nextInt(1000);
 			if (trip.contains(":0}")) {
-				HOLD.await();
+				ANSWER.await();
 			}
 			if (IS_DOWN.get() || luck < 15) {
 				throw new ConnectException("Connection refused");

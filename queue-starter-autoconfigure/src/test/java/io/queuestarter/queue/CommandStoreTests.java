@@ -59,6 +59,20 @@ class CommandStoreTests {
 		assertThat(this.store.commands()).isEmpty();
 	}
 
+	@Test
+	void limitOfFormatVersion7IsReadAndOneOfALaterVersionIsKept() {
+		String line = "RETRY LIMIT+%s+%%2F%s 1970-01-01T00%%3A00%%3A00Z  ops INC-7";
+		commit(new OffsetAndMetadata(0, String.join("\n", line.formatted("5", "rate"),
+				line.formatted("0", "max-in-flight"), line.formatted("1", "colour"))));
+
+		this.store.read();
+
+		assertThat(this.store.commands())
+			.containsExactly(new Command(Command.Action.LIMIT, "/rate", Instant.EPOCH, null, "ops", "INC-7", "5"));
+		assertThat(CommandSheet.of(stored()).unreadable()).hasSize(2);
+		assertThat(this.store.mayHidePause()).isFalse();
+	}
+
 	@ParameterizedTest
 	@ValueSource(longs = { 1, Long.MAX_VALUE / 4 })
 	void changeThatAnotherInstanceOverwroteIsAppliedAgain(long theirRevision) {

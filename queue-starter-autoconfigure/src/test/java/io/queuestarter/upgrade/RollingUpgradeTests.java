@@ -86,8 +86,12 @@ class RollingUpgradeTests {
 		ChildJvm upgraded = start(current, protocol);
 		awaitWork(upgraded);
 
+		assertThat(http(upgraded).post("queues/billing/max-in-flight", Map.of("value", 77, "reason", "INC-7"))
+			.at("/command/carriedOut")).as("the old instance does not report").isEqualTo("false");
 		pause(old, upgraded);
 		pause(upgraded, old);
+		assertThat(http(upgraded).get("queues/billing").at("/limits/0/value")).as("after commands of the old instance")
+			.isEqualTo("77");
 		send("bad", 30);
 		DeadLetter.await(this.topic, 30);
 		assertThat(List.of(merge(old, 10), merge(upgraded, 10), merge(old, 5), merge(upgraded, 99), merge(old, 99)))

@@ -31,7 +31,7 @@ function chart({ title, format, lines }) {
   const values = h('p', { className: 'quiet' });
   const axis = { stroke: () => colour('--quiet'), grid: { stroke: () => colour('--faint'), width: 1 }, ticks: { show: false }, font: '11px system-ui, sans-serif' };
   const plot = new uPlot({
-    width: 280, height: HEIGHT, padding: [8, 16, 0, 0], cursor: { y: false, drag: { x: false, y: false } }, legend: { show: false },
+    width: 280, height: HEIGHT, padding: [8, 28, 0, 0], cursor: { y: false, drag: { x: false, y: false } }, legend: { show: false },
     scales: { x: { range: (_, first, last) => [Math.min(first, last - SHORTEST), last] }, y: { range: (_, __, most) => [0, Math.max(1, most * 1.1)] } },
     axes: [{ ...axis, size: 28, space: 70, incrs: [60, 120, 300, 600, 900, 1200, 1800], values: (_, ticks) => ticks.map((tick) => new Date(tick * 1000).toLocaleTimeString([], { timeStyle: 'short' })) },
       { ...axis, size: 54, values: (_, ticks) => ticks.map(format) }],

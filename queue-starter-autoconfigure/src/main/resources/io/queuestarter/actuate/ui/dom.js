@@ -86,7 +86,7 @@ export function bar(label, parts) {
  * Explains the colours of bars.
  * @param {Record<string, string>} texts by class
  */
-export const legend = (texts) => quiet(Object.entries(texts).map(([kind, text]) => [h('span', { className: 'key ' + kind }), text]));
+export const legend = (texts) => h('p', { className: 'quiet legend' }, Object.entries(texts).map(([kind, text]) => h('span', {}, h('span', { className: 'key ' + kind }), text)));
 
 /** @param {...string} parts */
 export const link = (...parts) => '#/' + parts.map(encodeURIComponent).join('/');

@@ -4,7 +4,7 @@ import { act, say } from './actions.js';
 import { get, send } from './api.js';
 import { bar, h, quiet, show, table } from './dom.js';
 import { missing } from './parts.js';
-import { duration, number, plain, time } from './words.js';
+import { duration, number, plain, time, upTo } from './words.js';
 
 /**
  * @param {Job} job
@@ -37,6 +37,6 @@ export function jobs() {
     const list = await get(['queuejobs']);
     show(body, missing(list.problem),
       table('Jobs', ['Job', 'Since', 'State', 'Progress', 'Result', 'By', 'Control'], list.jobs.map(row), list.problem ? 'This instance has no jobs.' : 'No jobs. Merge or purge dead letters to start one.'),
-      list.jobs.some((job) => !job.ended) && quiet(`The figures are up to ${duration(list.age)} old.`));
+      list.jobs.some((job) => !job.ended) && quiet(upTo(list.age)));
   } };
 }

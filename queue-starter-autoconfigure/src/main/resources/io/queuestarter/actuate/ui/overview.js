@@ -3,7 +3,7 @@
 import { get } from './api.js';
 import { bar, h, link, quiet, show, table } from './dom.js';
 import { missing, verdict } from './parts.js';
-import { duration, number, seconds, some } from './words.js';
+import { number, seconds, some, upTo } from './words.js';
 
 const ORDER = ['BAD', 'UNKNOWN', 'WAITING', 'GOOD'];
 
@@ -26,6 +26,6 @@ export function overview() {
     const [oldest] = queues.map((queue) => queue.all.age).sort((one, other) => seconds(other) - seconds(one));
     show(body, missing(queues.find((queue) => queue.all.problem)?.all.problem),
       table('Queues', ['Queue', 'State', '#Per second', '#Backlog', 'Running', '#Scheduled', '#Dead letters', '#Instances'], sorted.map(row), 'This application has no queues.'),
-      oldest && quiet(`${some(queues.length, 'queue')}. The figures are up to ${duration(oldest)} old.`));
+      oldest && quiet(`${some(queues.length, 'queue')}. ${upTo(oldest)}`));
   } };
 }

@@ -5,7 +5,7 @@ import { get } from './api.js';
 import { command, pause } from './controls.js';
 import { h, legend, quiet, show, table } from './dom.js';
 import { describe, head } from './parts.js';
-import { duration, number, some, time } from './words.js';
+import { number, some, time, upTo } from './words.js';
 
 /** @type {Record<string, string>} */
 const CELLS = { FINISHED: 'done', WAITING: 'rest', RUNNING: 'busy', FAILED: 'failed' };
@@ -53,7 +53,7 @@ export function partition(id, name) {
     const records = found.records.slice(0, 10);
     contents = new Map(records.map(({ detail, key, payload }) => [detail.offset, [key, payload].filter(Boolean).join(': ') || contents.get(detail.offset)]));
     const more = found.unfinished - records.length;
-    show(body, h('div', { className: 'lead' }, h('p', { className: found.silent ? 'bad' : 'quiet' }, `Read by ${found.instance}${found.silent ? ', which is silent' : ''}. The figures are ${duration(found.age)} old.`),
+    show(body, h('div', { className: 'lead' }, h('p', { className: found.silent ? 'bad' : 'quiet' }, `Read by ${found.instance}${found.silent ? ', which is silent' : ''}. ${upTo(found.age)}`),
       pause(id, pauses, pauses.some((each) => each.target === '') ? '' : name)),
     h('ul', { className: 'problems', ariaLabel: 'Problems' }, pauses.filter((each) => ['', name].includes(each.target)).map((each) => h('li', {},
       `${each.target || 'The queue'} is paused by ${each.by}${each.until ? ' until ' + time(each.until) : ''}: ${each.reason}`))),

@@ -5,7 +5,7 @@ import { charts } from './charts.js';
 import { giveUp, limits, pause } from './controls.js';
 import { bar, h, legend, link, quiet, show, table, withCommands } from './dom.js';
 import { describe, head, missing, verdict } from './parts.js';
-import { duration, number, plain, seconds, some, time, waits } from './words.js';
+import { duration, number, plain, seconds, some, time, upTo, waits } from './words.js';
 
 /** @type {Record<string, string>} */
 const LIMIT = { SLOW_START: 'the queue is still speeding up', THROUGHPUT: 'more would not be faster', TIMEOUTS: 'many attempts timed out', REFUSALS: 'a service is busy' };
@@ -106,7 +106,7 @@ export function queue(id) {
       get(['queues', id], { group: 'true' }).then((found) => found.group, () => []).then((found) => committed = found);
     }
     show(top, h('div', { className: 'lead' }, verdict(id, all.verdict, true), pause(id, detail.pauses, '')),
-      quiet(`Group ${detail.summary.group}, ${some(all.instances, 'instance')}. The figures are up to ${duration(all.age)} old.`),
+      quiet(`Group ${detail.summary.group}, ${some(all.instances, 'instance')}. ${upTo(all.age)}`),
       missing(all.problem), problems(detail), detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), figures(detail, history));
     plots.draw(history.samples);
     show(bottom, tables(id, detail, committed));

@@ -34,6 +34,9 @@ export function duration(text) {
   return Object.entries(parts).filter(([, value]) => value > 0).slice(0, 2).map(([unit, value]) => value + ' ' + unit).join(' ') || '0 s';
 }
 
+/** @param {string} text the age of a report */
+export const upTo = (text) => `The figures are up to ${duration(`PT${Math.max(1, Math.ceil(seconds(text)))}S`)} old.`;
+
 /** @param {string} name a constant such as NOT_READ */
 export const plain = (name) => name.toLowerCase().replaceAll('_', ' ');
 
