@@ -114,7 +114,7 @@ class OperatorBenchmark extends BrowserVisits {
 			for (QueueApp app : List.of(second, third, second, third, second, third)) {
 				AtomicLong start = new AtomicLong(System.nanoTime());
 				visit(app, "", null, (page) -> {
-					page.waitForFunction("document.querySelectorAll('.is-good').length === " + QUEUES);
+					page.locator(".is-good").nth(QUEUES - 1).waitFor();
 					millis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start.get()));
 				});
 			}
