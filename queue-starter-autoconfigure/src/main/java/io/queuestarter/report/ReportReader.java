@@ -1,10 +1,12 @@
 package io.queuestarter.report;
 
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -17,6 +19,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
@@ -126,7 +129,7 @@ final class ReportReader implements AutoCloseable {
 			}
 			reader.pause(reader.assignment());
 			reader.resume(wanted.keySet());
-			for (ConsumerRecord<byte[], byte[]> record : reader.poll(POLL)) {
+			for (ConsumerRecord<byte[], byte[]> record : latest(reader.poll(POLL))) {
 				this.receiver.accept(
 						Objects.requireNonNull(wanted.get(new TopicPartition(record.topic(), record.partition()))),
 						record);
@@ -138,6 +141,14 @@ final class ReportReader implements AutoCloseable {
 	@GuardedBy("lock")
 	private boolean isReadAfter(TopicPartition partition, Instant time) {
 		return this.read.getOrDefault(partition, Instant.MIN).isAfter(time);
+	}
+
+	/** A report replaces those with the same key. */
+	private static Collection<ConsumerRecord<byte[], byte[]>> latest(ConsumerRecords<byte[], byte[]> records) {
+		Map<List<Object>, ConsumerRecord<byte[], byte[]>> byKey = new LinkedHashMap<>();
+		records.forEach((record) -> byKey.put(
+				List.of(record.topic(), ByteBuffer.wrap((record.key() != null) ? record.key() : new byte[0])), record));
+		return byKey.values();
 	}
 
 	/**

@@ -4,8 +4,9 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
-import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
@@ -16,13 +17,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.BeanInstantiationException;
 import org.springframework.beans.BeanUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -40,6 +42,11 @@ final class ReportText {
 			Object.class, (text) -> text, int.class, Integer::valueOf, Integer.class, Integer::valueOf, long.class,
 			Long::valueOf, Long.class, Long::valueOf, boolean.class, Boolean::valueOf, double.class, Double::valueOf,
 			Double.class, Double::valueOf);
+
+	/** Reflection is slow. */
+	private static final Map<Class<?>, Shape> SHAPES = new ConcurrentHashMap<>();
+
+	private static final Set<Object> ZEROS = Set.of(0, 0L, 0.0, false);
 
 	private final Properties properties = new Properties();
 
@@ -66,16 +73,16 @@ final class ReportText {
 			text.properties.load(new StringReader(new String(bytes, StandardCharsets.UTF_8)));
 			return text.record("", type);
 		}
-		catch (IOException | DateTimeException | BeanInstantiationException ex) {
+		catch (IOException | DateTimeException ex) {
 			throw new IllegalArgumentException("Not a " + type.getSimpleName(), ex);
 		}
 	}
 
 	private void putAll(String prefix, Record record) {
-		for (RecordComponent part : record.getClass().getRecordComponents()) {
-			Object value = ReflectionUtils.invokeMethod(part.getAccessor(), record);
-			if (!part.getType().isPrimitive() || !String.valueOf(value).matches("0|0.0|false")) {
-				put(prefix + part.getName(), value);
+		for (Part part : Shape.of(record.getClass()).parts()) {
+			Object value = ReflectionUtils.invokeMethod(part.accessor(), record);
+			if (value != null && (part.isNullable() || !ZEROS.contains(value))) {
+				put(prefix + part.name(), value);
 			}
 		}
 	}
@@ -103,13 +110,18 @@ final class ReportText {
 	}
 
 	private <T> T record(String prefix, Class<T> type) {
-		@Nullable Object[] arguments = Stream.of(type.getRecordComponents()).map((part) -> {
-			String path = prefix + part.getName();
-			boolean isAbsent = !this.properties.containsKey(path)
-					&& part.getAnnotatedType().isAnnotationPresent(Nullable.class);
-			return isAbsent ? null : get(path, part.getGenericType());
-		}).toArray();
-		return BeanUtils.instantiateClass(BeanUtils.getResolvableConstructor(type), arguments);
+		Shape shape = Shape.of(type);
+		@Nullable Object[] arguments = shape.parts()
+			.stream()
+			.map((part) -> (part.isNullable() && !this.properties.containsKey(prefix + part.name())) ? null
+					: get(prefix + part.name(), part.type()))
+			.toArray();
+		try {
+			return type.cast(shape.constructor().newInstance(arguments));
+		}
+		catch (ReflectiveOperationException ex) {
+			throw new IllegalArgumentException("Not a " + type.getSimpleName(), ex);
+		}
 	}
 
 	private Object get(String path, Type type) {
@@ -144,6 +156,22 @@ final class ReportText {
 			return Instant.parse(text);
 		}
 		return (type == Duration.class) ? Duration.parse(text) : Objects.requireNonNull(PARSERS.get(type)).apply(text);
+	}
+
+	private record Shape(Constructor<?> constructor, List<Part> parts) {
+
+		static Shape of(Class<?> type) {
+			return SHAPES.computeIfAbsent(type,
+					(added) -> new Shape(BeanUtils.getResolvableConstructor(type),
+							Stream.of(type.getRecordComponents())
+								.map((part) -> new Part(part.getName(), part.getGenericType(), part.getAccessor(),
+										part.getAnnotatedType().isAnnotationPresent(Nullable.class)))
+								.toList()));
+		}
+
+	}
+
+	private record Part(String name, Type type, Method accessor, boolean isNullable) {
 	}
 
 }

@@ -71,6 +71,7 @@ class GroupPageTests extends BrowserVisits {
 				controlsAJob(page);
 				link(page, "Queues").click();
 				link(page, Charges.ID).click();
+				sees(page, "3 instances");
 				third.kill();
 				sees(page, "No instance reports on 1 of 3 partitions");
 				look(page, "silent");

@@ -10,8 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 import javax.management.MBeanServer;
@@ -112,14 +110,16 @@ class OperatorBenchmark extends BrowserVisits {
 							&& queue.at("/all/complete").asBoolean()));
 			List<Long> millis = new ArrayList<>();
 			for (QueueApp app : List.of(second, third, second, third, second, third)) {
-				AtomicLong start = new AtomicLong(System.nanoTime());
+
 				visit(app, "", null, (page) -> {
 					page.locator(".is-good").nth(QUEUES - 1).waitFor();
-					millis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start.get()));
+					// Counts from the start of the navigation, without that of the
+					// browser's tab.
+					millis.add(((Number) page.evaluate("performance.now()")).longValue());
 				});
 			}
 			assertThat(millis).hasSize(6);
-			print("Overview of " + QUEUES + " queues on 3 instances, from a new browser tab, in ms: first look "
+			print("Overview of " + QUEUES + " queues on 3 instances, with an empty browser cache, in ms: first look "
 					+ millis.subList(0, 2) + ", later " + millis.subList(2, 6));
 		}
 	}

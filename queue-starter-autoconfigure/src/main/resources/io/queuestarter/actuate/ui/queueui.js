@@ -3,24 +3,28 @@
 import { say } from './actions.js';
 import { explain } from './api.js';
 import { show } from './dom.js';
-import { jobs } from './jobs.js';
-import { letters } from './letters.js';
 import { overview } from './overview.js';
-import { partition } from './partition.js';
-import { queue } from './queue.js';
-import { scheduled, search } from './search.js';
-import { setup } from './setup.js';
 
 /** An idle instance reports every four seconds, so figures are at most five seconds old. */
 const REFRESH = 1000;
 
-/** @type {Map<string, (id: string, part: string) => View>} */
-const VIEWS = new Map(Object.entries({ queue: (/** @type {string} */ id, /** @type {string} */ part) => part ? partition(id, part) : queue(id), search, scheduled, letters, jobs, setup }));
+/**
+ * The other views are loaded when they are needed.
+ * @type {Map<string, (id: string, part: string) => Promise<View>>}
+ */
+const VIEWS = new Map([
+  ['queue', async (id, part) => part ? (await import('./partition.js')).partition(id, part) : (await import('./queue.js')).queue(id)],
+  ['search', async (id) => (await import('./search.js')).search(id)],
+  ['scheduled', async (id) => (await import('./search.js')).scheduled(id)],
+  ['letters', async (id) => (await import('./letters.js')).letters(id)],
+  ['jobs', async () => (await import('./jobs.js')).jobs()],
+  ['setup', async () => (await import('./setup.js')).setup()]
+]);
 
 const main = /** @type {HTMLElement} */ (document.getElementById('main'));
 
 /** @type {View} */
-let view;
+let view = { content: null };
 let timer = 0;
 
 /** Counts the updates, so that only the latest schedules another. */
@@ -45,7 +49,8 @@ async function update(isFirst) {
   timer = setTimeout(update, REFRESH, false);
 }
 
-function open() {
+async function open() {
+  const address = location.hash;
   const [name, id, part] = location.hash.replace(/^#\//, '').split('/').map(decodeURIComponent);
   document.querySelectorAll('header a').forEach((entry) => {
     entry.ariaCurrent = entry.getAttribute('href') === (location.hash || '#/') ? 'page' : null;
@@ -53,14 +58,20 @@ function open() {
   document.title = id ? id + ' · Queues' : 'Queues';
   say('');
   main.classList.remove('stale');
-  view = (VIEWS.get(name) ?? overview)(id, part);
-  show(main, view.content);
-  update(true);
+  view = { content: null };
+  show(main);
+  const opened = await (VIEWS.get(name)?.(id, part) ?? overview());
+  if (address === location.hash) {
+    view = opened;
+    show(main, view.content);
+    update(true);
+  }
 }
 
 addEventListener('hashchange', () => {
   scrollTo(0, 0);
-  open();
+  // A browser does not try again to load a script that has failed.
+  open().catch(() => say('This view could not be loaded. Please reload the page.', true));
   main.focus();
 });
 addEventListener('acted', () => update(false));
