@@ -127,8 +127,9 @@ public final class DeadLetterActions {
 				"confirm");
 		parameters.refuseFilters("omit it for action give-up");
 		boolean dryRun = parameters.flag("dryRun", true);
-		GivenUp result = dryRun ? GivenUp.count(queue, this.reports)
-				: GivenUp.give(queue, this.reports, by, parameters.text("reason", ""));
+		GivenUp result = dryRun ? GivenUp.count(queue, this.reports) : QueueCommands.auditedIfUnconfirmed(
+				() -> GivenUp.give(queue, this.reports, by, parameters.text("reason", "")),
+				() -> this.audit.commanded("QUEUE_GIVEN_UP", queue.id(), "", by, parameters.text("reason"), null));
 		if (!dryRun) {
 			this.audit.gaveUp(queue.id(), result.records(), by, parameters.text("reason"));
 		}

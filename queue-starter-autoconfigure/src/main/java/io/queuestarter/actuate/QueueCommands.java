@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -23,6 +24,7 @@ import io.queuestarter.queue.Command.Action;
 import io.queuestarter.queue.LiveSetting;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueLane;
+import io.queuestarter.queue.UnconfirmedException;
 import io.queuestarter.report.Group;
 
 /**
@@ -59,8 +61,8 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		String place = request.place();
 		if (RESUME.equals(name)) {
 			requirePlace(queue, place);
-			queue.commands().resume(place);
-			this.audit.commanded("QUEUE_RESUMED", queue.id(), place, request.by(), request.reason(), null);
+			audited(() -> queue.commands().resume(place), () -> this.audit.commanded("QUEUE_RESUMED", queue.id(), place,
+					request.by(), request.reason(), null));
 			return new WebEndpointResponse<>(answer.apply(this.group.confirmed(queue, place, null)));
 		}
 		Action action = OFFERED.stream()
@@ -75,8 +77,8 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		}
 		Command pause = new Command(action, place, now, end(now, request.duration()), request.by(), reason);
 		requirePlace(queue, place);
-		queue.commands().give(pause);
-		this.audit.commanded("QUEUE_PAUSED", queue.id(), place, request.by(), reason, request.duration());
+		audited(() -> queue.commands().give(pause), () -> this.audit.commanded("QUEUE_PAUSED", queue.id(), place,
+				request.by(), reason, request.duration()));
 		return new WebEndpointResponse<>(answer.apply(this.group.confirmed(queue, place, pause)));
 	}
 
@@ -85,15 +87,16 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		if (problem != null) {
 			return problem.response();
 		}
-		Group asked = this.group.askOne(queue, command);
+		Runnable event = () -> this.audit.commanded("QUEUE_" + command.action().past(), queue.id(), command.target(),
+				command.by(), command.reason(), null);
+		Group asked = auditedIfUnconfirmed(() -> this.group.askOne(queue, command), event);
 		List<Integer> results = GroupCommands.results(asked, command);
 		if (!results.isEmpty() && !results.contains(1)) {
 			// Otherwise the next owner of the partition would try it again.
 			queue.commands().resume(command.target());
-			return noSuchRecord(command, "It is finished, or was not read yet.").response();
+			return noSuchRecord(command, "It is finished.").response();
 		}
-		this.audit.commanded("QUEUE_" + command.action().past(), queue.id(), command.target(), command.by(),
-				command.reason(), null);
+		event.run();
 		return results.isEmpty()
 				? new WebEndpointResponse<>(answer.apply(new CommandResult(false,
 						"It is stored for a minute, for the instance that has the record. "
@@ -101,6 +104,25 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 						(asked.problem() != null) ? 200 : 202)
 				: new WebEndpointResponse<>(
 						answer.apply(new CommandResult(true, "The instance that has the record has carried it out.")));
+	}
+
+	private static void audited(Runnable command, Runnable event) {
+		auditedIfUnconfirmed(() -> {
+			command.run();
+			return true;
+		}, event);
+		event.run();
+	}
+
+	/** A command may take effect although its request fails. */
+	static <T> T auditedIfUnconfirmed(Supplier<T> command, Runnable event) {
+		try {
+			return command.get();
+		}
+		catch (UnconfirmedException ex) {
+			event.run();
+			throw ex;
+		}
 	}
 
 	/** Changes a limit for all instances, or ends such a change. */
@@ -120,23 +142,18 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		Instant now = Instant.now();
 		Command change = text.equalsIgnoreCase(CONFIGURED) ? null : new Command(Action.LIMIT, target, now,
 				end(now, request.duration()), request.by(), request.requiredReason(), stored(setting, text));
-		if (change != null) {
-			queue.commands().give(change);
-		}
-		else {
-			queue.commands().resume(target);
-		}
-		this.audit.limited(queue.id(), setting.id(), (change != null) ? change.value() : null, request);
+		audited((change != null) ? () -> queue.commands().give(change) : () -> queue.commands().resume(target),
+				() -> this.audit.limited(queue.id(), setting.id(), (change != null) ? change.value() : null, request));
 		return this.group.confirmed(queue, target, change);
 	}
 
 	private static String stored(LiveSetting setting, String text) {
 		InvalidParameterException invalid = new InvalidParameterException("value", text,
-				List.of(setting.allowed(), CONFIGURED));
+				List.of(setting.allowed(), "'" + CONFIGURED + "' to end a change"));
 		try {
 			// A number without a unit is probably not meant as milliseconds.
 			String value = (setting == LiveSetting.TIMEOUT && !text.matches("[0-9]+"))
-					? DurationStyle.detectAndParse(text).toString() : text;
+					? DurationStyle.detectAndParse(text.replace(" ", "").replace("min", "m")).toString() : text;
 			if (setting.accepts(value)) {
 				return value;
 			}
@@ -176,7 +193,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	 * Refuses what no instance could carry out now. A command must never wait for a
 	 * record that is still to come.
 	 */
-	private static @Nullable Problem examine(Queue queue, Command command) {
+	private @Nullable Problem examine(Queue queue, Command command) {
 		TopicPartition partition = Command.partitionOf(command.target());
 		if (partition == null || !command.target().matches(".+@\\d{1,18}") || !reads(queue, partition)) {
 			throw new InvalidParameterException("target", command.target(), List.of("a record, such as trips-0@1042"));
@@ -199,6 +216,11 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		if (command.offset() >= end) {
 			return noSuchRecord(command,
 					"It does not exist yet; the next record of the partition gets offset " + end + ".");
+		}
+		Group.Owned owner = this.group.reports().of(queue).partitions().get(partition.toString());
+		if (owner != null && owner.report().isFresh() && owner.status().next() > owner.status().committed()
+				&& command.offset() >= owner.status().next()) {
+			return noSuchRecord(command, "It was not read yet.");
 		}
 		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);
 		return (commit != null && command.offset() < commit.offset()) ? noSuchRecord(command, "It is finished.") : null;

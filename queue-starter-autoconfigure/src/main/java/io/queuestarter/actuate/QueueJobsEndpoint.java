@@ -131,7 +131,7 @@ public class QueueJobsEndpoint {
 		Queue queue = this.queues.find(before.queue()).orElseThrow();
 		Integer local = new JobCommands(this.jobs).carryOut(command);
 		this.reports.hurry(queue);
-		List<Integer> results = (local != null) ? List.of(local) : before.status().isEnded() ? List.of(0)
+		List<Integer> results = (local != null) ? List.of(local) : !GroupJobs.mayRun(before) ? List.of(0)
 				: GroupCommands.results(new GroupCommands(this.reports).askOne(queue, command), command);
 		if (results.isEmpty()) {
 			return Problem

@@ -93,12 +93,13 @@ public final class OpenRecords {
 	}
 
 	/**
-	 * Visits the records.
+	 * Visits the records that are not settled, also those that a rebalance has taken
+	 * away.
 	 * @param visitor called for each, lowest offset first
 	 */
 	public void forEach(Consumer<Delivery> visitor) {
 		this.assignment.ledger().forEachOutstanding((delivery) -> {
-			if (!delivery.isEnded()) {
+			if (!delivery.isEnded() || delivery.state() == DeliveryState.LET_GO) {
 				visitor.accept(delivery);
 			}
 		});

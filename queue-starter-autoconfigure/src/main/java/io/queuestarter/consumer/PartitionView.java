@@ -32,11 +32,12 @@ import io.queuestarter.delivery.WaitReason;
  * {@code null} if none waits or it is no source partition
  * @param delayedUntil when the next record may run, or {@code null} if it need not wait
  * @param held whether an operator has paused it
+ * @param excused time of the last snapshot in which no fault held the watermark
  */
 public record PartitionView(TopicPartition partition, boolean scheduled, int scheduledInMemory, boolean paused,
 		Commit commit, long watermark, Instant unmovedSince, long next, LogBounds log, int window, int tracked,
 		int settled, int outstanding, List<Integer> outstandingByLane, @Nullable OpenRecord head,
-		@Nullable Instant waitsSince, @Nullable Instant delayedUntil, boolean held) {
+		@Nullable Instant waitsSince, @Nullable Instant delayedUntil, boolean held, Instant excused) {
 
 	/**
 	 * Last committed offset.
@@ -89,14 +90,27 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	}
 
 	/**
+	 * Records that must not run yet.
+	 * @return the scheduled ones, and those that wait for the delay of their queue
+	 */
+	public long early() {
+		return (this.delayedUntil != null && !this.scheduled) ? unfinished() - this.outstanding + notDue() : notDue();
+	}
+
+	/**
 	 * Time for which a fault holds the watermark. A pause, an outage, a requested delay
 	 * and a backlog are no such faults.
 	 * @param now current time
 	 * @return the time, or zero
 	 */
 	public Duration stuckFor(Instant now) {
-		boolean isStuck = (this.head != null) ? this.head.isStuck() : !this.paused && !this.held;
-		return (isStuck && this.unmovedSince.isBefore(now)) ? Duration.between(this.unmovedSince, now) : Duration.ZERO;
+		Instant since = this.excused.isAfter(this.unmovedSince) ? this.excused : this.unmovedSince;
+		return (since.isBefore(now) && isAtFault(this.head, this.paused || this.held)) ? Duration.between(since, now)
+				: Duration.ZERO;
+	}
+
+	static boolean isAtFault(@Nullable OpenRecord head, boolean isPaused) {
+		return (head != null) ? head.isStuck() : !isPaused;
 	}
 
 	/**

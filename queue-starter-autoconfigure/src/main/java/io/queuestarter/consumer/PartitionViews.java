@@ -4,7 +4,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
@@ -60,6 +62,9 @@ final class PartitionViews {
 	/** Consumer thread only. */
 	private long takenNanos;
 
+	/** Consumer thread only; when each watermark last waited without a fault. */
+	private final Map<Assignment, Instant> excused = new WeakHashMap<>();
+
 	PartitionViews(Consumer<?, ?> consumer, Intake intake, Commits commits, ConsumerHost queue, TimeSource time) {
 		this.consumer = consumer;
 		this.intake = intake;
@@ -103,14 +108,18 @@ final class PartitionViews {
 		boolean isBehind = ledger.tracked() > 0 || (log.end() > next && delay == 0);
 		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), assignment.isTruncated(),
 				this.commits.failingSince());
+		OpenRecord head = headOf(assignment);
+		if (!PartitionView.isAtFault(head, this.intake.isPaused(partition) || assignment.queues().isPaused())) {
+			this.excused.put(assignment, this.time.now());
+		}
 		return new PartitionView(partition.id(), this.queue.sideTopics().keepsTime(partition.id().topic()),
 				assignment.scheduled().get(), this.intake.isPaused(partition), commit, ledger.watermark(),
 				partition.standsSince(isBehind, this.time.now()), ledger.next(), log, assignment.window(),
-				ledger.tracked(), ledger.settled(), assignment.outstanding(), outstandingByLane(assignment),
-				headOf(assignment),
+				ledger.tracked(), ledger.settled(), assignment.outstanding(), outstandingByLane(assignment), head,
 				(assignment.queues().isPaused() || !partition.isBuffered()) ? null
 						: waitsSince(partition, isBehind && delay == 0),
-				delayedUntil(partition, delay), assignment.queues().isPaused());
+				delayedUntil(partition, delay), assignment.queues().isPaused(),
+				this.excused.getOrDefault(assignment, Instant.EPOCH));
 	}
 
 	/**

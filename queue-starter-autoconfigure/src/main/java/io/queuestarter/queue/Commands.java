@@ -206,7 +206,7 @@ public final class Commands {
 				return;
 			}
 		}
-		throw new QueueException(
+		throw new UnconfirmedException(
 				"Other instances keep changing the commands of queue '" + this.queue + "'; this one may not hold",
 				null);
 	}
@@ -224,10 +224,11 @@ public final class Commands {
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
-			throw new QueueException("The command was stored, but the wait for other instances was interrupted", ex);
+			throw new UnconfirmedException("The command was stored, but the wait for other instances was interrupted",
+					ex);
 		}
 		catch (ClusterException ex) {
-			throw new QueueException("The command was stored, but may not hold. " + ex.getMessage(), ex);
+			throw new UnconfirmedException("The command was stored, but may not hold. " + ex.getMessage(), ex);
 		}
 	}
 

@@ -1,5 +1,6 @@
 package io.queuestarter.queue;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +48,7 @@ public final class Errands {
 	}
 
 	/**
-	 * What this instance has done. It tries each command once.
+	 * What this instance has done.
 	 * @return the number of records or jobs that were affected, by {@link Command#id()}
 	 */
 	public Map<String, Integer> results() {
@@ -69,7 +70,7 @@ public final class Errands {
 		}
 	}
 
-	/** Returns null if the command is not for this instance. */
+	/** Returns null if this instance cannot carry it out now. */
 	private @Nullable Integer carryOut(Command command) {
 		return switch (command.action()) {
 			case RETRY, DEAD_LETTER, SKIP -> onRecord(command);
@@ -79,15 +80,30 @@ public final class Errands {
 		};
 	}
 
+	/**
+	 * A new owner may not have polled the record yet, and a record that is being written
+	 * cannot be taken.
+	 */
 	private @Nullable Integer onRecord(Command command) {
 		TopicPartition partition = Command.partitionOf(command.target());
-		for (OpenRecords records : this.queue.records()) {
-			if (records.partition().equals(partition)) {
-				Delivery delivery = records.find(command.offset());
-				return (delivery != null && this.lanes.carryOut(command, delivery)) ? 1 : 0;
+		List<OpenRecords> ledgers = this.queue.records()
+			.stream()
+			.filter((records) -> records.partition().equals(partition))
+			.toList();
+		boolean isPolled = this.queue.partitions()
+			.stream()
+			.anyMatch((view) -> view.partition().equals(partition)
+					&& command.offset() < Math.max(view.next(), view.committed()));
+		List<Delivery> found = new ArrayList<>();
+		ledgers.forEach((records) -> records.forEach((delivery) -> {
+			if (delivery.offset() == command.offset()) {
+				found.add(delivery);
 			}
+		}));
+		if (found.isEmpty()) {
+			return (isPolled && !ledgers.isEmpty()) ? 0 : null;
 		}
-		return null;
+		return this.lanes.carryOut(command, found.get(0)) ? 1 : null;
 	}
 
 }

@@ -17,7 +17,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 /*
  * A loan names its borrower and lasts for a fixed time. The lender does without that part
  * before it tells anybody, and until the time is over. So the parts never add up to more
- * than the rate, whichever reports are late or lost.
+ * than the rate, whichever reports are late or lost. Only a rebalance can give a lent
+ * part to a third instance before its loan has ended.
  */
 public final class RateShare {
 

@@ -26,6 +26,8 @@ public record GroupJobs(List<JobView> jobs, Duration age, @Nullable String probl
 
 	private static final int HISTORY = 100;
 
+	private static final String SILENT = "Its instance has stopped reporting, and has probably died. What it resolved stays resolved; start the job again for the rest.";
+
 	/** An active job is reported every second. */
 	private static final Duration DEAD = Duration.ofSeconds(30);
 
@@ -48,9 +50,17 @@ public record GroupJobs(List<JobView> jobs, Duration age, @Nullable String probl
 
 	private static JobView abandoned(Board.Dated<JobView> report) {
 		JobView job = report.value();
-		return job.status().isEnded() ? job : job.with(job.filter(), JobStatus.FAILED, report.written(), "Instance "
-				+ job.instance()
-				+ " stopped reporting, and has probably died. What it resolved stays resolved; start the job again for the rest.");
+		return job.status().isEnded() ? job : job.with(job.filter(), JobStatus.FAILED, report.written(), SILENT);
+	}
+
+	/**
+	 * Whether a job may still run.
+	 * @param job one of the jobs
+	 * @return {@code true} also if it only counts as failed because its instance is
+	 * silent
+	 */
+	public static boolean mayRun(JobView job) {
+		return !job.status().isEnded() || SILENT.equals(job.lastError());
 	}
 
 	/**

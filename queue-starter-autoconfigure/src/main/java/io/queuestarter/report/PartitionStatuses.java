@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.common.TopicPartition;
@@ -49,26 +50,32 @@ final class PartitionStatuses {
 
 	private final Map<WaitReason, Integer> waiting = new EnumMap<>(WaitReason.class);
 
+	private final Map<TopicPartition, OpenRecords> ledgers = new HashMap<>();
+
 	private int recordsLeft = 150;
 
 	private int spansLeft = 1000;
 
 	private int stacksLeft = 20;
 
+	/**
+	 * Create it before the views are read: with an older view, a new ledger would look
+	 * finished.
+	 */
 	PartitionStatuses(Queue queue) {
 		this.queue = queue;
 		this.nowNanos = queue.time().nanoTime();
+		queue.records().forEach((records) -> this.ledgers.put(records.partition(), records));
 	}
 
 	/** Call once. The partitions that are stuck longest get the most detail. */
 	List<PartitionStatus> describe(List<PartitionView> views) {
-		Map<TopicPartition, OpenRecords> open = new HashMap<>();
-		this.queue.records().forEach((records) -> open.put(records.partition(), records));
+
 		List<PartitionStatus> all = new ArrayList<>();
 		for (PartitionView view : views.stream()
 			.sorted(Comparator.comparing((PartitionView each) -> each.stuckFor(this.now)).reversed())
 			.toList()) {
-			OpenRecords records = open.get(view.partition());
+			OpenRecords records = this.ledgers.get(view.partition());
 			if (records != null && all.size() < MOST_PARTITIONS) {
 				all.add(describe(view, records));
 			}
@@ -95,13 +102,14 @@ final class PartitionStatuses {
 					.stream()
 					.map((cell) -> Integer.toString(List.of(OpenRecords.Cell.values()).indexOf(cell)))
 					.collect(Collectors.joining());
-		List<Span> spans = spans(open);
+		List<Span> spans = new ArrayList<>();
+		long known = Math.min(next, list(open, spans));
 		int listed = Math.min(spans.size(), Math.min(SPANS_PER_PARTITION, this.spansLeft));
 		this.spansLeft -= listed;
 		return new PartitionStatus(partition.toString(), sourceOf(partition), view.scheduled(), view.held(),
-				view.committed(), next, view.end(), view.unfinished(), view.notDue(), view.outstanding(),
-				view.settled(), view.stuckFor(this.now), view.delayedUntil(), cells, records,
-				List.copyOf(spans.subList(0, listed)), (listed < spans.size()) ? spans.get(listed).first() : next);
+				view.committed(), next, view.end(), view.unfinished(), view.early(), view.outstanding(), view.settled(),
+				view.stuckFor(this.now), view.delayedUntil(), cells, records, List.copyOf(spans.subList(0, listed)),
+				(listed < spans.size()) ? Math.min(known, spans.get(listed).first()) : known);
 	}
 
 	private String sourceOf(TopicPartition partition) {
@@ -116,19 +124,25 @@ final class PartitionStatuses {
 		return RecordDetail.of(open, isSlow ? FRAMES : 0);
 	}
 
-	/** Also counts the records that wait. */
-	private List<Span> spans(OpenRecords open) {
-		List<Span> spans = new ArrayList<>();
+	/**
+	 * Also counts the records that wait. Returns the first offset that a rebalance has
+	 * taken away, or the largest number.
+	 */
+	private long list(OpenRecords open, List<Span> spans) {
+		AtomicLong taken = new AtomicLong(Long.MAX_VALUE);
 		open.forEach((delivery) -> {
 			WaitReason reason = delivery.waitsFor();
 			if (reason != null) {
 				this.waiting.merge(reason, 1, Integer::sum);
 			}
-			if (spans.size() <= SPANS_PER_PARTITION) {
+			if (delivery.state() == DeliveryState.LET_GO) {
+				taken.accumulateAndGet(delivery.offset(), Math::min);
+			}
+			else if (spans.size() <= SPANS_PER_PARTITION) {
 				add(spans, new Span(delivery.offset(), delivery.offset(), reason, until(delivery)));
 			}
 		});
-		return spans;
+		return taken.get();
 	}
 
 	private static void add(List<Span> spans, Span next) {

@@ -45,7 +45,7 @@ final class ReportChannel {
 	/** By name. */
 	private final Map<String, ReportTopic> topics = new ConcurrentHashMap<>();
 
-	/** The reporters as of the last write, by group and id of their queue. */
+	/** The reporters, by group and id of their queue. */
 	private final Map<List<String>, Reporter> known = new ConcurrentHashMap<>();
 
 	/** Writes without an answer, by topic. While there are any, no others follow. */
@@ -82,7 +82,7 @@ final class ReportChannel {
 		List<Reporter> all = this.reporters.get();
 		try {
 			for (Reporter reporter : all) {
-				this.known.put(List.of(reporter.queue().group(), reporter.queue().id()), reporter);
+				know(reporter);
 				ReportTopic topic = topicOf(reporter);
 				if (topic != null) {
 					topic.checkIfDue(reporter.queue());
@@ -112,6 +112,10 @@ final class ReportChannel {
 
 	private boolean isFree(@Nullable ReportTopic topic) {
 		return topic != null && unanswered(topic).get() == 0;
+	}
+
+	private void know(Reporter reporter) {
+		this.known.put(List.of(reporter.queue().group(), reporter.queue().id()), reporter);
 	}
 
 	private AtomicInteger unanswered(ReportTopic topic) {
@@ -162,6 +166,7 @@ final class ReportChannel {
 	 * @return why they may be incomplete, or null
 	 */
 	@Nullable String read(List<Reporter> wanted, Kind kind) {
+		wanted.forEach(this::know);
 		Set<ReportTopic> usable = wanted.stream()
 			.map(this::usableTopicOf)
 			.filter(Objects::nonNull)

@@ -152,7 +152,10 @@ final class ReportTopic {
 				.filter((each) -> each.description() != null)
 				.findAny()
 				.orElse(null);
-			if (!creates || source == null) {
+			if (source == null) {
+				return "Queue '" + queue.id() + "' writes no reports until one of its source topics exists.";
+			}
+			if (!creates) {
 				return "Topic '" + this.name + "' does not exist. Create it:\n"
 						+ cluster.scripts().create(this.name, PARTITIONS, SETTINGS);
 			}

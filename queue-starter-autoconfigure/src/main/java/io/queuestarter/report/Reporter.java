@@ -176,8 +176,8 @@ final class Reporter {
 
 	private Status status() {
 		Queue own = this.queue;
-		List<PartitionView> views = own.partitions();
 		PartitionStatuses partitions = new PartitionStatuses(own);
+		List<PartitionView> views = own.partitions();
 		List<PartitionStatus> described = partitions.describe(views);
 		return new Status(this.instance.name(), own.state(), load(views), own.limitReason(), partitions.waiting(),
 				this.instance.doctor().findings(own), errors(),
@@ -194,13 +194,13 @@ final class Reporter {
 	}
 
 	private Status.Load load(List<PartitionView> views) {
-		ToLongFunction<PartitionView> due = (view) -> view.unfinished() - view.notDue();
+		ToLongFunction<PartitionView> due = (view) -> view.unfinished() - view.early();
 		return new Status.Load(views.stream().mapToLong(due).sum(),
 				views.stream()
 					.filter((view) -> !this.queue.topics().consumes(view.partition().topic()))
 					.mapToLong(due)
 					.sum(),
-				views.stream().mapToLong(PartitionView::notDue).sum(), this.queue.inFlight(), this.queue.limit(),
+				views.stream().mapToLong(PartitionView::early).sum(), this.queue.inFlight(), this.queue.limit(),
 				this.sampler.perSecond());
 	}
 

@@ -3,12 +3,14 @@ package io.queuestarter.report;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.LongAccumulator;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.outage.CircuitState;
 import io.queuestarter.queue.Queue;
 
 /**
@@ -52,21 +54,28 @@ final class Sampler {
 		this.hasSampled = true;
 		List<PartitionView> views = this.queue.partitions();
 		// The clock may have been set back.
-		return (seconds <= 0) ? null
-				: new Sample(Instant.ofEpochSecond(step * Sample.STEP.toSeconds()), this.perSecond,
-						(counts.failed() - before.failed()) / seconds,
-						(counts.deadLettered() - before.deadLettered()) / seconds,
-						views.stream().mapToLong((view) -> view.unfinished() - view.notDue()).sum(),
-						views.stream().mapToDouble((view) -> waitingSeconds(view, now)).max().orElse(0));
+		return (seconds <= 0) ? null : new Sample(Instant.ofEpochSecond(step * Sample.STEP.toSeconds()), this.perSecond,
+				(counts.failed() - before.failed()) / seconds,
+				(counts.deadLettered() - before.deadLettered()) / seconds,
+				views.stream().mapToLong((view) -> view.unfinished() - view.early()).sum(), waitingSeconds(views, now));
 	}
 
-	private static double waitingSeconds(PartitionView view, Instant now) {
-		OpenRecord head = view.head();
-		boolean isHalted = head != null
-				&& (head.waitsFor() == WaitReason.OUTAGE || head.waitsFor() == WaitReason.PAUSE);
-		Instant since = (head != null && isHalted && head.record().timestamp() > 0) ? head.timestamp()
-				: view.waitsSince();
-		return (since != null) ? Math.max(0, Duration.between(since, now).toMillis() / 1000.0) : 0;
+	private double waitingSeconds(List<PartitionView> views, Instant now) {
+		LongAccumulator oldest = new LongAccumulator(Math::min, now.toEpochMilli());
+		views.stream()
+			.map(PartitionView::waitsSince)
+			.filter(Objects::nonNull)
+			.forEach((since) -> oldest.accumulate(since.toEpochMilli()));
+		if (!this.queue.commands().pauses().isEmpty()
+				|| this.queue.circuitStates().stream().anyMatch(CircuitState::paused)) {
+			this.queue.records().forEach((records) -> records.forEach((delivery) -> {
+				WaitReason reason = delivery.waitsFor();
+				if ((reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE) && delivery.timestamp() > 0) {
+					oldest.accumulate(delivery.timestamp());
+				}
+			}));
+		}
+		return (now.toEpochMilli() - oldest.get()) / 1000.0;
 	}
 
 	private Counts count(Instant now) {

@@ -67,12 +67,12 @@ public record Verdict(Level level, String text, @Nullable String partition) {
 		return all.stream()
 			.flatMap((status) -> status.findings().stream())
 			.filter((finding) -> which.test(finding.kind()))
-			.map((finding) -> new Verdict(level,
-					(finding.kind() == Finding.Kind.PERMISSION_MISSING)
-							? "Permissions are missing, so some functions are off."
-							: sentence(((finding.topic() != null) ? "For " + finding.topic() + ", " : "")
-									+ finding.text().split("\n|\\. ", 2)[0]),
-					null));
+			.map((finding) -> new Verdict(level, switch (finding.kind()) {
+				case PERMISSION_MISSING -> "Permissions are missing, so some functions are off.";
+				case TOPIC_MISSING -> "Topic '" + finding.topic() + "' does not exist.";
+				default -> sentence(((finding.topic() != null) ? "For " + finding.topic() + ", " : "")
+						+ finding.text().split("\n|\\. ", 2)[0]);
+			}, null));
 	}
 
 	private static Stream<Verdict> outage(List<Status> all) {
@@ -122,15 +122,10 @@ public record Verdict(Level level, String text, @Nullable String partition) {
 
 	private static Stream<Verdict> backlog(List<Status> all, Status.Load load) {
 		boolean isLimited = all.stream().anyMatch((status) -> status.waiting().containsKey(WaitReason.RATE));
-		long delayed = all.stream()
-			.flatMap((status) -> status.partitions().stream())
-			.filter((partition) -> partition.delayedUntil() != null)
-			.mapToLong((partition) -> partition.unfinished() - partition.scheduled())
-			.sum();
+
 		long later = all.stream().mapToLong((status) -> status.waiting().getOrDefault(WaitReason.RETRY_AFTER, 0)).sum();
 		// More than the slots hold, and more than the queue finishes in a short time.
-		boolean isBehind = load.backlog() - delayed - later > Math.max(load.inFlight(),
-				load.perSecond() * SLOW.toSeconds());
+		boolean isBehind = load.backlog() - later > Math.max(load.inFlight(), load.perSecond() * SLOW.toSeconds());
 		String records = String.format(Locale.ROOT, (load.backlog() == 1) ? "%,d record" : "%,d records",
 				load.backlog());
 		return isBehind ? Stream.of(new Verdict(Level.WAITING,

@@ -1,9 +1,12 @@
 package io.queuestarter.search;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -56,10 +59,15 @@ public record Query(LetterFilter content, @Nullable String id, boolean isSchedul
 	}
 
 	boolean matches(DeadLetter record, Stage stage, Queue queue) {
-		return this.content.matches(record)
-				&& (!this.isScheduled || Schedule.millisUntilDue(stage.original(record.record()), queue.time()) > 0)
+		return this.content.matches(record) && (!this.isScheduled || isEarly(stage.original(record.record()), queue))
 				&& (this.id == null || this.id.equalsIgnoreCase(hasIdentity() ? Hit.idOf(record.record(), stage, queue)
 						: Hit.positionOf(stage.original(record.record()))));
+	}
+
+	private static boolean isEarly(ConsumerRecord<?, ?> original, Queue queue) {
+		Duration delay = queue.settings().properties().delay();
+		return Schedule.millisUntilDue(original, queue.time()) > 0 || (!delay.isZero()
+				&& Instant.ofEpochMilli(original.timestamp()).plus(delay).isAfter(queue.time().now()));
 	}
 
 	/** The same on each instance. */

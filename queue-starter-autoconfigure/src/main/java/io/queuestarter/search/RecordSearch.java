@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,7 @@ import io.queuestarter.browse.Scan;
 import io.queuestarter.browse.StoppedBy;
 import io.queuestarter.browse.Verdict;
 import io.queuestarter.cluster.TopicState;
+import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.delivery.Stage;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.report.Reports;
@@ -215,7 +217,8 @@ public final class RecordSearch {
 		}
 		else if (isSource && !this.query.isScheduled()
 				&& !this.cursor.copies.contains(Hit.positionOf(record.record()).hashCode())) {
-			boolean isSure = this.gaps.isEmpty() && this.cursor.copies.size() < SearchCursor.MOST_COPIES;
+			boolean isSure = this.gaps.isEmpty() && this.cursor.copies.size() < SearchCursor.MOST_COPIES
+					&& !this.cursor.copies.contains(stubOf(record.record()));
 			add(Hit.of(record.record(), stage, this.queue, Fate.of(isSure ? State.PROCESSED : State.SETTLED)), false);
 		}
 	}
@@ -227,6 +230,14 @@ public final class RecordSearch {
 					new Fate(isResolved ? State.RESOLVED : State.DEAD_LETTERED, null, null, null, letter.kind())),
 					true);
 		}
+		else if (DeadLetterHeaders.isStub(letter.record()) && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
+			this.cursor.copies.add(stubOf(stage.original(letter.record())));
+		}
+	}
+
+	/** A stub has no payload, so its record may match although it does not. */
+	private static int stubOf(ConsumerRecord<?, ?> original) {
+		return ~Hit.positionOf(original).hashCode();
 	}
 
 	private void add(Hit hit, boolean isCopy) {

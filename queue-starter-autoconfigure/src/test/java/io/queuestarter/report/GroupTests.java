@@ -18,9 +18,11 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import tools.jackson.databind.JsonNode;
 
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.RateShare;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
@@ -213,6 +215,28 @@ class GroupTests {
 		assertThat(first.json().get("scanned").asLong()).isPositive().isLessThan(first.json().get("toScan").asLong());
 		assertThat(this.other.get("queuesearch/charges?key=other&cursor=" + first.at("/nextCursor")).status())
 			.isEqualTo(400);
+	}
+
+	@Test
+	void recordThatWaitsDuringAShutdownIsNotProcessedAndAPauseIsNotBeingStuck() {
+		start((app) -> app.with("kafka-queue.defaults.dispatch.max-in-flight", 1)
+			.with("kafka-queue.defaults.shutdown.drain-timeout", "25s"));
+		Queue queue = this.owner.queue(Charges.ID);
+		this.other.post(QUEUE, Map.of("action", "pause", "reason", "INC-7"));
+		send("stuck", 1);
+		send("fine", 1);
+		awaitFate("key=fine-0", "WAITING PAUSE");
+		Instant resumed = Instant.now().minusMillis(500);
+		this.other.post(QUEUE, Map.of("action", "resume"));
+		awaitFate("key=stuck-0", "RUNNING");
+		Instant now = Instant.now();
+		assertThat(queue.partitions().get(0).stuckFor(now)).isLessThan(Duration.between(resumed, now));
+
+		this.owner.bean(KafkaListenerEndpointRegistry.class).getListenerContainer(Charges.ID).stop(() -> {
+		});
+
+		awaitFate("key=fine-0", "UNFINISHED");
+		this.owner.bean(Checkout.class).hold.release();
 	}
 
 	private JsonNode awaitFate(String query, String fate) {

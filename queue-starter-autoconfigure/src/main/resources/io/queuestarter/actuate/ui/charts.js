@@ -2,7 +2,7 @@
 
 import { h } from './dom.js';
 import uPlot from './uplot.js';
-import { duration, number } from './words.js';
+import { number } from './words.js';
 
 /** Seconds between two samples. */
 const STEP = 10;
@@ -18,7 +18,7 @@ const HEIGHT = 150;
 const KINDS = [
   { title: 'Throughput, per second', format: number, lines: [['processed', 'processed', '--good']] },
   { title: 'Failures, per second', format: number, lines: [['failed', 'retried', '--wait'], ['deadLettered', 'dead-lettered', '--bad']] },
-  { title: 'Waiting time', format: (value) => value < 60 ? number(value) + ' s' : duration(`PT${Math.round(value / 60)}M`), lines: [['waitingSeconds', 'longest wait', '--violet']] },
+  { title: 'Waiting time', format: (value) => value < 600 ? number(value) + ' s' : number(value / 60) + ' min', lines: [['waitingSeconds', 'longest wait', '--violet']] },
   { title: 'Backlog', format: number, lines: [['backlog', 'records', '--busy']] }
 ];
 

@@ -25,7 +25,7 @@ function row(job) {
   return [[`${plain(job.action)} ${job.queue}`, quiet('on ' + job.instance)], time(job.created),
     [plain(job.status), job.waitsFor && quiet('Waits for ' + job.waitsFor), job.lastError && h('p', { className: 'bad' }, job.lastError)],
     [bar(`${number(job.scanned)} of ${number(job.toScan)} read`, [['done', job.scanned], ['rest', job.toScan - job.scanned]]), !job.ended && job.eta && quiet(duration(job.eta) + ' left')],
-    `${number(job.moved)} done, ${number(job.failedAgain)} failed again, ${number(stay)} stay`, [job.by, job.reason].filter(Boolean).join(': '),
+    [`${number(job.moved)} done`, job.failedAgain > 0 && `, but ${number(job.failedAgain)} of them failed again`, stay > 0 && `; ${number(stay)} stay`], [job.by, job.reason].filter(Boolean).join(': '),
     !job.ended && h('div', { className: 'buttons' }, control(job, job.status === 'PAUSED' ? 'Resume' : 'Pause'), control(job, 'Cancel'))];
 }
 

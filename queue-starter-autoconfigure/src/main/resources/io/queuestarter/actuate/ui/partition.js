@@ -4,7 +4,7 @@ import { act, ask } from './actions.js';
 import { get } from './api.js';
 import { command, pause } from './controls.js';
 import { h, legend, quiet, show, table } from './dom.js';
-import { describe, head } from './parts.js';
+import { content, describe, head } from './parts.js';
 import { number, some, time, upTo } from './words.js';
 
 /** @type {Record<string, string>} */
@@ -34,7 +34,7 @@ function offsets({ cells, committed, next, end, records }) {
   const shares = Object.keys(CELLS).filter((cell) => cells.includes(cell))
     .map((cell) => `${Math.round(100 * cells.filter((each) => each === cell).length / cells.length)} % ${cell.toLowerCase()}`);
   return [h('div', { className: 'ribbon', role: 'img', ariaLabel: 'From committed to last read offset: ' + shares.join(', ') }, cells.map((cell) => h('span', { className: CELLS[cell] }))),
-    h('p', { className: 'quiet ends' }, h('span', {}, `${committed} committed`), h('span', {}, `${next} read next, ${number(Math.max(0, end - next))} more in Kafka`)),
+    h('p', { className: 'quiet ends' }, h('span', {}, `Committed offset ${committed}`), h('span', {}, `Next offset ${next}; ${number(Math.max(0, end - next))} more in Kafka`)),
     legend({ done: 'finished', busy: 'running', failed: 'failed, runs again', rest: 'waiting' })];
 }
 
@@ -51,7 +51,7 @@ export function partition(id, name) {
     /** @type {[QueueDetail, PartitionRecords]} */
     const [{ pauses }, found] = await Promise.all([get(['queues', id]), get(['queues', id, name])]);
     const records = found.records.slice(0, 10);
-    contents = new Map(records.map(({ detail, key, payload }) => [detail.offset, [key, payload].filter(Boolean).join(': ') || contents.get(detail.offset)]));
+    contents = new Map(records.map(({ detail, key, payload }) => [detail.offset, content(key, payload) || contents.get(detail.offset)]));
     const more = found.unfinished - records.length;
     show(body, h('div', { className: 'lead' }, h('p', { className: found.silent ? 'bad' : 'quiet' }, `Read by ${found.instance}${found.silent ? ', which is silent' : ''}. ${upTo(found.age)}`),
       pause(id, pauses, pauses.some((each) => each.target === '') ? '' : name)),
@@ -59,7 +59,7 @@ export function partition(id, name) {
       `${each.target || 'The queue'} is paused by ${each.by}${each.until ? ' until ' + time(each.until) : ''}: ${each.reason}`))),
     offsets(found), h('h2', {}, 'Unfinished records'),
     table('Unfinished records', ['Record', 'Content', 'Control'], records.map(({ detail }) => [describe(detail, name), contents.get(detail.offset), controls(id, `${name}@${detail.offset}`)]),
-      more > 0 ? `${some(more, 'record')} in Kafka, not read yet.` : 'None'),
+      more > 0 ? `${some(more, 'record')} in Kafka: not read yet, or not due.` : 'None'),
     records.length > 0 && more > 0 && quiet(`And ${number(more)} more.`));
   } };
 }

@@ -43,7 +43,7 @@ export function head(id, current) {
  */
 export function describe(record, place) {
   const refused = record.waitsFor === 'MOVE' ? 'cannot be moved yet' : 'cannot be dead-lettered yet';
-  const doing = record.waitsFor ? waits(record.waitsFor) : 'is running' + (record.running ? ' for ' + duration(record.running) : '');
+  const doing = record.waitsFor ? waits(record.waitsFor) : 'is running' + (record.running ? ` (${duration(record.running)})` : '');
   const more = [record.attempt > 0 && 'attempt ' + record.attempt, `read ${duration(record.age)} ago`, record.nextAttempt && 'next attempt ' + time(record.nextAttempt)];
   const id = `stack-${place}-${record.offset}`;
   return [`Offset ${record.offset} ${record.state === 'DEAD_LETTER_HELD' ? refused : doing}`, quiet(more.filter(Boolean).join(', ')),
@@ -51,3 +51,9 @@ export function describe(record, place) {
     record.stack.length > 0 && h('details', { id }, h('summary', { id: id + '-summary' }, 'in ', record.stack.find((frame) => !/^(java|jdk|sun)\./.test(frame)) ?? record.stack[0]),
       h('pre', {}, record.stack.join('\n')))];
 }
+
+/**
+ * Key and payload in one line.
+ * @param {...(string | null | undefined)} parts
+ */
+export const content = (...parts) => parts.includes('***') ? 'hidden' : parts.filter(Boolean).join(': ');

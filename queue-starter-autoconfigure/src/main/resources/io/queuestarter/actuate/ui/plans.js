@@ -71,13 +71,14 @@ export async function preview(id, action, filter, chosen, parent) {
         needed.hidden = false;
         question.textContent = `To confirm, type: ${error.allowed[0]}`;
         confirm.focus();
+        return action === 'purge' ? 'A purge is final. Please confirm it.' : 'This merges all dead letters. Please confirm it.';
       }
       throw error;
     }
   });
-  const purge = planned.deletes ? 'Delete for ever' : 'Mark as resolved';
+  const purge = planned.deletes ? 'Delete for ever' : 'Mark as resolved, for good';
   show(parent, h('div', { className: 'panel' },
-    h('p', {}, `${action === 'merge' ? 'Merge' : purge}: ${some(toMove, 'dead letter')} (${chosen}). `, Object.entries(skipped).map(([why, how]) => `${number(how)} stay: ${plain(why)}`).join('. ')),
+    h('p', {}, `${action === 'merge' ? 'Process again' : purge}: ${some(toMove, 'dead letter')} (${chosen}). `, Object.entries(skipped).map(([why, how]) => `${number(how)} stay: ${plain(why)}`).join('. ')),
     notDeleted > 0 && h('p', {}, `${number(notDeleted)} of them are only marked as resolved, because other queues share the topic.`),
     [...new Set(Object.values(obstacles))].map((obstacle) => h('p', { className: 'bad' }, obstacle)),
     h('label', {}, 'Reason, for the audit log', reason), needed,

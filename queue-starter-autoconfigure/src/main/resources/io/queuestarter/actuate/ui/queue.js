@@ -14,14 +14,16 @@ const LIMIT = { SLOW_START: 'the queue is still speeding up', THROUGHPUT: 'more 
  * @param {QueueDetail} detail
  * @param {QueueHistory} history
  */
-function figures({ summary: { id, all: { load, deadLetters, complete } } }, { catchUp }) {
+function figures({ pauses, summary: { id, all: { load, deadLetters, complete, verdict: { level, partition } } } }, { catchUp }) {
   const figure = (/** @type {string} */ name, /** @type {Content} */ value, /** @type {Content} */ note) =>
     h('div', { className: 'card' }, h('dt', {}, name), h('dd', {}, value), h('dd', { className: 'quiet' }, note));
   const gone = catchUp && seconds(catchUp) > 0 ? `gone in about ${duration(catchUp)}` : 'not shrinking';
-  const trend = load.backlog <= Math.max(load.inFlight, load.perSecond) ? 'caught up' : gone;
+  const isSmall = load.backlog <= Math.max(load.inFlight, load.perSecond);
+  const isHeld = isSmall ? Boolean(partition) || level === 'BAD' : pauses.length > 0;
+  const trend = isSmall ? 'caught up' : gone;
   return h('dl', { className: 'figures' },
     figure('Processed', number(load.perSecond), 'records per second'),
-    figure('Backlog', number(load.backlog), complete ? trend : 'in known partitions'),
+    figure('Backlog', number(load.backlog), complete ? (isHeld ? 'unfinished' : trend) : 'in known partitions'),
     figure('Running', number(load.inFlight), `of ${some(load.limit, 'slot')}`),
     figure('Waiting', number(load.moved), 'in side topics'),
     figure('Scheduled', h('a', { href: link('scheduled', id), id: 'scheduled' }, number(load.scheduled)), 'for later'),
@@ -50,7 +52,7 @@ function partitionRow(id, { name, instance, silent, progress, side }, committed)
   const rest = unfinished - outstanding;
   const held = seconds(progress.stuck) >= 10;
   return [[h('a', { href: link('queue', id, name), id: 'partition-' + name, className: 'name' }, name), paused && quiet('paused')], [instance, silent && h('p', { className: 'bad' }, 'silent; these figures are old')],
-    unfinished === 0 ? quiet('all finished') : bar(`${number(finished)} finished, ${number(outstanding)} unfinished, ${number(rest)} not read`, [['done', finished], [held ? 'failed' : 'busy', outstanding], ['rest', rest]]),
+    unfinished === 0 ? quiet('all finished') : bar(`${number(finished)} finished, ${number(outstanding)} unfinished, ${number(rest)} not read`, [[held ? 'failed' : 'busy', outstanding], ['done', finished], ['rest', rest]]),
     number(unfinished), moved, first ? describe(first, name) : delayedUntil && 'Waits until ' + time(delayedUntil)];
 }
 
@@ -107,7 +109,9 @@ export function queue(id) {
     }
     show(top, h('div', { className: 'lead' }, verdict(id, all.verdict, true), pause(id, detail.pauses, '')),
       quiet(`Group ${detail.summary.group}, ${some(all.instances, 'instance')}. ${upTo(all.age)}`),
-      missing(all.problem), problems(detail), detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), figures(detail, history));
+      missing(all.problem), problems(detail),
+      h('div', { className: 'buttons' }, detail.pauses.filter(({ target }) => target && !detail.all.lanes.some((lane) => lane.name === target)).map(({ target }) => pause(id, detail.pauses, target))),
+      detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), figures(detail, history));
     plots.draw(history.samples);
     show(bottom, tables(id, detail, committed));
   } };

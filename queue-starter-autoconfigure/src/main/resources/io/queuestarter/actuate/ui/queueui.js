@@ -30,6 +30,9 @@ let timer = 0;
 /** Counts the updates, so that only the latest schedules another. */
 let updates = 0;
 
+/** Whether the view has had an answer. */
+let isFilled = false;
+
 /** A click needs its element from the press to the release. */
 let isPressed = false;
 
@@ -43,9 +46,10 @@ async function update(isFirst) {
     return;
   }
   if (error !== undefined && (error || main.classList.contains('stale'))) {
-    say(error && error + (isFirst ? '' : ' What you see is old.'), true);
+    say(error && error + (isFilled ? ' What you see is old.' : ''), true);
     main.classList.toggle('stale', Boolean(error));
   }
+  isFilled ||= error === '';
   timer = setTimeout(update, REFRESH, false);
 }
 
@@ -59,6 +63,7 @@ async function open() {
   say('');
   main.classList.remove('stale');
   view = { content: null };
+  isFilled = false;
   show(main);
   const opened = await (VIEWS.get(name)?.(id, part) ?? overview());
   if (address === location.hash) {

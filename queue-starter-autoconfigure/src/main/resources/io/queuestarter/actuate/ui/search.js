@@ -3,7 +3,7 @@
 import { act } from './actions.js';
 import { get } from './api.js';
 import { bar, h, link, quiet, select, show, table } from './dom.js';
-import { head } from './parts.js';
+import { content, head } from './parts.js';
 import { number, some, time, waits } from './words.js';
 
 /** A search stops after this many records, until the user asks for more. */
@@ -21,9 +21,9 @@ const STATES = { NOT_READ: ['not read yet', ''], RUNNING: ['running', ''], UNFIN
  */
 function row(id, { position, place, timestamp, state, waitsFor, until, instance, error, key, payload }) {
   const [text, className] = waitsFor ? [waits(waitsFor), ''] : STATES[state];
-  const where = state === 'DEAD_LETTERED' ? link('letters', id) : instance && link('queue', id, place.replace(/@\d+$/, ''));
+  const where = state === 'DEAD_LETTERED' ? link('letters', id) : instance && waitsFor !== 'SCHEDULE' && link('queue', id, place.replace(/@\d+$/, ''));
   return [[position, quiet(time(timestamp))], [h('strong', { className }, text), error && quiet(error)], until && time(until),
-    [where ? h('a', { href: where }, place) : place, instance && quiet(instance)], [key, payload].filter(Boolean).join(': ')];
+    [where ? h('a', { href: where }, place) : place, instance && quiet(instance)], content(key, payload)];
 }
 
 /**
@@ -93,7 +93,8 @@ export function search(id) {
   return { content: [head(id, 'search'), h('form', { onsubmit: (event) => {
     event.preventDefault();
     run(id, { [by.value]: text.value.trim() }, results);
-  } }, h('label', {}, 'Search by', by), h('label', {}, 'Search for', text), h('button', { className: 'go' }, 'Search')), results] };
+  } }, h('label', {}, 'Search by', by), h('label', {}, 'Search for', text), h('button', { className: 'go' }, 'Search')),
+  quiet('To search by key, payload or header, you need the right to see payloads: ', h('code', {}, 'kafka-queue.dlq.show-payloads'), '.'), results] };
 }
 
 /**

@@ -33,6 +33,7 @@ export function setup() {
       return row(what, !allowed.includes(method) && h('code', {}, method === 'GET' ? EXPOSE : `management.endpoint.${endpoint}.access: unrestricted`));
     }));
     show(body, table('Functions', ['Function', 'Available', 'To switch it on'], [row('See all instances', problem && withCommands(problem)), ...rows]),
+      quiet('Keys and payloads are hidden, and cannot be searched, unless you set ', h('code', {}, 'kafka-queue.dlq.show-payloads'), '.'),
       quiet(`Instance ${instance} has answered.`),
       quiet('With Spring Security, actions need a role that may POST, and the cookie of ', h('code', {}, 'http.csrf(CsrfConfigurer::spa)'), '.'));
   } };
