@@ -90,6 +90,7 @@ tests:
     input_series:
       - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
       - { series: 'kafka_queue_records_total{queue="billing"}', values: 7x50 8+100x30 }
+      - { series: 'kafka_queue_lag{queue="billing"}', values: 5000x80 }
       - { series: 'kafka_queue_circuits_paused{queue="billing"}', values: 0x5 1x44 0x30 }
       - { series: 'kafka_queue_stuck_seconds{queue="billing"}', values: 0x4 60+60x49 0x26 }
       - { series: 'kafka_queue_ledger_fill{queue="billing"}', values: 1x55 0x25 }

@@ -20,7 +20,7 @@ groups:
         labels:
           cause: operator
       - record: queue:cause
-        expr: max by (queue) (kafka_queue_circuits_paused) > 0
+        expr: max by (queue) (kafka_queue_circuits_paused) > 0 and sum by (queue) (kafka_queue_lag) > 0
         labels:
           cause: outage
       - record: queue:cause

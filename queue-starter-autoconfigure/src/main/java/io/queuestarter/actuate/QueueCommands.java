@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -23,6 +24,7 @@ import io.queuestarter.queue.Command;
 import io.queuestarter.queue.Command.Action;
 import io.queuestarter.queue.LiveSetting;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueLane;
 import io.queuestarter.queue.UnconfirmedException;
 import io.queuestarter.report.Group;
@@ -142,9 +144,22 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		Instant now = Instant.now();
 		Command change = text.equalsIgnoreCase(CONFIGURED) ? null : new Command(Action.LIMIT, target, now,
 				end(now, request.duration()), request.by(), request.requiredReason(), stored(setting, text));
+		if (change != null && setting == LiveSetting.RATE && sharesRate(queue, request.place())) {
+			throw new InvalidParameterException("target", request.place(), List
+				.of("none, or a lane with a rate of its own; this lane shares the rate of the queue, and would add to it"));
+		}
 		audited((change != null) ? () -> queue.commands().give(change) : () -> queue.commands().resume(target),
 				() -> this.audit.limited(queue.id(), setting.id(), (change != null) ? change.value() : null, request));
 		return this.group.confirmed(queue, target, change);
+	}
+
+	private static boolean sharesRate(Queue queue, String lane) {
+		return queue.engines()
+			.stream()
+			.filter((engine) -> engine.lane().equals(lane))
+			.map(QueueEngine::limits)
+			.anyMatch((limits) -> limits.rateOwner().isEmpty()
+					&& (limits.rate().records() != null || limits.rate().size() != null));
 	}
 
 	private static String stored(LiveSetting setting, String text) {
@@ -177,8 +192,13 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			throw new InvalidParameterException("target", place,
 					Stream
 						.concat(Stream.of("none, for the whole queue"),
-								Stream.concat(lanes.stream(),
-										queue.records().stream().map((records) -> records.partition().toString())))
+								Stream
+									.concat(lanes.stream(),
+											queue.sourcePartitions()
+												.entrySet()
+												.stream()
+												.flatMap((topic) -> IntStream.range(0, topic.getValue())
+													.mapToObj((number) -> topic.getKey() + "-" + number))))
 						.toList());
 		}
 	}

@@ -105,8 +105,8 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	 */
 	public Duration stuckFor(Instant now) {
 		Instant since = this.excused.isAfter(this.unmovedSince) ? this.excused : this.unmovedSince;
-		return (since.isBefore(now) && isAtFault(this.head, this.paused || this.held)) ? Duration.between(since, now)
-				: Duration.ZERO;
+		return (since.isBefore(now) && unfinished() > 0 && isAtFault(this.head, this.paused || this.held))
+				? Duration.between(since, now) : Duration.ZERO;
 	}
 
 	static boolean isAtFault(@Nullable OpenRecord head, boolean isPaused) {

@@ -169,6 +169,14 @@ public abstract class QueueFigures {
 	}
 
 	/**
+	 * Part of the group's source partitions that this instance reads.
+	 * @return a number from 0 to 1
+	 */
+	public double partOfGroup() {
+		return consumers().share();
+	}
+
+	/**
 	 * Why no more records may be in flight.
 	 * @return the reason for the current limit; with several lanes, the most serious one
 	 */

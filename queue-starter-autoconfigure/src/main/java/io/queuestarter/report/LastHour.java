@@ -10,18 +10,32 @@ import org.jspecify.annotations.Nullable;
 /**
  * The last hour of a queue, over all instances.
  *
- * @param samples one for every ten seconds in which an instance ran, the oldest first
+ * @param samples one for every ten seconds in which all partitions were reported, the
+ * oldest first
  * @param catchUp time until the backlog is gone at the pace of the last minute, or
- * {@code null} if it does not shrink
+ * {@code null} if it does not shrink or is not fully known
  * @param problem why other instances may be missing, or {@code null}
  */
 public record LastHour(List<Sample> samples, @Nullable Duration catchUp, @Nullable String problem) {
 
 	private static final int RECENT = 6;
 
-	static LastHour of(List<Sample> samples, @Nullable String problem) {
-		return new LastHour(samples, samples.isEmpty() ? null
-				: catchUp(samples.subList(Math.max(0, samples.size() - 1 - RECENT), samples.size())), problem);
+	/** Allows for rounding. */
+	private static final double WHOLE = 0.9999;
+
+	/**
+	 * A sample that lacks an instance would show a backlog that is not gone. It is used
+	 * only if there is no better one.
+	 */
+	static LastHour of(List<Sample> all, @Nullable String problem) {
+		List<Sample> whole = all.stream().filter((sample) -> sample.share() > WHOLE).toList();
+		if (whole.isEmpty()) {
+			return new LastHour(all, null, problem);
+		}
+		boolean isCurrent = whole.get(whole.size() - 1).equals(all.get(all.size() - 1));
+		return new LastHour((problem != null) ? all : whole,
+				isCurrent ? catchUp(whole.subList(Math.max(0, whole.size() - 1 - RECENT), whole.size())) : null,
+				problem);
 	}
 
 	/**

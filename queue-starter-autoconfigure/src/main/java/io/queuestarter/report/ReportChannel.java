@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.jspecify.annotations.Nullable;
@@ -132,18 +133,21 @@ final class ReportChannel {
 		unanswered(topic).incrementAndGet();
 		try {
 			Future<?> unused = this.producers.of(topic.name(), Compression.GZIP)
-				.send(new ProducerRecord<>(topic.name(), key.kind().partition, key.bytes(), value), (written,
-						error) -> answered(reporter, topic, sent, (error != null) ? -1 : written.timestamp(), error));
+				.send(new ProducerRecord<>(topic.name(), key.kind().partition, key.bytes(), value),
+						(written, error) -> answered(reporter, topic, sent, (error != null) ? null : written, error));
 		}
 		catch (KafkaException | QueueException | IllegalStateException ex) {
-			answered(reporter, topic, sent, -1, ex);
+			answered(reporter, topic, sent, null, ex);
 		}
 	}
 
-	private void answered(Reporter reporter, ReportTopic topic, Instant sent, long timestamp,
+	private void answered(Reporter reporter, ReportTopic topic, Instant sent, @Nullable RecordMetadata written,
 			@Nullable Exception error) {
-		if (error == null) {
-			topic.written(sent, timestamp);
+		if (written != null) {
+			topic.written(sent, written.timestamp());
+			if (written.partition() == Kind.STATUS.partition && topic.beganAgain(written.offset())) {
+				this.known.values().forEach(Reporter::failed);
+			}
 			this.failing.remove(topic.name());
 		}
 		else {
@@ -155,7 +159,7 @@ final class ReportChannel {
 			if (this.failing.add(topic.name()) && !this.isClosed) {
 				LOGGER.warn(
 						"Reports could not be written to '{}': {}; records are processed as usual, and other instances do not show this one",
-						topic.name(), error.toString());
+						topic.name(), String.valueOf(error));
 			}
 		}
 		unanswered(topic).decrementAndGet();

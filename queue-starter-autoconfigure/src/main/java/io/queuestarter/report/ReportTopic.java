@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.TopicConfig;
@@ -55,6 +56,9 @@ final class ReportTopic {
 	/** Volatile; the topic's clock minus that of this instance. */
 	private volatile Duration skew = Duration.ZERO;
 
+	/** Offset of the last status that this instance wrote. */
+	private final AtomicLong offset = new AtomicLong();
+
 	private long checkedNanos = System.nanoTime() - CHECK_NANOS;
 
 	private boolean isLogged;
@@ -87,6 +91,14 @@ final class ReportTopic {
 	void written(Instant sent, long timestamp) {
 		long now = System.currentTimeMillis();
 		this.skew = Duration.ofMillis(timestamp - Math.max(sent.toEpochMilli(), Math.min(now, timestamp)));
+	}
+
+	/**
+	 * Notes the offset of a status. Returns whether the topic was created again since the
+	 * last one.
+	 */
+	boolean beganAgain(long written) {
+		return this.offset.getAndSet(written) > written;
 	}
 
 	Instant toOwnClock(long timestamp) {

@@ -34,6 +34,8 @@ import io.queuestarter.report.ReportKey.Kind;
  */
 final class Reporter {
 
+	static final String COMMITS_FAIL = "The last commit has failed";
+
 	/** Parts of a job's filter that may quote records. */
 	private static final Set<String> CONTENT = Set.of("key", "contains", "header");
 
@@ -154,7 +156,7 @@ final class Reporter {
 		return safe;
 	}
 
-	/** A write has failed, so ended jobs are written again. */
+	/** Reports may be lost, so ended jobs are written again. */
 	void failed() {
 		this.ended.clear();
 	}
@@ -207,7 +209,7 @@ final class Reporter {
 	private List<String> errors() {
 		return Stream
 			.of(error("The queue stopped", QueuesHealth.failure(this.queue)),
-					error("Polling fails", this.queue.pollProblem()), error("Commits fail", this.queue.commitProblem()),
+					error("Polling fails", this.queue.pollProblem()), error(COMMITS_FAIL, this.queue.commitProblem()),
 					error("Dead letters cannot be written", this.queue.deadLetters().problem()))
 			.flatMap(Function.identity())
 			.toList();

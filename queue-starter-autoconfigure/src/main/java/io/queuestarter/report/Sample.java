@@ -12,9 +12,10 @@ import java.time.Instant;
  * @param deadLettered records dead-lettered per second
  * @param backlog records that are due and not settled
  * @param waitingSeconds age of the oldest record that is due and waits for its start
+ * @param share part of the source partitions that it covers, from 0 to 1
  */
 public record Sample(Instant time, double processed, double failed, double deadLettered, long backlog,
-		double waitingSeconds) {
+		double waitingSeconds, double share) {
 
 	static final Duration STEP = Duration.ofSeconds(10);
 
@@ -24,7 +25,7 @@ public record Sample(Instant time, double processed, double failed, double deadL
 	Sample plus(Sample other) {
 		return new Sample(this.time, this.processed + other.processed, this.failed + other.failed,
 				this.deadLettered + other.deadLettered, this.backlog + other.backlog,
-				Math.max(this.waitingSeconds, other.waitingSeconds));
+				Math.max(this.waitingSeconds, other.waitingSeconds), this.share + other.share);
 	}
 
 	/** Samples an hour apart have the same slot, so compaction keeps one hour. */

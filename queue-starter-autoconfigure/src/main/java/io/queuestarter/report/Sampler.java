@@ -54,10 +54,12 @@ final class Sampler {
 		this.hasSampled = true;
 		List<PartitionView> views = this.queue.partitions();
 		// The clock may have been set back.
-		return (seconds <= 0) ? null : new Sample(Instant.ofEpochSecond(step * Sample.STEP.toSeconds()), this.perSecond,
-				(counts.failed() - before.failed()) / seconds,
-				(counts.deadLettered() - before.deadLettered()) / seconds,
-				views.stream().mapToLong((view) -> view.unfinished() - view.early()).sum(), waitingSeconds(views, now));
+		return (seconds <= 0) ? null
+				: new Sample(Instant.ofEpochSecond(step * Sample.STEP.toSeconds()), this.perSecond,
+						(counts.failed() - before.failed()) / seconds,
+						(counts.deadLettered() - before.deadLettered()) / seconds,
+						views.stream().mapToLong((view) -> view.unfinished() - view.early()).sum(),
+						waitingSeconds(views, now), this.queue.partOfGroup());
 	}
 
 	private double waitingSeconds(List<PartitionView> views, Instant now) {

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -40,11 +41,8 @@ public record Verdict(Level level, String text, @Nullable String partition) {
 	static Verdict of(Group group, Status.Load load, List<Command> pauses) {
 		List<Status> all = group.fresh().stream().map(Report::status).toList();
 		return Stream
-			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), outage(all), held(group),
-					unreported(group, all),
-					pauses.stream()
-						.map((pause) -> new Verdict(Level.WAITING,
-								sentence(pause.target().isEmpty() ? pause.toString() : "Only " + pause), null)),
+			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), outage(all, load), held(group),
+					unreported(group, all), paused(pauses),
 					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED, Level.WAITING), backlog(all, load))
 			.flatMap(Function.identity())
 			.min(Comparator.comparing(Verdict::level))
@@ -53,12 +51,14 @@ public record Verdict(Level level, String text, @Nullable String partition) {
 					null));
 	}
 
+	/** Commits fail in any rebalance. If that lasts, there is a finding. */
 	private static Stream<Verdict> errors(Group group) {
 		return group.fresh()
 			.stream()
 			.flatMap((report) -> report.status()
 				.errors()
 				.stream()
+				.filter((error) -> !error.startsWith(Reporter.COMMITS_FAIL))
 				.map((error) -> new Verdict(Level.BAD, error.split(": ", 2)[0] + " on " + group.nameOf(report) + ".",
 						null)));
 	}
@@ -75,15 +75,25 @@ public record Verdict(Level level, String text, @Nullable String partition) {
 			}, null));
 	}
 
-	private static Stream<Verdict> outage(List<Status> all) {
-		long waiting = all.stream().mapToLong((status) -> status.waiting().getOrDefault(WaitReason.OUTAGE, 0)).sum();
+	private static Stream<Verdict> outage(List<Status> all, Status.Load load) {
 		return all.stream()
 			.filter((status) -> !status.outages().isEmpty())
 			.limit(1)
-			.map((status) -> new Verdict(Level.BAD,
-					"A service fails, so its records are paused until it is back"
-							+ ((waiting > 0) ? String.format(Locale.ROOT, ": %,d wait in memory.", waiting) : "."),
-					null));
+			.map((status) -> (load.backlog() > 0)
+					? new Verdict(Level.BAD, "A service fails, so its records are paused until it is back.", null)
+					: new Verdict(Level.WAITING, "A service has failed; the next record will show whether it is back.",
+							null));
+	}
+
+	private static Stream<Verdict> paused(List<Command> pauses) {
+		String parts = "An operator has paused "
+				+ pauses.stream().map(Command::target).sorted().collect(Collectors.joining(", "));
+		String text = pauses.stream()
+			.filter((pause) -> pause.target().isEmpty())
+			.findAny()
+			.map(Command::toString)
+			.orElse(parts);
+		return pauses.isEmpty() ? Stream.empty() : Stream.of(new Verdict(Level.WAITING, sentence(text), null));
 	}
 
 	private static Stream<Verdict> held(Group group) {

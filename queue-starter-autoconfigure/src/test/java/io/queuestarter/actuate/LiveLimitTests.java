@@ -89,6 +89,10 @@ class LiveLimitTests {
 
 			http.post(QUEUE + "/max-in-flight", Map.of("value", 4, "target", "test", "reason", "INC-7"));
 			assertThat(app.queue(Charges.ID).mostInFlight()).isEqualTo(504);
+
+			limit(http, "rate", "20");
+			assertThat(http.post(QUEUE + "/rate", Map.of("value", 100, "target", "test", "reason", "INC-7")).body())
+				.contains("shares the rate of the queue");
 		}
 	}
 
