@@ -18,7 +18,7 @@
 		<mdep.analyze.skip>true</mdep.analyze.skip>
 		<spring-boot.version>3.5.16</spring-boot.version>
 		<kafka.version>3.9.2</kafka.version>
-		<boot3.tests>CompanyClusterTests,CompanySettingsTests,CompanyUpgradeTests,DeprecatedKeysTests,ExactJobTests#services*+broker*,FailureTests,HandlerContextTests,HandlerResultTests,InboxTests,InboxTransactionTests,LaneTests,ListenerParityTests,OldHandlerTests,PayloadTests,PoisonRecordTests#header*,QueueDlqEndpointTests,QueueObservationTests,QueueSimulatorTests,QueueTemplateTests,ReleasedApiTests#nothingIsRemoved,ReleasedDataTests,TombstoneTests,TypedRecordTests,TypedSettingsTests</boot3.tests>
+		<boot3.tests>CompanyClusterTests,CompanySettingsTests,CompanyUpgradeTests,DeprecatedKeysTests,ExactJobTests#services*+broker*,FailureTests,GroupTests#stuck*,HandlerContextTests,HandlerResultTests,InboxTests,InboxTransactionTests,LaneTests,ListenerParityTests,OldHandlerTests,PayloadTests,PoisonRecordTests#header*,QueueDlqEndpointTests,QueueObservationTests,QueueSimulatorTests,QueueTemplateTests,ReleasedApiTests#nothingIsRemoved,ReleasedDataTests,RequestPathTests#servlet*,TombstoneTests,TypedRecordTests,TypedSettingsTests</boot3.tests>
 	</properties>
 
 	<dependencies>
@@ -197,7 +197,7 @@
 		<profile>
 			<id>boot-3.5</id>
 			<properties>
-				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommitMetadataTests,!ConsumerGateTests,!DocumentationTests,!FailureMatrixTests,!GuideExamplesTests,!InboxTableTests,!IntakeTests,!JpaInboxTests,!MariaDbInboxTests,!OnDemandMessageConverterTests,!OverflowTests,!PayloadAccessTests,!ReleasedApiTests#additionsAreListed,!QueueUiTests,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SurroundingsTests</boot3.tests>
+				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommitMetadataTests,!ConsumerGateTests,!DocumentationTests,!FailureMatrixTests,!GroupPageTests,!GuideExamplesTests,!InboxTableTests,!IntakeTests,!JpaInboxTests,!MariaDbInboxTests,!OnDemandMessageConverterTests,!OverflowTests,!PayloadAccessTests,!ReleasedApiTests#additionsAreListed,!QueueUiTests,!RequestPathTests#reactive*,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SurroundingsTests</boot3.tests>
 			</properties>
 			<dependencies>
 				<dependency>

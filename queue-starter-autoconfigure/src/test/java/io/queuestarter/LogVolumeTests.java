@@ -57,7 +57,7 @@ class LogVolumeTests {
 	}
 
 	@Test
-	void startLogsTheConfigurationOfOneConsumerAndOneAdminClient() {
+	void startLogsTheConfigurationOfOneClientOfEachKind() {
 		String topic = Broker.newTopic("log-start", 1);
 		Broker.send(topic, null, "1");
 		List<LogLines> opened = new ArrayList<>();
@@ -68,12 +68,17 @@ class LogVolumeTests {
 			.start(); LogLines lines = opened.get(0)) {
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 1);
 			Broker.awaitLeaders(topic + "-dlq", 1);
+			QueueApp.eventually()
+				.until(() -> lines.textsFrom(Level.INFO)
+					.stream()
+					.anyMatch((line) -> line.contains("clientId=queue-reports")));
 			app.close();
 
 			// Each has a hundred lines.
 			assertThat(lines.textsFrom(Level.INFO)).filteredOn((line) -> line.contains("Config values:"))
 				.satisfiesExactlyInAnyOrder((line) -> assertThat(line).contains(": ConsumerConfig values:"),
-						(line) -> assertThat(line).contains(": AdminClientConfig values:"));
+						(line) -> assertThat(line).contains(": AdminClientConfig values:"),
+						(line) -> assertThat(line).contains(": ProducerConfig values:", "queue-reports"));
 		}
 	}
 

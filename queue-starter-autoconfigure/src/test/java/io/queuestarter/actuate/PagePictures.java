@@ -80,7 +80,7 @@ class PagePictures extends BrowserVisits {
 				page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
 				picture(page, "page-dark");
 				page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.LIGHT));
-				page.setViewportSize(400, 720);
+				page.setViewportSize(400, 674);
 				link(page, "Show it").click();
 				PlaywrightAssertions.assertThat(button(page, "Skip").first()).isVisible();
 				picture(page, "page-narrow");
@@ -102,7 +102,8 @@ class PagePictures extends BrowserVisits {
 	private static void picture(Page page, String name) {
 		// The charts follow the size and the colours of the page.
 		page.waitForTimeout(500);
-		page.screenshot(new Page.ScreenshotOptions().setFullPage(true).setPath(PICTURES.resolve(name + ".png")));
+		page.screenshot(new Page.ScreenshotOptions().setFullPage(!name.endsWith("narrow"))
+			.setPath(PICTURES.resolve(name + ".png")));
 	}
 
 	private static QueueApp instance(String name) {
