@@ -38,6 +38,10 @@ public final class RateShare {
 	@GuardedBy("this")
 	private List<Loan> borrowed = List.of();
 
+	/** What it lent at the last exchange, by instance. */
+	@GuardedBy("this")
+	private Map<String, Double> offered = Map.of();
+
 	/** Its own part at the last exchange. */
 	@GuardedBy("this")
 	private double own;
@@ -87,7 +91,17 @@ public final class RateShare {
 				this.lent.add(new Loan(peer.instance(), part, nowNanos));
 			}
 		}
+		this.offered = loans;
 		return new Use(Math.max(0, wanted - ownNow), loans);
+	}
+
+	/**
+	 * For a borrower, a loan starts when the broker has its report, however long the
+	 * write took.
+	 */
+	synchronized void reported(long nowNanos) {
+		this.offered.forEach((instance, part) -> this.lent.add(new Loan(instance, part, nowNanos)));
+		this.offered = Map.of();
 	}
 
 	/**

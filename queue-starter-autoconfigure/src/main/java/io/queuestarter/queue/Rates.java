@@ -112,6 +112,11 @@ public final class Rates {
 		return uses;
 	}
 
+	/** Notes that the broker has the result of the last exchange. Never blocks. */
+	public void reported() {
+		shared().forEach((limit) -> limit.loans().reported(this.time.nanoTime()));
+	}
+
 	private record Limit(Rate rate, String lane, Throttle<Delivery> throttle, RateShare loans) {
 
 		boolean isShared() {

@@ -145,6 +145,7 @@ final class ReportChannel {
 			@Nullable Exception error) {
 		if (written != null) {
 			topic.written(sent, written.timestamp());
+			reporter.queue().rates().reported();
 			if (written.partition() == Kind.STATUS.partition && topic.beganAgain(written.offset())) {
 				this.known.values().forEach(Reporter::failed);
 			}

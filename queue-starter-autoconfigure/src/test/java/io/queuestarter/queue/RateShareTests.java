@@ -55,6 +55,18 @@ class RateShareTests {
 		assertThat(busy.part()).isEqualTo(0.5);
 	}
 
+	@Test
+	void loanWhoseReportIsWrittenLateLastsFromThen() {
+		RateShare lender = new RateShare();
+		lender.exchange("idle", 0.5, 0,
+				List.of(new RateShare.Peer("busy", Duration.ZERO, new RateShare.Use(0.5, Map.of()))), 0);
+
+		lender.reported(10 * SECOND);
+
+		assertThat(lender.of(0.5, 13 * SECOND)).isCloseTo(0.025, within(0.001));
+		assertThat(lender.of(0.5, 14 * SECOND)).isEqualTo(0.5);
+	}
+
 	@ParameterizedTest
 	@ValueSource(longs = { 1, 2, 3, 4, 5 })
 	void partsNeverExceedTheRateWhicheverReportsAreLost(long seed) {
