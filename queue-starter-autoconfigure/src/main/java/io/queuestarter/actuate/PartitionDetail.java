@@ -2,7 +2,7 @@ package io.queuestarter.actuate;
 
 import java.time.Instant;
 
-import org.springframework.lang.Nullable;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.PartitionView;

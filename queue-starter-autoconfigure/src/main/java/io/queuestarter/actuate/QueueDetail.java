@@ -3,7 +3,7 @@ package io.queuestarter.actuate;
 import java.util.List;
 import java.util.Map;
 
-import org.springframework.lang.Nullable;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;

@@ -3,7 +3,7 @@ package io.queuestarter.actuate;
 import java.util.Collection;
 import java.util.List;
 
-import org.springframework.lang.Nullable;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.dispatch.LimitReason;

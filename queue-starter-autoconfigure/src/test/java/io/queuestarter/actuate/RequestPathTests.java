@@ -68,7 +68,9 @@ class RequestPathTests {
 			assertThat(http.post("queues/%63harges", Map.of("id", "charges", "action", "resume")).status())
 				.isEqualTo(200);
 			assertThat(http.get("queuesearch/charges?key=4711").at("/type")).isEqualTo("queue/payloads-hidden");
-			assertThat(http.get("queuesearch/charges?record=4711").status()).isEqualTo(400);
+			assertThat(http.get("queuesearch/charges?record=4711").at("/type")).isEqualTo("queue/invalid-parameter");
+			assertThat(http.post("queuejobs/j1", Map.of()).at("/type")).as("parameters are optional on Spring Boot 3")
+				.isEqualTo("queue/invalid-parameter");
 		}
 	}
 
