@@ -178,8 +178,10 @@ final class ReportReader implements AutoCloseable {
 				times.put(partition, each.getValue().toTimestamp(from));
 			}
 		}
-		Map<TopicPartition, @Nullable OffsetAndTimestamp> starts = times.isEmpty() ? Map.of()
-				: reader.offsetsForTimes(times, deadline.remaining());
+		if (times.isEmpty()) {
+			return;
+		}
+		Map<TopicPartition, OffsetAndTimestamp> starts = reader.offsetsForTimes(times, deadline.remaining());
 		for (TopicPartition partition : times.keySet()) {
 			OffsetAndTimestamp start = starts.get(partition);
 			reader.seek(partition, (start != null) ? start.offset() : ends.getOrDefault(partition, 0L));
