@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.QueueException;
 import io.queuestarter.cluster.KafkaCluster;
 
 /**
