@@ -46,6 +46,10 @@ public final class RateShare {
 	@GuardedBy("this")
 	private double own;
 
+	/** When its own part last changed. */
+	@GuardedBy("this")
+	private long changedNanos;
+
 	/**
 	 * The part that applies now. After a rebalance, its lender may have nothing left to
 	 * lend.
@@ -77,8 +81,14 @@ public final class RateShare {
 					.map((peer) -> new Loan(peer.instance(), peer.use().loans().getOrDefault(self, 0.0),
 							nowNanos - peer.age().toNanos()))
 					.toList();
+		if (ownNow != this.own) {
+			this.changedNanos = nowNanos;
+		}
 		this.own = ownNow;
-		double wanted = (ownNow > 0) ? Math.min(1, Math.max(need * MARGIN, ownNow * RESERVE)) : 0;
+		// New partitions have not delivered records yet, so the need is unknown, not
+		// small.
+		double least = (nowNanos - this.changedNanos < LOAN_NANOS) ? ownNow : ownNow * RESERVE;
+		double wanted = (ownNow > 0) ? Math.min(1, Math.max(need * MARGIN, least)) : 0;
 		double lacking = peers.stream().mapToDouble((peer) -> peer.use().lack()).sum();
 		double spare = Math.min(ownNow - wanted, lacking);
 		this.lent.removeIf((loan) -> !loan.holds(nowNanos));

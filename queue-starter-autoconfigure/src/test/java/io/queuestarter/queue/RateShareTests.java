@@ -34,7 +34,7 @@ class RateShareTests {
 		Instance quiet = add(0.3, 0.04);
 		Instance idle = add(0.3, 0);
 
-		run(4, () -> true);
+		run(8, () -> true);
 		assertThat(busy.part()).isCloseTo(0.935, within(0.001));
 		assertThat(quiet.part()).isCloseTo(0.05, within(0.001));
 
@@ -48,7 +48,7 @@ class RateShareTests {
 	void loansEndWithTheirLenderAndWithARebalance() {
 		Instance busy = add(0.5, 1);
 		add(0.5, 0);
-		run(4, () -> true);
+		run(8, () -> true);
 
 		assertThat(busy.share.of(0.6, this.now)).isEqualTo(0.6);
 		run(5, () -> false);
@@ -56,8 +56,20 @@ class RateShareTests {
 	}
 
 	@Test
+	void instanceWhoseFirstRecordsAreStillOnTheWayLendsNothing() {
+		add(0.5, 1);
+		Instance joined = add(0.5, 0);
+
+		run(2, () -> true);
+		joined.need = 1;
+
+		assertThat(joined.part()).isEqualTo(0.5);
+	}
+
+	@Test
 	void loanWhoseReportIsWrittenLateLastsFromThen() {
 		RateShare lender = new RateShare();
+		lender.exchange("idle", 0.5, 0, List.of(), -5 * SECOND);
 		lender.exchange("idle", 0.5, 0,
 				List.of(new RateShare.Peer("busy", Duration.ZERO, new RateShare.Use(0.5, Map.of()))), 0);
 
