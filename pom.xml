@@ -30,6 +30,7 @@
 		<module>queue-starter</module>
 		<module>queue-starter-boot3</module>
 		<module>sample-app</module>
+		<module>src/proxy</module>
 		<module>src/benchmarks</module>
 	</modules>
 
@@ -700,7 +701,7 @@
 			</properties>
 		</profile>
 		<!-- What Maven Central asks for: sources, Javadoc, signatures; and a bill of materials.
-			mvn -Prelease -pl queue-starter,queue-starter-boot3 -am deploy -->
+			mvn -Prelease -pl queue-starter,queue-starter-boot3,src/proxy -am deploy -->
 		<profile>
 			<id>release</id>
 			<build>

@@ -109,6 +109,11 @@
 			<optional>true</optional>
 		</dependency>
 		<dependency>
+			<groupId>io.grpc</groupId>
+			<artifactId>grpc-netty-shaded</artifactId>
+			<optional>true</optional>
+		</dependency>
+		<dependency>
 			<groupId>io.micrometer</groupId>
 			<artifactId>micrometer-commons</artifactId>
 			<optional>true</optional>
@@ -286,11 +291,6 @@
 				<dependency>
 					<groupId>com.tngtech.archunit</groupId>
 					<artifactId>archunit-junit6</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
-					<groupId>io.grpc</groupId>
-					<artifactId>grpc-netty-shaded</artifactId>
 					<scope>test</scope>
 				</dependency>
 				<dependency>

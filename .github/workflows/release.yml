@@ -29,7 +29,7 @@ jobs:
       - name: The tag is the version
         run: test "v$(mvn -q help:evaluate -Dexpression=project.version -DforceStdout)" = "$GITHUB_REF_NAME"
       - name: Test and publish
-        run: mvn -B -ntp -Prelease -pl queue-starter,queue-starter-boot3 -am deploy
+        run: mvn -B -ntp -Prelease -pl queue-starter,queue-starter-boot3,src/proxy -am deploy
         env:
           CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}
           CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}

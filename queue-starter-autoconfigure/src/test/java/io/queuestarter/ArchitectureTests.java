@@ -65,7 +65,8 @@ class ArchitectureTests {
 		Map.entry("delivery", Set.of("", "context", "ledger", "dispatch", "outage", "log")),
 		Map.entry("handler", Set.of("", "context", "delivery", "dispatch", "outage", "log")),
 		Map.entry("inbox", Set.of("", "delivery", "log")),
-		Map.entry("push", Set.of("", "setting")),
+		Map.entry("push", Set.of("", "setting", "delivery", "log")),
+			Map.entry("spread", Set.of()),
 		Map.entry("cluster", Set.of("")),
 		Map.entry("deadletter", Set.of("", "setting", "cluster", "delivery", "handler", "log")),
 		Map.entry("waiting", Set.of("context", "delivery", "dispatch", "deadletter", "outage", "log")),
@@ -75,8 +76,8 @@ class ArchitectureTests {
 		Map.entry("consumer", Set.of("", "cluster", "crash", "context", "ledger", "delivery", "dispatch", "waiting", "admission")),
 		Map.entry("browse", Set.of("", "cluster", "context", "ledger", "deadletter")),
 		Map.entry("queue", Set.of("", "setting", "cluster", "browse", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "settle",
-				"waiting", "admission", "outage", "log", "crash", "consumer")),
-		Map.entry("listener", Set.of("", "setting", "log", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "waiting", "consumer", "queue")),
+				"waiting", "admission", "outage", "log", "crash", "consumer", "spread")),
+		Map.entry("listener", Set.of("", "setting", "log", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "waiting", "consumer", "queue", "spread")),
 		Map.entry("send", Set.of("", "setting", "context", "handler", "queue")),
 		Map.entry("jobs", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "admission", "browse", "queue")),
 		Map.entry("observe", Set.of("", "setting", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue")),
@@ -85,7 +86,7 @@ class ArchitectureTests {
 			Map.entry("actuate", Set.of("", "setting", "cluster", "context", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue", "observe", "report", "search")),
 		Map.entry("compat", Set.of("", "setting", "deadletter", "settle", "outage", "consumer", "queue", "listener")),
 			Map.entry("autoconfigure", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
-				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "send", "push", "observe", "report", "actuate", "compat")),
+				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "send", "push", "observe", "report", "actuate", "compat", "spread")),
 		Map.entry("test", Set.of("", "setting", "cluster", "delivery", "handler", "inbox", "deadletter", "waiting", "settle", "outage", "consumer", "queue", "listener", "send"))
 	// @formatter:on
 	);

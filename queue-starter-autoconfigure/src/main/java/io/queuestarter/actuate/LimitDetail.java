@@ -7,7 +7,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.queue.Command;
-import io.queuestarter.queue.Limits;
 import io.queuestarter.queue.LiveSetting;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueEngine;
@@ -28,15 +27,14 @@ public record LimitDetail(String setting, String lane, @Nullable String configur
 		List<LimitDetail> all = new ArrayList<>();
 		for (LiveSetting setting : LiveSetting.values()) {
 			Command change = change(queue, setting.target(""));
-			String configured = setting.of(Limits.of(queue.settings()));
+			String configured = setting.of(queue.ownLimits());
 			all.add(new LimitDetail(setting.id(), "", configured, (change != null) ? change.value() : configured,
 					change));
 		}
 		for (QueueEngine lane : queue.servedLanes().isEmpty() ? List.<QueueEngine>of() : queue.engines()) {
 			Stream.of(LiveSetting.values())
-				.forEach((setting) -> all
-					.add(new LimitDetail(setting.id(), lane.lane(), setting.of(Limits.of(lane.settings())),
-							setting.of(lane.limits()), change(queue, setting.target(lane.lane())))));
+				.forEach((setting) -> all.add(new LimitDetail(setting.id(), lane.lane(), setting.of(lane.ownLimits()),
+						setting.of(lane.limits()), change(queue, setting.target(lane.lane())))));
 		}
 		return all;
 	}

@@ -247,6 +247,7 @@ public final class KafkaQueueAutoConfiguration {
 		CommitRenewal renewal = new CommitRenewal(ManagementFactory.getRuntimeMXBean().getName());
 		if (runtime.hasBroker()) {
 			queues.forEach((queue) -> renewal.add(queue, runtime.chores("renewal")));
+			queues.onRemoval(renewal::remove);
 		}
 		return renewal;
 	}

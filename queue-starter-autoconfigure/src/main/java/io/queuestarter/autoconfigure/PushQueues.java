@@ -1,169 +1,249 @@
 package io.queuestarter.autoconfigure;
 
-import java.lang.reflect.Method;
-import java.net.URI;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Properties;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
-import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.BeanFactory;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.springframework.beans.factory.DisposableBean;
-import org.springframework.boot.ssl.SslBundle;
-import org.springframework.boot.ssl.SslBundles;
-import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.kafka.annotation.KafkaListenerConfigurer;
+import org.springframework.kafka.config.KafkaListenerConfigUtils;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistrar;
-import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.QueueContext;
+import io.queuestarter.QueueException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.listener.QueueDefinition;
 import io.queuestarter.listener.QueueDefinitions;
 import io.queuestarter.listener.QueueListenerContainerFactory;
-import io.queuestarter.push.Endpoints;
-import io.queuestarter.push.Outgoing;
-import io.queuestarter.push.PushExtension;
-import io.queuestarter.push.PushHandler;
-import io.queuestarter.push.RequestAddition;
-import io.queuestarter.setting.QueueProperties;
-import io.queuestarter.setting.QueueProperties.Push;
+import io.queuestarter.listener.QueueSettingsSource;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueRuntime;
+import io.queuestarter.queue.QueueSettings;
+import io.queuestarter.queue.Queues;
 
 /**
- * Registers the queues that deliver to an endpoint.
+ * Runs the queues that deliver to an endpoint, and replaces them when the configuration
+ * changes. <em>Thread-safe.</em>
  */
-final class PushQueues implements KafkaListenerConfigurer, DisposableBean {
+public final class PushQueues implements KafkaListenerConfigurer, DisposableBean {
 
-	private static final Set<String> SCHEMES = Set.of("http", "https", "grpc", "grpcs");
+	private static final Duration RELIEF = Duration.ofSeconds(10);
 
-	private static final Method METHOD = Objects.requireNonNull(
-			ReflectionUtils.findMethod(PushHandler.class, "push", ConsumerRecord.class, QueueContext.class));
+	private final PushConfiguration first;
 
-	private static final ClassLoader LOADER = PushQueues.class.getClassLoader();
+	private final QueueDefinitions definitions;
 
-	private final Set<String> queues = new TreeSet<>();
+	private final ConfigurableListableBeanFactory beans;
 
-	private final List<PushHandler> handlers = new ArrayList<>();
+	private final PushHandlers handlers;
 
-	private final KafkaQueueProperties properties;
+	@GuardedBy("this")
+	private final Map<String, PushQueue> running = new TreeMap<>();
 
-	private final BeanFactory beans;
+	@GuardedBy("this")
+	private boolean isRelieving;
 
-	PushQueues(KafkaQueueProperties properties, QueueDefinitions definitions, BeanFactory beans) {
-		this.properties = properties;
+	PushQueues(PushConfiguration first, QueueDefinitions definitions, ConfigurableListableBeanFactory beans) {
+		this.first = first;
+		this.definitions = definitions;
 		this.beans = beans;
-		if (properties.defaults() != null && properties.defaults().push() != null) {
-			throw new QueueConfigurationException("kafka-queue.defaults.push is set.",
-					"Set 'push' for each queue, in kafka-queue.listeners.<id>.");
-		}
-		Map<String, QueueProperties> listeners = (properties.listeners() != null) ? properties.listeners() : Map.of();
-		listeners.forEach((id, queue) -> {
-			Push push = queue.push();
-			if (push != null) {
-				require(id, "topics", push.topics());
-				require(id, "url", push.url());
-				QueueListener annotation = MergedAnnotation
-					.of(QueueListener.class, Map.of("id", id, "topics", push.topics().toArray(new String[0])))
-					.synthesize();
-				definitions.add(new QueueDefinition(id, annotation, METHOD));
-				this.queues.add(id);
-			}
-		});
-	}
-
-	private static void require(String id, String key, @Nullable Object value) {
-		if (value == null) {
-			throw new QueueConfigurationException("kafka-queue.listeners." + id + ".push." + key + " is not set.",
-					"Set it, or remove 'push' and add a method with @QueueListener.");
-		}
+		this.handlers = new PushHandlers(beans);
+		first.definitions().values().forEach(definitions::add);
 	}
 
 	@Override
-	public void configureKafkaListeners(KafkaListenerEndpointRegistrar registrar) {
-		if (this.queues.isEmpty()) {
+	public synchronized void configureKafkaListeners(KafkaListenerEndpointRegistrar registrar) {
+		Map<String, QueueDefinition> wanted = this.first.definitions();
+		if (wanted.isEmpty()) {
 			return;
 		}
-		QueueListenerContainerFactory factory = this.beans.getBean(QueueListener.CONTAINER_FACTORY,
-				QueueListenerContainerFactory.class);
-		this.queues.forEach((id) -> {
-			QueueProperties queue = Objects.requireNonNull(this.properties.listener(id));
-			Push push = Objects.requireNonNull(queue.push());
-			Properties raw = new Properties();
-			raw.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
-			raw.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
-			MethodKafkaListenerEndpoint<Object, Object> endpoint = new MethodKafkaListenerEndpoint<>();
-			endpoint.setId(id);
-			endpoint.setTopics(push.topics().toArray(new String[0]));
-			endpoint.setConsumerProperties(raw);
-			endpoint.setBeanFactory(this.beans);
-			endpoint.setMethod(METHOD);
-			PushHandler handler = handler(id, push, laneUrls(queue));
-			this.handlers.add(handler);
-			endpoint.setBean(handler);
-			registrar.registerEndpoint(endpoint, factory);
-		});
+		announce(wanted.keySet());
+		QueueSettingsSource settings = this.beans.getBean(QueueSettingsSource.class);
+		for (QueueDefinition definition : wanted.values()) {
+			PushQueue queue = draft(definition, settings.settingsOf(definition), this.first, List.of());
+			queue.connect(this.handlers.create(queue.queue(), this.first), this.beans);
+			this.running.put(definition.id(), queue);
+			registrar.registerEndpoint(queue.endpoint(), factory());
+		}
 	}
 
-	private static Map<String, URI> laneUrls(QueueProperties queue) {
-		Map<String, URI> urls = new HashMap<>();
-		if (queue.lanes() != null && queue.lanes().named() != null) {
-			queue.lanes().named().forEach((name, lane) -> {
-				if (lane.pushUrl() != null) {
-					urls.put(name, lane.pushUrl());
-				}
-			});
-		}
-		return urls;
-	}
-
-	private PushHandler handler(String id, Push push, Map<String, URI> lanes) {
-		String prefix = "kafka-queue.listeners." + id;
-		check(prefix + ".push.url", push.url());
-		lanes.forEach((lane, url) -> check(prefix + ".lanes.named." + lane + ".push-url", url));
-		Outgoing outgoing = new Outgoing(push.format(), push.contentType(), push.forwardHeaders());
-		if (push.oauth2Registration() != null && !ClassUtils
-			.isPresent("org.springframework.security.oauth2.client.OAuth2AuthorizedClientManager", LOADER)) {
-			throw new QueueConfigurationException(
-					prefix + ".push.oauth2-registration needs OAuth2, which is not on the " + "class path.",
-					"Add the dependency spring-boot-starter-oauth2-client.");
-		}
-		SslBundle ssl = (push.sslBundle() != null) ? this.beans.getBean(SslBundles.class).getBundle(push.sslBundle())
-				: null;
-		List<RequestAddition> additions = this.beans.getBeanProvider(PushExtension.class)
-			.orderedStream()
-			.map((extension) -> extension.extend(id, push.oauth2Registration()))
-			.filter(Objects::nonNull)
+	/**
+	 * Adds, replaces and removes queues. The others are not touched. Waits until the old
+	 * ones have drained.
+	 * @param environment the new configuration; only its queues and their defaults are
+	 * used
+	 * @param checked runs when the queues are known to be valid, before anything changes
+	 * @return the ids of the queues that changed
+	 * @throws QueueConfigurationException if the configuration is wrong; nothing has
+	 * changed then
+	 * @throws QueueException if a queue could not start; the next call tries it again
+	 */
+	public synchronized Changes replace(ConfigurableEnvironment environment, Runnable checked) {
+		Rereading reading = new Rereading(environment);
+		PushConfiguration next = reading.configuration();
+		Map<String, QueueDefinition> wanted = next.definitions();
+		Map<String, QueueSettings> changed = changed(reading, wanted);
+		List<PushQueue> leaving = this.running.values()
+			.stream()
+			.filter((queue) -> !wanted.containsKey(queue.id()) || changed.containsKey(queue.id()))
 			.toList();
-		return Endpoints.handler(outgoing, push.url(), lanes, ssl, additions);
+		Changes changes = Changes.of(this.running.keySet(), wanted.keySet(), changed.keySet());
+		List<Queue> others = new ArrayList<>(this.beans.getBean(Queues.class).all());
+		leaving.forEach((queue) -> others.remove(queue.queue()));
+		List<PushQueue> coming = new ArrayList<>();
+		// A queue learns from its share that it has an endpoint.
+		runtime().shares().queues(Stream.concat(this.running.keySet().stream(), wanted.keySet().stream()).toList());
+		try {
+			for (QueueSettings settings : changed.values()) {
+				PushQueue queue = draft(Objects.requireNonNull(wanted.get(settings.id())), settings, next, others);
+				coming.add(queue);
+				others.add(queue.queue());
+			}
+			checked.run();
+			coming.forEach((queue) -> queue.connect(this.handlers.create(queue.queue(), next), this.beans));
+		}
+		catch (RuntimeException ex) {
+			coming.forEach((queue) -> queue.queue().discard());
+			runtime().shares().queues(this.running.keySet());
+			throw ex;
+		}
+		stop(leaving);
+		announce(wanted.keySet());
+		start(coming);
+		return changes;
 	}
 
-	private static void check(String key, URI url) {
-		if (url.getScheme() == null || !SCHEMES.contains(url.getScheme()) || url.getHost() == null
-				|| url.getUserInfo() != null) {
-			throw new QueueConfigurationException(key + " is '" + url + "'.",
-					"Set a URL with a host and one of the schemes http, https, grpc and grpcs, without a password.");
+	/** Settings of the queues that are new or differ. */
+	@GuardedBy("this")
+	private Map<String, QueueSettings> changed(Rereading reading, Map<String, QueueDefinition> wanted) {
+		Set<String> ids = new HashSet<>(this.definitions.ids());
+		ids.removeAll(this.running.keySet());
+		ids.stream()
+			.filter(wanted::containsKey)
+			.forEach((id) -> this.definitions.add(Objects.requireNonNull(wanted.get(id))));
+		ids.addAll(wanted.keySet());
+		QueueSettingsSource source = reading.settings(ids, this.beans.getBeanClassLoader());
+		Map<String, QueueSettings> changed = new TreeMap<>();
+		for (QueueDefinition definition : wanted.values()) {
+			QueueSettings settings = source.settingsOf(definition);
+			PushQueue current = this.running.get(definition.id());
+			if (current == null || !current.fingerprint().equals(reading.configuration().fingerprint(settings))) {
+				changed.put(definition.id(), settings);
+			}
 		}
-		if (url.getScheme().startsWith("grpc")
-				&& !ClassUtils.isPresent("io.grpc.netty.shaded.io.netty.util.Version", LOADER)) {
-			throw new QueueConfigurationException(key + " needs gRPC, which is not on the class path.",
-					"Add the dependency io.grpc:grpc-netty-shaded.");
+		return changed;
+	}
+
+	private PushQueue draft(QueueDefinition definition, QueueSettings settings, PushConfiguration configuration,
+			List<Queue> others) {
+		String id = definition.id();
+		PushHandlers.check(id, configuration);
+		String fingerprint = configuration.fingerprint(settings);
+		try {
+			return new PushQueue(definition, factory().draft(definition, settings, others), fingerprint);
 		}
+		catch (QueueConfigurationException ex) {
+			// These checks speak of annotations, and know no line.
+			throw new QueueConfigurationException(
+					configuration.place(id, "") + ": "
+							+ ex.getDescription().replace(" (method " + definition.methodName() + ")", ""),
+					ex.getAction().replace("'groupId' on @QueueListener, ", "").replace("'groupId'", "'group'"));
+		}
+	}
+
+	@GuardedBy("this")
+	private void announce(Set<String> ids) {
+		QueueRuntime runtime = runtime();
+		runtime.shares().queues(ids);
+		runtime.spread().queues(ids);
+		if (!this.isRelieving && runtime.hasBroker()) {
+			this.isRelieving = true;
+			runtime.chores("spread").repeat(RELIEF, runtime.spread()::relieve);
+		}
+	}
+
+	/** All drain at the same time. */
+	@GuardedBy("this")
+	private void stop(List<PushQueue> leaving) {
+		leaving.stream().map((queue) -> queue.stop(registry())).toList().forEach(CompletableFuture::join);
+		leaving.forEach(this::remove);
+	}
+
+	@GuardedBy("this")
+	private void remove(PushQueue queue) {
+		registry().unregisterListenerContainer(queue.id());
+		factory().remove(queue.queue());
+		this.definitions.remove(queue.id());
+		this.running.remove(queue.id());
+		queue.close();
+	}
+
+	@GuardedBy("this")
+	private void start(List<PushQueue> coming) {
+		Map<String, RuntimeException> failures = new TreeMap<>();
+		for (PushQueue queue : coming) {
+			try {
+				this.definitions.add(queue.definition());
+				this.running.put(queue.id(), queue);
+				registry().registerListenerContainer(queue.endpoint(), factory(), true);
+			}
+			catch (RuntimeException ex) {
+				failures.put(queue.id(), ex);
+				stop(List.of(queue));
+			}
+		}
+		if (!failures.isEmpty()) {
+			RuntimeException cause = failures.values().iterator().next();
+			throw new QueueException("Queues " + failures.keySet() + " could not start: "
+					+ NestedExceptionUtils.getMostSpecificCause(cause).getMessage(), cause);
+		}
+	}
+
+	private QueueListenerContainerFactory factory() {
+		return this.beans.getBean(QueueListener.CONTAINER_FACTORY, QueueListenerContainerFactory.class);
+	}
+
+	private KafkaListenerEndpointRegistry registry() {
+		return this.beans.getBean(KafkaListenerConfigUtils.KAFKA_LISTENER_ENDPOINT_REGISTRY_BEAN_NAME,
+				KafkaListenerEndpointRegistry.class);
+	}
+
+	private QueueRuntime runtime() {
+		return this.beans.getBean(QueueRuntime.class);
 	}
 
 	@Override
-	public void destroy() {
-		this.handlers.forEach(PushHandler::close);
+	public synchronized void destroy() {
+		this.running.values().forEach(PushQueue::close);
+	}
+
+	/**
+	 * Ids of the queues that a new configuration concerns.
+	 *
+	 * @param added new queues
+	 * @param changed queues that restart with other settings
+	 * @param removed queues that have stopped
+	 */
+	public record Changes(List<String> added, List<String> changed, List<String> removed) {
+
+		static Changes of(Set<String> before, Set<String> after, Set<String> started) {
+			return new Changes(started.stream().filter((id) -> !before.contains(id)).toList(),
+					started.stream().filter(before::contains).toList(),
+					before.stream().filter((id) -> !after.contains(id)).toList());
+		}
+
 	}
 
 }

@@ -1,8 +1,6 @@
 package io.queuestarter.autoconfigure;
 
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeSet;
 
 import org.slf4j.Logger;
@@ -18,10 +16,7 @@ import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
-import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.browse.Spelling;
 import io.queuestarter.listener.QueueDefinitions;
-import io.queuestarter.setting.Names;
 
 /**
  * Rejects settings of queues that do not exist. Logs which settings of
@@ -57,7 +52,7 @@ final class QueuePropertiesCheck implements SmartInitializingSingleton {
 
 	@Override
 	public void afterSingletonsInstantiated() {
-		refuseUnknown();
+		new UnknownQueues(this.properties, this.variables, this.environment).refuse(this.definitions.ids());
 		if (this.beans.containsBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME)) {
 			this.definitions.refuseAsync();
 		}
@@ -81,37 +76,6 @@ final class QueuePropertiesCheck implements SmartInitializingSingleton {
 						names[0], replacement);
 			}
 		});
-	}
-
-	private void refuseUnknown() {
-		Set<String> known = new TreeSet<>(this.definitions.ids());
-		for (String key : this.properties.listenerKeys()) {
-			List<String> queues = known.stream().filter((id) -> configures(key, id, known)).toList();
-			if (queues.size() != 1 && !known.contains(key)) {
-				report(key, queues, known);
-			}
-		}
-	}
-
-	/** Spring Boot merges the spellings of a key, except those in brackets. */
-	private boolean configures(String key, String id, Set<String> known) {
-		return Names.keyOf(id, this.properties.listenerKeys(), known)
-			.filter((used) -> used.equals(key)
-					|| ((used + key).matches("[\\w-]+") && Names.fold(used).equals(Names.fold(key))))
-			.isPresent();
-	}
-
-	private void report(String key, List<String> queues, Set<String> known) {
-		String advice = "Known ids: " + known + "." + Spelling.suggestion(key, known);
-		List<String> sources = this.variables.onlySourcesOf(key);
-		if (sources.isEmpty() || !queues.isEmpty()) {
-			throw new QueueConfigurationException(
-					"kafka-queue.listeners." + key + " configures queue '" + key + "', but "
-							+ (queues.isEmpty() ? "there is none." : "that may be any of " + queues + "."),
-					advice + " An id with other characters than letters, digits and '-' needs brackets: \"[orders.v1]\".");
-		}
-		LOGGER.warn("Environment variable {} has no effect, because there is no queue '{}'. {}",
-				String.join(", ", sources), key, advice);
 	}
 
 }

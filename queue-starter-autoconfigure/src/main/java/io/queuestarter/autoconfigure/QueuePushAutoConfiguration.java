@@ -1,8 +1,11 @@
 package io.queuestarter.autoconfigure;
 
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
 import io.micrometer.observation.ObservationRegistry;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -10,6 +13,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
 import org.springframework.security.oauth2.client.OAuth2AuthorizedClientManager;
 import org.springframework.security.oauth2.client.registration.ClientRegistrationRepository;
 
@@ -33,8 +37,9 @@ public final class QueuePushAutoConfiguration {
 	}
 
 	@Bean
-	PushQueues queuePushQueues(KafkaQueueProperties properties, QueueDefinitions definitions, BeanFactory beans) {
-		return new PushQueues(properties, definitions, beans);
+	PushQueues queuePushQueues(KafkaQueueProperties properties, Environment environment, QueueDefinitions definitions,
+			ConfigurableListableBeanFactory beans) {
+		return new PushQueues(new PushConfiguration(properties, environment), definitions, beans);
 	}
 
 	@Configuration(proxyBeanMethods = false)
@@ -57,6 +62,7 @@ public final class QueuePushAutoConfiguration {
 
 		@Bean
 		PushExtension queuePushTokens(ObjectProvider<ClientRegistrationRepository> repositories) {
+			Map<String, OAuth2Token> tokens = new ConcurrentHashMap<>();
 			return (queue, registration) -> {
 				if (registration == null) {
 					return null;
@@ -68,7 +74,7 @@ public final class QueuePushAutoConfiguration {
 									+ "', but there is no such client registration.",
 							"Configure spring.security.oauth2.client.registration." + registration + ".");
 				}
-				return new OAuth2Token(repository, registration);
+				return tokens.computeIfAbsent(registration, (id) -> new OAuth2Token(repository, id));
 			};
 		}
 

@@ -45,8 +45,6 @@ final class SettingLookup {
 
 	private static final String DLQ_ENABLED = "dlq.enabled";
 
-	private static final String BUILT_IN = "built-in default";
-
 	private static final Map<String, SettingKey> KEYS = SettingKey.allOf(QueueProperties.class)
 		.stream()
 		.collect(Collectors.toUnmodifiableMap(SettingKey::name, Function.identity()));
@@ -111,7 +109,7 @@ final class SettingLookup {
 	/** Lowers the built-in default of a number to a limit, if that is lower. */
 	void lowerDefault(String key, int limit, String source) {
 		if (get(key, Integer.class) > limit
-				&& BUILT_IN.equals(Objects.requireNonNull(this.origins.get(key)).source())) {
+				&& Origin.BUILT_IN.equals(Objects.requireNonNull(this.origins.get(key)).source())) {
 			use(key, note(key, limit, source));
 		}
 	}
@@ -192,7 +190,7 @@ final class SettingLookup {
 				return note(key, false, source(level, keyOf(DLQ_TOPIC)));
 			}
 		}
-		return (builtIn != null) ? note(key, builtIn, BUILT_IN) : null;
+		return (builtIn != null) ? note(key, builtIn, Origin.BUILT_IN) : null;
 	}
 
 	/**

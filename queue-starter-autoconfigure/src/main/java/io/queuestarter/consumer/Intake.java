@@ -99,8 +99,8 @@ public final class Intake {
 		this.stages = stages;
 		this.lanes = lanes;
 		this.common = common;
-		this.aside = new ByteBudget(limits.bytes() / 2, roomListener);
-		this.scheduled = new ByteBudget(limits.bytes() / 2, roomListener);
+		this.aside = common.beside(limits.bytes() / 2, roomListener);
+		this.scheduled = common.beside(limits.bytes() / 2, roomListener);
 		this.counts = counts;
 		this.time = time;
 		this.roomListener = roomListener;
@@ -123,7 +123,7 @@ public final class Intake {
 		};
 		Assignment assignment = new Assignment(partition, stage, progress, this.limits.capacity(), this.codec,
 				this.lanes.open(this.limits.partitionRecords() / 2, stage), budget,
-				new ByteBudget(this.limits.partitionBytes(), this.roomListener), this.roomListener);
+				this.common.beside(this.limits.partitionBytes(), this.roomListener), this.roomListener);
 		OwnedPartition owned = new OwnedPartition(assignment, committed, life, this.counts);
 		this.partitions.put(partition, owned);
 		return owned;

@@ -74,7 +74,7 @@ public final class DeadLetterHeaders {
 			KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, MERGES, LISTENER,
 			REASON, ATTEMPTS, KafkaHeaders.DLT_EXCEPTION_FQCN, KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN,
 			KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.DLT_EXCEPTION_STACKTRACE, DROPPED_BYTES, RETRIES, TIMEOUTS,
-			RetryState.HEADER, CopyFormat.HEADER);
+			RetryState.HEADER, RetryState.RETRIES, CopyFormat.HEADER);
 
 	private static final byte[] NOTHING = {};
 
@@ -100,6 +100,9 @@ public final class DeadLetterHeaders {
 		RetryState retry = passage.failure().retry();
 		if (retry != null) {
 			ours.put(RetryState.HEADER, text(retry.text()));
+			if (retry.retries() > 0) {
+				ours.put(RetryState.RETRIES, text(Integer.toString(retry.retries())));
+			}
 			kept.add(new RecordHeader(QueueSchedule.HEADER, text(Long.toString(retry.dueMillis()))));
 		}
 		ours.put(LISTENER, text(listener));

@@ -32,6 +32,9 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 	/** Volatile; set once, by the deciding thread. */
 	private volatile @Nullable AttemptOutcome outcome;
 
+	/** Volatile; set once, by the worker. */
+	private volatile @Nullable RequestState request;
+
 	AttemptContext(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number, TimeSource time,
 			long timeoutNanos) {
 		super(time.nanoTime(), timeoutNanos);
@@ -84,6 +87,24 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 	 */
 	public Delivery delivery() {
 		return this.delivery;
+	}
+
+	/**
+	 * Notes that the handler sends the record to an endpoint. Worker thread only, once.
+	 * @return the state of that request
+	 */
+	public RequestState beginRequest() {
+		RequestState begun = new RequestState();
+		this.request = begun;
+		return begun;
+	}
+
+	/**
+	 * The request of this attempt.
+	 * @return its state, or {@code null} if the queue has a method
+	 */
+	public @Nullable RequestState request() {
+		return this.request;
 	}
 
 	/**

@@ -1,6 +1,7 @@
 package io.queuestarter.delivery;
 
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * Limits the bytes held for unsettled records. The last record may exceed the limit, so
@@ -13,6 +14,9 @@ public final class ByteBudget {
 
 	private final long limit;
 
+	/** A second limit, which may change. */
+	private final LongSupplier share;
+
 	private final Runnable roomListener;
 
 	private final AtomicLong held = new AtomicLong();
@@ -24,8 +28,33 @@ public final class ByteBudget {
 	 * releasing thread and must not block
 	 */
 	public ByteBudget(long limit, Runnable roomListener) {
+		this(limit, () -> Long.MAX_VALUE, roomListener);
+	}
+
+	/**
+	 * Creates a budget with a second limit.
+	 * @param limit maximum number of bytes
+	 * @param share returns the queue's share of the heap; the lower limit applies
+	 * @param roomListener called when the bytes held fall below the limit
+	 */
+	public ByteBudget(long limit, LongSupplier share, Runnable roomListener) {
 		this.limit = limit;
+		this.share = share;
 		this.roomListener = roomListener;
+	}
+
+	/**
+	 * Creates another budget of the same queue, with at most half of its share.
+	 * @param bytes maximum number of bytes
+	 * @param listener called when the bytes held fall below the limit
+	 * @return the budget
+	 */
+	public ByteBudget beside(long bytes, Runnable listener) {
+		return new ByteBudget(bytes, () -> this.share.getAsLong() / 2, listener);
+	}
+
+	private long limit() {
+		return Math.min(this.limit, this.share.getAsLong());
 	}
 
 	/**
@@ -36,9 +65,9 @@ public final class ByteBudget {
 		return isSpent(1);
 	}
 
-	/** Whether a share of the limit is reached. */
-	boolean isSpent(double share) {
-		return this.held.get() >= this.limit * share;
+	/** Whether a part of the limit is reached. */
+	boolean isSpent(double part) {
+		return this.held.get() >= limit() * part;
 	}
 
 	/**
@@ -46,7 +75,7 @@ public final class ByteBudget {
 	 * @return {@code true} if 32 MB more are held
 	 */
 	public boolean isReserveSpent() {
-		return this.held.get() - this.limit >= RESERVE;
+		return this.held.get() - limit() >= RESERVE;
 	}
 
 	/**
@@ -63,7 +92,8 @@ public final class ByteBudget {
 
 	void release(int bytes) {
 		long now = this.held.addAndGet(-bytes);
-		if (now < this.limit && now + bytes >= this.limit) {
+		long most = limit();
+		if (now < most && now + bytes >= most) {
 			this.roomListener.run();
 		}
 	}

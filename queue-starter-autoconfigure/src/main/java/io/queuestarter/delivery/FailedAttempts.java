@@ -20,6 +20,8 @@ public final class FailedAttempts {
 
 	private int outages;
 
+	private int retries;
+
 	/** Whether the last attempt does not count. */
 	private boolean uncounted;
 
@@ -35,6 +37,7 @@ public final class FailedAttempts {
 		this.stored = stored;
 		this.faults = (stored != null) ? stored.faults() : 0;
 		this.outages = (stored != null) ? stored.outages() : 0;
+		this.retries = (stored != null) ? stored.retries() : 0;
 	}
 
 	/**
@@ -44,7 +47,7 @@ public final class FailedAttempts {
 	 * @return the state
 	 */
 	public RetryState toStore(long nowMillis, long dueMillis) {
-		return new RetryState(this.faults, this.outages, firstMoved(nowMillis), dueMillis);
+		return new RetryState(this.faults, this.outages, this.retries, firstMoved(nowMillis), dueMillis);
 	}
 
 	/**
@@ -75,6 +78,21 @@ public final class FailedAttempts {
 	 */
 	public int count(boolean isOutage) {
 		return isOutage ? ++this.outages : ++this.faults;
+	}
+
+	/** Counts a retry that a gRPC service has caused. */
+	public void countRetry() {
+		this.retries++;
+	}
+
+	/**
+	 * Attempts for which a gRPC service has asked for a retry, or took too long. Other
+	 * failures are not included, so a service that gives up after some retries loses
+	 * nothing in an outage.
+	 * @return the number
+	 */
+	public int retries() {
+		return this.retries;
 	}
 
 	/**

@@ -17,6 +17,7 @@ import io.queuestarter.QueueSchedule;
  *
  * @param faults counted failures that do not look like an outage
  * @param outages counted failures that do
+ * @param retries retries that a gRPC service has caused
  * @param sinceMillis time of the first move
  * @param dueMillis time of the next attempt
  */
@@ -24,12 +25,16 @@ import io.queuestarter.QueueSchedule;
  * The due time is stored as a further schedule header, because format version 2 follows
  * that one, too. The last schedule header is the queue's if the record has the other one.
  */
-public record RetryState(int faults, int outages, long sinceMillis, long dueMillis) {
+public record RetryState(int faults, int outages, int retries, long sinceMillis, long dueMillis) {
 
 	/**
-	 * Header with the first three values; decimal text, separated by slashes.
+	 * Header with faults, outages and the time of the first move; decimal text, separated
+	 * by slashes.
 	 */
 	public static final String HEADER = "kafka_queue-failures";
+
+	/** Header with the retries, if there were any; decimal text. */
+	public static final String RETRIES = "kafka_queue-retry-count";
 
 	private static final Pattern TEXT = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})/([0-9]{1,18})");
 
@@ -39,9 +44,12 @@ public record RetryState(int faults, int outages, long sinceMillis, long dueMill
 	 * @return its state without the due time, or {@code null} if it has none
 	 */
 	public static @Nullable RetryState of(@Nullable ConsumerRecord<?, ?> copy) {
-		Matcher text = TEXT.matcher((copy != null) ? Origin.text(copy, HEADER) : "");
+		if (copy == null) {
+			return null;
+		}
+		Matcher text = TEXT.matcher(Origin.text(copy, HEADER));
 		return text.matches() ? new RetryState(Integer.parseInt(text.group(1)), Integer.parseInt(text.group(2)),
-				Long.parseLong(text.group(3)), 0) : null;
+				History.number(copy, RETRIES), Long.parseLong(text.group(3)), 0) : null;
 	}
 
 	/**

@@ -48,7 +48,18 @@ public final class CommitRenewal implements AutoCloseable {
 	public void add(Queue queue, Chores chores) {
 		ResolvedKeeper keeper = new ResolvedKeeper(queue, this.instance);
 		if (this.keepers.putIfAbsent(queue, keeper) == null) {
-			chores.repeat(INTERVAL, () -> renew(queue, keeper));
+			chores.repeat(INTERVAL, () -> renew(queue, keeper), queue::isClosed);
+		}
+	}
+
+	/**
+	 * Ends the renewals of a removed queue.
+	 * @param queue the queue
+	 */
+	public void remove(Queue queue) {
+		ResolvedKeeper keeper = this.keepers.remove(queue);
+		if (keeper != null) {
+			keeper.close();
 		}
 	}
 

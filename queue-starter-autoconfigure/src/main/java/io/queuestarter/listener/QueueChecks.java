@@ -220,7 +220,7 @@ final class QueueChecks {
 	void sharing(Queue queue, Collection<Queue> others) {
 		String group = queue.group();
 		for (Queue other : others) {
-			if (!other.group().equals(group) || !other.cluster().address().equals(queue.cluster().address())) {
+			if (!shareGroup(queue, other)) {
 				continue;
 			}
 			List<String> common = new ArrayList<>(queue.topics().subscription());
@@ -240,9 +240,21 @@ final class QueueChecks {
 								+ "'; merging or purging one would also affect the other.",
 						"Give one of them another 'groupId' or another dlq.topic.");
 			}
-			LOGGER.info("Queues '{}' and '{}' share group '{}': starting or stopping one rebalances the other; "
-					+ "give each its own groupId", other.id(), id(), group);
 		}
+	}
+
+	/** Logs once for each queue that joins the group of another. */
+	void tellSharing(Queue queue, Collection<Queue> others) {
+		others.stream()
+			.filter((other) -> shareGroup(queue, other))
+			.findFirst()
+			.ifPresent((other) -> LOGGER
+				.info("Queues '{}' and '{}' share group '{}': starting or stopping one rebalances the other; "
+						+ "give each its own groupId", other.id(), id(), queue.group()));
+	}
+
+	private static boolean shareGroup(Queue queue, Queue other) {
+		return other.group().equals(queue.group()) && other.cluster().address().equals(queue.cluster().address());
 	}
 
 	private void refuseAutoCommit() {

@@ -19,6 +19,9 @@ import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueRuntime;
+import io.queuestarter.spread.Seat;
+import io.queuestarter.spread.SpreadAssignor;
 import io.queuestarter.waiting.Readers;
 
 /**
@@ -31,9 +34,14 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	private static final Pattern ILLEGAL = Pattern.compile("[^a-zA-Z0-9._-]");
 
+	/** So many fetches of a partition fit into the queue's share of the heap. */
+	private static final int FETCHES = 8;
+
 	private final ConsumerFactory<?, ?> application;
 
 	private final Queue queue;
+
+	private final QueueRuntime runtime;
 
 	private final String isolationLevel;
 
@@ -43,8 +51,9 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	private final Interceptors interceptors;
 
-	QueueConsumerFactory(ConsumerFactory<?, ?> application, Queue queue, String isolationLevel,
+	QueueConsumerFactory(ConsumerFactory<?, ?> application, Queue queue, QueueRuntime runtime, String isolationLevel,
 			@Nullable Properties listener) {
+		this.runtime = runtime;
 		this.isolationLevel = isolationLevel;
 		this.application = application;
 		this.queue = queue;
@@ -122,16 +131,21 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		}
 		if (settings.get(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG) == null
 				&& !"consumer".equalsIgnoreCase(String.valueOf(settings.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG)))) {
-			properties.setProperty(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG,
-					CooperativeStickyAssignor.class.getName());
+			assignors(properties);
 		}
 		properties.putIfAbsent(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.isolationLevel);
+		long share = this.runtime.shares().bytes(this.queue.settings()).getAsLong();
 		if (settings.get(ConsumerConfig.FETCH_MAX_BYTES_CONFIG) == null) {
 			// Kafka's client keeps each response until all its partitions are polled.
 			long bytes = Math.max(this.queue.settings().limits().bytes(),
 					ConsumerConfig.DEFAULT_MAX_PARTITION_FETCH_BYTES);
 			properties.setProperty(ConsumerConfig.FETCH_MAX_BYTES_CONFIG,
-					Long.toString(Math.min(bytes, ConsumerConfig.DEFAULT_FETCH_MAX_BYTES)));
+					Long.toString(Math.min(Math.min(bytes, share / 2), ConsumerConfig.DEFAULT_FETCH_MAX_BYTES)));
+		}
+		if (settings.get(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG) == null
+				&& share / FETCHES < ConsumerConfig.DEFAULT_MAX_PARTITION_FETCH_BYTES) {
+			// A larger batch is still fetched, alone.
+			properties.setProperty(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, Long.toString(share / FETCHES));
 		}
 		String zone = this.queue.settings().properties().zone().own();
 		if (zone != null && settings.get(ConsumerConfig.CLIENT_RACK_CONFIG) == null) {
@@ -150,6 +164,20 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 			.member(instanceId,
 					() -> bytes(properties).createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties)),
 				readers, latest);
+	}
+
+	/**
+	 * A group uses the first assignor that all members have, also those of earlier
+	 * versions.
+	 */
+	private void assignors(Properties properties) {
+		String assignors = CooperativeStickyAssignor.class.getName();
+		Seat seat = this.runtime.spread().seat(this.queue.id());
+		if (seat != null) {
+			assignors = SpreadAssignor.class.getName() + "," + assignors;
+			properties.put(Seat.PROPERTY, seat);
+		}
+		properties.setProperty(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, assignors);
 	}
 
 	/** Readers never subscribe, so they do not join the group. */

@@ -120,6 +120,14 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		}
 	}
 
+	/**
+	 * Removes a queue that has no method of the application.
+	 * @param id id of the queue
+	 */
+	public void remove(String id) {
+		this.definitions.remove(id);
+	}
+
 	private String addLaneHandler(QueueLaneListener annotation, Method method) {
 		LaneHandler handler = new LaneHandler(this.resolver.apply(annotation.queue()),
 				this.resolver.apply(annotation.lane()), method);

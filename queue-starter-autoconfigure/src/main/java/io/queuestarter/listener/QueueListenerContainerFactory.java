@@ -167,25 +167,16 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 							+ "' but is not a @QueueListener.",
 					"Annotate the method with @QueueListener, or use another container factory.");
 		}
-		if (endpoint.getTopicPattern() == null && endpoint.getTopics() != null) {
-			methodEndpoint.setTopics(TopicNames.of(endpoint.getTopics(), definition));
-		}
-		QueueSettings queueSettings = this.settings.settingsOf(definition);
-		QueueChecks checks = new QueueChecks(definition, endpoint, this.consumerFactory.getConfigurationProperties());
-		String group = checks.group(queueSettings) + queueSettings.lanes().groupSuffix();
-		checks.consumer(queueSettings);
-		Queue queue = new Queue(queueSettings, group, checks.subscription(), checks.listenerProperties(), this.runtime);
-		definition.methods().forEach((method) -> QueueChecks.inbox(queueSettings, method));
-		checks.priorities(queueSettings);
-		checks.deadLetters(queueSettings, queue.topics().subscription());
-		checks.sideTopics(queueSettings, queue.topics().subscription());
-		checks.topicNames(queue);
+		Queue queue = (endpoint instanceof DraftEndpoint draft) ? draft.queue()
+				: newQueue(definition, methodEndpoint, this.settings.settingsOf(definition), List.of());
+		QueueChecks checks = checksOf(definition, endpoint);
 		checks.sharing(queue, this.queues.all());
-		methodEndpoint.setGroupId(group);
-		methodEndpoint.setBatchListener(queueSettings.properties().batch() != null);
+		checks.tellSharing(queue, this.queues.all());
+		methodEndpoint.setGroupId(queue.group());
+		methodEndpoint.setBatchListener(queue.settings().properties().batch() != null);
 		PayloadTypes types = prepare(methodEndpoint, definition.methods());
-		QueueConsumerFactory consumers = new QueueConsumerFactory(this.consumerFactory, queue, this.isolationLevel,
-				endpoint.getConsumerProperties());
+		QueueConsumerFactory consumers = new QueueConsumerFactory(this.consumerFactory, queue, this.runtime,
+				this.isolationLevel, endpoint.getConsumerProperties());
 		this.current = consumers;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
@@ -201,6 +192,57 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		finally {
 			this.current = null;
 		}
+	}
+
+	private Queue newQueue(QueueDefinition definition, MethodKafkaListenerEndpoint<?, ?> endpoint,
+			QueueSettings queueSettings, Collection<Queue> others) {
+		if (endpoint.getTopicPattern() == null && endpoint.getTopics() != null) {
+			endpoint.setTopics(TopicNames.of(endpoint.getTopics(), definition));
+		}
+		QueueChecks checks = checksOf(definition, endpoint);
+		String group = checks.group(queueSettings) + queueSettings.lanes().groupSuffix();
+		checks.consumer(queueSettings);
+		Queue queue = new Queue(queueSettings, group, checks.subscription(), checks.listenerProperties(), this.runtime);
+		try {
+			definition.methods().forEach((method) -> QueueChecks.inbox(queueSettings, method));
+			checks.priorities(queueSettings);
+			checks.deadLetters(queueSettings, queue.topics().subscription());
+			checks.sideTopics(queueSettings, queue.topics().subscription());
+			checks.topicNames(queue);
+			checks.sharing(queue, others);
+			return queue;
+		}
+		catch (RuntimeException ex) {
+			queue.discard();
+			throw ex;
+		}
+	}
+
+	private QueueChecks checksOf(QueueDefinition definition, KafkaListenerEndpoint endpoint) {
+		return new QueueChecks(definition, endpoint, this.consumerFactory.getConfigurationProperties());
+	}
+
+	/**
+	 * Checks a queue that has no method of the application, without disturbing any other.
+	 * @param definition the queue
+	 * @param queueSettings its settings
+	 * @param others the queues that would run beside it
+	 * @return its endpoint; register it with a handler, or discard its queue
+	 */
+	public DraftEndpoint draft(QueueDefinition definition, QueueSettings queueSettings, Collection<Queue> others) {
+		return new DraftEndpoint(definition, (endpoint) -> newQueue(definition, endpoint, queueSettings, others));
+	}
+
+	/**
+	 * Removes a queue whose container has stopped.
+	 * @param queue the queue
+	 */
+	public synchronized void remove(Queue queue) {
+		QueueBinding binding = this.bound.remove(queue.id());
+		if (binding != null) {
+			binding.close();
+		}
+		this.queues.remove(queue);
 	}
 
 	private ConcurrentMessageListenerContainer<byte[], byte[]> createLaneHandler(LaneHandler handler,

@@ -77,6 +77,7 @@ public final class DeadLetterWatch implements AutoCloseable {
 	 * Starts counting.
 	 */
 	public void start() {
+		this.queues.onRemoval((queue) -> this.depths.remove(queue.id()));
 		long nanos = this.interval.toNanos();
 		Future<?> unused = this.thread.scheduleWithFixedDelay(this::look, nanos, nanos, TimeUnit.NANOSECONDS);
 	}

@@ -91,6 +91,7 @@ public final class Doctor implements AutoCloseable {
 	 * Starts the regular checks.
 	 */
 	public void start() {
+		this.queues.onRemoval((queue) -> this.demands.remove(queue.id()));
 		long nanos = this.settings.interval().toNanos();
 		this.thread.scheduleWithFixedDelay(this::look, nanos, nanos, TimeUnit.NANOSECONDS);
 		this.thread.scheduleWithFixedDelay(this::sample, 0, 2, TimeUnit.SECONDS);

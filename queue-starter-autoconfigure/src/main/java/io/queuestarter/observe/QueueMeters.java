@@ -111,6 +111,11 @@ public final class QueueMeters implements MeterBinder {
 	@Override
 	public void bindTo(MeterRegistry registry) {
 		this.queues.forEach((queue) -> bind(queue, registry));
+		this.queues.onRemoval((queue) -> registry.getMeters()
+			.stream()
+			.filter((meter) -> meter.getId().getName().startsWith("kafka.queue.")
+					&& queue.id().equals(meter.getId().getTag("queue")))
+			.forEach(registry::remove));
 	}
 
 	private void bind(Queue queue, MeterRegistry registry) {

@@ -48,7 +48,10 @@ public final class QueuesHealth {
 	 * @return its health
 	 */
 	public QueueHealth of(String id) {
-		return health(this.queues.find(id).orElseThrow());
+		// A queue may have been removed since it was listed.
+		return this.queues.find(id)
+			.map(this::health)
+			.orElseGet(() -> new QueueHealth(QueueHealth.UP, Map.of("state", QueueState.STOPPED)));
 	}
 
 	private static boolean isDown(Queue queue) {

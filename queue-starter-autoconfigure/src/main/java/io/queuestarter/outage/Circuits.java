@@ -222,4 +222,19 @@ public final class Circuits {
 		return Stream.concat(Stream.of(this.common), this.keyed.values().stream()).map(Circuit::state).toList();
 	}
 
+	/**
+	 * Removes the circuit breakers of a removed queue from the registry, unless the
+	 * application has configured them.
+	 * @param used names of those that other queues use
+	 */
+	public void release(Set<String> used) {
+		states().stream()
+			.map(CircuitState::name)
+			.filter((name) -> !used.contains(name))
+			.filter((name) -> this.created.contains(name) || this.registry.find(name)
+				.filter((breaker) -> DEFAULT.equals(breaker.getCircuitBreakerConfig()))
+				.isPresent())
+			.forEach(this.registry::remove);
+	}
+
 }

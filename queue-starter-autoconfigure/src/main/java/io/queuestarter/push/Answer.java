@@ -11,27 +11,28 @@ import io.queuestarter.QueueBusyException;
  *
  * @param verdict the meaning
  * @param text the answer, for logs and dead letters
- * @param delay time after which the endpoint accepts the record, if it is busy
+ * @param delay time after which the endpoint accepts the record, if it says so
  */
-record Answer(Verdict verdict, String text, Duration delay) {
+record Answer(Verdict verdict, String text, @Nullable Duration delay) {
+
+	/** Name of the header or trailer with an action. */
+	static final String ACTION = "kafka-action";
 
 	/** Delay of an endpoint that is busy, but does not say for how long. */
-	static final Duration SHORT = Duration.ofSeconds(1);
-
-	Answer(Verdict verdict, String text) {
-		this(verdict, text, SHORT);
-	}
+	private static final Duration SHORT = Duration.ofSeconds(1);
 
 	/**
 	 * Replaces the verdict if the endpoint names an action, as uForwarder's consumers do.
 	 * @param action value of the header or trailer {@value #ACTION}, or {@code null}
+	 * @param unknown the verdict for any other text
 	 */
-	Answer with(@Nullable String action) {
+	Answer with(@Nullable String action, Verdict unknown) {
 		Verdict wanted = switch ((action != null) ? action : "") {
-			case "Retry" -> Verdict.FAILED;
+			case "Retry" -> Verdict.RETRY;
 			case "Stash" -> Verdict.BAD_RECORD;
 			case "Skip" -> Verdict.DONE;
-			default -> this.verdict;
+			case "" -> this.verdict;
+			default -> unknown;
 		};
 		return new Answer(wanted, this.text, this.delay);
 	}
@@ -40,15 +41,13 @@ record Answer(Verdict verdict, String text, Duration delay) {
 	@Nullable Exception failure() {
 		return switch (this.verdict) {
 			case DONE -> null;
-			case BUSY -> new QueueBusyException(this.delay, new EndpointException(this.text, null));
+			case BUSY -> new QueueBusyException((this.delay != null) ? this.delay : SHORT,
+					new EndpointException(this.text, null));
 			case BAD_RECORD -> new BadRecordException(this.text);
 			case UNAUTHORIZED -> new UnauthorizedException(this.text);
-			case FAILED -> new EndpointException(this.text, null);
+			case RETRY, FAILED -> new EndpointException(this.text, null);
 		};
 	}
-
-	/** Name of the header or trailer with an action. */
-	static final String ACTION = "kafka-action";
 
 	/**
 	 * Meaning of an answer.
@@ -66,6 +65,9 @@ record Answer(Verdict verdict, String text, Duration delay) {
 
 		/** The endpoint does not accept the access token. */
 		UNAUTHORIZED,
+
+		/** The service got the record, and asks for it again. */
+		RETRY,
 
 		/** Anything else, usually an outage or a wrong configuration. */
 		FAILED

@@ -8,20 +8,36 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow.Subscription;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Reads the first kilobyte of a response and drops the rest.
+ * Reads the first kilobyte of a response and drops the rest. The status has decided
+ * already, so a body that is cut off, stalls or never ends is no failure.
  */
 final class Beginning implements BodySubscriber<String> {
 
 	private static final int LIMIT = 1024;
 
+	/** After this time, a new connection costs less than reading on. */
+	static final long PATIENCE_MILLIS = 1000;
+
 	private final CompletableFuture<String> body = new CompletableFuture<>();
 
 	private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
+	/** Completes when the body has ended, or took too long. */
+	private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
 	@Override
 	public void onSubscribe(Subscription subscription) {
+		Future<?> unused = this.ended.completeOnTimeout(false, PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+			.thenAccept((hasEnded) -> {
+				this.body.complete(this.bytes.toString(StandardCharsets.UTF_8));
+				if (!hasEnded) {
+					subscription.cancel();
+				}
+			});
 		subscription.request(Long.MAX_VALUE);
 	}
 
@@ -36,11 +52,12 @@ final class Beginning implements BodySubscriber<String> {
 
 	@Override
 	public void onError(Throwable error) {
-		this.body.completeExceptionally(error);
+		onComplete();
 	}
 
 	@Override
 	public void onComplete() {
+		this.ended.complete(true);
 		this.body.complete(this.bytes.toString(StandardCharsets.UTF_8));
 	}
 

@@ -1,10 +1,11 @@
 package io.queuestarter.push;
 
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
@@ -15,46 +16,30 @@ import org.springframework.boot.ssl.SslBundle;
  */
 public final class Endpoints {
 
-	private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
-
-	private final @Nullable SslBundle ssl;
-
-	private final HttpClient client;
-
-	private Endpoints(@Nullable SslBundle ssl) {
-		this.ssl = ssl;
-		// HTTP/2 would send all records of a queue to one instance behind a load
-		// balancer,
-		// and fail if it accepts fewer streams.
-		HttpClient.Builder builder = HttpClient.newBuilder()
-			.version(HttpClient.Version.HTTP_1_1)
-			.followRedirects(HttpClient.Redirect.NEVER)
-			.connectTimeout(CONNECT_TIMEOUT);
-		this.client = ((ssl != null) ? builder.sslContext(ssl.createSslContext()) : builder).build();
+	private Endpoints() {
 	}
 
 	/**
-	 * Creates the handler of a queue.
+	 * Creates the handler of a queue. It connects when it has a record.
 	 * @param outgoing headers of the requests
 	 * @param url address of the endpoint, with scheme {@code http}, {@code https},
 	 * {@code grpc} or {@code grpcs}
 	 * @param lanes addresses for single lanes
-	 * @param ssl certificates, or {@code null} for those of the JVM
+	 * @param certificates returns the current SSL bundle, or {@code null} for the
+	 * certificates of the JVM
+	 * @param timeout longest timeout of the queue and its lanes
 	 * @param additions add further headers
 	 * @return the handler
 	 */
-	public static PushHandler handler(Outgoing outgoing, URI url, Map<String, URI> lanes, @Nullable SslBundle ssl,
-			List<RequestAddition> additions) {
-		Endpoints endpoints = new Endpoints(ssl);
-		return new PushHandler(outgoing, endpoints.of(url),
+	public static PushHandler handler(Outgoing outgoing, URI url, Map<String, URI> lanes,
+			Supplier<@Nullable SslBundle> certificates, Duration timeout, List<RequestAddition> additions) {
+		Function<URI, Endpoint> endpoint = (address) -> (Protocol.of(address) == Protocol.GRPC)
+				? GrpcEndpoint.of(address, certificates, timeout) : new HttpEndpoint(address, certificates);
+		return new PushHandler(outgoing, endpoint.apply(url),
 				lanes.entrySet()
 					.stream()
-					.collect(Collectors.toMap(Map.Entry::getKey, (lane) -> endpoints.of(lane.getValue()))),
+					.collect(Collectors.toMap(Map.Entry::getKey, (lane) -> endpoint.apply(lane.getValue()))),
 				additions);
-	}
-
-	private Endpoint of(URI url) {
-		return url.getScheme().startsWith("grpc") ? GrpcEndpoint.of(url, this.ssl) : new HttpEndpoint(this.client, url);
 	}
 
 }

@@ -7,19 +7,19 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 import io.grpc.CallOptions;
-import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
+import io.grpc.ClientStreamTracer;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.TlsChannelCredentials;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
 
@@ -31,9 +31,8 @@ import io.queuestarter.push.Answer.Verdict;
  */
 final class GrpcEndpoint implements Endpoint {
 
-	private static final Metadata.Key<String> PUSHBACK = key("grpc-retry-pushback-ms");
-
-	private static final Metadata.Key<String> ACTION = key(Answer.ACTION);
+	/** A server may round the deadline down. */
+	private static final Duration ROUNDING = Duration.ofMillis(20);
 
 	private static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
 
@@ -54,94 +53,88 @@ final class GrpcEndpoint implements Endpoint {
 
 	};
 
-	private final ManagedChannel channel;
+	private final Connections<ManagedChannel> connections;
 
-	private GrpcEndpoint(ManagedChannel channel) {
-		this.channel = channel;
+	private GrpcEndpoint(Connections<ManagedChannel> connections) {
+		this.connections = connections;
 	}
 
-	/** Creates an endpoint. Calls go to all addresses of the host in turn. */
-	static GrpcEndpoint of(URI url, @Nullable SslBundle ssl) {
-		ChannelCredentials credentials = InsecureChannelCredentials.create();
-		if (url.getScheme().equals("grpcs")) {
-			TlsChannelCredentials.Builder builder = TlsChannelCredentials.newBuilder();
-			if (ssl != null) {
-				builder.keyManager(ssl.getManagers().getKeyManagers())
-					.trustManager(ssl.getManagers().getTrustManagers());
-			}
-			credentials = builder.build();
-		}
-		return new GrpcEndpoint(Grpc.newChannelBuilder("dns:///" + url.getAuthority(), credentials)
-			.defaultLoadBalancingPolicy("round_robin")
-			.build());
-	}
-
-	private static Metadata.Key<String> key(String name) {
-		return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+	/** Keeps gRPC's classes out of the caller, which must load without them. */
+	static Endpoint of(URI url, Supplier<@Nullable SslBundle> certificates, Duration timeout) {
+		return new GrpcEndpoint(new GrpcChannels(url, certificates, timeout).connections());
 	}
 
 	@Override
-	public CompletableFuture<Answer> send(Map<String, String> headers, byte[] body) {
-		MethodDescriptor<byte[], byte[]> method = MethodDescriptor.<byte[], byte[]>newBuilder()
+	public Protocol protocol() {
+		return Protocol.GRPC;
+	}
+
+	@Override
+	public CompletableFuture<Answer> send(Request request) {
+		String name = "kafka.consumerproxy." + request.headers().get(Outgoing.GROUP) + "/"
+				+ request.headers().get(Outgoing.TOPIC);
+		ManagedChannel channel = this.connections.current();
+		ClientCall<byte[], byte[]> call = channel.newCall(MethodDescriptor.newBuilder(BYTES, BYTES)
 			.setType(MethodDescriptor.MethodType.UNARY)
-			.setFullMethodName(
-					"kafka.consumerproxy." + headers.get("kafka-consumergroup") + "/" + headers.get("kafka-topic"))
-			.setRequestMarshaller(BYTES)
-			.setResponseMarshaller(BYTES)
-			.build();
-		Metadata metadata = new Metadata();
-		headers.forEach((name, value) -> {
-			if (name.endsWith(Metadata.BINARY_HEADER_SUFFIX)) {
-				metadata.put(Metadata.Key.of(name, Metadata.BINARY_BYTE_MARSHALLER), Base64.getDecoder().decode(value));
-			}
-			else {
-				metadata.put(key(name), value);
-			}
-		});
-		ClientCall<byte[], byte[]> call = this.channel.newCall(method, CallOptions.DEFAULT);
+			.setFullMethodName(name)
+			.build(), optionsOf(request));
 		CompletableFuture<Answer> answer = new CompletableFuture<>();
 		call.start(new ClientCall.Listener<>() {
-
 			@Override
 			public void onClose(Status status, Metadata trailers) {
-				answer.complete(read(method.getFullMethodName(), status, trailers));
+				Answer given = GrpcAnswers.of(name + " on " + channel.authority(), status, trailers);
+				boolean isLate = request.attempt().remaining().compareTo(ROUNDING) < 0;
+				if (isLate && (given.verdict() == Verdict.RETRY || given.verdict() == Verdict.FAILED)) {
+					// The attempt's own timeout decides. Proxies report a deadline as
+					// UNAVAILABLE.
+					GrpcEndpoint.this.connections.drop(channel);
+				}
+				else {
+					answer.complete(given);
+				}
 			}
-
-		}, metadata);
+		}, metadataOf(request.headers()));
 		call.request(2);
-		call.sendMessage(body);
+		call.sendMessage(request.body());
 		call.halfClose();
-		answer.whenComplete((done, error) -> {
-			if (answer.isCancelled()) {
-				call.cancel("The attempt was cancelled", null);
-			}
-		});
+		this.connections.onCancel(answer, channel, request.attempt(),
+				() -> call.cancel("The attempt was cancelled", null));
 		return answer;
 	}
 
-	private Answer read(String method, Status status, Metadata trailers) {
-		String wait = trailers.get(PUSHBACK);
-		Verdict verdict = switch (status.getCode()) {
-			case OK, ALREADY_EXISTS -> Verdict.DONE;
-			case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE, DATA_LOSS -> Verdict.BAD_RECORD;
-			case UNAUTHENTICATED -> Verdict.UNAUTHORIZED;
-			case UNAVAILABLE -> (wait != null) ? Verdict.BUSY : Verdict.FAILED;
-			default -> Verdict.FAILED;
+	private static CallOptions optionsOf(Request request) {
+		ClientStreamTracer tracer = new ClientStreamTracer() {
+			@Override
+			public void outboundHeaders() {
+				request.sent().run();
+			}
 		};
-		String description = status.getDescription();
-		String text = method + " on " + this.channel.authority() + " answered " + status.getCode()
-				+ ((description != null) ? ": " + description : "");
-		return new Answer(verdict, text, delay(wait)).with(trailers.get(ACTION));
+		return CallOptions.DEFAULT.withDeadlineAfter(request.attempt().remaining().toNanos(), TimeUnit.NANOSECONDS)
+			.withStreamTracerFactory(new ClientStreamTracer.Factory() {
+				@Override
+				public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+					return tracer;
+				}
+			});
 	}
 
-	private static Duration delay(@Nullable String millis) {
-		return (millis != null && millis.matches("[0-9]{1,9}")) ? Duration.ofMillis(Long.parseLong(millis))
-				: Answer.SHORT;
+	private static Metadata metadataOf(Map<String, String> headers) {
+		Metadata metadata = new Metadata();
+		headers.forEach((name, value) -> {
+			if (Protocol.isBinary(name)) {
+				metadata.put(Metadata.Key.of(name.toLowerCase(Locale.ROOT), Metadata.BINARY_BYTE_MARSHALLER),
+						Base64.getDecoder().decode(value));
+			}
+			else {
+				metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
+			}
+		});
+		return metadata;
 	}
 
 	@Override
 	public void close() {
-		this.channel.shutdownNow();
+		this.connections.close();
 	}
 
 }

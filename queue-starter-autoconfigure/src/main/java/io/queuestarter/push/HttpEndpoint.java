@@ -3,19 +3,24 @@ package io.queuestarter.push;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodySubscribers;
-import java.time.DateTimeException;
+import java.net.http.HttpResponse.ResponseInfo;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+
+import javax.net.ssl.SSLParameters;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ssl.SslBundle;
 
+import io.queuestarter.QueueContext;
 import io.queuestarter.push.Answer.Verdict;
 
 /**
@@ -23,79 +28,119 @@ import io.queuestarter.push.Answer.Verdict;
  */
 final class HttpEndpoint implements Endpoint {
 
-	private final HttpClient client;
+	private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+
+	private final Connections<HttpClient> connections;
 
 	private final URI url;
 
 	/** Without a query, which may contain a secret. */
 	private final String text;
 
-	/**
-	 * Creates an endpoint.
-	 * @param client never follows redirects, which could lead records elsewhere
-	 */
-	HttpEndpoint(HttpClient client, URI url) {
-		this.client = client;
+	HttpEndpoint(URI url, Supplier<@Nullable SslBundle> certificates) {
+		// A client ends by itself once nothing refers to it.
+		this.connections = new Connections<>(certificates, HttpEndpoint::open, (client) -> {
+		});
 		this.url = url;
 		this.text = "POST " + url.getScheme() + "://" + url.getRawAuthority() + url.getRawPath();
 	}
 
+	/**
+	 * HTTP/2 would send all records to one instance behind a load balancer. A redirect
+	 * could lead them elsewhere.
+	 */
+	private static HttpClient open(@Nullable SslBundle ssl) {
+		HttpClient.Builder builder = HttpClient.newBuilder()
+			.version(HttpClient.Version.HTTP_1_1)
+			.followRedirects(HttpClient.Redirect.NEVER)
+			.connectTimeout(CONNECT_TIMEOUT)
+			.executor(Connections.THREADS);
+		if (ssl != null) {
+			builder.sslContext(Tls.contextOf(ssl));
+			if (ssl.getOptions().isSpecified()) {
+				builder.sslParameters(
+						new SSLParameters(ssl.getOptions().getCiphers(), ssl.getOptions().getEnabledProtocols()));
+			}
+		}
+		return builder.build();
+	}
+
 	@Override
-	public CompletableFuture<Answer> send(Map<String, String> headers, byte[] body) {
-		HttpRequest.Builder request = HttpRequest.newBuilder(this.url).POST(BodyPublishers.ofByteArray(body));
-		headers.forEach(request::setHeader);
-		CompletableFuture<HttpResponse<String>> response = this.client.sendAsync(request.build(),
-				(answer) -> isDone(answer.statusCode()) ? BodySubscribers.replacing("") : new Beginning());
-		CompletableFuture<Answer> answer = response.exceptionallyCompose((error) -> CompletableFuture.failedFuture(
-				new EndpointException(this.text + " failed", (error.getCause() != null) ? error.getCause() : error)))
-			.thenApply(this::read);
-		answer.whenComplete((done, error) -> {
-			if (answer.isCancelled()) {
-				response.cancel(true);
+	public Protocol protocol() {
+		return Protocol.HTTP;
+	}
+
+	@Override
+	public CompletableFuture<Answer> send(Request request) {
+		HttpRequest.Builder post = HttpRequest.newBuilder(this.url).POST(bodyOf(request));
+		request.headers().forEach(post::setHeader);
+		HttpClient client = this.connections.current();
+		CompletableFuture<Answer> answer = new CompletableFuture<>();
+		AtomicBoolean hasStatus = new AtomicBoolean();
+		CompletableFuture<HttpResponse<String>> response = client.sendAsync(post.build(), (head) -> {
+			hasStatus.set(true);
+			return read(head, request.attempt(), answer);
+		});
+		Future<?> unused = response.whenComplete((done, error) -> {
+			if (error != null && !hasStatus.get()) {
+				answer.completeExceptionally(new EndpointException(this.text + " failed",
+						(error.getCause() != null) ? error.getCause() : error));
 			}
 		});
+		this.connections.onCancel(answer, client, request.attempt(), () -> response.cancel(true));
 		return answer;
 	}
 
-	private Answer read(HttpResponse<String> response) {
-		int status = response.statusCode();
-		String wait = response.headers().firstValue("Retry-After").orElse(null);
-		String text = this.text + " answered " + status + (response.body().isBlank() ? "" : ": " + response.body());
+	/**
+	 * The client asks for the body when it has a connection, and never for an empty one.
+	 */
+	private static BodyPublisher bodyOf(Request request) {
+		BodyPublisher bytes = BodyPublishers.ofByteArray(request.body());
+		if (request.body().length == 0) {
+			request.sent().run();
+			return bytes;
+		}
+		return BodyPublishers.fromPublisher((subscriber) -> {
+			request.sent().run();
+			bytes.subscribe(subscriber);
+		}, request.body().length);
+	}
+
+	/** The body only explains a failure, so the answer does not wait long for it. */
+	private Beginning read(ResponseInfo head, QueueContext attempt, CompletableFuture<Answer> answer) {
+		Beginning body = new Beginning();
+		Answer known = answerOf(head, "");
+		if (known.verdict() == Verdict.DONE) {
+			answer.complete(known);
+			return body;
+		}
+		Future<?> unused = body.getBody()
+			.toCompletableFuture()
+			.copy()
+			.completeOnTimeout("", Math.min(Beginning.PATIENCE_MILLIS * 2, attempt.remaining().toMillis() / 2),
+					TimeUnit.MILLISECONDS)
+			.thenAcceptAsync((reason) -> answer.complete(answerOf(head, reason)), Connections.THREADS);
+		return body;
+	}
+
+	private Answer answerOf(ResponseInfo head, String body) {
+		int status = head.statusCode();
+		String wait = head.headers().firstValue("Retry-After").orElse(null);
 		Verdict verdict = switch (status) {
 			case 401 -> Verdict.UNAUTHORIZED;
 			case 429 -> Verdict.BUSY;
 			case 503 -> (wait != null) ? Verdict.BUSY : Verdict.FAILED;
-			case 400, 413, 415, 422 -> Verdict.BAD_RECORD;
-			default -> isDone(status) ? Verdict.DONE : Verdict.FAILED;
+			case 400, 413, 415, 422, 431 -> Verdict.BAD_RECORD;
+			default -> (status >= 200 && status < 300) ? Verdict.DONE : Verdict.FAILED;
 		};
-		return new Answer(verdict, text, delay(wait)).with(response.headers().firstValue(Answer.ACTION).orElse(null));
-	}
-
-	private static boolean isDone(int status) {
-		return status >= 200 && status < 300;
-	}
-
-	/** Seconds, or a date. */
-	private static Duration delay(@Nullable String retryAfter) {
-		if (retryAfter == null) {
-			return Answer.SHORT;
-		}
-		if (retryAfter.matches("[0-9]{1,9}")) {
-			return Duration.ofSeconds(Long.parseLong(retryAfter));
-		}
-		try {
-			Instant end = ZonedDateTime.parse(retryAfter, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant();
-			Duration delay = Duration.between(Instant.now(), end);
-			return delay.isNegative() ? Duration.ZERO : delay;
-		}
-		catch (DateTimeException ex) {
-			return Answer.SHORT;
-		}
+		return new Answer(verdict, this.text + " answered " + status + (body.isBlank() ? "" : ": " + body),
+				(wait != null) ? RetryAfter.of(wait, Instant.now()) : null)
+			.with(head.headers().firstValue(Answer.ACTION).orElse(null), verdict);
 	}
 
 	@Override
 	public void close() {
-		// The client ends by itself once nothing refers to it.
+		this.connections.close();
 	}
 
 }

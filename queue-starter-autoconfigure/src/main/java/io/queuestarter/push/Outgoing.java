@@ -3,18 +3,18 @@ package io.queuestarter.push;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.regex.Pattern;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
-import org.jspecify.annotations.Nullable;
-import org.springframework.kafka.support.KafkaUtils;
+import org.springframework.util.StringUtils;
 
-import io.queuestarter.QueueContext;
+import io.queuestarter.delivery.AttemptContext;
 import io.queuestarter.setting.PushFormat;
 
 /**
@@ -23,74 +23,106 @@ import io.queuestarter.setting.PushFormat;
  * @param format how the record is sent
  * @param contentType type of values whose record does not name one
  * @param forwarded names of record headers that are sent
+ * @param group the consumer group as configured
+ * @param groupSuffix what an instance that serves only some lanes appends to it
  */
-public record Outgoing(PushFormat format, String contentType, List<String> forwarded) {
+public record Outgoing(PushFormat format, String contentType, List<String> forwarded, String group,
+		String groupSuffix) {
 
-	private static final String EVENT = "ce_";
+	static final String GROUP = "kafka-consumergroup";
+
+	static final String TOPIC = "kafka-topic";
 
 	private static final String CONTENT_TYPE = "content-type";
 
-	Map<String, String> headersOf(ConsumerRecord<byte[], byte[]> record, QueueContext context) {
-		Map<String, String> headers = new LinkedHashMap<>();
-		headers.put(CONTENT_TYPE, this.contentType);
-		if (this.format == PushFormat.CLOUD_EVENT) {
-			headers.put("ce-specversion", "1.0");
-			headers.put("ce-id", context.id());
-			headers.put("ce-source", "kafka:" + record.topic());
-			headers.put("ce-type", "kafka.record");
-			headers.put("ce-time", Instant.ofEpochMilli(Math.max(0, record.timestamp())).toString());
+	private static final String EVENT = "ce_";
+
+	private static final String EVENT_CONTENT_TYPE = "ce_datacontenttype";
+
+	private static final Pattern ATTRIBUTE = Pattern.compile("ce_[a-z0-9]+");
+
+	/** Returns a thread-safe map that ignores the case of names. */
+	Map<String, String> headersOf(ConsumerRecord<byte[], byte[]> record, AttemptContext attempt, Protocol protocol) {
+		Map<String, String> headers = new ConcurrentSkipListMap<>(String.CASE_INSENSITIVE_ORDER);
+		String type = contentTypeOf(record);
+		headers.put(CONTENT_TYPE, type);
+		// In structured mode, the value is the whole event.
+		boolean isBinaryEvent = this.format == PushFormat.CLOUD_EVENT
+				&& !StringUtils.startsWithIgnoreCase(type, "application/cloudevents");
+		if (isBinaryEvent) {
+			addEvent(record, attempt, headers);
 		}
-		headers.put("kafka-topic", record.topic());
-		headers.put("kafka-partition", Integer.toString(record.partition()));
-		headers.put("kafka-offset", Long.toString(record.offset()));
-		headers.put("kafka-consumergroup", KafkaUtils.getConsumerGroupId());
-		headers.put("kafka-attemptcount", Integer.toString(context.attempt()));
-		headers.put("kafka-retrycount", Integer.toString(context.attempt() - 1));
-		if (record.key() != null) {
-			headers.put("kafka-key-bin", Base64.getEncoder().encodeToString(record.key()));
-		}
+		addOrigin(record, attempt, protocol, headers);
 		Headers lane = new RecordHeaders();
-		context.copyTo(lane);
-		lane.forEach((header) -> headers.put(header.key(), encode(header.value())));
+		attempt.copyTo(lane);
+		lane.forEach((header) -> forward(header, protocol, headers));
 		for (Header header : record.headers()) {
-			String name = nameOf(header.key());
-			if (name != null && header.value() != null) {
-				headers.put(name, name.equals(CONTENT_TYPE) ? plain(header.value()) : encode(header.value()));
+			if (this.forwarded.stream().anyMatch(header.key()::equalsIgnoreCase)) {
+				forward(header, protocol, headers);
 			}
 		}
 		return headers;
 	}
 
-	/** Name of the request header, or null if the record header is not sent. */
-	private @Nullable String nameOf(String name) {
-		if (name.equalsIgnoreCase(CONTENT_TYPE)) {
-			return CONTENT_TYPE;
+	private String contentTypeOf(ConsumerRecord<?, ?> record) {
+		String own = "";
+		String ofEvent = "";
+		for (Header header : record.headers()) {
+			if (header.key().equalsIgnoreCase(CONTENT_TYPE)) {
+				own = plain(header);
+			}
+			else if (header.key().equals(EVENT_CONTENT_TYPE) && this.format == PushFormat.CLOUD_EVENT) {
+				ofEvent = plain(header);
+			}
 		}
-		if (this.format == PushFormat.CLOUD_EVENT && name.startsWith(EVENT)) {
-			return name.matches("ce_[a-z0-9]{1,20}") ? "ce-" + name.substring(EVENT.length()) : null;
-		}
-		return this.forwarded.stream().filter(name::equalsIgnoreCase).findFirst().orElse(null);
+		return own.isEmpty() ? (ofEvent.isEmpty() ? this.contentType : ofEvent) : own;
 	}
 
 	/** Without characters that could end the header. */
-	private static String plain(byte[] value) {
-		return new String(value, StandardCharsets.US_ASCII).replaceAll("[^ -~]", "");
+	private static String plain(Header header) {
+		return (header.value() != null)
+				? new String(header.value(), StandardCharsets.US_ASCII).replaceAll("[^ -~]", "").strip() : "";
 	}
 
-	/**
-	 * As CloudEvents do: UTF-8, with spaces, quotes and control characters in percent.
-	 */
-	static String encode(byte[] value) {
-		StringBuilder text = new StringBuilder(value.length);
-		for (byte part : value) {
-			if (part > ' ' && part < 0x7f && part != '"' && part != '%') {
-				text.append((char) part);
-			}
-			else {
-				text.append('%').append(String.format("%02X", part));
+	private static void addEvent(ConsumerRecord<?, ?> record, AttemptContext attempt, Map<String, String> headers) {
+		headers.put("ce-specversion", "1.0");
+		headers.put("ce-id", attempt.id());
+		headers.put("ce-source", "kafka:" + record.topic());
+		headers.put("ce-type", "kafka.record");
+		headers.put("ce-time", Instant.ofEpochMilli(Math.max(0, record.timestamp())).toString());
+		for (Header header : record.headers()) {
+			if (header.value() != null && ATTRIBUTE.matcher(header.key()).matches()
+					&& !header.key().equals(EVENT_CONTENT_TYPE)) {
+				headers.put("ce-" + header.key().substring(EVENT.length()), Protocol.encode(header.value()));
 			}
 		}
-		return text.toString();
+	}
+
+	private void addOrigin(ConsumerRecord<byte[], byte[]> record, AttemptContext attempt, Protocol protocol,
+			Map<String, String> headers) {
+		boolean isGrpc = protocol == Protocol.GRPC;
+		headers.put(TOPIC, record.topic());
+		headers.put("kafka-partition", Integer.toString(record.partition()));
+		headers.put("kafka-offset", Long.toString(record.offset()));
+		headers.put(GROUP, isGrpc ? this.group : this.group + this.groupSuffix);
+		headers.put("kafka-attemptcount", Integer.toString(attempt.attempt() - (isGrpc ? 1 : 0)));
+		headers.put("kafka-retrycount", Integer
+			.toString(isGrpc ? attempt.delivery().failed().retries() + attempt.mergeCount() : attempt.attempt() - 1));
+		if (record.key() != null) {
+			headers.put("kafka-key-bin", Base64.getEncoder().encodeToString(record.key()));
+		}
+		ConsumerRecord<?, ?> polled = attempt.record();
+		if (isGrpc && !polled.topic().equals(record.topic())) {
+			headers.put("kafka-tracing-info", "physical-topic=" + polled.topic() + ",physical-partition="
+					+ polled.partition() + ",physical-offset=" + polled.offset());
+		}
+	}
+
+	private static void forward(Header header, Protocol protocol, Map<String, String> headers) {
+		String name = header.key();
+		if (header.value() != null && protocol.allows(name) && !name.equalsIgnoreCase(CONTENT_TYPE)) {
+			headers.put(name, protocol.valueOf(name, header.value()));
+		}
 	}
 
 }

@@ -1,6 +1,7 @@
 package io.queuestarter.push;
 
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 import io.micrometer.observation.Observation;
@@ -29,19 +30,19 @@ public final class PushTracing implements RequestAddition {
 	}
 
 	@Override
-	public Consumer<@Nullable Throwable> begin(Map<String, String> headers) {
+	public CompletableFuture<Consumer<@Nullable Throwable>> begin(Map<String, String> headers) {
 		SenderContext<Map<String, String>> context = new SenderContext<>(
 				(carrier, name, value) -> headers.put(name, value), Kind.CLIENT);
 		context.setCarrier(headers);
 		Observation observation = Observation.createNotStarted("kafka.queue.push", () -> context, this.registry)
 			.lowCardinalityKeyValue("queue", this.queue)
 			.start();
-		return (failure) -> {
+		return CompletableFuture.completedFuture((failure) -> {
 			if (failure != null) {
 				observation.error(failure);
 			}
 			observation.stop();
-		};
+		});
 	}
 
 }

@@ -1,6 +1,7 @@
 package io.queuestarter.push;
 
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
@@ -12,10 +13,11 @@ import org.jspecify.annotations.Nullable;
 public interface RequestAddition {
 
 	/**
-	 * Adds headers to a request.
-	 * @param headers headers of the request by name
-	 * @return called with the failure, or {@code null}, when the request has ended
+	 * Adds headers to a request. Does not block.
+	 * @param headers headers of the request by name; thread-safe
+	 * @return completes when they are added. Its result is called with the failure, or
+	 * {@code null}, when the request has ended
 	 */
-	Consumer<@Nullable Throwable> begin(Map<String, String> headers);
+	CompletableFuture<Consumer<@Nullable Throwable>> begin(Map<String, String> headers);
 
 }

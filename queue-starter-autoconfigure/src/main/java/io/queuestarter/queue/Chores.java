@@ -7,6 +7,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -47,7 +48,17 @@ public final class Chores implements AutoCloseable {
 	 * @return wakes the task; if it is running, it runs again afterwards
 	 */
 	public Runnable add(Supplier<Duration> task) {
-		return new Chore(task)::wake;
+		return new Chore(task, () -> false)::wake;
+	}
+
+	/**
+	 * Adds a task that ends with its queue.
+	 * @param queue the queue
+	 * @param task does the work and returns the time until its next run
+	 * @return wakes the task
+	 */
+	Runnable add(Queue queue, Supplier<Duration> task) {
+		return new Chore(task, queue::isClosed)::wake;
 	}
 
 	/**
@@ -56,10 +67,20 @@ public final class Chores implements AutoCloseable {
 	 * @param task the task
 	 */
 	public void repeat(Duration interval, Runnable task) {
+		repeat(interval, task, () -> false);
+	}
+
+	/**
+	 * Repeats a task until it is no longer needed.
+	 * @param interval time before each run
+	 * @param task the task
+	 * @param isOver asked before each run
+	 */
+	public void repeat(Duration interval, Runnable task, BooleanSupplier isOver) {
 		new Chore(() -> {
 			task.run();
 			return interval;
-		}).rest(interval);
+		}, isOver).rest(interval);
 	}
 
 	@Override
@@ -71,6 +92,8 @@ public final class Chores implements AutoCloseable {
 
 		private final Supplier<Duration> task;
 
+		private final BooleanSupplier isOver;
+
 		@GuardedBy("this")
 		private boolean isRunning;
 
@@ -80,13 +103,14 @@ public final class Chores implements AutoCloseable {
 		@GuardedBy("this")
 		private @Nullable Future<?> next;
 
-		Chore(Supplier<Duration> task) {
+		Chore(Supplier<Duration> task, BooleanSupplier isOver) {
+			this.isOver = isOver;
 			this.task = task;
 		}
 
 		synchronized void wake() {
 			this.isWoken = this.isRunning;
-			if (this.isRunning || Chores.this.threads.isShutdown()) {
+			if (this.isRunning || Chores.this.threads.isShutdown() || this.isOver.getAsBoolean()) {
 				return;
 			}
 			if (this.next != null) {
@@ -108,7 +132,7 @@ public final class Chores implements AutoCloseable {
 				pause = this.task.get();
 			}
 			catch (RuntimeException ex) {
-				if (!Chores.this.threads.isShutdown()) {
+				if (!Chores.this.threads.isShutdown() && !this.isOver.getAsBoolean()) {
 					LOGGER.warn("A background check failed; next check in {}", pause, ex);
 				}
 			}

@@ -311,7 +311,7 @@ public final class Commands {
 		List<Command> now = Stream.concat(pauses.stream(), limits.stream()).toList();
 		Set<String> targets = pauses.stream().map(Command::target).collect(Collectors.toUnmodifiableSet());
 		for (QueueEngine engine : this.lanes.engines()) {
-			engine.limit(Limits.of(engine.settings(), engine.lane(), limits));
+			engine.limit(Limits.of(engine, limits));
 			engine.room().pause(targets);
 			engine.pause(isPaused("") || isPaused(engine.lane()));
 		}

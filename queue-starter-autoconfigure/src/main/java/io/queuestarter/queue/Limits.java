@@ -15,23 +15,20 @@ import io.queuestarter.setting.QueueProperties;
  */
 public record Limits(int maxInFlight, Duration timeout, QueueProperties.Rate rate, String rateOwner) {
 
-	/**
-	 * The limits without changes by operators.
-	 * @param settings settings of a queue or lane
-	 * @return its limits
-	 */
-	public static Limits of(QueueSettings settings) {
-		QueueProperties.Dispatch dispatch = settings.properties().dispatch();
-		return new Limits(dispatch.maxInFlight(), settings.properties().timeout(), dispatch.rate(),
-				settings.rateOwner());
+	/** The limits without changes by operators. */
+	static Limits of(QueueSettings settings, HeapShares shares) {
+		return new Limits(shares.maxInFlight(settings), settings.properties().timeout(),
+				settings.properties().dispatch().rate(), settings.rateOwner());
 	}
 
 	/**
 	 * The limits of a lane. It inherits a change for the queue unless it has a value of
 	 * its own.
 	 */
-	static Limits of(QueueSettings settings, String lane, List<Command> changes) {
-		Limits limits = of(settings);
+	static Limits of(QueueEngine engine, List<Command> changes) {
+		QueueSettings settings = engine.settings();
+		String lane = engine.lane();
+		Limits limits = engine.ownLimits();
 		if (changes.isEmpty()) {
 			return limits;
 		}

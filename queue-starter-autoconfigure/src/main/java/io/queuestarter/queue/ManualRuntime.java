@@ -29,7 +29,7 @@ public final class ManualRuntime {
 	 */
 	public static QueueRuntime of(TimeSource time, ScheduledExecutorService timer, Executor workers,
 			DefaultKafkaProducerFactory<byte[], byte[]> producers) {
-		return new QueueRuntime(time, timer, (settings) -> new WorkerThreads(workers, timer, (nanos) -> {
+		return new QueueRuntime(time, timer, (settings, blocks) -> new WorkerThreads(workers, timer, (nanos) -> {
 		}, () -> {
 		}), new Clusters(Map::of, Map::of), (topic, compression) -> producers.createProducer(),
 				CircuitBreakerRegistry.ofDefaults(), null);

@@ -26,6 +26,7 @@ import io.queuestarter.deadletter.DeadLetterPublisher;
 import io.queuestarter.deadletter.Destination;
 import io.queuestarter.delivery.IdentityRule;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.spread.Seat;
 import io.queuestarter.waiting.Readers;
 import io.queuestarter.waiting.SideTopics;
 
@@ -65,6 +66,8 @@ public final class Queue extends QueueFigures {
 
 	/** Set once before the container starts. */
 	private volatile int fetchMinBytes = 1;
+
+	private volatile boolean isClosed;
 
 	/**
 	 * Creates a queue.
@@ -136,6 +139,10 @@ public final class Queue extends QueueFigures {
 		this.fetchMinBytes = minBytes;
 		this.topics.bind(listenerContainer.getContainerProperties().getTopicPattern());
 		this.life.bind(listenerContainer);
+		Seat seat = this.runtime.spread().seat(id());
+		if (seat != null) {
+			seat.onHandOver(listenerContainer::enforceRebalance);
+		}
 	}
 
 	/**
@@ -193,8 +200,36 @@ public final class Queue extends QueueFigures {
 	 * Closes the components that do not stop with the container.
 	 */
 	public void close() {
+		this.isClosed = true;
 		this.troubles.close();
 		this.lanes.close();
+	}
+
+	/**
+	 * Closes a queue that has stopped or never started, while the application keeps
+	 * running.
+	 */
+	public void discard() {
+		close();
+		this.runtime.catalog().remove(this);
+		Set<String> used = this.runtime.catalog().breakers();
+		engines().forEach((engine) -> engine.circuits().release(used));
+	}
+
+	/**
+	 * Whether the queue has ended for good.
+	 * @return {@code true} after it was removed, or the application has stopped
+	 */
+	public boolean isClosed() {
+		return this.isClosed;
+	}
+
+	/**
+	 * The limits of the queue without changes by operators.
+	 * @return the limits
+	 */
+	public Limits ownLimits() {
+		return Limits.of(this.settings, this.runtime.shares());
 	}
 
 	/**

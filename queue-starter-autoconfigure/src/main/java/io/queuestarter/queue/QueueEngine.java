@@ -111,7 +111,7 @@ public final class QueueEngine {
 				settings.limits().records() / 2, (worker) -> this.workers.execute(() -> runIn(group, worker)),
 				this.runners, roomListener, order, batching());
 		this.rates = rates;
-		this.limits = Limits.of(settings);
+		this.limits = Limits.of(settings, runtime.shares());
 		this.refill = rates.limit(this.dispatcher, this.limits);
 		this.pace = new Pace(this.dispatcher, settings.properties().dispatch().adaptive().enabled(),
 				runtime.time().nanoTime());
@@ -126,6 +126,9 @@ public final class QueueEngine {
 		this.parts = new Lane(this.dispatcher, this.circuits, this.room, routes, this.settler,
 				settings.properties().timeout(), tenants());
 		this.gate = new StartGate(this.dispatcher, this.circuits, this.room, order, this.standstill);
+		if (this.limits.maxInFlight() < this.dispatcher.size()) {
+			resize(this.limits.maxInFlight());
+		}
 	}
 
 	private @Nullable Tenants tenants() {
@@ -213,6 +216,14 @@ public final class QueueEngine {
 	 */
 	public Limits limits() {
 		return this.limits;
+	}
+
+	/**
+	 * The limits without changes by operators.
+	 * @return the limits
+	 */
+	public Limits ownLimits() {
+		return Limits.of(this.settings, this.runtime.shares());
 	}
 
 	/** Changes the limits. Running attempts continue, and keep their deadline. */

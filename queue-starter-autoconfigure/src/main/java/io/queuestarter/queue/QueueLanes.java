@@ -54,7 +54,7 @@ final class QueueLanes {
 			DeadLetterPublisher deadLetters, Runnable roomListener, DoubleSupplier share, Consumer<Throwable> fatal) {
 		this.settings = settings;
 		this.rates = new Rates(share, runtime.time());
-		this.bytes = new ByteBudget(settings.limits().bytes(), roomListener);
+		this.bytes = new ByteBudget(settings.limits().bytes(), runtime.shares().bytes(settings), roomListener);
 		this.deadLetters = deadLetters;
 		for (Map.Entry<String, QueueSettings> lane : settings.lanes().settings(settings).entrySet()) {
 			Routes own = routes(lane.getValue(), sideTopics);

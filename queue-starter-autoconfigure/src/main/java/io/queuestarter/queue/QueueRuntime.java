@@ -2,9 +2,11 @@ package io.queuestarter.queue;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -23,6 +25,7 @@ import io.queuestarter.deadletter.Destination;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.outage.Circuits;
+import io.queuestarter.spread.Spread;
 
 /**
  * Shared by all queues of an application: timer, Kafka clients and circuit breaker
@@ -38,7 +41,7 @@ public final class QueueRuntime implements AutoCloseable {
 
 	private final ScheduledExecutorService timer;
 
-	private final Function<QueueSettings, WorkerThreads> workers;
+	private final BiFunction<QueueSettings, Boolean, WorkerThreads> workers;
 
 	private final Clusters clusters;
 
@@ -51,6 +54,10 @@ public final class QueueRuntime implements AutoCloseable {
 	private final TopicCatalog catalog = new TopicCatalog();
 
 	private final Solo solo = new Solo();
+
+	private final HeapShares shares = new HeapShares(Runtime.getRuntime().maxMemory());
+
+	private final Spread spread = new Spread(UUID.randomUUID().toString());
 
 	private final CircuitBreakerRegistry breakers;
 
@@ -66,12 +73,12 @@ public final class QueueRuntime implements AutoCloseable {
 	 */
 	public QueueRuntime(TimeSource time, Clusters clusters, CircuitBreakerRegistry breakers,
 			@Nullable QueueCircuitKey circuitKey) {
-		this(time, newTimer(), (settings) -> WorkerThreads.of(settings), clusters, null, breakers, circuitKey);
+		this(time, newTimer(), WorkerThreads::of, clusters, null, breakers, circuitKey);
 	}
 
-	QueueRuntime(TimeSource time, ScheduledExecutorService timer, Function<QueueSettings, WorkerThreads> workers,
-			Clusters clusters, @Nullable CopyProducers simulated, CircuitBreakerRegistry breakers,
-			@Nullable QueueCircuitKey circuitKey) {
+	QueueRuntime(TimeSource time, ScheduledExecutorService timer,
+			BiFunction<QueueSettings, Boolean, WorkerThreads> workers, Clusters clusters,
+			@Nullable CopyProducers simulated, CircuitBreakerRegistry breakers, @Nullable QueueCircuitKey circuitKey) {
 		this.time = time;
 		this.timer = timer;
 		this.workers = workers;
@@ -112,6 +119,22 @@ public final class QueueRuntime implements AutoCloseable {
 	}
 
 	/**
+	 * Memory of the queues that deliver to an endpoint.
+	 * @return their shares
+	 */
+	public HeapShares shares() {
+		return this.shares;
+	}
+
+	/**
+	 * Placement of the queues that deliver to an endpoint.
+	 * @return their seats
+	 */
+	public Spread spread() {
+		return this.spread;
+	}
+
+	/**
 	 * Whether there is a broker to ask.
 	 * @return {@code false} in a simulation
 	 */
@@ -143,7 +166,7 @@ public final class QueueRuntime implements AutoCloseable {
 	}
 
 	WorkerThreads workers(QueueSettings settings) {
-		return this.workers.apply(settings);
+		return this.workers.apply(settings, !this.shares.includes(settings));
 	}
 
 	DeadLetterPublisher deadLetters(QueueSettings settings, String group,

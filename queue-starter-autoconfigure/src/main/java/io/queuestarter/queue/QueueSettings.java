@@ -84,6 +84,13 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 		return HAS_VIRTUAL_THREADS && this.properties.dispatch().mode() != QueueProperties.Mode.PLATFORM;
 	}
 
+	/** Whether a key is set neither for the queue nor for one of its lanes. */
+	boolean isDefault(String key) {
+		Origin origin = this.origins.get(key);
+		return origin != null && origin.source().equals(Origin.BUILT_IN)
+				&& this.origins.keySet().stream().noneMatch((other) -> other.endsWith("." + key));
+	}
+
 	/**
 	 * Puts the id of a queue into the name of a topic.
 	 * @param name the name, with <code>{id}</code>
@@ -125,6 +132,9 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	 * @param source where it was set, such as {@code application.yml - 12:9}
 	 */
 	public record Origin(String value, String source) {
+
+		/** Source of a value that nobody has set. */
+		public static final String BUILT_IN = "built-in default";
 
 	}
 

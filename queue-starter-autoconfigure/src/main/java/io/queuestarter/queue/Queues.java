@@ -17,6 +17,8 @@ public final class Queues implements AutoCloseable {
 
 	private final List<Consumer<Queue>> listeners = new CopyOnWriteArrayList<>();
 
+	private final List<Consumer<Queue>> removals = new CopyOnWriteArrayList<>();
+
 	/**
 	 * Adds a queue.
 	 * @param queue the queue
@@ -33,6 +35,24 @@ public final class Queues implements AutoCloseable {
 	public void forEach(Consumer<Queue> listener) {
 		this.listeners.add(listener);
 		all().forEach(listener);
+	}
+
+	/**
+	 * Removes and discards a queue. Its container must have stopped.
+	 * @param queue the queue
+	 */
+	public void remove(Queue queue) {
+		this.queues.remove(queue.id(), queue);
+		queue.discard();
+		this.removals.forEach((listener) -> listener.accept(queue));
+	}
+
+	/**
+	 * Calls a listener for each queue that is removed. Another with its id may follow.
+	 * @param listener the listener
+	 */
+	public void onRemoval(Consumer<Queue> listener) {
+		this.removals.add(listener);
 	}
 
 	/**

@@ -18,6 +18,7 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.cluster.TopicState;
 import io.queuestarter.deadletter.TargetTopic;
+import io.queuestarter.outage.CircuitState;
 
 /**
  * What the queues of an instance know about other topics than their own. They share it,
@@ -38,6 +39,18 @@ final class TopicCatalog {
 		this.queues.add(queue);
 	}
 
+	void remove(Queue queue) {
+		this.queues.remove(queue);
+	}
+
+	/** Names of the circuit breakers that the queues use. */
+	Set<String> breakers() {
+		return this.queues.stream()
+			.flatMap((queue) -> queue.circuitStates().stream())
+			.map(CircuitState::name)
+			.collect(Collectors.toSet());
+	}
+
 	/** Tells the sources and targets of this instance's queues in a group. */
 	Predicate<String> usedBy(KafkaCluster cluster, String group) {
 		List<Queue> own = this.queues.stream()
@@ -55,7 +68,8 @@ final class TopicCatalog {
 	 */
 	Set<String> sharedDeadLetterTopics(Queue queue) {
 		return this.queues.stream()
-			.filter((other) -> other != queue && other.cluster().address().equals(queue.cluster().address()))
+			.filter((other) -> !other.id().equals(queue.id())
+					&& other.cluster().address().equals(queue.cluster().address()))
 			.flatMap((other) -> other.topics().deadLetters().stream())
 			.filter(queue.topics().deadLetters()::contains)
 			.collect(Collectors.toSet());

@@ -63,10 +63,10 @@ final class Upkeep {
 			};
 			return;
 		}
-		Runnable commands = runtime.chores("commands").add(this::readCommands);
-		this.place = runtime.chores("placement").add(this.placement::look);
-		this.chores = List.of(commands, runtime.chores("pauses").add(() -> endPauses(commands)),
-				runtime.chores("survey").add(this::survey), this.place);
+		Runnable commands = runtime.chores("commands").add(queue, this::readCommands);
+		this.place = runtime.chores("placement").add(queue, this.placement::look);
+		this.chores = List.of(commands, runtime.chores("pauses").add(queue, () -> endPauses(commands)),
+				runtime.chores("survey").add(queue, this::survey), this.place);
 		topics.sideTopics().onChange(() -> {
 			this.place.run();
 			commands.run();

@@ -21,6 +21,8 @@ final class WorkerThreads implements Executor, AutoCloseable {
 
 	private static final int KEEP_ALIVE_SECONDS = 30;
 
+	private static final int FEW = 2;
+
 	private final Executor delegate;
 
 	/**
@@ -40,7 +42,11 @@ final class WorkerThreads implements Executor, AutoCloseable {
 		this.close = close;
 	}
 
-	static WorkerThreads of(QueueSettings settings) {
+	/**
+	 * Creates the threads of a lane.
+	 * @param blocks whether its handler may block; otherwise a few threads suffice
+	 */
+	static WorkerThreads of(QueueSettings settings, boolean blocks) {
 		String prefix = "queue-" + settings.id() + "-";
 		ScheduledExecutorService lookout = Executors.newSingleThreadScheduledExecutor((task) -> {
 			Thread thread = new Thread(task, prefix + "timeouts");
@@ -55,7 +61,8 @@ final class WorkerThreads implements Executor, AutoCloseable {
 		AtomicInteger count = new AtomicInteger();
 		// Never more workers than this, so almost nothing waits in the executor's
 		// queue.
-		int most = settings.properties().dispatch().maxInFlight() + settings.properties().dispatch().maxLeaked();
+		int most = blocks
+				? settings.properties().dispatch().maxInFlight() + settings.properties().dispatch().maxLeaked() : FEW;
 		ThreadPoolExecutor pool = new ThreadPoolExecutor(most, most, KEEP_ALIVE_SECONDS, TimeUnit.SECONDS,
 				new LinkedBlockingQueue<>(), (task) -> {
 					Thread thread = new Thread(task, prefix + count.incrementAndGet());
@@ -63,7 +70,7 @@ final class WorkerThreads implements Executor, AutoCloseable {
 					return thread;
 				});
 		pool.allowCoreThreadTimeOut(true);
-		return new WorkerThreads(pool, lookout, WorkerThreads::park, pool::shutdownNow);
+		return new WorkerThreads(blocks ? pool : pool::execute, lookout, WorkerThreads::park, pool::shutdownNow);
 	}
 
 	@Override
@@ -71,7 +78,7 @@ final class WorkerThreads implements Executor, AutoCloseable {
 		this.delegate.execute(worker);
 	}
 
-	/** Lets a pool start as many threads. */
+	/** Lets a pool for blocking handlers start as many threads. */
 	void grow(int threads) {
 		if (this.delegate instanceof ThreadPoolExecutor pool && threads > pool.getMaximumPoolSize()) {
 			pool.setMaximumPoolSize(threads);

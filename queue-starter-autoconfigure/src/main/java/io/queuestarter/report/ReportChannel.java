@@ -210,16 +210,20 @@ final class ReportChannel {
 
 	/** Writes how the jobs have ended, and that this instance is gone. */
 	void close(List<JobView> jobs) {
-		for (Reporter reporter : this.reporters.get()) {
-			if (usableTopicOf(reporter) != null) {
-				reporter.take(jobs)
-					.forEach((key, report) -> send(reporter, key,
-							(key.kind() != Kind.STATUS) ? ReportText.write(report) : null));
-			}
-		}
+		this.reporters.get().forEach((reporter) -> leave(reporter, jobs));
 		this.isClosed = true;
 		this.producers.reset();
 		this.reader.close();
+	}
+
+	/** Writes the last reports of a queue, and deletes its status. */
+	void leave(Reporter reporter, List<JobView> jobs) {
+		this.known.values().remove(reporter);
+		if (usableTopicOf(reporter) != null) {
+			reporter.take(jobs)
+				.forEach((key, report) -> send(reporter, key,
+						(key.kind() != Kind.STATUS) ? ReportText.write(report) : null));
+		}
 	}
 
 }

@@ -82,13 +82,28 @@ public final class Reports implements AutoCloseable {
 			queue.commands().errands().jobs(new JobCommands(this.jobs)::carryOut);
 			queue.commands().onChange(() -> hurry(queue));
 		});
+		this.queues.onRemoval(this::removed);
 		if (this.runtime.hasBroker()) {
 			this.runtime.chores("reports").add(this::sample).run();
 		}
 	}
 
+	/** Its job would use topics that the queue no longer has. */
+	private void removed(Queue queue) {
+		this.jobs.all()
+			.stream()
+			.filter((job) -> job.queue().equals(queue.id()))
+			.forEach((job) -> this.jobs.cancel(job.id(), "a change of the configuration"));
+		Reporter reporter = this.reporters.remove(queue);
+		Link link = this.links.get(queue.cluster());
+		if (reporter != null && link != null) {
+			link.channel().leave(reporter, this.jobs.all());
+		}
+	}
+
 	private Duration sample() {
 		Instant now = Instant.now();
+		this.reporters.keySet().removeIf((queue) -> queue.isClosed() && !this.queues.all().contains(queue));
 		for (Queue queue : this.queues.all()) {
 			if (queue.isStarted()) {
 				if (this.jobs.active(queue.id()) > 0) {

@@ -10,6 +10,7 @@ import io.queuestarter.delivery.AttemptOutcome;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.FailedAttempts;
+import io.queuestarter.delivery.RequestState;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.Pace;
@@ -68,14 +69,22 @@ final class Retries {
 		}
 		failures.add(busy, attempt.circuit().workingNanos(now));
 		failures.countNothing();
-		Duration delay = (busy.getDelay().compareTo(LEAST_BUSY) > 0) ? busy.getDelay() : LEAST_BUSY;
-		delay = (delay.compareTo(MOST_BUSY) < 0) ? delay : MOST_BUSY;
-		retry(attempt, "found its service busy: " + Errors.describe(busy), busy, delay);
+		retry(attempt, "found its service busy: " + Errors.describe(busy), busy, limited(busy.getDelay()));
+	}
+
+	private static Duration limited(Duration asked) {
+		Duration delay = (asked.compareTo(LEAST_BUSY) > 0) ? asked : LEAST_BUSY;
+		return (delay.compareTo(MOST_BUSY) < 0) ? delay : MOST_BUSY;
 	}
 
 	void retry(Attempt attempt, String what, Throwable cause) {
 		Duration wanted = (cause instanceof QueueRetryException retry) ? retry.getDelay()
 				: this.backoff.after(attempt.attempt() - attempt.delivery().history().attempts());
+		RequestState request = attempt.request();
+		Duration asked = (request != null) ? request.delay() : null;
+		if (asked != null && limited(asked).compareTo(wanted) > 0) {
+			wanted = limited(asked);
+		}
 		retry(attempt, what, cause, (wanted.compareTo(MAX_DELAY) < 0) ? wanted : MAX_DELAY);
 	}
 

@@ -23,6 +23,7 @@ import io.queuestarter.delivery.AttemptOutcome;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.FailedAttempts;
+import io.queuestarter.delivery.RequestState;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.Dispatcher;
@@ -262,7 +263,10 @@ public final class Settler implements Answers {
 		this.dispatcher.forEachInFlight((delivery) -> {
 			Attempt attempt = delivery.attempt();
 			if (attempt != null && attempt.isOverdue(nowNanos)) {
-				TimeoutException cause = new TimeoutException("Not processed before " + attempt.deadline());
+				RequestState request = attempt.request();
+				String obstacle = (request != null) ? request.obstacle() : null;
+				TimeoutException cause = new TimeoutException("Not processed before " + attempt.deadline()
+						+ ((obstacle != null) ? "; the request was still waiting for " + obstacle : ""));
 				// Logs and dead letters then tell where the handler hangs.
 				List<StackTraceElement> stack = attempt.stack();
 				cause.setStackTrace(stack.toArray(StackTraceElement[]::new));
@@ -274,7 +278,8 @@ public final class Settler implements Answers {
 						this.retries.retryAlone(attempt, "timed out", cause);
 					}
 					else {
-						fail(attempt, FailureRule.reasonOfTimeout(stack), cause);
+						fail(attempt, (obstacle != null) ? DeadLetterReason.OUTAGE : FailureRule.reasonOfTimeout(stack),
+								cause);
 					}
 				})) {
 					attempt.cancel();
@@ -323,6 +328,10 @@ public final class Settler implements Answers {
 		boolean paused = circuit.isPaused() && !merged;
 		long working = circuit.workingNanos(now);
 		failures.add(cause, working - nanosAside(attempt, now));
+		RequestState request = attempt.request();
+		if (request != null && request.isRetry()) {
+			failures.countRetry();
+		}
 		// A trial of a pause may time out after another has ended the pause.
 		boolean wasPaused = paused || (!merged && circuit.workingSince(now) < now - attempt.startedNanos());
 		int attempts = (wasPaused || isOverloaded) ? 0 : failures.count(reason == DeadLetterReason.OUTAGE);

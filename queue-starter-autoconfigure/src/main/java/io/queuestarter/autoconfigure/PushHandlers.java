@@ -1,0 +1,124 @@
+package io.queuestarter.autoconfigure;
+
+import java.net.URI;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.util.ClassUtils;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.push.Endpoints;
+import io.queuestarter.push.Outgoing;
+import io.queuestarter.push.Protocol;
+import io.queuestarter.push.PushExtension;
+import io.queuestarter.push.PushHandler;
+import io.queuestarter.push.RequestAddition;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.setting.QueueProperties.Push;
+
+/**
+ * Checks the endpoint of a queue, and creates its handler. <em>Not thread-safe.</em>
+ */
+final class PushHandlers {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(PushHandlers.class);
+
+	private static final Set<String> SCHEMES = Set.of("http", "https", "grpc", "grpcs");
+
+	private static final ClassLoader LOADER = PushHandlers.class.getClassLoader();
+
+	private final Set<String> followed = new HashSet<>();
+
+	private final BeanFactory beans;
+
+	PushHandlers(BeanFactory beans) {
+		this.beans = beans;
+	}
+
+	/** Checks all but the credentials. */
+	static void check(String id, PushConfiguration configuration) {
+		Push push = configuration.push(id);
+		check(id, "push.url", push.url(), configuration);
+		configuration.laneUrls(id)
+			.forEach((lane, url) -> check(id, "lanes.named." + lane + ".push-url", url, configuration));
+		if (!push.contentType().matches("[ -~]*")) {
+			throw new QueueConfigurationException(
+					configuration.place(id, "push.content-type") + " has a character that a header cannot have.",
+					"Set a media type, such as application/json.");
+		}
+		if (push.oauth2Registration() != null && !ClassUtils
+			.isPresent("org.springframework.security.oauth2.client.OAuth2AuthorizedClientManager", LOADER)) {
+			throw new QueueConfigurationException(
+					configuration.place(id, "push.oauth2-registration")
+							+ " needs OAuth2, which is not on the class path.",
+					"Add the dependency spring-boot-starter-oauth2-client.");
+		}
+	}
+
+	private static void check(String id, String key, URI url, PushConfiguration configuration) {
+		if (url.getScheme() == null || !SCHEMES.contains(url.getScheme()) || url.getHost() == null
+				|| url.getUserInfo() != null || url.getPort() > 0xffff) {
+			throw new QueueConfigurationException(
+					configuration.place(id, key) + " is '" + url.toString().replaceFirst("//[^/]*@", "//***@") + "'.",
+					"Set a URL with a host and one of the schemes http, https, grpc and grpcs, without a password.");
+		}
+		if (Protocol.of(url) == Protocol.GRPC
+				&& !ClassUtils.isPresent("io.grpc.netty.shaded.io.netty.util.Version", LOADER)) {
+			throw new QueueConfigurationException(
+					configuration.place(id, key) + " needs gRPC, which is not on the class path.",
+					"Add the dependency io.grpc:grpc-netty-shaded.");
+		}
+		configuration.push(id)
+			.forwardHeaders()
+			.stream()
+			.filter((name) -> !Protocol.of(url).allows(name))
+			.forEach((name) -> LOGGER.warn("{} has '{}', which {} does not allow; the header is not sent",
+					configuration.place(id, "push.forward-headers"), name, url.getScheme()));
+	}
+
+	PushHandler create(Queue queue, PushConfiguration configuration) {
+		Push push = configuration.push(queue.id());
+		String suffix = queue.settings().lanes().groupSuffix();
+		Outgoing outgoing = new Outgoing(push.format(), push.contentType(), push.forwardHeaders(),
+				queue.group().substring(0, queue.group().length() - suffix.length()), suffix);
+		List<RequestAddition> additions = this.beans.getBeanProvider(PushExtension.class)
+			.orderedStream()
+			.map((extension) -> extension.extend(queue.id(), push.oauth2Registration()))
+			.filter(Objects::nonNull)
+			.toList();
+		Duration timeout = queue.engines()
+			.stream()
+			.map((lane) -> lane.settings().properties().timeout())
+			.max(Comparator.naturalOrder())
+			.orElseThrow();
+		return Endpoints.handler(outgoing, push.url(), configuration.laneUrls(queue.id()),
+				certificates(push.sslBundle()), timeout, additions);
+	}
+
+	private Supplier<@Nullable SslBundle> certificates(@Nullable String name) {
+		if (name == null) {
+			return () -> null;
+		}
+		SslBundles bundles = this.beans.getBean(SslBundles.class);
+		if (!this.followed.contains(name)) {
+			// Fails for an unknown name. Without a handler, Spring Boot warns of each
+			// update.
+			bundles.addBundleUpdateHandler(name,
+					(bundle) -> LOGGER.info("SSL bundle '{}' was reloaded; further requests use it", name));
+			this.followed.add(name);
+		}
+		return () -> bundles.getBundle(name);
+	}
+
+}

@@ -1,0 +1,87 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
+import org.springframework.kafka.listener.MessageListenerContainer;
+
+import io.queuestarter.listener.DraftEndpoint;
+import io.queuestarter.listener.QueueDefinition;
+import io.queuestarter.push.PushHandler;
+import io.queuestarter.queue.Queue;
+
+/**
+ * One version of a queue that delivers to an endpoint. <em>Not thread-safe.</em>
+ */
+final class PushQueue {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(PushQueue.class);
+
+	private final QueueDefinition definition;
+
+	private final DraftEndpoint endpoint;
+
+	private final String fingerprint;
+
+	private @Nullable PushHandler handler;
+
+	PushQueue(QueueDefinition definition, DraftEndpoint endpoint, String fingerprint) {
+		this.definition = definition;
+		this.endpoint = endpoint;
+		this.fingerprint = fingerprint;
+	}
+
+	String id() {
+		return this.definition.id();
+	}
+
+	QueueDefinition definition() {
+		return this.definition;
+	}
+
+	DraftEndpoint endpoint() {
+		return this.endpoint;
+	}
+
+	Queue queue() {
+		return this.endpoint.queue();
+	}
+
+	String fingerprint() {
+		return this.fingerprint;
+	}
+
+	void connect(PushHandler created, BeanFactory beans) {
+		this.handler = created;
+		this.endpoint.setBeanFactory(beans);
+		this.endpoint.setBean(created);
+	}
+
+	/** Completes when the queue has drained and committed, or took too long for it. */
+	CompletableFuture<Void> stop(KafkaListenerEndpointRegistry registry) {
+		MessageListenerContainer container = registry.getListenerContainer(id());
+		CompletableFuture<Void> stopped = new CompletableFuture<>();
+		if (container == null || !container.isRunning()) {
+			return CompletableFuture.completedFuture(null);
+		}
+		container.stop(() -> stopped.complete(null));
+		long millis = container.getContainerProperties().getShutdownTimeout();
+		return stopped.orTimeout(millis, TimeUnit.MILLISECONDS).exceptionally((late) -> {
+			LOGGER.warn("Queue '{}' did not stop within {} ms; records since its last commit will be delivered again",
+					id(), millis);
+			return null;
+		});
+	}
+
+	void close() {
+		if (this.handler != null) {
+			this.handler.close();
+		}
+	}
+
+}

@@ -1,0 +1,88 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.handler.IgnoreTopLevelConverterNotFoundBindHandler;
+import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.env.ConfigurableEnvironment;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.compat.DeprecatedKeys;
+import io.queuestarter.compat.DeprecatedSettings;
+import io.queuestarter.compat.Deprecations;
+import io.queuestarter.listener.QueueSettingsSource;
+
+/**
+ * Reads another version of the configuration, with the rules and checks of startup.
+ */
+final class Rereading {
+
+	private final ConfigurableEnvironment environment;
+
+	private final EnvironmentVariables variables;
+
+	private final DeprecatedKeys deprecated;
+
+	private final KafkaQueueProperties properties;
+
+	Rereading(ConfigurableEnvironment environment) {
+		this.environment = environment;
+		this.variables = new EnvironmentVariables(environment);
+		this.deprecated = new DeprecatedKeys(environment, new Deprecations());
+		BindHandler handler = new NoUnboundElementsBindHandler(new IgnoreTopLevelConverterNotFoundBindHandler(),
+				new UnboundElementsSourceFilter());
+		for (ConfigurationPropertiesBindHandlerAdvisor advisor : List.of(this.variables, new TypedValues(),
+				this.deprecated)) {
+			handler = advisor.apply(handler);
+		}
+		try {
+			this.properties = Binder.get(environment)
+				.bindOrCreate("kafka-queue", Bindable.of(KafkaQueueProperties.class), handler);
+		}
+		catch (BindException ex) {
+			throw explain(ex);
+		}
+	}
+
+	private static QueueConfigurationException explain(BindException error) {
+		FailureAnalysis unknown = new UnknownQueuePropertyFailureAnalyzer().analyze(error);
+		if (unknown != null) {
+			return new QueueConfigurationException(unknown.getDescription(), Objects.toString(unknown.getAction(), ""));
+		}
+		ConfigurationProperty property = error.getProperty();
+		return new QueueConfigurationException(
+				error.getName()
+						+ ((property != null) ? " is '" + property.getValue() + "' (" + property.getOrigin() + ")"
+								: " is wrong")
+						+ ": " + NestedExceptionUtils.getMostSpecificCause(error).getMessage() + ".",
+				"Correct the value.");
+	}
+
+	PushConfiguration configuration() {
+		return new PushConfiguration(this.properties, this.environment);
+	}
+
+	/**
+	 * Returns the settings of queues.
+	 * @param ids all queues that there will be
+	 */
+	QueueSettingsSource settings(Collection<String> ids, @Nullable ClassLoader loader) {
+		new UnknownQueues(this.properties, this.variables, this.environment).refuse(ids);
+		return new DeprecatedSettings(new QueueSettingsResolver(this.properties, this.environment,
+				UnaryOperator.identity(), loader, () -> Integer.MAX_VALUE, () -> ids), this.deprecated, () -> ids);
+	}
+
+}

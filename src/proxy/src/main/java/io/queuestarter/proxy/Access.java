@@ -1,0 +1,129 @@
+package io.queuestarter.proxy;
+
+import java.io.IOException;
+import java.util.Map;
+
+import jakarta.servlet.DispatcherType;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.env.DefaultPropertiesPropertySource;
+import org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpMethod;
+import org.springframework.security.config.Customizer;
+import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.config.annotation.web.configurers.AbstractHttpConfigurer;
+import org.springframework.security.config.http.SessionCreationPolicy;
+import org.springframework.security.core.userdetails.User;
+import org.springframework.security.core.userdetails.UserDetailsService;
+import org.springframework.security.core.userdetails.UsernameNotFoundException;
+import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.util.StringUtils;
+
+/**
+ * Who may use the endpoints. Without a user, everybody reads and nobody writes. With one,
+ * only probes and Prometheus need no login.
+ */
+@Configuration(proxyBeanMethods = false)
+class Access {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Access.class);
+
+	private static final String PASSWORD = "spring.security.user.password";
+
+	/**
+	 * Switches the write operations on if there is a user. The page offers only those
+	 * that exist.
+	 */
+	static void addDefaults(ConfigurableEnvironment environment) {
+		if (hasUser(environment)) {
+			DefaultPropertiesPropertySource.addOrMerge(
+					Map.of("management.endpoint.queues.access", "unrestricted", "management.endpoint.queuedlq.access",
+							"unrestricted", "management.endpoint.queuejobs.access", "unrestricted",
+							"management.endpoint.health.show-details", "when-authorized"),
+					environment.getPropertySources());
+		}
+	}
+
+	private static boolean hasUser(Environment environment) {
+		return StringUtils.hasText(environment.getProperty(PASSWORD));
+	}
+
+	/**
+	 * Spring Boot's own would replace a plain password with a hash, whose check slows
+	 * each request of the page.
+	 */
+	@Bean
+	UserDetailsService user(Environment environment) {
+		String name = environment.getProperty("spring.security.user.name", "user");
+		String password = environment.getProperty(PASSWORD, "");
+		String[] roles = Binder.get(environment)
+			.bind("spring.security.user.roles", String[].class)
+			.orElse(new String[0]);
+		return (given) -> {
+			if (!StringUtils.hasText(password) || !given.equals(name)) {
+				throw new UsernameNotFoundException("No such user");
+			}
+			return User.withUsername(name)
+				.password(password.matches("\\{[a-z0-9]+}.+") ? password : "{noop}" + password)
+				.roles(roles)
+				.build();
+		};
+	}
+
+	/** Without sessions, because the next request may reach another instance. */
+	@Bean
+	SecurityFilterChain endpoints(HttpSecurity http, Environment environment) {
+		http.csrf(AbstractHttpConfigurer::disable)
+			.logout(AbstractHttpConfigurer::disable)
+			.requestCache(AbstractHttpConfigurer::disable)
+			.sessionManagement((sessions) -> sessions.sessionCreationPolicy(SessionCreationPolicy.STATELESS));
+		if (!hasUser(environment)) {
+			LOGGER.info("The endpoints are read-only; to pause queues or merge dead letters, set {}", PASSWORD);
+			return http
+				.authorizeHttpRequests((requests) -> requests.requestMatchers(HttpMethod.GET)
+					.permitAll()
+					.requestMatchers(HttpMethod.HEAD)
+					.permitAll()
+					.anyRequest()
+					.denyAll())
+				.exceptionHandling(
+						(errors) -> errors.authenticationEntryPoint((request, response, error) -> refuse(response)))
+				.build();
+		}
+		return http.httpBasic(Customizer.withDefaults())
+			.authorizeHttpRequests((requests) -> requests.dispatcherTypeMatchers(DispatcherType.ERROR)
+				.permitAll()
+				.requestMatchers(Access::isForm)
+				.denyAll()
+				.requestMatchers(EndpointRequest.to("health", "prometheus"))
+				.permitAll()
+				.anyRequest()
+				.authenticated())
+			.build();
+	}
+
+	private static void refuse(HttpServletResponse response) throws IOException {
+		response.setStatus(HttpServletResponse.SC_FORBIDDEN);
+		response.setContentType("application/problem+json");
+		response.getWriter()
+			.write("{\"status\":403,\"detail\":\"The proxy is read-only. Set " + PASSWORD + " and restart it.\"}");
+	}
+
+	/**
+	 * A browser adds the login to a form of another site, too. Such a site cannot send
+	 * JSON.
+	 */
+	private static boolean isForm(HttpServletRequest request) {
+		return request.getMethod().equals("POST") && request.getHeader(HttpHeaders.ORIGIN) != null
+				&& !String.valueOf(request.getContentType()).matches("application/([-\\w.]+\\+)?json(;.*)?");
+	}
+
+}

@@ -1,0 +1,199 @@
+package io.queuestarter.proxy;
+
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
+import org.springframework.stereotype.Component;
+import org.yaml.snakeyaml.error.Mark;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueException;
+import io.queuestarter.autoconfigure.PushQueues;
+
+/**
+ * Follows the configuration files. A bad version is reported, and the last good one stays
+ * in force.
+ */
+/*
+ * It reads the files at intervals. Events of the file system miss the swapped links of a
+ * ConfigMap, network drives, and imports that appear later.
+ */
+@Component
+class ConfigurationWatch implements SmartLifecycle {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(ConfigurationWatch.class);
+
+	private static final long INTERVAL_SECONDS = 1;
+
+	/**
+	 * A refused version is tried again after so many looks; it may have lacked a
+	 * certificate.
+	 */
+	private static final int LOOKS_UNTIL_RETRY = 30;
+
+	private final ScheduledExecutorService thread = Executors
+		.newSingleThreadScheduledExecutor(new CustomizableThreadFactory("proxy-configuration-"));
+
+	private final ConfigurationFiles started;
+
+	private final PushQueues queues;
+
+	private final Credentials credentials;
+
+	/** Own thread only; the version in force. */
+	private ConfigurationFiles good;
+
+	/** Own thread only; the values or the error of the last look. */
+	private Object seen;
+
+	/** Own thread only; looks that have seen the same since. */
+	private long sameLooks = 1;
+
+	/** Volatile; written by the own thread. */
+	private volatile State state = new State(null, List.of());
+
+	private volatile boolean isRunning;
+
+	ConfigurationWatch(ConfigurableEnvironment environment, PushQueues queues, Credentials credentials) {
+		this.started = ConfigurationFiles.of(environment);
+		this.good = this.started;
+		this.seen = this.started.values();
+		this.queues = queues;
+		this.credentials = credentials;
+	}
+
+	State state() {
+		return this.state;
+	}
+
+	@Override
+	public void start() {
+		this.isRunning = true;
+		if (this.started.values().isEmpty()) {
+			LOGGER.warn(
+					"There is no configuration file. Name it after the jar: java -jar queue-starter-proxy.jar proxy.yml");
+		}
+		else {
+			LOGGER.info("Following the queues in {}", this.started.names());
+		}
+		Future<?> unused = this.thread.scheduleWithFixedDelay(this::look, INTERVAL_SECONDS, INTERVAL_SECONDS,
+				TimeUnit.SECONDS);
+	}
+
+	private void look() {
+		ConfigurationFiles next;
+		try {
+			next = this.started.readAgain();
+		}
+		catch (RuntimeException ex) {
+			if (isDue(describe(ex))) {
+				refuse(ex);
+			}
+			return;
+		}
+		if (isDue(next.values())) {
+			try {
+				apply(next);
+			}
+			catch (RuntimeException ex) {
+				refuse(ex);
+			}
+		}
+	}
+
+	/** A version must be seen twice, because the first look may find half a file. */
+	private boolean isDue(Object version) {
+		this.sameLooks = version.equals(this.seen) ? this.sameLooks + 1 : 0;
+		this.seen = version;
+		return this.sameLooks == 1 || (this.state.problem() != null && this.sameLooks % LOOKS_UNTIL_RETRY == 1);
+	}
+
+	private void apply(ConfigurationFiles next) {
+		next.refuseLoss(this.good);
+		PushQueues.Changes changes;
+		try (Credentials.Version version = this.credentials.read(next.environment())) {
+			changes = this.queues.replace(next.environment(), version::apply);
+		}
+		List<String> restart = next.needingRestart(this.started);
+		LOGGER.info("The configuration is in force; queues added: {}, changed: {}, removed: {}", changes.added(),
+				changes.changed(), changes.removed());
+		if (!restart.isEmpty() && !restart.equals(this.state.needsRestart())) {
+			LOGGER.warn("Changes of {} apply only after a restart", restart);
+		}
+		this.good = next;
+		this.state = new State(null, restart);
+	}
+
+	private void refuse(RuntimeException error) {
+		String problem = describe(error);
+		if (!problem.equals(this.state.problem())) {
+			boolean isPartial = error instanceof QueueException && !(error instanceof QueueConfigurationException);
+			LOGGER.error(isPartial ? "{}. The rest of the configuration is in force, and the proxy tries again"
+					: "The configuration is refused, and the last good one stays in force: {}", problem);
+			LOGGER.debug("Cause of the refusal", error);
+		}
+		this.state = new State(problem, this.state.needsRestart());
+	}
+
+	private String describe(RuntimeException error) {
+		if (error instanceof QueueConfigurationException wrong) {
+			return wrong.getDescription() + " " + wrong.getAction();
+		}
+		if (error instanceof QueueException) {
+			return String.valueOf(error.getMessage());
+		}
+		for (Throwable cause = error; cause != null; cause = cause.getCause()) {
+			if (cause instanceof MarkedYAMLException syntax && syntax.getProblemMark() != null) {
+				// Not its message, which quotes the line and so maybe a password.
+				Mark mark = syntax.getProblemMark();
+				Mark start = syntax.getContextMark();
+				return this.good.names() + ", line " + (mark.getLine() + 1) + ", column " + (mark.getColumn() + 1)
+						+ ": " + syntax.getProblem() + ((start != null)
+								? " (" + syntax.getContext() + " in line " + (start.getLine() + 1) + ")" : "")
+						+ ".";
+			}
+		}
+		return this.good.names() + ": " + NestedExceptionUtils.getMostSpecificCause(error).getMessage();
+	}
+
+	/** Lets a running change end first, or it could start a queue during the shutdown. */
+	@Override
+	public void stop() {
+		this.isRunning = false;
+		this.thread.shutdown();
+		try {
+			if (!this.thread.awaitTermination(1, TimeUnit.MINUTES)) {
+				LOGGER.warn("A change of the configuration did not end within a minute; the shutdown continues");
+			}
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+		}
+	}
+
+	@Override
+	public boolean isRunning() {
+		return this.isRunning;
+	}
+
+	/**
+	 * How the files differ from what runs.
+	 *
+	 * @param problem why the files are not in force, or {@code null}
+	 * @param needsRestart changed keys that apply only after a restart
+	 */
+	record State(@Nullable String problem, List<String> needsRestart) {
+	}
+
+}

@@ -1,0 +1,182 @@
+package io.queuestarter.proxy;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.security.oauth2.client.autoconfigure.OAuth2ClientProperties;
+import org.springframework.boot.security.oauth2.client.autoconfigure.OAuth2ClientPropertiesMapper;
+import org.springframework.boot.ssl.DefaultSslBundleRegistry;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.security.oauth2.client.registration.ClientRegistration;
+import org.springframework.security.oauth2.client.registration.ClientRegistrationRepository;
+
+/**
+ * The SSL bundles and OAuth2 clients of the configuration in force. A new queue may bring
+ * its own, so Spring Boot's fixed ones do not suffice.
+ */
+@Configuration(proxyBeanMethods = false)
+class Credentials implements DisposableBean {
+
+	private static final String SSL = "spring.ssl.bundle";
+
+	private static final String OAUTH2 = "spring.security.oauth2.client";
+
+	private final DefaultSslBundleRegistry bundles = new DefaultSslBundleRegistry();
+
+	/** Volatile; replaced as a whole. */
+	private volatile Map<String, ClientRegistration> clients = Map.of();
+
+	/** Confined to the thread that applies a version, as is the next. */
+	private Map<String, String> keys = Map.of();
+
+	/** Watches the files of the bundles. */
+	private @Nullable ConfigurableApplicationContext certificates;
+
+	Credentials(ConfigurableEnvironment environment) {
+		try (Version first = read(environment)) {
+			first.apply();
+		}
+	}
+
+	@Bean
+	DefaultSslBundleRegistry sslBundleRegistry() {
+		return this.bundles;
+	}
+
+	@Bean
+	ClientRegistrationRepository clientRegistrationRepository() {
+		return (id) -> this.clients.get(id);
+	}
+
+	/** Reads and checks a version, but does not use it yet. */
+	final Version read(ConfigurableEnvironment environment) {
+		Version version = new Version(environment);
+		try {
+			version.load();
+			return version;
+		}
+		catch (RuntimeException ex) {
+			version.close();
+			throw ex;
+		}
+	}
+
+	@Override
+	public void destroy() {
+		if (this.certificates != null) {
+			this.certificates.close();
+		}
+	}
+
+	/**
+	 * Credentials that are not in force yet. Closing it discards them, unless they were
+	 * applied.
+	 */
+	final class Version implements AutoCloseable {
+
+		private final ConfigurableEnvironment environment;
+
+		private final Map<String, String> keys = new HashMap<>();
+
+		private Map<String, ClientRegistration> clients = Credentials.this.clients;
+
+		/** Null if no bundle has changed. */
+		private @Nullable ConfigurableApplicationContext certificates;
+
+		private Version(ConfigurableEnvironment environment) {
+			this.environment = environment;
+		}
+
+		private void load() {
+			Binder binder = Binder.get(this.environment);
+			for (String prefix : List.of(SSL, OAUTH2)) {
+				binder.bind(prefix, Bindable.mapOf(String.class, String.class))
+					.orElse(Map.of())
+					.forEach((key, value) -> this.keys.put(prefix + "." + key, value));
+			}
+			if (differs(OAUTH2)) {
+				checked(OAUTH2, () -> {
+					OAuth2ClientProperties properties = binder.bindOrCreate(OAUTH2, OAuth2ClientProperties.class);
+					properties.validate();
+					this.clients = new OAuth2ClientPropertiesMapper(properties).asClientRegistrations();
+				});
+			}
+			if (differs(SSL)) {
+				checked(SSL, this::loadBundles);
+			}
+			ConfigurableApplicationContext current = (this.certificates != null) ? this.certificates
+					: Credentials.this.certificates;
+			new CredentialUse(this.environment).check(
+					(current != null) ? current.getBean(SslBundles.class) : new DefaultSslBundleRegistry(),
+					this.clients);
+		}
+
+		private void loadBundles() {
+			AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
+			this.certificates = context;
+			context.setEnvironment(this.environment);
+			context.register(SslAutoConfiguration.class);
+			context.refresh();
+		}
+
+		private void checked(String prefix, Runnable load) {
+			try {
+				load.run();
+			}
+			catch (RuntimeException ex) {
+				throw CredentialUse.unusable(prefix, this.environment, ex);
+			}
+		}
+
+		private boolean differs(String prefix) {
+			return Stream.concat(this.keys.keySet().stream(), Credentials.this.keys.keySet().stream())
+				.anyMatch((key) -> key.startsWith(prefix)
+						&& !Objects.equals(this.keys.get(key), Credentials.this.keys.get(key)));
+		}
+
+		void apply() {
+			if (this.certificates != null) {
+				destroy();
+				SslBundles next = this.certificates.getBean(SslBundles.class);
+				next.getBundleNames().forEach((name) -> follow(name, next));
+				Credentials.this.certificates = this.certificates;
+				this.certificates = null;
+			}
+			Credentials.this.clients = this.clients;
+			Credentials.this.keys = this.keys;
+		}
+
+		private void follow(String name, SslBundles next) {
+			DefaultSslBundleRegistry used = Credentials.this.bundles;
+			if (!used.getBundleNames().contains(name)) {
+				used.registerBundle(name, next.getBundle(name));
+			}
+			else if (differs(SSL + ".pem." + name + ".") || differs(SSL + ".jks." + name + ".")) {
+				used.updateBundle(name, next.getBundle(name));
+			}
+			next.addBundleUpdateHandler(name, (reloaded) -> used.updateBundle(name, reloaded));
+		}
+
+		@Override
+		public void close() {
+			if (this.certificates != null) {
+				this.certificates.close();
+			}
+		}
+
+	}
+
+}
