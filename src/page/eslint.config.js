@@ -5,5 +5,6 @@ const markup = ['innerHTML', 'outerHTML', 'insertAdjacentHTML'].map((property) =
 
 export default [
   js.configs.recommended,
-  { languageOptions: { globals: globals.browser }, rules: { eqeqeq: 'error', 'prefer-const': 'error', 'no-restricted-properties': ['error', ...markup] } }
+  { languageOptions: { globals: globals.browser }, rules: { eqeqeq: 'error', 'prefer-const': 'error', 'no-restricted-properties': ['error', ...markup] } },
+  { files: ['**/*.mjs'], languageOptions: { globals: globals.node } }
 ];

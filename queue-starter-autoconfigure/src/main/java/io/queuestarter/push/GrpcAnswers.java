@@ -32,7 +32,8 @@ final class GrpcAnswers {
 	 */
 	static Answer of(String call, Status status, Metadata trailers) {
 		String wait = trailers.get(PUSHBACK);
-		String description = Objects.toString(status.getDescription(), "");
+		String description = Objects.toString(status.getDescription(), "")
+				+ ((status.getCause() != null) ? " (" + status.getCause() + ")" : "");
 		boolean isTooLarge = TOO_LARGE.matcher(description).find();
 		Verdict verdict = switch (status.getCode()) {
 			case OK, ALREADY_EXISTS -> Verdict.DONE;
@@ -45,8 +46,7 @@ final class GrpcAnswers {
 			case UNAVAILABLE -> (wait != null) ? Verdict.BUSY : Verdict.FAILED;
 			default -> isTooLarge ? Verdict.BAD_RECORD : Verdict.FAILED;
 		};
-		String text = call + " answered " + status.getCode() + (description.isEmpty() ? "" : ": " + description)
-				+ ((status.getCause() != null) ? " (" + status.getCause() + ")" : "");
+		String text = call + " answered " + status.getCode() + (description.isEmpty() ? "" : ": " + description);
 		Duration delay = (wait != null && wait.matches("[0-9]{1,9}")) ? Duration.ofMillis(Long.parseLong(wait)) : null;
 		return new Answer(verdict, text, delay).with(trailers.get(ACTION), status.isOk() ? verdict : Verdict.FAILED);
 	}

@@ -163,7 +163,7 @@ public final class Queue extends QueueFigures {
 		this.upkeep.starting();
 		this.lanes.start();
 		LOGGER.info("Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}", id(), this.group,
-				this.settings.properties().dispatch().maxInFlight(), this.settings.isVirtual() ? "virtual" : "platform",
+				ownLimits().maxInFlight(), this.settings.isVirtual() ? "virtual" : "platform",
 				this.settings.lanes().summary());
 	}
 

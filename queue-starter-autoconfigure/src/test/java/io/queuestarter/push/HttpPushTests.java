@@ -127,13 +127,13 @@ class HttpPushTests {
 	}
 
 	@Test
-	void headerThatHttpDoesNotAllowIsNoFaultOfTheRecord() {
+	void headerThatHttpDoesNotAllowIsLeftOut() {
 		String topic = Broker.newTopic("push", 1);
 		Broker.send(new ProducerRecord<byte[], byte[]>(topic, 0, null, Broker.bytes("one"),
 				List.of(new RecordHeader("host", Broker.bytes("elsewhere")))));
 		try (QueueApp app = app(topic).with(PREFIX + "push.forward-headers", "host").start()) {
-			QueueApp.eventually().until(() -> app.queue("billing").retryWaiting() == 1);
-			assertThat(this.requests).isEmpty();
+			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 1);
+			assertThat(this.requests.get(0).headers().getFirst("Host")).startsWith("localhost");
 			assertThat(DeadLetter.count(topic + "-dlq")).isZero();
 		}
 	}

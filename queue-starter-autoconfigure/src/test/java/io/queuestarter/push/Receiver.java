@@ -2,8 +2,11 @@ package io.queuestarter.push;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,24 +53,34 @@ final class Receiver implements AutoCloseable {
 	/** Starts a script on Node.js, with its packages. */
 	static Receiver node(String script, String... arguments) {
 		Path folder = Path.of("target", "receivers");
-		if (!Files.exists(folder.resolve("node_modules"))) {
-			requireOrSkip("npm", "--version");
-			try (Stream<Path> sources = Files.list(SOURCES)) {
-				Files.createDirectories(folder);
-				for (Path source : sources.toList()) {
-					Files.copy(source, folder.resolve(source.getFileName()));
-				}
-			}
-			catch (IOException ex) {
-				throw new UncheckedIOException(ex);
-			}
-			if (!succeeds(folder, "npm", "install", "--no-audit", "--no-fund", "--ignore-scripts")) {
-				throw new IllegalStateException("npm could not install the packages of " + SOURCES);
-			}
+		requireOrSkip("npm", "--version");
+		try {
+			install(Files.createDirectories(folder));
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
 		}
 		List<String> command = new ArrayList<>(List.of("node", script, "0"));
 		command.addAll(List.of(arguments));
 		return new Receiver(folder, command);
+	}
+
+	/** The tests of several JVMs share the folder. */
+	private static void install(Path folder) throws IOException {
+		try (FileChannel lock = FileChannel.open(folder.resolve("lock"), StandardOpenOption.CREATE,
+				StandardOpenOption.WRITE); Stream<Path> sources = Files.list(SOURCES)) {
+			lock.lock();
+			for (Path source : sources.toList()) {
+				Path copy = folder.resolve(source.getFileName());
+				if (!Files.exists(copy) || Files.mismatch(source, copy) >= 0) {
+					Files.copy(source, copy, StandardCopyOption.REPLACE_EXISTING);
+				}
+			}
+			if (!Files.exists(folder.resolve("node_modules"))
+					&& !succeeds(folder, "npm", "install", "--no-audit", "--no-fund", "--ignore-scripts")) {
+				throw new IllegalStateException("npm could not install the packages of " + SOURCES);
+			}
+		}
 	}
 
 	/** Starts an ASGI application with uvicorn. */
