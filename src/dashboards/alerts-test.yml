@@ -184,3 +184,14 @@ tests:
         exp_samples:
           - { labels: '{alertname="QueueCommitsFail"}', value: 1 }
           - { labels: '{alertname="QueueRecordsExpired"}', value: 1 }
+
+  - name: a refused file is one ticket for all proxies
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_proxy_configuration_refused{instance="a"}', values: 1x10 }
+      - { series: 'kafka_queue_proxy_configuration_refused{instance="b"}', values: 1x10 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity="ticket"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="QueueProxyConfigurationRefused"}', value: 1 }

@@ -145,3 +145,11 @@ groups:
         annotations:
           summary: "{{ $labels.queue }} has the finding {{ $labels.kind }}"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+      - alert: QueueProxyConfigurationRefused
+        expr: max(kafka_queue_proxy_configuration_refused) > 0
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A proxy refuses its configuration, and would not start again with it"
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/proxy.md#change-queues

@@ -1,4 +1,4 @@
-# A stand-alone proxy. To use it with your cluster, activate the profile 'kafka' and set KAFKA_BOOTSTRAP_SERVERS
+# Demo of push delivery; the proxy itself is in src/proxy. To use it with your cluster, activate the profile 'kafka' and set KAFKA_BOOTSTRAP_SERVERS
 kafka-queue:
   listeners:
     billing:

@@ -31,11 +31,19 @@ final class Descriptions {
 	/** By name. */
 	private final Map<String, Uuid> ids = new ConcurrentHashMap<>();
 
+	private final Gathering<TopicDescription> gathering = new Gathering<>();
+
 	/** Volatile; null since a topic had a new id. */
 	private volatile @Nullable KafkaFuture<String> cluster;
 
 	/** Never blocks. */
 	Map<String, KafkaFuture<TopicDescription>> of(Admin admin, Collection<String> topics,
+			DescribeTopicsOptions options) {
+		return this.gathering.ask(topics, Objects.requireNonNullElse(options.timeoutMs(), 0),
+				(all) -> request(admin, all, options));
+	}
+
+	private Map<String, KafkaFuture<TopicDescription>> request(Admin admin, Collection<String> topics,
 			DescribeTopicsOptions options) {
 		Map<Uuid, String> known = new HashMap<>();
 		topics.forEach((topic) -> Optional.ofNullable(this.ids.get(topic)).ifPresent((id) -> known.put(id, topic)));

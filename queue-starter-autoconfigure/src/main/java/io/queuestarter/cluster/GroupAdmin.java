@@ -17,6 +17,8 @@ import org.apache.kafka.clients.admin.AlterConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ConsumerGroupListing;
 import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ListConsumerGroupsOptions;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -94,9 +96,10 @@ public final class GroupAdmin {
 				throw denial;
 			};
 		}
-		KafkaFuture<Map<TopicPartition, OffsetAndMetadata>> answer = this.requests.send((admin) -> admin
-			.listConsumerGroupOffsets(group, new ListConsumerGroupOffsetsOptions().timeoutMs(this.requests.millis()))
-			.partitionsToOffsetAndMetadata());
+		KafkaFuture<Map<TopicPartition, OffsetAndMetadata>> answer = this.requests
+			.send((admin) -> Objects.requireNonNull(this.requests.commits()
+				.ask(Set.of(group), this.requests.millis(), (groups) -> commits(admin, groups))
+				.get(group)));
 		return () -> {
 			Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
 			denials.note(group, () -> this.requests.find("read the offsets of group '" + group + "'", answer))
@@ -104,6 +107,14 @@ public final class GroupAdmin {
 			commits.values().removeIf(Objects::isNull);
 			return commits;
 		};
+	}
+
+	private Map<String, KafkaFuture<Map<TopicPartition, OffsetAndMetadata>>> commits(Admin admin, Set<String> groups) {
+		ListConsumerGroupOffsetsResult answers = admin.listConsumerGroupOffsets(
+				groups.stream()
+					.collect(Collectors.toMap(Function.identity(), (group) -> new ListConsumerGroupOffsetsSpec())),
+				new ListConsumerGroupOffsetsOptions().timeoutMs(this.requests.millis()));
+		return groups.stream().collect(Collectors.toMap(Function.identity(), answers::partitionsToOffsetAndMetadata));
 	}
 
 	/**

@@ -13,8 +13,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.springframework.core.NestedExceptionUtils;
 
@@ -27,23 +29,25 @@ import org.springframework.core.NestedExceptionUtils;
  * @param isQuiet whether a recent denial is returned without a request
  * @param denials denials by kind of request
  * @param descriptions describes topics for checks that repeat
+ * @param commits gathers the requests for the commits of groups
  */
 record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, Map<String, Denials> denials,
-		Descriptions descriptions) {
+		Descriptions descriptions, Gathering<Map<TopicPartition, OffsetAndMetadata>> commits) {
 
 	/** Lets the client end a request first, so that it is not sent after it failed. */
 	private static final long MARGIN_MILLIS = 2_000;
 
 	Requests(AdminConnection connection) {
-		this(connection, Duration.ofSeconds(10), false, new ConcurrentHashMap<>(), new Descriptions());
+		this(connection, Duration.ofSeconds(10), false, new ConcurrentHashMap<>(), new Descriptions(),
+				new Gathering<>());
 	}
 
 	Requests quietly() {
-		return new Requests(this.connection, this.timeout, true, this.denials, this.descriptions);
+		return new Requests(this.connection, this.timeout, true, this.denials, this.descriptions, this.commits);
 	}
 
 	Requests within(Duration limit) {
-		return new Requests(this.connection, limit, this.isQuiet, this.denials, this.descriptions);
+		return new Requests(this.connection, limit, this.isQuiet, this.denials, this.descriptions, this.commits);
 	}
 
 	int millis() {

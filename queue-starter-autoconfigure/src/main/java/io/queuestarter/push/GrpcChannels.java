@@ -70,6 +70,7 @@ final class GrpcChannels {
 	private ManagedChannel open(@Nullable SslBundle ssl) {
 		NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + this.url.getAuthority())
 			.defaultLoadBalancingPolicy("round_robin")
+			.directExecutor()
 			.keepAliveTime(Math.max(LEAST_PING_SECONDS, this.timeout.toSeconds() / 2), TimeUnit.SECONDS)
 			.keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS);
 		if (this.url.getScheme().equals("grpc")) {

@@ -47,14 +47,15 @@ final class HttpEndpoint implements Endpoint {
 
 	/**
 	 * HTTP/2 would send all records to one instance behind a load balancer. A redirect
-	 * could lead them elsewhere.
+	 * could lead them elsewhere. Nothing blocks after an answer, so the client needs no
+	 * thread besides its selector.
 	 */
 	private static HttpClient open(@Nullable SslBundle ssl) {
 		HttpClient.Builder builder = HttpClient.newBuilder()
 			.version(HttpClient.Version.HTTP_1_1)
 			.followRedirects(HttpClient.Redirect.NEVER)
 			.connectTimeout(CONNECT_TIMEOUT)
-			.executor(Connections.THREADS);
+			.executor(Runnable::run);
 		if (ssl != null) {
 			builder.sslContext(Tls.contextOf(ssl));
 			if (ssl.getOptions().isSpecified()) {
@@ -119,7 +120,7 @@ final class HttpEndpoint implements Endpoint {
 			.copy()
 			.completeOnTimeout("", Math.min(Beginning.PATIENCE_MILLIS * 2, attempt.remaining().toMillis() / 2),
 					TimeUnit.MILLISECONDS)
-			.thenAcceptAsync((reason) -> answer.complete(answerOf(head, reason)), Connections.THREADS);
+			.thenAccept((reason) -> answer.complete(answerOf(head, reason)));
 		return body;
 	}
 

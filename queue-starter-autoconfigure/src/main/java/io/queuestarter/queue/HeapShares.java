@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
 public final class HeapShares {
 
 	/** Buffers get this part of the heap, and requests get as much again. */
-	private static final int PART = 4;
+	private static final int PART = 8;
 
 	/** What a request and its connection take, besides the record. */
 	private static final int REQUEST_BYTES = 32 * 1024;

@@ -107,9 +107,14 @@ public final class QueueEngine {
 		this.workers = runtime.workers(settings);
 		this.standstill = new Standstill(runtime.time(), this.workers::pause);
 		DeliveryOrder order = DeliveryOrder.of(settings.properties().ordering());
+		Turnstile turnstile = runtime.turnstile(settings);
 		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),
-				settings.limits().records() / 2, (worker) -> this.workers.execute(() -> runIn(group, worker)),
-				this.runners, roomListener, order, batching());
+				settings.limits().records() / 2,
+				(worker) -> this.workers.execute(() -> runIn(group, turnstile, worker)),
+				(turnstile != null) ? (delivery, slot) -> {
+					turnstile.enter();
+					return this.runners.run(delivery, slot);
+				} : this.runners, roomListener, order, batching());
 		this.rates = rates;
 		this.limits = Limits.of(settings, runtime.shares());
 		this.refill = rates.limit(this.dispatcher, this.limits);
@@ -149,13 +154,16 @@ public final class QueueEngine {
 	 * Sets the group id that Spring Kafka adds as a header. Done once per worker, because
 	 * doing it per record would slow down quick handlers.
 	 */
-	private static void runIn(String group, Runnable worker) {
+	private static void runIn(String group, @Nullable Turnstile turnstile, Runnable worker) {
 		KafkaUtils.setConsumerGroupId(group);
 		try {
 			worker.run();
 		}
 		finally {
 			KafkaUtils.clearConsumerGroupId();
+			if (turnstile != null) {
+				turnstile.leave();
+			}
 		}
 	}
 

@@ -55,6 +55,8 @@ public final class QueueRuntime implements AutoCloseable {
 
 	private final Solo solo = new Solo();
 
+	private final Turnstile turnstile = new Turnstile(Runtime.getRuntime().availableProcessors());
+
 	private final HeapShares shares = new HeapShares(Runtime.getRuntime().maxMemory());
 
 	private final Spread spread = new Spread(UUID.randomUUID().toString());
@@ -112,6 +114,11 @@ public final class QueueRuntime implements AutoCloseable {
 
 	TopicCatalog catalog() {
 		return this.catalog;
+	}
+
+	/** Null for a queue whose handler may block. */
+	@Nullable Turnstile turnstile(QueueSettings settings) {
+		return (hasBroker() && this.shares.includes(settings)) ? this.turnstile : null;
 	}
 
 	Solo solo() {
