@@ -9,6 +9,8 @@ import org.springframework.core.env.Environment;
 
 /**
  * Finds where a key is set.
+ *
+ * @since 0.1.0
  */
 public final class Places {
 

@@ -60,7 +60,7 @@ record PushConfiguration(KafkaQueueProperties properties, Environment environmen
 		if (!isSet) {
 			throw new QueueConfigurationException(
 					LISTENERS + id + ".push." + key + " is not set in " + place(id, "push") + ".",
-					"Set it, or remove 'push' and add a method with @QueueListener.");
+					"Set it. A queue that has a method with @QueueListener needs no 'push'.");
 		}
 	}
 

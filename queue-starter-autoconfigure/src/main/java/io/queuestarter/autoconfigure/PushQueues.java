@@ -36,6 +36,8 @@ import io.queuestarter.queue.Queues;
 /**
  * Runs the queues that deliver to an endpoint, and replaces them when the configuration
  * changes. <em>Thread-safe.</em>
+ *
+ * @since 0.1.0
  */
 public final class PushQueues implements KafkaListenerConfigurer, DisposableBean {
 

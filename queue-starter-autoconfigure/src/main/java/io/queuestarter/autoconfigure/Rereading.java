@@ -1,7 +1,9 @@
 package io.queuestarter.autoconfigure;
 
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
 
@@ -63,12 +65,14 @@ final class Rereading {
 			return new QueueConfigurationException(unknown.getDescription(), Objects.toString(unknown.getAction(), ""));
 		}
 		ConfigurationProperty property = error.getProperty();
+		Object[] choices = error.getTarget().getType().toClass().getEnumConstants();
 		return new QueueConfigurationException(
 				error.getName()
 						+ ((property != null) ? " is '" + property.getValue() + "' (" + property.getOrigin() + ")"
 								: " is wrong")
 						+ ": " + NestedExceptionUtils.getMostSpecificCause(error).getMessage() + ".",
-				"Correct the value.");
+				(choices != null) ? "Use one of " + Arrays.toString(choices).toLowerCase(Locale.ROOT) + "."
+						: "Correct the value.");
 	}
 
 	PushConfiguration configuration() {

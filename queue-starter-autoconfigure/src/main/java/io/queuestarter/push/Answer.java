@@ -34,7 +34,9 @@ record Answer(Verdict verdict, String text, @Nullable Duration delay) {
 			case "" -> this.verdict;
 			default -> unknown;
 		};
-		return new Answer(wanted, this.text, this.delay);
+		String said = (wanted != this.verdict) ? this.text.replaceFirst(" answered \\w+", "$0 with " + ACTION)
+				: this.text;
+		return new Answer(wanted, said, this.delay);
 	}
 
 	/** Why the attempt has failed, or null if the record is done. */

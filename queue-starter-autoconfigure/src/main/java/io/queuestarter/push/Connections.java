@@ -26,11 +26,7 @@ final class Connections<C> {
 	/**
 	 * For work that may block, such as a DNS lookup. Its threads end when they are idle.
 	 */
-	static final Executor THREADS = Executors.newCachedThreadPool((task) -> {
-		Thread thread = new Thread(task, "queue-push");
-		thread.setDaemon(true);
-		return thread;
-	});
+	static final Executor THREADS = Executors.newCachedThreadPool(Connections::newThread);
 
 	private final Supplier<@Nullable SslBundle> certificates;
 
@@ -58,6 +54,12 @@ final class Connections<C> {
 		this.certificates = certificates;
 		this.open = open;
 		this.retire = retire;
+	}
+
+	static Thread newThread(Runnable task) {
+		Thread thread = new Thread(task, "queue-push");
+		thread.setDaemon(true);
+		return thread;
 	}
 
 	synchronized C current() {

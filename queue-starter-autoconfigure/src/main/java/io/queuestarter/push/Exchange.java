@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
@@ -41,8 +42,12 @@ final class Exchange {
 
 	/**
 	 * Completes when the endpoint has processed the record; cancelling ends the request.
+	 * @param additions add headers
+	 * @param later sends the request if it had to wait. A DNS lookup must not hold up the
+	 * other queues that wait for the token
+	 * @return the result
 	 */
-	CompletableFuture<Void> begin(List<RequestAddition> additions) {
+	CompletableFuture<Void> begin(List<RequestAddition> additions, Executor later) {
 		this.state.waitsFor("an access token");
 		List<CompletableFuture<Consumer<@Nullable Throwable>>> added = additions.stream()
 			.map((addition) -> addition.begin(this.request.headers()))
@@ -50,18 +55,19 @@ final class Exchange {
 		CompletableFuture<Void> ready = CompletableFuture.allOf(added.toArray(CompletableFuture<?>[]::new));
 		// The service gets the whole timeout, however long the token takes.
 		Duration time = ready.isDone() ? Duration.ZERO : this.attempt.remaining();
-		Future<?> unused = ready.thenCompose((none) -> send(time)).whenComplete((answer, error) -> {
-			Throwable failure = failureOf(answer, error);
-			added.forEach((addition) -> {
-				Future<?> ignored = addition.thenAccept((end) -> end.accept(failure));
+		Future<?> unused = ready.thenComposeAsync((none) -> send(time), ready.isDone() ? Runnable::run : later)
+			.whenComplete((answer, error) -> {
+				Throwable failure = failureOf(answer, error);
+				added.stream()
+					.filter((addition) -> !addition.isCompletedExceptionally())
+					.forEach((addition) -> addition.join().accept(failure));
+				if (failure != null) {
+					this.result.completeExceptionally(failure);
+				}
+				else {
+					this.result.complete(null);
+				}
 			});
-			if (failure != null) {
-				this.result.completeExceptionally(failure);
-			}
-			else {
-				this.result.complete(null);
-			}
-		});
 		return this.result;
 	}
 

@@ -6,6 +6,7 @@ import java.util.regex.Pattern;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception.HeaderListSizeException;
 
 import io.queuestarter.push.Answer.Verdict;
 
@@ -29,12 +30,19 @@ final class GrpcAnswers {
 	/**
 	 * Returns the meaning of a status.
 	 * @param call method and host, for the text
+	 * @param status its status
+	 * @param trailers its trailers
+	 * @param hasResponse whether the service has begun a response, so that only that can
+	 * be too large
+	 * @return the answer
 	 */
-	static Answer of(String call, Status status, Metadata trailers) {
+	static Answer of(String call, Status status, Metadata trailers, boolean hasResponse) {
 		String wait = trailers.get(PUSHBACK);
 		String description = Objects.toString(status.getDescription(), "")
 				+ ((status.getCause() != null) ? " (" + status.getCause() + ")" : "");
-		boolean isTooLarge = TOO_LARGE.matcher(description).find();
+		boolean isOfAnswer = hasResponse
+				|| (status.getCause() instanceof HeaderListSizeException size && size.duringDecode());
+		boolean isTooLarge = !isOfAnswer && TOO_LARGE.matcher(description).find();
 		Verdict verdict = switch (status.getCode()) {
 			case OK, ALREADY_EXISTS -> Verdict.DONE;
 			case NOT_FOUND, INVALID_ARGUMENT, FAILED_PRECONDITION, ABORTED, OUT_OF_RANGE, DATA_LOSS ->

@@ -42,6 +42,12 @@ final class GrpcChannels {
 
 	private static final long PING_TIMEOUT_SECONDS = 5;
 
+	/** Services put stack traces into their trailers. */
+	private static final int MOST_TRAILER_BYTES = 256 * 1024;
+
+	/** The response is ignored, but the status follows it. */
+	private static final int MOST_RESPONSE_BYTES = 32 * 1024 * 1024;
+
 	private final URI url;
 
 	private final Duration timeout;
@@ -71,6 +77,8 @@ final class GrpcChannels {
 		NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + this.url.getAuthority())
 			.defaultLoadBalancingPolicy("round_robin")
 			.directExecutor()
+			.maxInboundMetadataSize(MOST_TRAILER_BYTES)
+			.maxInboundMessageSize(MOST_RESPONSE_BYTES)
 			.keepAliveTime(Math.max(LEAST_PING_SECONDS, this.timeout.toSeconds() / 2), TimeUnit.SECONDS)
 			.keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS);
 		if (this.url.getScheme().equals("grpc")) {

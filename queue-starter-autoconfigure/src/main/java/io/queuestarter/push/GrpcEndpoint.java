@@ -1,9 +1,7 @@
 package io.queuestarter.push;
 
 import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Base64;
@@ -43,12 +41,7 @@ final class GrpcEndpoint implements Endpoint {
 
 		@Override
 		public byte[] parse(InputStream stream) {
-			try {
-				return stream.readAllBytes();
-			}
-			catch (IOException ex) {
-				throw new UncheckedIOException(ex);
-			}
+			return new byte[0];
 		}
 
 	};
@@ -80,9 +73,16 @@ final class GrpcEndpoint implements Endpoint {
 			.build(), optionsOf(request));
 		CompletableFuture<Answer> answer = new CompletableFuture<>();
 		call.start(new ClientCall.Listener<>() {
+			private boolean hasResponse;
+
+			@Override
+			public void onHeaders(Metadata headers) {
+				this.hasResponse = true;
+			}
+
 			@Override
 			public void onClose(Status status, Metadata trailers) {
-				Answer given = GrpcAnswers.of(name + " on " + channel.authority(), status, trailers);
+				Answer given = GrpcAnswers.of(name + " on " + channel.authority(), status, trailers, this.hasResponse);
 				boolean isLate = request.attempt().remaining().compareTo(ROUNDING) < 0;
 				if (isLate && (given.verdict() == Verdict.RETRY || given.verdict() == Verdict.FAILED)) {
 					// The attempt's own timeout decides. Proxies report a deadline as
@@ -121,7 +121,7 @@ final class GrpcEndpoint implements Endpoint {
 	private static Metadata metadataOf(Map<String, String> headers) {
 		Metadata metadata = new Metadata();
 		headers.forEach((name, value) -> {
-			if (Protocol.isBinary(name)) {
+			if (Protocol.GRPC.isBinary(name)) {
 				metadata.put(Metadata.Key.of(name.toLowerCase(Locale.ROOT), Metadata.BINARY_BYTE_MARSHALLER),
 						Base64.getDecoder().decode(value));
 			}

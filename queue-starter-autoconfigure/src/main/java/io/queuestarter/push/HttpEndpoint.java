@@ -1,5 +1,6 @@
 package io.queuestarter.push;
 
+import java.lang.reflect.Method;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -9,6 +10,8 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.ResponseInfo;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +22,7 @@ import javax.net.ssl.SSLParameters;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
+import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.push.Answer.Verdict;
@@ -37,10 +41,10 @@ final class HttpEndpoint implements Endpoint {
 	/** Without a query, which may contain a secret. */
 	private final String text;
 
-	HttpEndpoint(URI url, Supplier<@Nullable SslBundle> certificates) {
-		// A client ends by itself once nothing refers to it.
-		this.connections = new Connections<>(certificates, HttpEndpoint::open, (client) -> {
-		});
+	HttpEndpoint(URI url, Supplier<@Nullable SslBundle> certificates, Duration timeout) {
+		// Only a failed connection shows that a request without a body was not sent.
+		Duration connect = Collections.min(List.of(CONNECT_TIMEOUT, timeout.multipliedBy(3).dividedBy(4)));
+		this.connections = new Connections<>(certificates, (ssl) -> open(ssl, connect), HttpEndpoint::retire);
 		this.url = url;
 		this.text = "POST " + url.getScheme() + "://" + url.getRawAuthority() + url.getRawPath();
 	}
@@ -50,11 +54,11 @@ final class HttpEndpoint implements Endpoint {
 	 * could lead them elsewhere. Nothing blocks after an answer, so the client needs no
 	 * thread besides its selector.
 	 */
-	private static HttpClient open(@Nullable SslBundle ssl) {
+	private static HttpClient open(@Nullable SslBundle ssl, Duration connect) {
 		HttpClient.Builder builder = HttpClient.newBuilder()
 			.version(HttpClient.Version.HTTP_1_1)
 			.followRedirects(HttpClient.Redirect.NEVER)
-			.connectTimeout(CONNECT_TIMEOUT)
+			.connectTimeout(connect)
 			.executor(Runnable::run);
 		if (ssl != null) {
 			builder.sslContext(Tls.contextOf(ssl));
@@ -64,6 +68,14 @@ final class HttpEndpoint implements Endpoint {
 			}
 		}
 		return builder.build();
+	}
+
+	/** Before Java 21, a client ends only when nothing refers to it. */
+	private static void retire(HttpClient client) {
+		Method shutdown = ReflectionUtils.findMethod(HttpClient.class, "shutdown");
+		if (shutdown != null) {
+			ReflectionUtils.invokeMethod(shutdown, client);
+		}
 	}
 
 	@Override

@@ -1,6 +1,8 @@
 package io.queuestarter.push;
 
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +78,7 @@ public final class OAuth2Token implements RequestAddition {
 
 	@Override
 	public CompletableFuture<Consumer<@Nullable Throwable>> begin(Map<String, String> headers) {
-		return current().thenApply((used) -> {
+		return current(identityOf(this.repository.findByRegistrationId(this.registration))).thenApply((used) -> {
 			headers.put("authorization", "Bearer " + used.value());
 			return (failure) -> {
 				if (failure instanceof UnauthorizedException) {
@@ -86,10 +88,19 @@ public final class OAuth2Token implements RequestAddition {
 		});
 	}
 
-	private synchronized CompletableFuture<Token> current() {
+	/**
+	 * A registration has no {@code equals}, and a repository may build a new one each
+	 * time.
+	 */
+	private static List<?> identityOf(@Nullable ClientRegistration client) {
+		return (client != null) ? Arrays.asList(client.getClientId(), client.getClientSecret(), client.getScopes(),
+				client.getProviderDetails().getTokenUri()) : List.of();
+	}
+
+	private synchronized CompletableFuture<Token> current(List<?> client) {
 		long now = System.nanoTime();
 		Token known = this.token;
-		if (known != null && !known.client().equals(this.repository.findByRegistrationId(this.registration))) {
+		if (known != null && !known.client().equals(client)) {
 			known = null;
 		}
 		if (known != null && now - known.renewalNanos() < 0) {
@@ -144,7 +155,7 @@ public final class OAuth2Token implements RequestAddition {
 				Integer.MAX_VALUE) * TimeUnit.SECONDS.toNanos(1);
 		long ahead = Math.min(AHEAD.toNanos(), life / 4);
 		// The token must still be valid when it arrives.
-		return new Token(issued.getTokenValue(), client, now + life - ahead, now + life - ahead / 4);
+		return new Token(issued.getTokenValue(), identityOf(client), now + life - ahead, now + life - ahead / 4);
 	}
 
 	private synchronized void ended(@Nullable Token obtained) {
@@ -160,7 +171,7 @@ public final class OAuth2Token implements RequestAddition {
 		}
 	}
 
-	private record Token(String value, ClientRegistration client, long renewalNanos, long endNanos) {
+	private record Token(String value, List<?> client, long renewalNanos, long endNanos) {
 	}
 
 }

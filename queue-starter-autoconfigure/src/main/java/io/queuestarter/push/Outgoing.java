@@ -50,7 +50,7 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 		boolean isBinaryEvent = this.format == PushFormat.CLOUD_EVENT
 				&& !StringUtils.startsWithIgnoreCase(type, "application/cloudevents");
 		if (isBinaryEvent) {
-			addEvent(record, attempt, headers);
+			addEvent(record, attempt, protocol, headers);
 		}
 		addOrigin(record, attempt, protocol, headers);
 		Headers lane = new RecordHeaders();
@@ -84,7 +84,8 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 				? new String(header.value(), StandardCharsets.US_ASCII).replaceAll("[^ -~]", "").strip() : "";
 	}
 
-	private static void addEvent(ConsumerRecord<?, ?> record, AttemptContext attempt, Map<String, String> headers) {
+	private static void addEvent(ConsumerRecord<?, ?> record, AttemptContext attempt, Protocol protocol,
+			Map<String, String> headers) {
 		headers.put("ce-specversion", "1.0");
 		headers.put("ce-id", attempt.id());
 		headers.put("ce-source", "kafka:" + record.topic());
@@ -93,7 +94,9 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 		for (Header header : record.headers()) {
 			if (header.value() != null && ATTRIBUTE.matcher(header.key()).matches()
 					&& !header.key().equals(EVENT_CONTENT_TYPE)) {
-				headers.put("ce-" + header.key().substring(EVENT.length()), Protocol.encode(header.value()));
+				String name = "ce-" + header.key().substring(EVENT.length());
+				headers.put(name, protocol.isBinary(name) ? protocol.valueOf(name, header.value())
+						: Protocol.encode(header.value()));
 			}
 		}
 	}

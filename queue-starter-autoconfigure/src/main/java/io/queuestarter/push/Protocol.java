@@ -48,7 +48,7 @@ public enum Protocol {
 	 * Binary values of gRPC are in Base64.
 	 */
 	String valueOf(String name, byte[] value) {
-		if (this == GRPC && isBinary(name)) {
+		if (isBinary(name)) {
 			return Base64.getEncoder().encodeToString(value);
 		}
 		for (int index = 0; index < value.length; index++) {
@@ -61,8 +61,8 @@ public enum Protocol {
 		return new String(value, StandardCharsets.US_ASCII);
 	}
 
-	static boolean isBinary(String name) {
-		return StringUtils.endsWithIgnoreCase(name, "-bin");
+	boolean isBinary(String name) {
+		return this == GRPC && StringUtils.endsWithIgnoreCase(name, "-bin");
 	}
 
 	private static boolean isVisible(byte part) {

@@ -3,6 +3,10 @@ package io.queuestarter.push;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
@@ -24,6 +28,10 @@ public final class PushHandler implements AutoCloseable {
 
 	private final List<RequestAddition> additions;
 
+	/** At most one thread, which ends when it is idle. The slots bound its queue. */
+	private final Executor later = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(),
+			Connections::newThread);
+
 	PushHandler(Outgoing outgoing, Endpoint endpoint, Map<String, Endpoint> lanes, List<RequestAddition> additions) {
 		this.outgoing = outgoing;
 		this.endpoint = endpoint;
@@ -42,7 +50,7 @@ public final class PushHandler implements AutoCloseable {
 		Endpoint target = this.lanes.getOrDefault(context.lane(), this.endpoint);
 		return new Exchange(target, attempt, this.outgoing.headersOf(record, attempt, target.protocol()),
 				(record.value() != null) ? record.value() : EMPTY)
-			.begin(this.additions);
+			.begin(this.additions, this.later);
 	}
 
 	@Override

@@ -55,6 +55,8 @@ public final class QueueEngine {
 
 	private final Standstill standstill;
 
+	private final @Nullable Turnstile turnstile;
+
 	private final Dispatcher<Delivery> dispatcher;
 
 	private final Rates rates;
@@ -107,14 +109,10 @@ public final class QueueEngine {
 		this.workers = runtime.workers(settings);
 		this.standstill = new Standstill(runtime.time(), this.workers::pause);
 		DeliveryOrder order = DeliveryOrder.of(settings.properties().ordering());
-		Turnstile turnstile = runtime.turnstile(settings);
+		this.turnstile = runtime.turnstile(settings);
 		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),
-				settings.limits().records() / 2,
-				(worker) -> this.workers.execute(() -> runIn(group, turnstile, worker)),
-				(turnstile != null) ? (delivery, slot) -> {
-					turnstile.enter();
-					return this.runners.run(delivery, slot);
-				} : this.runners, roomListener, order, batching());
+				settings.limits().records() / 2, (worker) -> this.workers.execute(() -> runIn(group, worker)),
+				this::run, roomListener, order, batching());
 		this.rates = rates;
 		this.limits = Limits.of(settings, runtime.shares());
 		this.refill = rates.limit(this.dispatcher, this.limits);
@@ -154,17 +152,24 @@ public final class QueueEngine {
 	 * Sets the group id that Spring Kafka adds as a header. Done once per worker, because
 	 * doing it per record would slow down quick handlers.
 	 */
-	private static void runIn(String group, @Nullable Turnstile turnstile, Runnable worker) {
+	private void runIn(String group, Runnable worker) {
 		KafkaUtils.setConsumerGroupId(group);
 		try {
 			worker.run();
 		}
 		finally {
 			KafkaUtils.clearConsumerGroupId();
-			if (turnstile != null) {
-				turnstile.leave();
+			if (this.turnstile != null) {
+				this.turnstile.leave();
 			}
 		}
+	}
+
+	private boolean run(Delivery delivery, int slot) {
+		if (this.turnstile != null) {
+			this.turnstile.enter();
+		}
+		return this.runners.run(delivery, slot);
 	}
 
 	/**
@@ -267,6 +272,9 @@ public final class QueueEngine {
 			Runnable more = this.refill;
 			if (more != null) {
 				more.run();
+			}
+			if (this.turnstile != null) {
+				this.turnstile.look();
 			}
 			this.settler.look();
 			this.pace.look(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());

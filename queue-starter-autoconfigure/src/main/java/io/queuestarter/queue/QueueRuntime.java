@@ -55,7 +55,7 @@ public final class QueueRuntime implements AutoCloseable {
 
 	private final Solo solo = new Solo();
 
-	private final Turnstile turnstile = new Turnstile(Runtime.getRuntime().availableProcessors());
+	private final Turnstile turnstile = new Turnstile(Runtime.getRuntime().availableProcessors(), System::nanoTime);
 
 	private final HeapShares shares = new HeapShares(Runtime.getRuntime().maxMemory());
 

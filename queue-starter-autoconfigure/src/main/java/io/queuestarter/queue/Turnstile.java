@@ -1,16 +1,15 @@
 package io.queuestarter.queue;
 
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Lets the workers of many queues take turns on the processors. With a backlog in
  * hundreds of queues, they would otherwise starve commits, commands and probes.
  * <em>Thread-safe.</em>
- */
-/*
- * It only saves processor time, so it never insists. A worker may block in its turn, for
- * example in a DNS lookup. If no turn has begun for a while, others pass without one.
  */
 final class Turnstile {
 
@@ -18,17 +17,19 @@ final class Turnstile {
 
 	private static final long STUCK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-	private static final long PATIENCE_MILLIS = 2000;
+	/** Turns only save processor time, so a worker may as well continue without one. */
+	private static final long PATIENCE_MILLIS = 5000;
 
-	private final Semaphore turns;
+	private final Semaphore free;
 
-	/** Volatile; start of the latest turn. */
-	private volatile long latestNanos;
+	private final LongSupplier nanoTime;
 
-	private final ThreadLocal<Turn> current = ThreadLocal.withInitial(Turn::new);
+	/** Start of each running turn. Whoever removes one releases its permit. */
+	private final Map<Thread, Long> turns = new ConcurrentHashMap<>();
 
-	Turnstile(int turns) {
-		this.turns = new Semaphore(turns, true);
+	Turnstile(int count, LongSupplier nanoTime) {
+		this.free = new Semaphore(count, true);
+		this.nanoTime = nanoTime;
 	}
 
 	/**
@@ -36,42 +37,36 @@ final class Turnstile {
 	 * lasts.
 	 */
 	void enter() {
-		Turn turn = this.current.get();
-		long now = System.nanoTime();
-		if (turn.isHeld && now - turn.sinceNanos < TURN_NANOS) {
+		Long since = this.turns.get(Thread.currentThread());
+		if (since != null && this.nanoTime.getAsLong() - since < TURN_NANOS) {
 			return;
 		}
 		leave();
-		if (this.turns.availablePermits() == 0 && now - this.latestNanos > STUCK_NANOS) {
-			return;
-		}
 		try {
-			turn.isHeld = this.turns.tryAcquire(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+			if (this.free.tryAcquire(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
+				this.turns.put(Thread.currentThread(), this.nanoTime.getAsLong());
+			}
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
-		}
-		if (turn.isHeld) {
-			turn.sinceNanos = System.nanoTime();
-			this.latestNanos = turn.sinceNanos;
 		}
 	}
 
 	/** Called when a worker has no further record. */
 	void leave() {
-		Turn turn = this.current.get();
-		if (turn.isHeld) {
-			turn.isHeld = false;
-			this.turns.release();
+		if (this.turns.remove(Thread.currentThread()) != null) {
+			this.free.release();
 		}
 	}
 
-	private static final class Turn {
-
-		private boolean isHeld;
-
-		private long sinceNanos;
-
+	/** Ends the turns of workers that are blocked, for example in a DNS lookup. */
+	void look() {
+		long now = this.nanoTime.getAsLong();
+		this.turns.forEach((worker, since) -> {
+			if (now - since > STUCK_NANOS && this.turns.remove(worker, since)) {
+				this.free.release();
+			}
+		});
 	}
 
 }

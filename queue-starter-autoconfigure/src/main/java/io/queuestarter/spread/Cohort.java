@@ -11,6 +11,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Assignment;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
@@ -51,13 +52,14 @@ record Cohort(String queue, Set<String> topics, List<Member> members, Map<TopicP
 
 	/** Returns the assignment of each member, by its id. */
 	Map<String, Assignment> assign(Cluster cluster, Spread spread) {
-		List<Member> ranking = ranking(home(spread));
+
 		Set<TopicPartition> free = this.topics.stream()
 			.flatMap((topic) -> cluster.partitionsForTopic(topic).stream())
 			.map((info) -> new TopicPartition(info.topic(), info.partition()))
 			.collect(Collectors.toCollection(() -> new TreeSet<>(
 					Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition))));
 		int count = free.size();
+		List<Member> ranking = ranking(home(spread, count));
 		IntUnaryOperator quota = (rank) -> count / ranking.size() + ((rank < count % ranking.size()) ? 1 : 0);
 		List<List<TopicPartition>> parts = new ArrayList<>();
 		for (int rank = 0; rank < ranking.size(); rank++) {
@@ -76,14 +78,17 @@ record Cohort(String queue, Set<String> topics, List<Member> members, Map<TopicP
 			}
 			parts.get(turn++ % parts.size()).add(partition);
 		}
-		List<String> instances = ranking.stream().map((member) -> member.claim().instance()).distinct().toList();
+		List<String> answer = Stream
+			.concat(Stream.of(Integer.toString(count)),
+					ranking.stream().map((member) -> member.claim().instance()).distinct())
+			.toList();
 		Map<String, Assignment> assignments = new HashMap<>();
 		for (int rank = 0; rank < ranking.size(); rank++) {
 			Member member = ranking.get(rank);
 			assignments.put(member.id(),
 					new Assignment(
 							parts.get(rank).stream().filter((partition) -> isFreeFor(member, partition)).toList(),
-							Claim.encode(instances)));
+							Claim.encode(answer)));
 		}
 		return assignments;
 	}
@@ -99,11 +104,11 @@ record Cohort(String queue, Set<String> topics, List<Member> members, Map<TopicP
 	/**
 	 * A queue moves only to an instance that has just joined, or if its home asks for it.
 	 */
-	private String home(Spread spread) {
+	private String home(Spread spread, int partitions) {
 		Set<String> instances = this.members.stream()
 			.map((member) -> member.claim().instance())
 			.collect(Collectors.toSet());
-		String planned = spread.homeOf(this.queue, instances);
+		String planned = spread.homeOf(this.queue, partitions, instances);
 		List<Claim> claims = this.members.stream().map(Member::claim).toList();
 		if (claims.stream().anyMatch((claim) -> claim.isNew() && claim.instance().equals(planned))) {
 			return planned;

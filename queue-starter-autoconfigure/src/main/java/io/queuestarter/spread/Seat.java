@@ -23,6 +23,11 @@ public final class Seat {
 	private volatile Set<String> instances = Set.of();
 
 	/**
+	 * Volatile; partitions of the queue at its last assignment, or 0 if they are unknown.
+	 */
+	private volatile int partitions;
+
+	/**
 	 * Volatile; this instance if it is the home, another one while it hands over, or
 	 * empty.
 	 */
@@ -63,12 +68,27 @@ public final class Seat {
 
 	/**
 	 * Takes the leader's answer.
-	 * @param ranking the group's instances, the home first; empty if another rule has
-	 * placed the queue
+	 * @param answer the number of partitions, then the group's instances with the home
+	 * first; empty if another rule has placed the queue
 	 */
-	void assigned(List<String> ranking) {
+	void assigned(List<String> answer) {
+		List<String> ranking = answer.stream().skip(1).toList();
+		this.partitions = answer.isEmpty() ? this.partitions : Integer.parseInt(answer.get(0));
 		this.instances = Set.copyOf(ranking);
 		this.home = (ranking.indexOf(this.spread.instance()) == 0) ? this.spread.instance() : "";
+	}
+
+	/**
+	 * Whether the queue may leave so many partitions over after each instance has got the
+	 * same number.
+	 */
+	boolean mayLeave(int remainder, int instanceCount) {
+		int known = this.partitions;
+		return known == 0 || known % instanceCount == remainder;
+	}
+
+	int partitions() {
+		return this.partitions;
 	}
 
 	void handOver(String instance) {

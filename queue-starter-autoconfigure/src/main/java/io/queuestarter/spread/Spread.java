@@ -1,6 +1,8 @@
 package io.queuestarter.spread;
 
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -60,10 +62,22 @@ public final class Spread {
 	}
 
 	/** The planned home of a queue, which this instance may have just removed. */
-	String homeOf(String queue, Set<String> instances) {
-		Set<String> queues = new HashSet<>(this.seats.keySet());
+	String homeOf(String queue, int partitions, Set<String> instances) {
+		Set<String> queues = alike(partitions % instances.size(), instances);
 		queues.add(queue);
 		return Objects.requireNonNull(Plan.of(queues, instances).get(queue));
+	}
+
+	/**
+	 * Queues with the same remainder of partitions are planned together. So large ones do
+	 * not take the places of small ones.
+	 */
+	private Set<String> alike(int remainder, Set<String> instances) {
+		return this.seats.values()
+			.stream()
+			.filter((seat) -> seat.mayLeave(remainder, instances.size()))
+			.map(Seat::queue)
+			.collect(Collectors.toCollection(HashSet::new));
 	}
 
 	/**
@@ -71,13 +85,23 @@ public final class Spread {
 	 * queues or instances come and go, because a queue stays where it is. Never blocks.
 	 */
 	public void relieve() {
-		List<Seat> all = List.copyOf(this.seats.values());
-		List<String> queues = all.stream().map(Seat::queue).toList();
-		all.stream().filter(Seat::isHome).collect(Collectors.groupingBy(Seat::instances)).forEach((instances, own) -> {
-			double mean = (double) all.size() / Math.max(1, instances.size());
+		Map<Kind, List<Seat>> homes = new HashMap<>();
+		for (Seat seat : this.seats.values()) {
+			Set<String> instances = seat.instances();
+			if (seat.isHome() && !instances.isEmpty()) {
+				homes
+					.computeIfAbsent(new Kind(seat.partitions() % instances.size(), instances),
+							(kind) -> new ArrayList<>())
+					.add(seat);
+			}
+		}
+		homes.forEach((kind, own) -> {
+			Set<String> queues = alike(kind.remainder(), kind.instances());
+			own.forEach((seat) -> queues.add(seat.queue()));
+			double mean = (double) queues.size() / kind.instances().size();
 			int excess = own.size() - (int) Math.max(Math.ceil(mean), mean * TOLERANCE);
-			if (excess > 0) {
-				handOver(own, excess, Plan.of(queues, instances));
+			if (excess > 0 && kind.remainder() > 0) {
+				handOver(own, excess, Plan.of(queues, kind.instances()));
 			}
 		});
 	}
@@ -88,6 +112,10 @@ public final class Spread {
 					own.size(), plan.size());
 			seat.handOver(Objects.requireNonNull(plan.get(seat.queue())));
 		});
+	}
+
+	private record Kind(int remainder, Set<String> instances) {
+
 	}
 
 }

@@ -185,6 +185,21 @@ class GrpcPushTests {
 	}
 
 	@Test
+	void largeTrailersAreNoFaultOfTheRecord() {
+		this.service.answering((call) -> call.header("kafka-attemptcount").equals("0")
+				? call.with("stack", "x".repeat(20_000), Status.INTERNAL) : Status.OK);
+		this.push.send("one", "ce_bin", "A-12");
+
+		try (QueueApp app = this.push.to(this.service.url()).start()) {
+			assertThat(this.push.deadLettersAt(1)).isZero();
+			assertThat(this.service.calls()
+				.get(1)
+				.headers()
+				.get(Metadata.Key.of("ce-bin", Metadata.BINARY_BYTE_MARSHALLER))).asString().isEqualTo("A-12");
+		}
+	}
+
+	@Test
 	void pingFindsADroppedConnectionBeforeAnyRecordTimesOut() {
 		try (Relay relay = new Relay();
 				QueueApp app = this.push.to("grpc://127.0.0.1:" + relay.port())

@@ -130,7 +130,9 @@ class ProxyJarTests {
 		Map<String, String> faults = Map.of(good + "\tsecret: 1\n", "line " + next + ", column 1",
 				good + "kafka-queue.listeners.ratings.timout: 1s\n", next + ":39), but there is no such setting",
 				good + "kafka-queue.listeners.ratings.timeout: soon\n", "'soon' (URL [file:proxy.yml] - " + next,
-				good.replace("bundle: ratings", "bundle: other"), "no such bundle", "", "missing or empty");
+				good.replace("bundle: ratings", "bundle: other"), "no such bundle", "", "missing or empty",
+				good.replace("\n  listeners:", "\nlisteners:"), "is not below kafka-queue.listeners",
+				good.replace("    group: ", "    group: ${UNSET}"), "without a value");
 		for (Map.Entry<String, String> fault : faults.entrySet()) {
 			ProxyJar.write(this.folder, fault.getKey());
 			assertThat(proxy.awaitLine(fault.getValue())).contains("ERROR", "last good one stays", "proxy.yml")
@@ -139,6 +141,16 @@ class ProxyJarTests {
 		assertThat(proxy.actuator().get("health").at("/components/configuration/details/problem"))
 			.contains("proxy.yml");
 		assertThat(proxy.actuator().get("prometheus").body()).contains("configuration_refused 1");
+	}
+
+	@Test
+	void badFileFailsTheStartWithItsLine() throws Exception {
+		ProxyJar.write(this.folder, "spring.kafka.bootstrap-servers: localhost:1\n\tpassword: secret\n");
+
+		try (ProxyJar proxy = new ProxyJar(this.folder, SMALL)) {
+			proxy.awaitLine("Wrong YAML in line 2");
+			assertThat(proxy.log()).doesNotContain("secret");
+		}
 	}
 
 	@Test

@@ -28,7 +28,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.security.oauth2.client.registration.ClientRegistration;
 import org.springframework.security.oauth2.client.registration.ClientRegistrationRepository;
-import org.springframework.security.oauth2.client.registration.InMemoryClientRegistrationRepository;
 import org.springframework.security.oauth2.core.AuthorizationGrantType;
 
 import io.queuestarter.testkit.Broker;
@@ -169,12 +168,13 @@ class PushSecurityTests {
 
 		@Bean
 		ClientRegistrationRepository clients(@Value("${token.url}") String url) {
-			return new InMemoryClientRegistrationRepository(ClientRegistration.withRegistrationId("billing")
+			// As one that reads a database, it builds a new registration each time.
+			return (id) -> ClientRegistration.withRegistrationId("billing")
 				.clientId("queue")
 				.clientSecret("password")
 				.authorizationGrantType(AuthorizationGrantType.CLIENT_CREDENTIALS)
 				.tokenUri(url)
-				.build());
+				.build();
 		}
 
 	}

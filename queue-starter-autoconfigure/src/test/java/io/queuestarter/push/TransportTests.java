@@ -90,8 +90,9 @@ class TransportTests {
 			relay.to(this.http.port());
 			relay.stall();
 			this.push.send("one");
+			this.push.send("");
 
-			QueueApp.eventually().until(() -> app.queue("billing").outcomes().retriedCount() > 5);
+			QueueApp.eventually().until(() -> app.queue("billing").outcomes().retriedCount() > 10);
 			assertThat(this.push.deadLettersAt(0)).isZero();
 		}
 	}

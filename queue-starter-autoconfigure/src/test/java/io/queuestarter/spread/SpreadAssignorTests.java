@@ -9,6 +9,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -38,7 +39,7 @@ class SpreadAssignorTests {
 
 	private Random random = new Random(0);
 
-	private int partitions = 1;
+	private ToIntFunction<String> partitions = (queue) -> 1;
 
 	@ParameterizedTest
 	@ValueSource(longs = { 1, 2, 3, 4, 5, 6, 7, 8 })
@@ -84,7 +85,7 @@ class SpreadAssignorTests {
 	@ParameterizedTest
 	@ValueSource(ints = { 2, 4, 24 })
 	void largerQueuesAreDividedEvenly(int count) {
-		this.partitions = count;
+		this.partitions = (queue) -> count;
 		start(1, 60, 3);
 
 		assertSpread();
@@ -92,6 +93,17 @@ class SpreadAssignorTests {
 			assertThat(this.instances).allSatisfy(
 					(instance) -> assertThat(instance.owned.get(queue).size()).isBetween(count / 3, (count + 2) / 3));
 		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(longs = { 1, 2, 3, 4 })
+	void smallQueuesSpreadAmongLargeOnes(long seed) {
+		this.partitions = (queue) -> queue.matches(".*[05]") ? 1 : 12;
+
+		start(seed, 60, 3);
+
+		assertThat(this.instances).allSatisfy(
+				(instance) -> assertThat(instance.owned.values()).filteredOn((own) -> own.size() == 1).hasSize(4));
 	}
 
 	@Test
@@ -111,7 +123,7 @@ class SpreadAssignorTests {
 	}
 
 	private void assertSpread() {
-		int all = this.queues.size() * this.partitions;
+		int all = this.queues.stream().mapToInt(this.partitions).sum();
 		assertThat(owners()).hasSize(all);
 		assertThat(this.instances).allSatisfy((instance) -> assertThat(instance.load())
 			.isLessThanOrEqualTo((int) (1.3 * all / this.instances.size())));
@@ -169,7 +181,7 @@ class SpreadAssignorTests {
 	private Cluster cluster() {
 		return new Cluster("", List.of(),
 				this.queues.stream()
-					.flatMap((queue) -> IntStream.range(0, this.partitions)
+					.flatMap((queue) -> IntStream.range(0, this.partitions.applyAsInt(queue))
 						.mapToObj((number) -> new PartitionInfo(queue, number, null, new Node[0], new Node[0])))
 					.toList(),
 				Set.of(), Set.of());

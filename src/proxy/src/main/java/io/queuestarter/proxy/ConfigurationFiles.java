@@ -18,6 +18,7 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.StandardEnvironment;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.autoconfigure.Places;
 
 /**
  * The configuration at one moment, from the same locations as at startup.
@@ -31,6 +32,10 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 			"systemEnvironment", "random", "defaultProperties");
 
 	private static final Pattern QUEUES = Pattern.compile("(?i)kafka-?queue\\.listeners\\b.*");
+
+	private static final Pattern OURS = Pattern.compile("(?i)kafka-?queue\\..*");
+
+	private static final Pattern STRAY = Pattern.compile("(?i)(?!kafka-?queue\\.|x-).*\\bpush\\.url");
 
 	private static final Pattern FOLLOWED = Pattern.compile(
 			"(?i)(kafka-?queue\\.(listeners|defaults)|spring\\.(config|ssl\\.bundle|security\\.oauth2\\.client))\\b.*");
@@ -63,17 +68,49 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 		return of(next);
 	}
 
-	/** A file that is being replaced may be missing or empty for a while. */
+	/**
+	 * A file that is being replaced may be missing or empty for a while. It is gone on
+	 * purpose if the imports have changed, or if a wildcard had found it.
+	 */
 	void refuseLoss(ConfigurationFiles before) {
-		boolean hasQueues = keys().anyMatch(QUEUES.asMatchPredicate());
-		List<String> lost = before.values.keySet()
-			.stream()
-			.filter((file) -> !this.values.containsKey(file))
-			.map(ConfigurationFiles::nameOf)
-			.toList();
-		if (!hasQueues && !lost.isEmpty() && before.keys().anyMatch(QUEUES.asMatchPredicate())) {
-			throw new QueueConfigurationException(String.join(", ", lost) + " is missing or empty.",
-					"Restore it. To remove all queues, keep any other key in the file.");
+		List<String> present = this.values.keySet().stream().map(ConfigurationFiles::nameOf).toList();
+		boolean hasOtherImports = !present.isEmpty() && Stream.concat(keys(), before.keys())
+			.anyMatch((key) -> key.startsWith("spring.config.") && !valuesOf(key).equals(before.valuesOf(key)));
+		before.values.forEach((file, keys) -> {
+			boolean isMeant = hasOtherImports || file.contains("*/");
+			if (!present.contains(nameOf(file)) && !isMeant
+					&& keys.keySet().stream().anyMatch(QUEUES.asMatchPredicate())) {
+				throw new QueueConfigurationException(nameOf(file) + " is missing or empty.",
+						"Restore it. To remove all its queues, keep any other key in the file.");
+			}
+		});
+	}
+
+	/**
+	 * Refuses slips that Spring Boot accepts: they would remove queues, or read a topic
+	 * again under another group.
+	 */
+	void refuseSlips() {
+		keys().sorted().forEach((key) -> {
+			if (STRAY.matcher(key).matches()) {
+				throw new QueueConfigurationException(
+						Places.of(key, this.environment) + " is not below kafka-queue.listeners.",
+						"Correct the indentation or the spelling. A template for YAML anchors must start with 'x-'.");
+			}
+			if (OURS.matcher(key).matches() && valuesOf(key).get(0).contains("${")) {
+				requireResolved(key);
+			}
+		});
+	}
+
+	private void requireResolved(String key) {
+		try {
+			this.environment.getProperty(key);
+		}
+		catch (IllegalArgumentException ex) {
+			throw new QueueConfigurationException(
+					Places.of(key, this.environment) + " has a placeholder without a value: " + ex.getMessage() + ".",
+					"Set the variable, or give a default as in ${NAME:default}.");
 		}
 	}
 
@@ -97,11 +134,12 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 
 	/** Names of the files, for messages. */
 	String names() {
-		return this.values.keySet()
-			.stream()
-			.map(ConfigurationFiles::nameOf)
-			.distinct()
-			.collect(Collectors.joining(", "));
+		return this.values.isEmpty() ? "The file"
+				: this.values.keySet()
+					.stream()
+					.map(ConfigurationFiles::nameOf)
+					.distinct()
+					.collect(Collectors.joining(", "));
 	}
 
 	private static String nameOf(String description) {

@@ -9,13 +9,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 import org.springframework.stereotype.Component;
-import org.yaml.snakeyaml.error.Mark;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
@@ -121,6 +120,7 @@ class ConfigurationWatch implements SmartLifecycle {
 
 	private void apply(ConfigurationFiles next) {
 		next.refuseLoss(this.good);
+		next.refuseSlips();
 		PushQueues.Changes changes;
 		try (Credentials.Version version = this.credentials.read(next.environment())) {
 			changes = this.queues.replace(next.environment(), version::apply);
@@ -153,16 +153,9 @@ class ConfigurationWatch implements SmartLifecycle {
 		if (error instanceof QueueException) {
 			return String.valueOf(error.getMessage());
 		}
-		for (Throwable cause = error; cause != null; cause = cause.getCause()) {
-			if (cause instanceof MarkedYAMLException syntax && syntax.getProblemMark() != null) {
-				// Not its message, which quotes the line and so maybe a password.
-				Mark mark = syntax.getProblemMark();
-				Mark start = syntax.getContextMark();
-				return this.good.names() + ", line " + (mark.getLine() + 1) + ", column " + (mark.getColumn() + 1)
-						+ ": " + syntax.getProblem() + ((start != null)
-								? " (" + syntax.getContext() + " in line " + (start.getLine() + 1) + ")" : "")
-						+ ".";
-			}
+		FailureAnalysis syntax = new SyntaxFailureAnalyzer().analyze(error);
+		if (syntax != null) {
+			return this.good.names() + ": " + syntax.getDescription();
 		}
 		return this.good.names() + ": " + NestedExceptionUtils.getMostSpecificCause(error).getMessage();
 	}

@@ -2,8 +2,8 @@ package io.queuestarter.proxy;
 
 import java.io.IOException;
 import java.net.URI;
+import java.util.List;
 import java.util.Properties;
-import java.util.stream.Stream;
 
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.actuate.endpoint.EndpointId;
@@ -17,7 +17,11 @@ import org.springframework.web.servlet.function.RouterFunction;
 import org.springframework.web.servlet.function.RouterFunctions;
 import org.springframework.web.servlet.function.ServerResponse;
 
-/** Delivers Kafka records to HTTP and gRPC services. */
+/**
+ * Delivers Kafka records to HTTP and gRPC services. *
+ * 
+ * @since 0.1.0
+ */
 @SpringBootApplication(proxyBeanMethods = false)
 public class QueueProxy {
 
@@ -36,14 +40,10 @@ public class QueueProxy {
 		SpringApplication application = new SpringApplication(QueueProxy.class);
 		application.setDefaultProperties(defaults);
 		application.addInitializers((context) -> Access.addDefaults(context.getEnvironment()));
-		application.run(withFiles(args));
-	}
-
-	/** Turns the arguments that are no options into locations for Spring Boot. */
-	private static String[] withFiles(String[] args) {
-		return Stream.of(args)
-			.map((arg) -> arg.startsWith("--") ? arg : "--spring.config.additional-location=file:" + arg)
-			.toArray(String[]::new);
+		application.addInitializers((context) -> ConfigurationFiles.of(context.getEnvironment()).refuseSlips());
+		FileArguments files = new FileArguments(List.of(args));
+		application.addListeners(files);
+		application.run(files.asOptions());
 	}
 
 	@Bean

@@ -1,0 +1,43 @@
+package io.queuestarter.proxy;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.core.Ordered;
+
+import io.queuestarter.QueueConfigurationException;
+
+/**
+ * The arguments that are no options. They name configuration files.
+ *
+ * @param args all arguments
+ */
+record FileArguments(List<String> args) implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
+
+	/** The arguments for Spring Boot. */
+	String[] asOptions() {
+		return this.args.stream()
+			.map((arg) -> arg.startsWith("--") ? arg : "--spring.config.additional-location=file:" + arg)
+			.toArray(String[]::new);
+	}
+
+	@Override
+	public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {
+		this.args.stream().filter((arg) -> !arg.startsWith("--")).forEach((file) -> {
+			if (!Files.isRegularFile(Path.of(file)) || !file.matches(".*\\.(ya?ml|properties)")) {
+				throw new QueueConfigurationException("The argument '" + file + "' is no configuration file.",
+						"Name an existing file that ends with .yml, .yaml or .properties.");
+			}
+		});
+	}
+
+	/** Before Spring Boot reads the files. */
+	@Override
+	public int getOrder() {
+		return HIGHEST_PRECEDENCE;
+	}
+
+}
