@@ -19,7 +19,7 @@ import org.springframework.web.servlet.function.ServerResponse;
 
 /**
  * Delivers Kafka records to HTTP and gRPC services. *
- * 
+ *
  * @since 0.1.0
  */
 @SpringBootApplication(proxyBeanMethods = false)
