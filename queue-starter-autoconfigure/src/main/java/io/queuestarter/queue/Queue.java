@@ -13,7 +13,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
-import io.queuestarter.admission.Admission;
 import io.queuestarter.browse.LetterSource;
 import io.queuestarter.cluster.ClusterLink;
 import io.queuestarter.cluster.KafkaCluster;
@@ -326,14 +325,6 @@ public final class Queue extends QueueFigures {
 	}
 
 	/**
-	 * Limits per second.
-	 * @return the limits of all lanes
-	 */
-	public Rates rates() {
-		return this.lanes.rates();
-	}
-
-	/**
 	 * The cluster that the queue reads from.
 	 * @return the cluster, which may change when the queue starts
 	 */
@@ -398,23 +389,6 @@ public final class Queue extends QueueFigures {
 	 */
 	public List<QueueLane> servedLanes() {
 		return this.servedLanes;
-	}
-
-	/**
-	 * Decides whether a record runs.
-	 * @return the rules of the queue
-	 */
-	public Admission admission() {
-		return this.lanes.admission();
-	}
-
-	/**
-	 * Engines of the lanes that this instance serves, in index order. A queue without
-	 * lanes has one.
-	 * @return one engine per lane
-	 */
-	public List<QueueEngine> engines() {
-		return this.lanes.engines();
 	}
 
 }

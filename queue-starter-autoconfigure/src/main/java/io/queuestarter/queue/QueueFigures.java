@@ -8,6 +8,7 @@ import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.admission.Admission;
 import io.queuestarter.consumer.IntakeCounts;
 import io.queuestarter.consumer.OpenRecords;
 import io.queuestarter.consumer.PartitionView;
@@ -262,6 +263,31 @@ public abstract class QueueFigures {
 	 */
 	public TopicLives topicLives() {
 		return consumers().topicLives();
+	}
+
+	/**
+	 * Limits per second.
+	 * @return the limits of all lanes
+	 */
+	public Rates rates() {
+		return lanes().rates();
+	}
+
+	/**
+	 * Decides whether a record runs.
+	 * @return the rules of the queue
+	 */
+	public Admission admission() {
+		return lanes().admission();
+	}
+
+	/**
+	 * Engines of the lanes that this instance serves, in index order. A queue without
+	 * lanes has one.
+	 * @return one engine per lane
+	 */
+	public List<QueueEngine> engines() {
+		return lanes().engines();
 	}
 
 }

@@ -16,6 +16,7 @@ import com.sun.net.httpserver.HttpExchange;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import io.micrometer.core.instrument.MeterRegistry;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -147,7 +148,32 @@ class ChangingQueuesTests {
 				after.entrySet().removeAll(before.entrySet());
 				assertThat(after).as("moved between the others").hasSizeLessThanOrEqualTo(count / 8);
 			}
-			awaitSpread(count, List.of(first, second, third));
+			Map<String, QueueApp> owners = awaitSpread(count, List.of(first, second, third));
+
+			owners.values().removeIf((app) -> app != third);
+			this.file.keySet().removeIf((key) -> owners.containsKey(key.split("\\.")[2]));
+			List.of(first, second, third).forEach(this::replace);
+			awaitSpread(count - owners.size(), List.of(first, second, third));
+		}
+	}
+
+	@Test
+	void instanceWithOnlyKafkasAssignorSharesTheGroupAndCanLeave() {
+		String topic = Broker.newTopic("mixed", 2);
+		add("mixed", topic);
+		try (QueueApp upgraded = start()) {
+			try (QueueApp old = app()
+				.with("spring.kafka.consumer.properties.partition.assignment.strategy",
+						CooperativeStickyAssignor.class.getName())
+				.start()) {
+				QueueApp.eventually()
+					.until(() -> sources(old.queue("mixed")) == 1 && sources(upgraded.queue("mixed")) == 1);
+				Broker.sendNumbers(topic, 2, 100);
+			}
+			Broker.sendNumbers(topic, 2, 100);
+
+			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 200);
+			assertThat(this.service.requests()).hasSize(200);
 		}
 	}
 

@@ -39,11 +39,12 @@ class ProxyBenchmark {
 
 	private static final int ROUNDS = 6;
 
-	private static final Duration WARM_UP = Duration.ofSeconds(60);
+	/** The compiler has to share two cores with a thousand threads. */
+	private static final Duration WARM_UP = Duration.ofMinutes(6);
 
 	private static final Duration CHANGE = Duration.ofSeconds(5);
 
-	private static final Duration WATCH = Duration.ofSeconds(15);
+	private static final Duration WATCH = Duration.ofSeconds(20);
 
 	private static final String[] JVM = { "-Xmx512m", "-XX:+ExitOnOutOfMemoryError", "-XX:+UseG1GC" };
 
@@ -73,10 +74,13 @@ class ProxyBenchmark {
 				}
 				print("With trouble / without: "
 						+ ratios.stream().mapToDouble(Double::doubleValue).summaryStatistics());
-				long start = System.nanoTime();
-				String scrape = proxy.actuator().get("prometheus").body();
-				print("Scrape of %d KB in %d ms".formatted(scrape.length() / 1024,
-						TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start)));
+				String scrape = "";
+				for (int count = 0; count < 3; count++) {
+					long start = System.nanoTime();
+					scrape = proxy.actuator().get("prometheus").body();
+					print("Scrape of %d KB in %d ms".formatted(scrape.length() / 1024,
+							TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start)));
+				}
 				scrape.lines()
 					.filter((line) -> line
 						.matches("(jvm_gc_live_data_size|jvm_gc_overhead|jvm_threads_live|process_files_open).*"))

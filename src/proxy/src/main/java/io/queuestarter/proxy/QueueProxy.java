@@ -18,7 +18,7 @@ import org.springframework.web.servlet.function.RouterFunctions;
 import org.springframework.web.servlet.function.ServerResponse;
 
 /**
- * Delivers Kafka records to HTTP and gRPC services. *
+ * Delivers Kafka records to HTTP and gRPC services.
  *
  * @since 0.1.0
  */
