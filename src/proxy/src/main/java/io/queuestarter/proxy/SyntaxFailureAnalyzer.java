@@ -18,7 +18,7 @@ final class SyntaxFailureAnalyzer extends AbstractFailureAnalyzer<MarkedYAMLExce
 		return (mark != null) ? new FailureAnalysis("Wrong YAML in line " + (mark.getLine() + 1) + ", column "
 				+ (mark.getColumn() + 1) + ": " + cause.getProblem()
 				+ ((start != null) ? " (" + cause.getContext() + " in line " + (start.getLine() + 1) + ")" : "") + ".",
-				"Correct the configuration file.", null) : null;
+				"Correct the configuration file.", cause) : null;
 	}
 
 }
