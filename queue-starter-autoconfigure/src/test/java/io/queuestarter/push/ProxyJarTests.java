@@ -140,7 +140,7 @@ class ProxyJarTests {
 		}
 		assertThat(proxy.actuator().get("health").at("/components/configuration/details/problem"))
 			.contains("proxy.yml");
-		assertThat(proxy.actuator().get("prometheus").body()).contains("configuration_refused 1");
+		assertThat(proxy.actuator().get("prometheus").body()).contains("kafka_queue_proxy_configuration_refused 1");
 	}
 
 	@Test

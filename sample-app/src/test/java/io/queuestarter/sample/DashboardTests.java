@@ -50,7 +50,10 @@ class DashboardTests {
 			.until(this.registry::scrape, (text) -> text.contains("kafka_queue_process_seconds_sum"));
 		String rules = Files.readString(Path.of("..", "src", "dashboards", file));
 
-		assertThat(METER.matcher(rules).results()).isNotEmpty()
+		// ProxyJarTests finds the meter of the proxy.
+		assertThat(METER.matcher(rules).results())
+			.filteredOn((meter) -> !meter.group().equals("kafka_queue_proxy_configuration_refused"))
+			.isNotEmpty()
 			.allSatisfy((meter) -> assertThat(scrape).contains("\n" + meter.group()));
 		assertThat(VALUE.matcher(rules).results())
 			.allSatisfy((value) -> assertThat(scrape).contains(value.group().replace("\\", "")));
