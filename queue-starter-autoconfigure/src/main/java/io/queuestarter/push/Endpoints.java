@@ -34,7 +34,7 @@ public final class Endpoints {
 	public static PushHandler handler(Outgoing outgoing, URI url, Map<String, URI> lanes,
 			Supplier<@Nullable SslBundle> certificates, Duration timeout, List<RequestAddition> additions) {
 		Function<URI, Endpoint> endpoint = (address) -> (Protocol.of(address) == Protocol.GRPC)
-				? GrpcEndpoint.of(address, certificates, timeout) : new HttpEndpoint(address, certificates, timeout);
+				? GrpcEndpoint.of(address, certificates, timeout) : new HttpEndpoint(address, certificates);
 		return new PushHandler(outgoing, endpoint.apply(url),
 				lanes.entrySet()
 					.stream()

@@ -10,9 +10,8 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.ResponseInfo;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -34,6 +33,10 @@ final class HttpEndpoint implements Endpoint {
 
 	private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
+	/** A request that has not failed by then has a connection. */
+	private static final Executor WHEN_CONNECTED = CompletableFuture
+		.delayedExecutor(CONNECT_TIMEOUT.plusSeconds(1).toMillis(), TimeUnit.MILLISECONDS, Runnable::run);
+
 	private final Connections<HttpClient> connections;
 
 	private final URI url;
@@ -41,10 +44,8 @@ final class HttpEndpoint implements Endpoint {
 	/** Without a query, which may contain a secret. */
 	private final String text;
 
-	HttpEndpoint(URI url, Supplier<@Nullable SslBundle> certificates, Duration timeout) {
-		// Only a failed connection shows that a request without a body was not sent.
-		Duration connect = Collections.min(List.of(CONNECT_TIMEOUT, timeout.multipliedBy(3).dividedBy(4)));
-		this.connections = new Connections<>(certificates, (ssl) -> open(ssl, connect), HttpEndpoint::retire);
+	HttpEndpoint(URI url, Supplier<@Nullable SslBundle> certificates) {
+		this.connections = new Connections<>(certificates, HttpEndpoint::open, HttpEndpoint::retire);
 		this.url = url;
 		this.text = "POST " + url.getScheme() + "://" + url.getRawAuthority() + url.getRawPath();
 	}
@@ -54,11 +55,11 @@ final class HttpEndpoint implements Endpoint {
 	 * could lead them elsewhere. Nothing blocks after an answer, so the client needs no
 	 * thread besides its selector.
 	 */
-	private static HttpClient open(@Nullable SslBundle ssl, Duration connect) {
+	private static HttpClient open(@Nullable SslBundle ssl) {
 		HttpClient.Builder builder = HttpClient.newBuilder()
 			.version(HttpClient.Version.HTTP_1_1)
 			.followRedirects(HttpClient.Redirect.NEVER)
-			.connectTimeout(connect)
+			.connectTimeout(CONNECT_TIMEOUT)
 			.executor(Runnable::run);
 		if (ssl != null) {
 			builder.sslContext(Tls.contextOf(ssl));
@@ -110,7 +111,7 @@ final class HttpEndpoint implements Endpoint {
 	private static BodyPublisher bodyOf(Request request) {
 		BodyPublisher bytes = BodyPublishers.ofByteArray(request.body());
 		if (request.body().length == 0) {
-			request.sent().run();
+			WHEN_CONNECTED.execute(request.sent());
 			return bytes;
 		}
 		return BodyPublishers.fromPublisher((subscriber) -> {
