@@ -14,7 +14,9 @@ interface Problem { type?: string; detail?: string; hint?: Maybe<string>; allowe
 
 interface Verdict { level: 'GOOD' | 'WAITING' | 'UNKNOWN' | 'BAD'; text: string; partition: Maybe<string> }
 
-interface Load { backlog: number; moved: number; scheduled: number; inFlight: number; limit: number; perSecond: number }
+interface BacklogFigures { backlog: number; secondsLeft: Maybe<number>; ageSeconds: number }
+
+interface Load { backlog: number; moved: number; scheduled: number; inFlight: number; limit: number; perSecond: number; freshFirst: BacklogFigures }
 
 interface QueueSummary {
   id: string; group: string;

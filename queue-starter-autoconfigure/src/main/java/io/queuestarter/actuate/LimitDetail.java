@@ -25,7 +25,7 @@ public record LimitDetail(String setting, String lane, @Nullable String configur
 
 	static List<LimitDetail> of(Queue queue) {
 		List<LimitDetail> all = new ArrayList<>();
-		for (LiveSetting setting : LiveSetting.values()) {
+		for (LiveSetting setting : LiveSetting.of(queue.settings())) {
 			Command change = change(queue, setting.target(""));
 			String configured = setting.of(queue.ownLimits());
 			all.add(new LimitDetail(setting.id(), "", configured, (change != null) ? change.value() : configured,
@@ -33,6 +33,7 @@ public record LimitDetail(String setting, String lane, @Nullable String configur
 		}
 		for (QueueEngine lane : queue.servedLanes().isEmpty() ? List.<QueueEngine>of() : queue.engines()) {
 			Stream.of(LiveSetting.values())
+				.filter(LiveSetting::isForLanes)
 				.forEach((setting) -> all.add(new LimitDetail(setting.id(), lane.lane(), setting.of(lane.ownLimits()),
 						setting.of(lane.limits()), change(queue, setting.target(lane.lane())))));
 		}

@@ -4,6 +4,7 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -50,6 +51,9 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 
 	/** The broker limits the size of what all instances share. */
 	static final int LONGEST_REASON = 300;
+
+	/** What "on" means if the queue has no {@code fresh-first.after}. */
+	private static final Duration FRESH_AGE = Duration.ofMinutes(1);
 
 	/** Time in which the instance that has the record must carry out the command. */
 	private static final Duration RECORD_LIFE = Duration.ofMinutes(1);
@@ -134,7 +138,12 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			.findAny()
 			.orElseThrow(() -> new InvalidParameterException("setting", name,
 					Stream.of(LiveSetting.values()).map(LiveSetting::id).toList()));
-		List<String> lanes = queue.servedLanes().stream().map(QueueLane::name).toList();
+		if (!LiveSetting.of(queue.settings()).contains(setting)) {
+			throw new InvalidParameterException("setting", name,
+					List.of("another one; this queue has an ordering or a delay, so new records cannot go first"));
+		}
+		List<String> lanes = setting.isForLanes() ? queue.servedLanes().stream().map(QueueLane::name).toList()
+				: List.of();
 		if (!request.place().isEmpty() && !lanes.contains(request.place())) {
 			throw new InvalidParameterException("target", request.place(),
 					Stream.concat(Stream.of("none, for the whole queue"), lanes.stream()).toList());
@@ -143,7 +152,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		String text = (value != null) ? value.trim() : "";
 		Instant now = Instant.now();
 		Command change = text.equalsIgnoreCase(CONFIGURED) ? null : new Command(Action.LIMIT, target, now,
-				end(now, request.duration()), request.by(), request.requiredReason(), stored(setting, text));
+				end(now, request.duration()), request.by(), request.requiredReason(), stored(queue, setting, text));
 		if (change != null && setting == LiveSetting.RATE && sharesRate(queue, request.place())) {
 			throw new InvalidParameterException("target", request.place(), List
 				.of("none, or a lane with a rate of its own; this lane shares the rate of the queue, and would add to it"));
@@ -162,13 +171,20 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 					&& (limits.rate().records() != null || limits.rate().size() != null));
 	}
 
-	private static String stored(LiveSetting setting, String text) {
+	private static String stored(Queue queue, LiveSetting setting, String text) {
+		if (setting == LiveSetting.FRESH_FIRST && text.matches("(?i)on|true")) {
+			return Objects.requireNonNullElse(queue.ownLimits().freshFirst(), FRESH_AGE).toString();
+		}
+		if (setting == LiveSetting.FRESH_FIRST && text.matches("(?i)off|false")) {
+			return LiveSetting.OFF;
+		}
 		InvalidParameterException invalid = new InvalidParameterException("value", text,
 				List.of(setting.allowed(), "'" + CONFIGURED + "' to end a change"));
 		try {
 			// A number without a unit is probably not meant as milliseconds.
-			String value = (setting == LiveSetting.TIMEOUT && !text.matches("[0-9]+"))
-					? DurationStyle.detectAndParse(text.replace(" ", "").replace("min", "m")).toString() : text;
+			String value = ((setting == LiveSetting.TIMEOUT || setting == LiveSetting.FRESH_FIRST)
+					&& !text.matches("[0-9]+"))
+							? DurationStyle.detectAndParse(text.replace(" ", "").replace("min", "m")).toString() : text;
 			if (setting.accepts(value)) {
 				return value;
 			}
@@ -239,7 +255,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		}
 		Group.Owned owner = this.group.reports().of(queue).partitions().get(partition.toString());
 		if (owner != null && owner.report().isFresh() && owner.status().next() > owner.status().committed()
-				&& command.offset() >= owner.status().next()) {
+				&& !owner.status().isPolled(command.offset())) {
 			return noSuchRecord(command, "It was not read yet.");
 		}
 		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);

@@ -28,8 +28,9 @@ public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, WaitingRo
 	/**
 	 * Whether an operator or an outage keeps all its records from starting, so that
 	 * reading ahead is of no use.
+	 * @return {@code true} during such a pause
 	 */
-	boolean isPaused() {
+	public boolean isPaused() {
 		return this.dispatcher.isPaused() || this.circuits.isPausedForAll();
 	}
 

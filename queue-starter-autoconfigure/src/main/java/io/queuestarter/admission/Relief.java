@@ -157,7 +157,7 @@ public final class Relief {
 		}
 		if (moved > 0) {
 			// Moved records would otherwise keep waiting for a slot.
-			assignment.queues().own().forEach((tasks) -> tasks.drop(Delivery::isEnded));
+			assignment.queues().dropEnded();
 			this.moves.warn(LOGGER, "Moved {} blocking records out of '{}' because its {} was nearly full", moved,
 					assignment.partition(), isFull ? "window" : "memory");
 		}

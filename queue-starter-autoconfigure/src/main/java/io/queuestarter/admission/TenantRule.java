@@ -22,7 +22,9 @@ record TenantRule(Predicate<String> isFailing, TimeSource time) implements Rule 
 	@Override
 	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		Tenants tenants = lane.tenants();
-		if (tenants == null || tenants.admit(delivery) || lane.isPaused() || lane.room().isPaused(delivery.source())) {
+		// A backlog hides no new record, so it stays where it is.
+		if (tenants == null || delivery.assignment().isBacklog() || tenants.admit(delivery) || lane.isPaused()
+				|| lane.room().isPaused(delivery.source())) {
 			return null;
 		}
 		Destination side = lane.routes().side(delivery);

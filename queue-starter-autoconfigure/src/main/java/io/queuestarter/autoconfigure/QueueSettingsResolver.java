@@ -153,6 +153,12 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		lookup.require(
 				values.dispatch().tenantHeader() == null || (!values.isOrdered() && queue.retry().sideTopic() != null),
 				TENANT_HEADER, "unset or empty if ordering is not 'unordered', or if there is no side topic");
+		lookup.require(values.freshFirst().after() == null || values.allowsFreshFirst(), "fresh-first.after",
+				values.isOrdered()
+						? "unset while ordering is " + values.ordering()
+								+ ", because new records would pass older ones that must run first"
+						: "unset while delay is " + values.delay()
+								+ ", because the delay holds back the newest records on purpose");
 		String phase = "spring.lifecycle.timeout-per-shutdown-phase";
 		Duration limit = Binder.get(this.environment).bind(phase, Duration.class).orElse(Duration.ofSeconds(30));
 		lookup.require(values.shutdown().drainTimeout().compareTo(limit) <= 0, "shutdown.drain-timeout",

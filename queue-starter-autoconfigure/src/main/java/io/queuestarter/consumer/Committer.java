@@ -58,8 +58,8 @@ final class Committer {
 
 	boolean hasUncommitted() {
 		for (OwnedPartition partition : this.intake.partitions()) {
-			if (partition.ledger().tracked() > 0 || partition.ledger().watermark() > partition.committedOffset()
-					|| partition.hasOldMark()) {
+			if (partition.stretches().isSplit() || partition.reading().ledger().tracked() > 0
+					|| partition.stretches().watermark() > partition.committedOffset() || partition.hasOldMark()) {
 				return true;
 			}
 		}

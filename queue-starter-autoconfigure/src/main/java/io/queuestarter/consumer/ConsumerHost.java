@@ -50,6 +50,46 @@ public interface ConsumerHost {
 	}
 
 	/**
+	 * Age from which a partition is also read from its end.
+	 * @return the age, or {@code null} while {@code fresh-first} is off
+	 */
+	default @Nullable Duration freshFirst() {
+		return null;
+	}
+
+	/**
+	 * Whether later records of a topic may run before earlier ones were read.
+	 * @param topic the topic
+	 * @return {@code false} for the queue's own topics, and with ordering or a delay
+	 */
+	default boolean mayHaveGaps(String topic) {
+		return false;
+	}
+
+	/**
+	 * Whether no record can start, because of an operator or an outage.
+	 * @return {@code true} if all lanes are paused
+	 */
+	default boolean isHalted() {
+		return false;
+	}
+
+	/**
+	 * Maximum number of records in flight.
+	 * @return the number, over all lanes
+	 */
+	default int slots() {
+		return 1;
+	}
+
+	/**
+	 * The gaps of partitions were read, or could not be.
+	 * @param error the cause of the failure, or {@code null}
+	 */
+	default void gapsRead(@Nullable RuntimeException error) {
+	}
+
+	/**
 	 * Tracks whether topics were deleted and recreated.
 	 * @return the topics
 	 */

@@ -17,6 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.crash.CrashSearch;
+import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.TimeSource;
 
@@ -84,9 +85,9 @@ final class Handover {
 
 	/** Drops partitions that another member may already own. */
 	void lost(List<OwnedPartition> partitions, Collection<TopicPartition> all) {
-		partitions.forEach((partition) -> this.crashes.end(partition.assignment()));
-		partitions.forEach((partition) -> partition.ledger().forEachOutstanding(Delivery::letGo));
-		partitions.forEach((partition) -> partition.ledger().advance());
+		partitions.forEach((partition) -> this.crashes.end(partition.stretches()));
+		partitions.forEach((partition) -> partition.stretches().forEachOutstanding(Delivery::letGo));
+		partitions.forEach((partition) -> partition.stretches().advance());
 		partitions.forEach((partition) -> this.queue.memory().remember(partition, true));
 		this.lastCommit.lost(all);
 		this.givenUp.addAll(all);
@@ -114,13 +115,13 @@ final class Handover {
 			this.signal.await(DRAIN_NANOS);
 			running = letGoIdle(partitions);
 		}
-		partitions.forEach((partition) -> this.crashes.end(partition.assignment()));
+		partitions.forEach((partition) -> this.crashes.end(partition.stretches()));
 		if (running > 0) {
 			LOGGER.warn("{} records of queue '{}' did not finish within {}; they are cancelled and run again", running,
 					this.queue.id(), limit);
-			partitions.forEach((partition) -> partition.ledger().forEachOutstanding(Delivery::letGo));
+			partitions.forEach((partition) -> partition.stretches().forEachOutstanding(Delivery::letGo));
 		}
-		partitions.forEach((partition) -> partition.ledger().advance());
+		partitions.forEach((partition) -> partition.stretches().advance());
 		this.topics.confirm(partitions, Commits.changes(partitions).keySet());
 		this.topics.stamp(partitions);
 		Map<OwnedPartition, OffsetAndMetadata> changes = Commits.changes(partitions);
@@ -138,8 +139,8 @@ final class Handover {
 	private static int letGoIdle(List<OwnedPartition> partitions) {
 		int running = 0;
 		for (OwnedPartition partition : partitions) {
-			partition.ledger().forEachOutstanding(Delivery::letGoIfIdle);
-			running += partition.assignment().outstanding();
+			partition.stretches().forEachOutstanding(Delivery::letGoIfIdle);
+			running += (int) partition.stretches().sum(Assignment::outstanding);
 		}
 		return running;
 	}

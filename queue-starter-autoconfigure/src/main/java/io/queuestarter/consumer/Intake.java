@@ -1,8 +1,7 @@
 package io.queuestarter.consumer;
 
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -19,19 +18,18 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.ByteBudget;
-import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.Cut;
 import io.queuestarter.delivery.Progress;
 import io.queuestarter.delivery.Stage;
+import io.queuestarter.delivery.Stretches;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.ledger.AckedSetCodec;
 
 /**
- * Moves the polled records of one consumer to ledger and dispatcher, within the limits,
- * and decides which partitions are paused. <em>Consumer thread only.</em>
- * <p>
- * Polled records beyond the limits stay pending. A partition with pending records is
- * paused, and all are paused while these records take too much memory. Partitions with
- * pending records share free capacity evenly.
+ * The partitions of one consumer, and the memory in which their records wait. One
+ * {@link Feed} takes the records that the container has polled, the other those of the
+ * gaps. <em>Consumer thread only.</em>
  */
 public final class Intake {
 
@@ -40,8 +38,6 @@ public final class Intake {
 	private final Function<String, Stage> stages;
 
 	private final LaneSorter lanes;
-
-	private final ByteBudget common;
 
 	/**
 	 * Bytes of records from side topics; half the limit of the queue, in addition to it.
@@ -53,8 +49,6 @@ public final class Intake {
 
 	private final IntakeCounts counts;
 
-	private final TimeSource time;
-
 	private final Runnable roomListener;
 
 	/** Encodes the commit metadata. */
@@ -62,24 +56,15 @@ public final class Intake {
 
 	private final Map<TopicPartition, OwnedPartition> partitions = new LinkedHashMap<>();
 
-	/** Partitions with records, or paused by their own limits. */
-	private final Set<OwnedPartition> busy = new LinkedHashSet<>();
+	/** Those of them that have several stretches. */
+	private final Set<OwnedPartition> split = new LinkedHashSet<>();
 
-	private int turn;
+	private final Set<TopicPartition> displaced = new HashSet<>();
 
-	private final Ranks ranks;
+	private final Feed feed;
 
-	/** Whether all polled records stay pending. */
-	private boolean isHeld;
-
-	/**
-	 * Whether all source partitions are paused because too many records are buffered.
-	 * Ends at half the limit.
-	 */
-	private boolean full;
-
-	/** Bytes of the pending records of all partitions. */
-	private long pendingBytes;
+	/** Has a buffer of its own, as large as that of the queue. */
+	private final Feed gaps;
 
 	/**
 	 * Creates the intake of one consumer.
@@ -95,14 +80,16 @@ public final class Intake {
 	public Intake(IntakeLimits limits, Function<String, Stage> stages, LaneSorter lanes, ByteBudget common,
 			IntakeCounts counts, TimeSource time, Runnable roomListener) {
 		this.limits = limits;
-		this.ranks = new Ranks(limits.records());
+
 		this.stages = stages;
 		this.lanes = lanes;
-		this.common = common;
+		this.feed = new Feed(limits, lanes, () -> lanes.fewest(Dispatcher::buffered), common, time);
+		this.gaps = new Feed(limits, lanes, () -> lanes.fewest(Dispatcher::backlog),
+				common.beside(limits.bytes(), roomListener), time);
 		this.aside = common.beside(limits.bytes() / 2, roomListener);
 		this.scheduled = common.beside(limits.bytes() / 2, roomListener);
 		this.counts = counts;
-		this.time = time;
+
 		this.roomListener = roomListener;
 	}
 
@@ -115,18 +102,62 @@ public final class Intake {
 	 * @param life number of the topic's life, which grows each time it is recreated
 	 */
 	OwnedPartition begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed, int life) {
+		Stretches stretches = new Stretches(this.codec, progress.mark());
+		open(partition, progress, stretches);
+		OwnedPartition owned = new OwnedPartition(stretches.last(), committed, life, this.counts);
+		this.partitions.put(partition, owned);
+		this.feed.put(owned.reading());
+		if (progress.watermark() != stretches.last().ledger().watermark()) {
+			displace(owned);
+		}
+		if (stretches.isSplit()) {
+			this.split.add(owned);
+		}
+		return owned;
+	}
+
+	private void open(TopicPartition partition, Progress progress, Stretches stretches) {
 		Stage stage = this.stages.apply(partition.topic()).at(partition.partition());
 		ByteBudget budget = switch (stage.buffer()) {
-			case COMMON -> this.common;
+			case COMMON -> this.feed.bytes();
 			case ASIDE -> this.aside;
 			case NOT_DUE -> this.scheduled;
 		};
-		Assignment assignment = new Assignment(partition, stage, progress, this.limits.capacity(), this.codec,
-				this.lanes.open(this.limits.partitionRecords() / 2, stage), budget,
-				this.common.beside(this.limits.partitionBytes(), this.roomListener), this.roomListener);
-		OwnedPartition owned = new OwnedPartition(assignment, committed, life, this.counts);
-		this.partitions.put(partition, owned);
-		return owned;
+		for (Progress.Part part : progress.parts()) {
+			new Assignment(partition, stage, part, this.limits.capacity(), stretches,
+					this.lanes.open(this.limits.partitionRecords() / 2, stage, part.isGap()),
+					part.isGap() ? this.gaps.bytes() : budget,
+					this.feed.bytes().beside(this.limits.partitionBytes(), this.roomListener), this.roomListener);
+		}
+	}
+
+	/**
+	 * Continues a partition at a later offset, and leaves a gap. The consumer must seek
+	 * before its next poll.
+	 */
+	void jump(OwnedPartition partition, Cut cut, long offset) {
+		Stretches stretches = partition.stretches();
+		boolean isPaused = stretches.last().queues().isPaused();
+		open(partition.id(), cut.make(offset), stretches);
+		stretches.all().forEach((stretch) -> stretch.queues().pause(isPaused));
+		partition.read(new Reading(stretches.last(), this.counts));
+		displace(partition);
+		this.feed.put(partition.reading());
+		this.split.add(partition);
+		stretches.advance();
+	}
+
+	/** Chooses the gap that is read. The reader must seek before its next poll. */
+	void readGap(OwnedPartition partition, @Nullable Assignment gap) {
+		Reading reading = (gap != null) ? new Reading(gap, this.counts) : null;
+		partition.readGap(reading);
+		if (reading != null) {
+			reading.displace();
+			this.gaps.put(reading);
+		}
+		else {
+			this.gaps.remove(partition.id());
+		}
 	}
 
 	/**
@@ -138,8 +169,11 @@ public final class Intake {
 	@Nullable OwnedPartition close(TopicPartition partition) {
 		OwnedPartition owned = this.partitions.remove(partition);
 		if (owned != null) {
-			this.busy.remove(owned);
-			owned.assignment().close();
+			this.split.remove(owned);
+			this.displaced.remove(partition);
+			this.feed.remove(partition);
+			this.gaps.remove(partition);
+			owned.stretches().all().forEach(Assignment::close);
 		}
 		return owned;
 	}
@@ -159,31 +193,11 @@ public final class Intake {
 		for (TopicPartition partition : records.partitions()) {
 			OwnedPartition owned = present(partition);
 			List<ConsumerRecord<byte[], byte[]>> polled = records.records(partition);
-			if (polled.get(0).offset() < owned.next()) {
+			if (polled.get(0).offset() < owned.reading().next()) {
 				owned = goBack(owned, polled.get(0).offset());
 			}
-			owned.add(polled, this.time);
-			this.busy.add(owned);
+			this.feed.add(owned.reading(), polled);
 		}
-	}
-
-	/**
-	 * Updates the positions after a poll. Must not be called for a poll whose records
-	 * were not accepted.
-	 * @param positions next offset to fetch by partition
-	 */
-	void reached(Map<TopicPartition, OffsetAndMetadata> positions) {
-		positions.forEach((partition, position) -> {
-			OwnedPartition owned = this.partitions.get(partition);
-			if (owned != null) {
-				reached(owned, position.offset());
-			}
-		});
-	}
-
-	void reached(OwnedPartition partition, long position) {
-		partition.reached(position);
-		this.busy.add(partition);
 	}
 
 	/**
@@ -194,172 +208,66 @@ public final class Intake {
 	private OwnedPartition goBack(OwnedPartition old, long offset) {
 		close(old.id());
 		List<ConsumerRecord<byte[], byte[]>> below = old.letGo(offset);
-		old.ledger().advance();
-		OwnedPartition owned = begin(old.id(), old.assignment().progress().below(offset), null, old.life());
-		owned.assignment().queues().pause(old.assignment().queues().isPaused());
-		owned.add(below, this.time);
+		OwnedPartition owned = beginBelow(old, offset);
+		this.feed.add(owned.reading(), below);
 		return owned;
 	}
 
 	/**
-	 * The same for a partition with dropped records, which is polled again from its
-	 * watermark.
+	 * The same for a partition with dropped records or several stretches, which is polled
+	 * again from its watermark.
 	 */
 	void rewind(OwnedPartition old, long offset) {
 		close(old.id());
 		old.letGo(offset);
-		begin(old.id(), old.assignment().progress().below(offset), null, old.life()).assignment()
-			.queues()
-			.pause(old.assignment().queues().isPaused());
+		displace(beginBelow(old, offset));
+	}
+
+	private OwnedPartition beginBelow(OwnedPartition old, long offset) {
+		old.stretches().advance();
+		OwnedPartition owned = begin(old.id(), old.stretches().progress().below(offset), null, old.life());
+		boolean isPaused = old.stretches().last().queues().isPaused();
+		owned.stretches().all().forEach((stretch) -> stretch.queues().pause(isPaused));
+		return owned;
 	}
 
 	/**
 	 * Advances the watermarks, dispatches pending records within the limits, and decides
-	 * which partitions are paused.
+	 * which partitions are paused. @param isHeld whether all polled records stay
+	 * pending @param floor rank that lower ones wait for
 	 */
-	void proceed() {
-		for (OwnedPartition partition : this.busy) {
-			partition.advance();
-		}
-		if (!this.isHeld) {
-			admit();
-		}
-		int waiting = this.lanes.waiting();
-		this.full = this.full ? waiting > this.limits.records() / 2 : waiting >= this.limits.records();
-		this.pendingBytes = 0;
-		for (OwnedPartition partition : this.busy) {
-			this.pendingBytes += partition.pending().bytes();
-			partition.setPaused(partition.isPaused() ? !hasRoom(partition) : isFull(partition));
-		}
-		this.busy.removeIf(OwnedPartition::isIdle);
-	}
-
-	private void admit() {
-		List<OwnedPartition> waiting = new ArrayList<>();
-		for (OwnedPartition partition : this.busy) {
-			if (partition.hasPending()) {
-				waiting.add(partition);
-			}
-		}
-		Collections.rotate(waiting, this.turn++);
-		this.ranks.count(this.busy);
-		boolean progress = true;
-		while (progress && !waiting.isEmpty()) {
-			progress = false;
-			int share = Math.max(1, (this.limits.records() - this.lanes.waiting()) / waiting.size());
-			for (OwnedPartition partition : waiting) {
-				progress |= admit(partition, share);
-			}
-			waiting.removeIf((partition) -> !partition.hasPending());
+	void proceed(boolean isHeld, int floor) {
+		this.feed.admit(isHeld, floor);
+		this.gaps.admit(isHeld, floor);
+		this.split.forEach((partition) -> partition.stretches().advance());
+		this.feed.proceed();
+		if (!this.split.isEmpty()) {
+			this.gaps.proceed();
+			this.split.removeIf((partition) -> !partition.stretches().isSplit() && partition.gap() == null);
 		}
 	}
 
-	/** Whether records of a lower priority are buffered or wait for room. */
-	boolean hasLower() {
-		for (OwnedPartition partition : this.busy) {
-			if (Ranks.isLow(partition)) {
-				return true;
-			}
-		}
-		return false;
+	/** Partitions that must not be fetched before a seek. */
+	Set<TopicPartition> displaced() {
+		return this.displaced;
 	}
 
-	Ranks ranks() {
-		return this.ranks;
+	private void displace(OwnedPartition partition) {
+		partition.reading().displace();
+		this.displaced.add(partition.id());
 	}
 
-	void hold(boolean held) {
-		this.isHeld = held;
+	Feed feed() {
+		return this.feed;
 	}
 
-	private boolean admit(OwnedPartition partition, int share) {
-		int room = partition.isBuffered() ? Math.min(Math.min(share, this.ranks.room(partition)), Math
-			.min(this.limits.records() - this.lanes.waiting(), this.limits.partitionRecords() - waiting(partition)))
-				: Integer.MAX_VALUE;
-		if (room <= 0) {
-			return false;
-		}
-		long before = partition.ledger().next();
-		List<Delivery> admitted = partition.admit(room, this.lanes, this.time);
-		this.ranks.buffered(partition, admitted.size());
-		this.lanes.submit(partition.assignment(), admitted);
-		return partition.ledger().next() != before;
+	Feed gaps() {
+		return this.gaps;
 	}
 
-	/** Records that count towards the partition's limit. */
-	private static int waiting(OwnedPartition partition) {
-		return partition.isBuffered() ? partition.assignment().queues().waiting() : 0;
-	}
-
-	private boolean isFull(OwnedPartition partition) {
-		Assignment assignment = partition.assignment();
-		return isWaiting(partition) || assignment.isFull() || partition.isOverBytes()
-				|| waiting(partition) >= this.limits.partitionRecords();
-	}
-
-	private boolean hasRoom(OwnedPartition partition) {
-		Assignment assignment = partition.assignment();
-		return !isWaiting(partition) && !assignment.isFull() && !partition.isOverBytes()
-				&& waiting(partition) <= this.limits.partitionRecords() / 2;
-	}
-
-	/** Records that were dropped are not polled again before they can be dispatched. */
-	private boolean isWaiting(OwnedPartition partition) {
-		return partition.hasPending() || (partition.nextPending() != null
-				&& (partition.nanosUntilDue(this.time) > 0 || this.ranks.room(partition) <= 0));
-	}
-
-	/** Whether no source partition must be fetched now. */
-	private boolean isClosed() {
-		return this.full || isOverPending();
-	}
-
-	private boolean isOverPending() {
-		return this.pendingBytes > this.limits.pendingBytes();
-	}
-
-	/** Whether a partition waits only because of the pending records of others. */
-	boolean isOverflowing() {
-		return isClosed() && !this.full && !this.isHeld && !partitions().stream().allMatch(OwnedPartition::isPaused);
-	}
-
-	/** Whether unsettled records leave a good part of the buffer free. */
-	boolean hasSpareBytes() {
-		return this.common.held() < this.limits.bytes() / 4 * 3;
-	}
-
-	IntakeLimits limits() {
-		return this.limits;
-	}
-
-	long pendingBytes() {
-		return this.pendingBytes;
-	}
-
-	/**
-	 * Partitions that must not be fetched now.
-	 * @return the partitions
-	 */
-	List<TopicPartition> paused() {
-		if (isClosed()) {
-			return partitions().stream().filter(this::isPaused).map(OwnedPartition::id).toList();
-		}
-		List<TopicPartition> paused = new ArrayList<>();
-		for (OwnedPartition partition : this.busy) {
-			if (partition.isPaused()) {
-				paused.add(partition.id());
-			}
-		}
-		return paused;
-	}
-
-	/**
-	 * Whether a partition must not be fetched now.
-	 * @param partition the partition
-	 * @return {@code true} if it is paused by a limit
-	 */
-	boolean isPaused(OwnedPartition partition) {
-		return (partition.isBuffered() ? isClosed() : isOverPending()) || partition.isPaused();
+	/** Partitions with several stretches. */
+	Collection<OwnedPartition> split() {
+		return this.split;
 	}
 
 	/**
@@ -371,11 +279,11 @@ public final class Intake {
 	}
 
 	/**
-	 * Assignments of these partitions.
+	 * Stretches of these partitions.
 	 * @return the assignments, a view
 	 */
 	Iterable<Assignment> assignments() {
-		return () -> this.partitions.values().stream().map(OwnedPartition::assignment).iterator();
+		return () -> this.partitions.values().stream().flatMap((owned) -> owned.stretches().all().stream()).iterator();
 	}
 
 	OwnedPartition present(TopicPartition partition) {
@@ -393,59 +301,6 @@ public final class Intake {
 	/** The broker's limit for commit metadata is lower than expected. */
 	void shortenCommits() {
 		this.codec.shorten();
-	}
-
-	/**
-	 * Whether a paused partition may resume as soon as records are settled.
-	 * @return {@code true} if there is one
-	 */
-	boolean isShortOfRoom() {
-		if (isClosed() && this.busy.size() < this.partitions.size()) {
-			return true;
-		}
-		for (OwnedPartition partition : this.busy) {
-			if (isClosed() || (partition.isPaused() && partition.nanosUntilDue(this.time) == 0)) {
-				return true;
-			}
-		}
-		return false;
-	}
-
-	/**
-	 * Time until the next record of a delayed topic may run.
-	 * @return the time, or {@link Long#MAX_VALUE} if no record waits for its time
-	 */
-	long nanosUntilDue() {
-		long least = Long.MAX_VALUE;
-		for (OwnedPartition partition : this.busy) {
-			long left = partition.nanosUntilDue(this.time);
-			least = (left > 0) ? Math.min(least, left) : least;
-		}
-		return least;
-	}
-
-	/**
-	 * Whether a partition is paused because its commit metadata has no room for more
-	 * records. No single record in flight makes room, so no signal follows.
-	 */
-	boolean isCrowded() {
-		for (OwnedPartition partition : this.busy) {
-			if (partition.isPaused() && !partition.ledger().isFull() && partition.assignment().isFull()) {
-				return true;
-			}
-		}
-		return false;
-	}
-
-	/**
-	 * Whether all assigned partitions are paused, and there is at least one.
-	 * @return {@code true} if a fetch would return nothing
-	 */
-	boolean isAllPaused() {
-		if (this.partitions.isEmpty() || isClosed()) {
-			return !this.partitions.isEmpty() && partitions().stream().allMatch(this::isPaused);
-		}
-		return this.busy.size() == this.partitions.size() && this.busy.stream().allMatch(OwnedPartition::isPaused);
 	}
 
 }

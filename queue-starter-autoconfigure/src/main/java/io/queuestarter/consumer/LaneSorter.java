@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -70,11 +71,12 @@ public final class LaneSorter {
 		});
 	}
 
-	/** Moved records have a buffer of their own, so they stop no source partition. */
-	PartitionTasks open(int lowMark, Stage stage) {
+	/** Moved records and gaps have buffers of their own, so they stop no new records. */
+	PartitionTasks open(int lowMark, Stage stage, boolean isGap) {
 		boolean isMoved = stage.buffer() != Stage.Buffer.COMMON;
-		return new PartitionTasks(
-				open(true, (lane) -> isMoved ? lane.openUnbuffered(stage.rank()) : lane.open(lowMark, stage.rank())),
+		Function<Dispatcher<Delivery>, TaskQueue<Delivery>> own = (lane) -> isGap
+				? lane.openForBacklog(lowMark, stage.rank()) : lane.open(lowMark, stage.rank());
+		return new PartitionTasks(open(true, isMoved ? (lane) -> lane.openUnbuffered(stage.rank()) : own),
 				open(this.hasZones, (lane) -> lane.openAside(0)), open(isMoved, Dispatcher::openForRetries));
 	}
 
@@ -128,10 +130,10 @@ public final class LaneSorter {
 	}
 
 	/** Number of buffered records in the lane with the fewest. */
-	int waiting() {
+	int fewest(ToIntFunction<Dispatcher<Delivery>> buffered) {
 		int fewest = Integer.MAX_VALUE;
 		for (Dispatcher<Delivery> dispatcher : this.dispatchers) {
-			fewest = Math.min(fewest, dispatcher.buffered());
+			fewest = Math.min(fewest, buffered.applyAsInt(dispatcher));
 		}
 		return fewest;
 	}

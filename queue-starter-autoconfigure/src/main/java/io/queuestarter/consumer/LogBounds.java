@@ -13,12 +13,31 @@ import org.jspecify.annotations.Nullable;
  * -1
  * @param retention age at which records may be deleted, or {@code null} if unlimited or
  * unknown
+ * @param retentionBytes size beyond which records may be deleted, or -1 if unlimited or
+ * unknown
  */
-public record LogBounds(long start, long end, long transaction, @Nullable Duration retention) {
+public record LogBounds(long start, long end, long transaction, @Nullable Duration retention, long retentionBytes) {
+
+	/** Nothing is known yet. */
+	public static final LogBounds UNKNOWN = new LogBounds(-1, -1, -1, null, -1);
 
 	/**
-	 * Nothing is known yet.
+	 * Uses a later end.
+	 * @param offset an end that is known from elsewhere
+	 * @return the bounds with the higher end
 	 */
-	public static final LogBounds UNKNOWN = new LogBounds(-1, -1, -1, null);
+	public LogBounds reaching(long offset) {
+		return (offset > this.end)
+				? new LogBounds(this.start, offset, this.transaction, this.retention, this.retentionBytes) : this;
+	}
+
+	/**
+	 * How close a record is to its deletion, which may happen from 1 on. The size of the
+	 * log is estimated without compression.
+	 */
+	double retentionUsed(Duration age, long offset, double recordBytes) {
+		double byAge = (this.retention != null) ? (double) age.toMillis() / Math.max(1, this.retention.toMillis()) : 0;
+		return Math.max(byAge, (this.retentionBytes > 0) ? (this.end - offset) * recordBytes / this.retentionBytes : 0);
+	}
 
 }

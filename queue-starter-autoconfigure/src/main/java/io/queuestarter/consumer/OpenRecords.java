@@ -2,6 +2,7 @@ package io.queuestarter.consumer;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -13,8 +14,10 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
+import io.queuestarter.delivery.Stretches;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.ledger.OffsetRanges;
 
 /**
  * The records of one partition that are polled and not settled, as they are at the time
@@ -24,12 +27,19 @@ public final class OpenRecords {
 
 	private static final int MOST_CELLS = 200;
 
-	private final Assignment assignment;
+	private final Stretches stretches;
+
+	/** As of the snapshot. */
+	private final OffsetRanges unread;
+
+	private final Assignment last;
 
 	private final TimeSource time;
 
-	OpenRecords(Assignment assignment, TimeSource time) {
-		this.assignment = assignment;
+	OpenRecords(Stretches stretches, TimeSource time) {
+		this.stretches = stretches;
+		this.unread = stretches.unread();
+		this.last = stretches.last();
 		this.time = time;
 	}
 
@@ -38,7 +48,7 @@ public final class OpenRecords {
 	 * @return topic and number
 	 */
 	public TopicPartition partition() {
-		return this.assignment.partition();
+		return this.last.partition();
 	}
 
 	/**
@@ -46,7 +56,15 @@ public final class OpenRecords {
 	 * @return {@code true} during the search for a deadly record
 	 */
 	public boolean hasSuspects() {
-		return this.assignment.suspects().exist();
+		return this.stretches.suspects().exist();
+	}
+
+	/**
+	 * Whether the partition has left a new gap since this object was created.
+	 * @return {@code true} if unsettled records may have left the ledger
+	 */
+	public boolean hasJumped() {
+		return this.stretches.last() != this.last;
 	}
 
 	/**
@@ -56,7 +74,7 @@ public final class OpenRecords {
 	 */
 	public @Nullable Delivery find(long offset) {
 		List<Delivery> found = new ArrayList<>(1);
-		this.assignment.ledger().forEachOutstanding((delivery) -> {
+		this.stretches.forEachOutstanding((delivery) -> {
 			if (delivery.offset() == offset && !delivery.isEnded()) {
 				found.add(delivery);
 			}
@@ -71,12 +89,20 @@ public final class OpenRecords {
 	 */
 	public List<OpenRecord> first(int most) {
 		List<Delivery> first = new ArrayList<>();
-		this.assignment.ledger().forEachOutstanding((delivery) -> {
-			if (first.size() < most) {
-				first.add(delivery);
-			}
-		});
-		return first.stream().map((delivery) -> OpenRecord.of(delivery, this.time)).filter(Objects::nonNull).toList();
+		for (Assignment stretch : this.stretches.all()) {
+			long limit = (long) first.size() + most;
+			stretch.ledger().forEachOutstanding((delivery) -> {
+				if (first.size() < limit) {
+					first.add(delivery);
+				}
+			});
+		}
+		return first.stream()
+			.sorted(Comparator.comparingLong(Delivery::offset))
+			.limit(most)
+			.map((delivery) -> OpenRecord.of(delivery, this.time))
+			.filter(Objects::nonNull)
+			.toList();
 	}
 
 	/**
@@ -84,7 +110,7 @@ public final class OpenRecords {
 	 * @param counts numbers by reason, to which they are added
 	 */
 	public void countWaiting(Map<WaitReason, Integer> counts) {
-		this.assignment.ledger().forEachOutstanding((delivery) -> {
+		this.stretches.forEachOutstanding((delivery) -> {
 			WaitReason reason = delivery.waitsFor();
 			if (reason != null) {
 				counts.merge(reason, 1, Integer::sum);
@@ -95,10 +121,10 @@ public final class OpenRecords {
 	/**
 	 * Visits the records that are not settled, also those that a rebalance has taken
 	 * away.
-	 * @param visitor called for each, lowest offset first
+	 * @param visitor called for each; in each stretch, the lowest offset first
 	 */
 	public void forEach(Consumer<Delivery> visitor) {
-		this.assignment.ledger().forEachOutstanding((delivery) -> {
+		this.stretches.forEachOutstanding((delivery) -> {
 			if (!delivery.isEnded() || delivery.state() == DeliveryState.LET_GO) {
 				visitor.accept(delivery);
 			}
@@ -115,7 +141,12 @@ public final class OpenRecords {
 		int number = (int) Math.min(Math.max(0, end - from), MOST_CELLS);
 		Cell[] cells = new Cell[number];
 		Arrays.fill(cells, Cell.FINISHED);
-		this.assignment.ledger().forEachOutstanding((delivery) -> {
+		OffsetRanges gaps = this.unread.between(from, end);
+		for (int gap = 0; gap < gaps.size(); gap++) {
+			Arrays.fill(cells, (int) ((gaps.first(gap) - from) * number / (end - from)),
+					(int) ((gaps.last(gap) - from) * number / (end - from)) + 1, Cell.WAITING);
+		}
+		this.stretches.forEachOutstanding((delivery) -> {
 			if (delivery.offset() >= from && delivery.offset() < end) {
 				int cell = (int) ((delivery.offset() - from) * number / (end - from));
 				Cell own = Cell.of(delivery);
@@ -130,7 +161,7 @@ public final class OpenRecords {
 	 * @param isPaused whether to start none
 	 */
 	public void pause(boolean isPaused) {
-		this.assignment.queues().pause(isPaused);
+		this.stretches.all().forEach((stretch) -> stretch.queues().pause(isPaused));
 	}
 
 	/**

@@ -16,10 +16,10 @@ import org.slf4j.LoggerFactory;
  * only.</em>
  */
 /*
- * A poll is limited in records, not in bytes, and returns them decompressed. So the
- * intake stops polling while its pending records exceed a limit. Those of a slow, delayed
- * or paused partition would then stop all others. Fetching twice has a price, so while
- * the handlers have enough to do, they first get some time to make room.
+ * A poll is limited in records, not in bytes, and returns them decompressed. So the feed
+ * stops polling while its pending records exceed a limit. Those of a slow, delayed or
+ * paused partition would then stop all others. Fetching twice has a price, so while the
+ * handlers have enough to do, they first get some time to make room.
  */
 final class Overflow {
 
@@ -32,7 +32,7 @@ final class Overflow {
 
 	private final Consumer<?, ?> consumer;
 
-	private final Intake intake;
+	private final Feed feed;
 
 	/** Last time at which no partition waited for the pending records of others. */
 	private long clearNanos;
@@ -42,26 +42,26 @@ final class Overflow {
 	/** Last time at which the pending bytes changed. */
 	private long changedNanos;
 
-	Overflow(Consumer<?, ?> consumer, Intake intake, long nowNanos) {
+	Overflow(Consumer<?, ?> consumer, Feed feed, long nowNanos) {
 		this.consumer = consumer;
-		this.intake = intake;
+		this.feed = feed;
 		this.clearNanos = nowNanos;
 	}
 
-	/** Call it between polls, after the intake has accepted the last one. */
+	/** Call it between polls, after the feed has accepted the last one. */
 	void look(long nowNanos) {
-		if (this.bytes != this.intake.pendingBytes()) {
-			this.bytes = this.intake.pendingBytes();
+		if (this.bytes != this.feed.pendingBytes()) {
+			this.bytes = this.feed.pendingBytes();
 			this.changedNanos = nowNanos;
 		}
-		if (!this.intake.isOverflowing()) {
+		if (!this.feed.isOverflowing()) {
 			this.clearNanos = nowNanos;
 		}
-		else if (this.intake.hasSpareBytes() || this.intake.hasLower() || nowNanos - this.clearNanos >= PATIENCE_NANOS
+		else if (this.feed.hasSpareBytes() || this.feed.hasLower() || nowNanos - this.clearNanos >= PATIENCE_NANOS
 				|| nowNanos - this.changedNanos >= STANDSTILL_NANOS) {
 			drop();
 			this.clearNanos = nowNanos;
-			this.intake.proceed();
+			this.feed.proceed();
 		}
 	}
 
@@ -69,14 +69,14 @@ final class Overflow {
 	 * Cuts the largest down to an even share, until three quarters of the limit are left.
 	 */
 	private void drop() {
-		List<OwnedPartition> holders = this.intake.partitions()
+		List<Reading> holders = this.feed.readings()
 			.stream()
-			.filter(OwnedPartition::hasPending)
+			.filter(Reading::hasPending)
 			.sorted(Comparator.comparingLong((partition) -> -partition.pending().bytes()))
 			.toList();
-		long allowed = this.intake.limits().pendingBytes() / 4 * 3;
+		long allowed = this.feed.limits().pendingBytes() / 4 * 3;
 		long excess = this.bytes - allowed;
-		for (OwnedPartition partition : holders) {
+		for (Reading partition : holders) {
 			long before = partition.pending().bytes();
 			ConsumerRecord<byte[], byte[]> first = (excess > 0)
 					? partition.pending().firstBeyond(allowed / holders.size()) : null;
@@ -88,13 +88,13 @@ final class Overflow {
 	}
 
 	/** The log was truncated. A seek would hide that, and could skip its new records. */
-	private boolean wentBack(OwnedPartition partition) {
+	private boolean wentBack(Reading partition) {
 		long position = new Positions(this.consumer).of(partition.id());
 		return position >= 0 && position < partition.next();
 	}
 
 	/** Seeks first: if that fails, the records must stay. */
-	private void setBack(OwnedPartition partition, ConsumerRecord<byte[], byte[]> first) {
+	private void setBack(Reading partition, ConsumerRecord<byte[], byte[]> first) {
 		try {
 			this.consumer.seek(partition.id(), new OffsetAndMetadata(first.offset(), first.leaderEpoch(), ""));
 		}

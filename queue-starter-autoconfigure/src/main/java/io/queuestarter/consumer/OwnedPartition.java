@@ -12,32 +12,26 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.context.RecordContext;
 import io.queuestarter.delivery.Assignment;
-import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.Stage;
-import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.delivery.Stretches;
 import io.queuestarter.ledger.CrashMark;
-import io.queuestarter.ledger.PartitionLedger;
 
 /**
- * A partition that this consumer reads: its pending records, its last commit and the life
- * of its topic. Reading from another position creates a new object, so late results
- * cannot change it. <em>Consumer thread only.</em>
+ * A partition that this consumer owns: where it is read, its last commit and the life of
+ * its topic. A restart from another position creates a new object, so late results cannot
+ * change it. <em>Consumer thread only.</em>
  */
 final class OwnedPartition {
 
-	private final Assignment assignment;
+	private final Stretches stretches;
 
-	private final IntakeCounts counts;
+	/** Where the member of the group reads. */
+	private Reading reading;
 
-	private final PendingRecords pending = new PendingRecords();
-
-	/** Offset after the last polled record, including offsets without records. */
-	private long reached = -1;
-
-	private boolean paused;
+	/** Where the backlog is read, or null. */
+	private @Nullable Reading gap;
 
 	/** Last commit that the broker acknowledged. */
 	private @Nullable OffsetAndMetadata committed;
@@ -47,12 +41,12 @@ final class OwnedPartition {
 
 	private @Nullable CrashMark sentMark;
 
-	/** Offset after the ledger's records when these commits were made. */
+	/** How far the ledgers had read when these commits were made. */
 	private long storedNext = -1;
 
 	private long sentNext = -1;
 
-	/** Number of records that may still enter the ledger. */
+	/** Number of records that may enter each ledger, as last set. */
 	private long allowed = Long.MAX_VALUE;
 
 	/** Whether to commit even if nothing has changed. */
@@ -79,75 +73,53 @@ final class OwnedPartition {
 	 * @param committed commit that the broker is known to hold, or {@code null} to commit
 	 * again
 	 */
-	OwnedPartition(Assignment assignment, @Nullable OffsetAndMetadata committed, int life, IntakeCounts counts) {
-		this.assignment = assignment;
+	OwnedPartition(Assignment last, @Nullable OffsetAndMetadata committed, int life, IntakeCounts counts) {
+		this.stretches = last.stretches();
+		this.reading = new Reading(last, counts);
 		this.committed = committed;
 		this.life = life;
-		this.counts = counts;
 	}
 
-	Assignment assignment() {
-		return this.assignment;
+	Stretches stretches() {
+		return this.stretches;
+	}
+
+	Reading reading() {
+		return this.reading;
+	}
+
+	@Nullable Reading gap() {
+		return this.gap;
+	}
+
+	/** The one or two places at which it is read. */
+	List<Reading> readings() {
+		return (this.gap != null) ? List.of(this.gap, this.reading) : List.of(this.reading);
+	}
+
+	void read(Reading next) {
+		this.reading = next;
+		next.allow(this.allowed);
+	}
+
+	void readGap(@Nullable Reading next) {
+		this.gap = next;
+		if (next != null) {
+			next.allow(this.allowed);
+		}
 	}
 
 	TopicPartition id() {
-		return this.assignment.partition();
+		return this.reading.id();
 	}
 
-	/**
-	 * Whether its records count towards the limits and priorities of the queue's buffer.
-	 */
-	boolean isBuffered() {
-		return this.assignment.stage().buffer() == Stage.Buffer.COMMON;
+	Stage stage() {
+		return this.reading.assignment().stage();
 	}
 
-	PartitionLedger<Delivery> ledger() {
-		return this.assignment.ledger();
-	}
-
-	void add(List<ConsumerRecord<byte[], byte[]>> records, TimeSource time) {
-		if (ledger().next() < 0 && !records.isEmpty()) {
-			// Commits the position, even if the records must wait for a long time.
-			ledger().follow(records.get(0).offset());
-		}
-		this.pending.add(records, time);
-	}
-
-	/** Next record that has no place in the ledger yet, or null. */
-	@Nullable ConsumerRecord<byte[], byte[]> nextPending() {
-		return this.pending.next();
-	}
-
-	/** Time until the next record of a delayed topic may run, or 0. */
-	long nanosUntilDue(TimeSource time) {
-		return this.pending.nanosUntilDue(this.assignment.stage().delay(), time);
-	}
-
-	PendingRecords pending() {
-		return this.pending;
-	}
-
-	/** Whether the next record has to wait for memory. */
-	boolean isOverBytes() {
-		ConsumerRecord<byte[], byte[]> next = this.pending.next();
-		return this.assignment.isOverBytes() || (next != null && this.assignment.isOverReserve(next));
-	}
-
-	/** The consumer was set back to a pending record, and polls it again. */
-	void setBack(ConsumerRecord<byte[], byte[]> record) {
-		this.pending.dropFrom(record);
-		this.reached = record.offset();
-	}
-
-	/** Lowest offset of the next poll, unless the log went back. */
-	long next() {
-		ConsumerRecord<byte[], byte[]> last = this.pending.last();
-		return (last != null) ? last.offset() + 1 : ledger().next();
-	}
-
-	/** Expected position of the next poll, or -1 if unknown. */
-	long expected() {
-		return Math.max(next(), this.reached);
+	/** Grows with each record that enters a ledger. */
+	private long admitted() {
+		return this.stretches.sum((stretch) -> stretch.ledger().next());
 	}
 
 	/**
@@ -157,106 +129,34 @@ final class OwnedPartition {
 	 */
 	List<ConsumerRecord<byte[], byte[]>> letGo(long below) {
 		List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
-		ledger().forEachOutstanding((delivery) -> {
+		this.stretches.forEachOutstanding((delivery) -> {
 			ConsumerRecord<byte[], byte[]> record = delivery.record();
 			delivery.letGo();
 			if (record != null && delivery.state() == DeliveryState.LET_GO) {
 				records.add(record);
 			}
 		});
-		records.addAll(this.pending.all());
+		records.addAll(this.reading.pending().all());
 		records.removeIf((record) -> record.offset() >= below);
 		return records;
-	}
-
-	void reached(long position) {
-		this.reached = position;
-		this.pending.reached(position);
-	}
-
-	boolean hasPending() {
-		return !this.pending.isEmpty();
 	}
 
 	/** Whether the content of an unsettled record is only in the log. */
 	boolean hasDropped() {
 		AtomicBoolean found = new AtomicBoolean();
-		ledger().forEachOutstanding((delivery) -> found.compareAndSet(false, delivery.isDropped()));
+		this.stretches.forEachOutstanding((delivery) -> found.compareAndSet(false, delivery.isDropped()));
 		return found.get();
-	}
-
-	/** Whether nothing changes before the next poll. */
-	boolean isIdle() {
-		return !this.paused && this.pending.isEmpty() && ledger().tracked() == 0;
-	}
-
-	boolean isPaused() {
-		return this.paused;
-	}
-
-	void setPaused(boolean paused) {
-		this.paused = paused;
-	}
-
-	/**
-	 * Advances the watermark over settled records and offsets without records.
-	 */
-	void advance() {
-		ledger().advance();
-		if (this.pending.isEmpty()) {
-			ledger().follow(this.reached);
-		}
-	}
-
-	/**
-	 * Moves pending records to the ledger.
-	 * @param most maximum number of records
-	 * @param lanes determines the lane of a record
-	 * @param time clock
-	 * @return the records to dispatch, without those that wait, move or are settled
-	 */
-	List<Delivery> admit(int most, LaneSorter lanes, TimeSource time) {
-		long nowNanos = time.nanoTime();
-		PartitionLedger<Delivery> ledger = ledger();
-		int redelivered = 0;
-		int otherZone = 0;
-		List<Delivery> admitted = new ArrayList<>(Math.min(most, this.pending.size()));
-		while (admitted.size() < Math.min(most, this.allowed) && !this.pending.isEmpty() && !this.assignment.isFull()
-				&& !isOverBytes() && nanosUntilDue(time) == 0) {
-			ConsumerRecord<byte[], byte[]> record = this.pending.first();
-			if (this.assignment.isSettledBefore(record)) {
-				ledger.appendSettled(record.offset());
-			}
-			else {
-				RecordContext context = lanes.contextOf(record, this.assignment.stage());
-				Delivery delivery = this.assignment.admit(record, context, nowNanos);
-				if (lanes.admits(delivery)) {
-					admitted.add(delivery);
-				}
-				if (delivery.state() != DeliveryState.SETTLED) {
-					redelivered += this.assignment.isBegunBefore(record.offset()) ? 1 : 0;
-					otherZone += context.remote() ? 1 : 0;
-				}
-			}
-			this.pending.removeFirst();
-		}
-		this.allowed -= admitted.size();
-		this.counts.admitted(redelivered, otherZone);
-		// Skips restored records, so that the first unsettled record is the head and its
-		// settlement is signalled.
-		ledger.advance();
-		return admitted;
 	}
 
 	/** The offset to commit, or null if the broker is known to hold it. */
 	@Nullable OffsetAndMetadata change() {
-		OffsetAndMetadata current = this.assignment.commit();
+		OffsetAndMetadata current = this.stretches.commit();
 		OffsetAndMetadata before = this.committed;
 		boolean isKnown = current != null && before != null && this.unanswered.isEmpty()
 				&& before.offset() == current.offset() && before.metadata().equals(current.metadata());
 		if (isKnown) {
-			this.storedMark = this.assignment.suspects().mark();
-			this.storedNext = ledger().next();
+			this.storedMark = this.stretches.suspects().mark();
+			this.storedNext = admitted();
 		}
 		return (isKnown && !this.isRenewalDue) ? null : current;
 	}
@@ -270,27 +170,23 @@ final class OwnedPartition {
 	}
 
 	boolean hasOldMark() {
-		return this.storedMark != null && !isStored(this.assignment.suspects().mark());
+		return this.storedMark != null && !isStored(this.stretches.suspects().mark());
 	}
 
 	/** Whether records have entered the ledger since the last acknowledged commit. */
 	boolean isAheadOfCommit() {
-		return ledger().next() > this.storedNext;
+		return admitted() != this.storedNext;
 	}
 
 	void allow(long records) {
 		this.allowed = records;
-	}
-
-	/** Whether the search for a deadly record keeps its records out of the ledger. */
-	boolean isHeldBack() {
-		return this.allowed <= 0;
+		readings().forEach((each) -> each.allow(records));
 	}
 
 	void sent(OffsetAndMetadata commit) {
 		this.unanswered.add(fingerprintOf(commit));
-		this.sentMark = this.assignment.suspects().mark();
-		this.sentNext = ledger().next();
+		this.sentMark = this.stretches.suspects().mark();
+		this.sentNext = admitted();
 		this.storedMark = isStored(this.sentMark) ? this.sentMark : null;
 	}
 
@@ -347,7 +243,7 @@ final class OwnedPartition {
 	 * @param isBehind whether there are records to process
 	 */
 	Instant standsSince(boolean isBehind, Instant now) {
-		long watermark = ledger().watermark();
+		long watermark = this.stretches.watermark();
 		Instant since = this.standsSince;
 		if (since == null || this.standsAt != watermark || !isBehind) {
 			since = now;

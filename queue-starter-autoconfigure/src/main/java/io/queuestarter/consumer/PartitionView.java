@@ -33,11 +33,12 @@ import io.queuestarter.delivery.WaitReason;
  * @param delayedUntil when the next record may run, or {@code null} if it need not wait
  * @param held whether an operator has paused it
  * @param excused time of the last snapshot in which no fault held the watermark
+ * @param old its old records, while new ones go first
  */
 public record PartitionView(TopicPartition partition, boolean scheduled, int scheduledInMemory, boolean paused,
 		Commit commit, long watermark, Instant unmovedSince, long next, LogBounds log, int window, int tracked,
 		int settled, int outstanding, List<Integer> outstandingByLane, @Nullable OpenRecord head,
-		@Nullable Instant waitsSince, @Nullable Instant delayedUntil, boolean held, Instant excused) {
+		@Nullable Instant waitsSince, @Nullable Instant delayedUntil, boolean held, Instant excused, Backlog old) {
 
 	/**
 	 * Last committed offset.
@@ -86,7 +87,16 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	 */
 	public long unfinished() {
 		long read = Math.max(this.next, Math.max(committed(), this.log.start()));
-		return this.outstanding + Math.max(0, end() - Math.max(0, read));
+		return this.outstanding + this.old.unread().count() + Math.max(0, end() - Math.max(0, read));
+	}
+
+	/**
+	 * Whether an offset was reached.
+	 * @param offset the offset
+	 * @return {@code false} if it is in a gap, or beyond the last polled record
+	 */
+	public boolean isPolled(long offset) {
+		return offset < Math.max(this.next, committed()) && !this.old.unread().contains(offset);
 	}
 
 	/**

@@ -5,10 +5,12 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -22,9 +24,8 @@ import io.queuestarter.consumer.PartitionView.Commit;
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.Schedule;
+import io.queuestarter.delivery.Stretches;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.dispatch.TaskQueue;
-import io.queuestarter.ledger.PartitionLedger;
 
 /**
  * Takes snapshots of one consumer's partitions for operators. <em>Consumer thread
@@ -39,7 +40,7 @@ final class PartitionViews {
 
 	/** Source partitions first. */
 	private static final Comparator<OwnedPartition> ORDER = Comparator
-		.<OwnedPartition, Boolean>comparing((partition) -> !partition.isBuffered())
+		.<OwnedPartition, Boolean>comparing((partition) -> !partition.reading().isBuffered())
 		.thenComparing((partition) -> partition.id().topic())
 		.thenComparingInt((partition) -> partition.id().partition());
 
@@ -48,6 +49,8 @@ final class PartitionViews {
 	private final Intake intake;
 
 	private final Commits commits;
+
+	private final FreshFirst freshFirst;
 
 	private final ConsumerHost queue;
 
@@ -63,12 +66,14 @@ final class PartitionViews {
 	private long takenNanos;
 
 	/** Consumer thread only; when each watermark last waited without a fault. */
-	private final Map<Assignment, Instant> excused = new WeakHashMap<>();
+	private final Map<OwnedPartition, Instant> excused = new WeakHashMap<>();
 
-	PartitionViews(Consumer<?, ?> consumer, Intake intake, Commits commits, ConsumerHost queue, TimeSource time) {
+	PartitionViews(Consumer<?, ?> consumer, Intake intake, Commits commits, FreshFirst freshFirst, ConsumerHost queue,
+			TimeSource time) {
 		this.consumer = consumer;
 		this.intake = intake;
 		this.commits = commits;
+		this.freshFirst = freshFirst;
 		this.queue = queue;
 		this.time = time;
 	}
@@ -93,40 +98,49 @@ final class PartitionViews {
 		this.takenNanos = this.time.nanoTime();
 		this.records = this.intake.partitions()
 			.stream()
-			.map((partition) -> new OpenRecords(partition.assignment(), this.time))
+			.map((partition) -> new OpenRecords(partition.stretches(), this.time))
 			.toList();
 		this.latest = this.intake.partitions().stream().sorted(ORDER).map(this::view).toList();
 	}
 
 	private PartitionView view(OwnedPartition partition) {
-		Assignment assignment = partition.assignment();
-		PartitionLedger<Delivery> ledger = partition.ledger();
-		LogBounds log = logOf(partition.id());
+		Stretches stretches = partition.stretches();
+		Reading reading = partition.reading();
+		LogBounds log = this.queue.log(partition.id()).reaching(fetchedEnd(partition.id()));
 		// Without a record so far, the ledger has no watermark.
-		long next = (ledger.watermark() >= 0) ? ledger.watermark() : position(partition.id());
-		long delay = partition.nanosUntilDue(this.time);
-		boolean isBehind = ledger.tracked() > 0 || (log.end() > next && delay == 0);
-		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), assignment.isTruncated(),
+		long next = (stretches.watermark() >= 0) ? stretches.watermark() : position(partition.id());
+		long delay = reading.nanosUntilDue(this.time);
+		int tracked = (int) stretches.sum((stretch) -> stretch.ledger().tracked());
+		boolean isBehind = tracked > 0 || (log.end() > next && delay == 0);
+		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), stretches.isTruncated(),
 				this.commits.failingSince());
-		OpenRecord head = headOf(assignment);
-		if (!PartitionView.isAtFault(head, this.intake.isPaused(partition) || assignment.queues().isPaused())) {
-			this.excused.put(assignment, this.time.now());
+		OpenRecord head = headOf(stretches.first());
+		boolean isPaused = isPaused(partition);
+		boolean isHeld = stretches.last().queues().isPaused();
+		if (!PartitionView.isAtFault(head, isPaused || isHeld)) {
+			this.excused.put(partition, this.time.now());
 		}
+		Instant waitsSince = (isHeld || !reading.isBuffered()) ? null : waitsSince(partition, isBehind && delay == 0);
 		return new PartitionView(partition.id(), this.queue.sideTopics().keepsTime(partition.id().topic()),
-				assignment.scheduled().get(), this.intake.isPaused(partition), commit, ledger.watermark(),
-				partition.standsSince(isBehind, this.time.now()), ledger.next(), log, assignment.window(),
-				ledger.tracked(), ledger.settled(), assignment.outstanding(), outstandingByLane(assignment), head,
-				(assignment.queues().isPaused() || !partition.isBuffered()) ? null
-						: waitsSince(partition, isBehind && delay == 0),
-				delayedUntil(partition, delay), assignment.queues().isPaused(),
-				this.excused.getOrDefault(assignment, Instant.EPOCH));
+				(int) stretches.sum((stretch) -> stretch.scheduled().get()), isPaused, commit, stretches.watermark(),
+				partition.standsSince(isBehind, this.time.now()), reading.ledger().next(), log,
+				(int) Math.min(stretches.sum(Assignment::window), Integer.MAX_VALUE), tracked,
+				(int) stretches.sum((stretch) -> stretch.ledger().settled()),
+				(int) stretches.sum(Assignment::outstanding), outstandingByLane(stretches), head, waitsSince,
+				delayedUntil(reading, delay), isHeld, this.excused.getOrDefault(partition, Instant.EPOCH),
+				this.freshFirst.view(partition, waitsSince));
+	}
+
+	private boolean isPaused(OwnedPartition partition) {
+		Reading gap = partition.gap();
+		return this.intake.feed().isPaused(partition.reading()) || (gap != null && this.intake.gaps().isPaused(gap));
 	}
 
 	/**
 	 * When the next record runs; a schedule topic waits in steps, which nobody needs to
 	 * see.
 	 */
-	private @Nullable Instant delayedUntil(OwnedPartition partition, long nanos) {
+	private @Nullable Instant delayedUntil(Reading partition, long nanos) {
 		ConsumerRecord<?, ?> next = partition.nextPending();
 		if (nanos == 0 || next == null) {
 			return null;
@@ -136,35 +150,36 @@ final class PartitionViews {
 	}
 
 	private @Nullable Instant waitsSince(OwnedPartition partition, boolean isBehind) {
-		ConsumerRecord<?, ?> next = isBehind ? partition.nextPending() : null;
-		Long oldest = (next != null) ? Long.valueOf(next.timestamp()) : null;
-		for (TaskQueue<Delivery> tasks : partition.assignment().queues().own()) {
-			Delivery first = tasks.first();
-			oldest = (first != null && (oldest == null || first.timestamp() < oldest)) ? Long.valueOf(first.timestamp())
-					: oldest;
-		}
+		Stream<Long> pending = partition.readings()
+			.stream()
+			.filter((reading) -> isBehind)
+			.map(Reading::nextPending)
+			.filter(Objects::nonNull)
+			.map(ConsumerRecord::timestamp);
+		Stream<Long> queued = partition.stretches()
+			.all()
+			.stream()
+			.map((stretch) -> stretch.queues().first())
+			.filter(Objects::nonNull)
+			.map(Delivery::timestamp);
+		Long oldest = Stream.concat(pending, queued).min(Comparator.naturalOrder()).orElse(null);
 		if (oldest != null && oldest > 0) {
-			return Instant.ofEpochMilli(oldest).plus(partition.assignment().stage().delay());
+			return Instant.ofEpochMilli(oldest).plus(partition.stage().delay());
 		}
 		// Records without a timestamp, or not fetched yet.
-		boolean waits = oldest != null || (isBehind && partition.ledger().tracked() == 0);
+		boolean waits = oldest != null || (isBehind && partition.stretches().first().ledger().tracked() == 0);
 		return waits ? partition.standsSince(true, this.time.now()) : null;
 	}
 
-	private static List<Integer> outstandingByLane(Assignment assignment) {
-		return IntStream.range(0, assignment.queues().lanes()).mapToObj(assignment::outstanding).toList();
+	private static List<Integer> outstandingByLane(Stretches stretches) {
+		return IntStream.range(0, stretches.last().queues().lanes())
+			.mapToObj((lane) -> (int) stretches.sum((stretch) -> stretch.outstanding(lane)))
+			.toList();
 	}
 
 	private @Nullable OpenRecord headOf(Assignment assignment) {
 		Delivery head = assignment.ledger().head();
 		return (head != null) ? OpenRecord.of(head, this.time) : null;
-	}
-
-	/** Uses the later end: from the last fetch or from the broker. */
-	private LogBounds logOf(TopicPartition partition) {
-		LogBounds asked = this.queue.log(partition);
-		return new LogBounds(asked.start(), Math.max(asked.end(), fetchedEnd(partition)), asked.transaction(),
-				asked.retention());
 	}
 
 	/**

@@ -101,6 +101,17 @@ final class Positions {
 		}
 	}
 
+	/** Records after the position, as of the last fetch; 0 if unknown. */
+	long lag(TopicPartition partition) {
+		try {
+			return this.consumer.currentLag(partition).orElse(0);
+		}
+		catch (KafkaException | IllegalStateException ex) {
+			LOGGER.debug("Lag of '{}' is unknown", partition, ex);
+			return 0;
+		}
+	}
+
 	/** Whether a partition is known to have no more records. */
 	boolean isAtEnd(TopicPartition partition) {
 		try {

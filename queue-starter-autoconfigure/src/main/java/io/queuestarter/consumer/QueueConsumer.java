@@ -53,6 +53,8 @@ public final class QueueConsumer {
 
 	private final Intake intake;
 
+	private final Feed feed;
+
 	private final Committer committer;
 
 	private final Pauses pauses;
@@ -81,6 +83,10 @@ public final class QueueConsumer {
 
 	private final CrashSearch crashes;
 
+	private final GapReader gaps;
+
+	private final FreshFirst freshFirst;
+
 	/** Polled, but not yet passed to the listener. */
 	private @Nullable ConsumerRecords<byte[], byte[]> handedOver;
 
@@ -88,7 +94,7 @@ public final class QueueConsumer {
 	 * Begins to work on a consumer.
 	 * @param queue queue of the consumer
 	 * @param member the Kafka consumer
-	 * @param readers creates the consumer for side and schedule partitions
+	 * @param readers creates the consumers for side and schedule partitions, and for gaps
 	 * @param time clock
 	 * @param signal wakes the consumer thread when there is room for records
 	 * @param intake receives the polled records
@@ -106,15 +112,19 @@ public final class QueueConsumer {
 		this.time = time;
 		this.signal = signal;
 		this.intake = intake;
+		this.feed = intake.feed();
 		this.relief = relief;
 		this.denied = new DeniedTopics(consumer);
-		this.overflow = new Overflow(consumer, intake, time.nanoTime());
+		this.overflow = new Overflow(consumer, this.feed, time.nanoTime());
 		this.topics = new TopicWatch(queue.topicLives());
 		this.committer = new Committer(queue, consumer, time, intake, this.topics);
 		this.pauses = new Pauses(queue.id(), consumer);
-		this.views = new PartitionViews(consumer, intake, this.committer.commits(), queue, time);
 		this.positions = new Positions(consumer);
-		this.retentionLoss = new RetentionLoss(queue, joined::of, this.positions, intake, time.nanoTime());
+		this.gaps = new GapReader(queue, readers, intake, time);
+		this.freshFirst = new FreshFirst(queue, intake, this.gaps, this.positions, time);
+		this.views = new PartitionViews(consumer, intake, this.committer.commits(), this.freshFirst, queue, time);
+		this.retentionLoss = new RetentionLoss(queue, joined::of, this.positions, this.feed, intake.counts(),
+				time.nanoTime());
 		this.crashes = new CrashSearch(queue.crashes());
 		this.takeover = new Takeover(queue, consumer, time, intake, this.topics, this.crashes, latest);
 		this.handover = new Handover(queue, consumer, time, signal, this.topics, this.crashes);
@@ -166,7 +176,7 @@ public final class QueueConsumer {
 		awaitRoom();
 		this.pauses.apply(paused());
 		long slice = pollNanos(timeout.toNanos());
-		boolean waits = this.intake.isAllPaused();
+		boolean waits = this.feed.isAllPaused();
 		ConsumerRecords<byte[], byte[]> records = this.handover
 			.owned(Positions.withoutEmptyLists(this.consumer.poll(waits ? Duration.ZERO : Duration.ofNanos(slice))));
 		if (waits && records.isEmpty()) {
@@ -174,7 +184,7 @@ public final class QueueConsumer {
 		}
 		this.queue.polled(this.time.now());
 		if (records.isEmpty()) {
-			this.intake.reached(this.positions.after(records));
+			this.feed.reached(this.positions.after(records));
 		}
 		else {
 			this.handedOver = records;
@@ -227,6 +237,9 @@ public final class QueueConsumer {
 		this.denied.askIfDue(now);
 		this.retentionLoss.lookIfDue(now);
 		this.takeover.notePositions(this.positions);
+		boolean hasJumped = this.freshFirst.lookIfDue(this.pauses.byContainer());
+		this.gaps.look(this.pauses.byContainer());
+		this.takeover.place();
 		this.crashes.look(now);
 		admit();
 		this.overflow.look(now);
@@ -234,15 +247,17 @@ public final class QueueConsumer {
 		this.relief.shelf().look(this.intake.assignments(), now);
 		this.committer.commits().hurry(this.crashes.commitNanos(now));
 		this.committer.commitIfDue(now);
+		if (hasJumped) {
+			this.views.take();
+		}
 		this.views.takeIfDue();
 	}
 
 	/** Polled records stay pending until the pauses of operators are known. */
 	private void admit() {
-		this.intake.hold(!this.queue.arePausesKnown());
-		this.intake.ranks()
-			.floor(this.queue.isRanked() ? this.ranks.floor(this.pauses.byContainer()) : Integer.MIN_VALUE);
-		this.intake.proceed();
+		boolean isHeld = !this.queue.arePausesKnown();
+		int floor = this.queue.isRanked() ? this.ranks.floor(this.pauses.byContainer()) : Integer.MIN_VALUE;
+		this.intake.proceed(isHeld, floor);
 	}
 
 	/**
@@ -250,7 +265,7 @@ public final class QueueConsumer {
 	 * them costs more than fast handlers take.
 	 */
 	private void awaitRoom() {
-		if (this.intake.isAllPaused() && this.intake.isShortOfRoom()) {
+		if (this.feed.isAllPaused() && this.feed.isShortOfRoom() && this.intake.split().isEmpty()) {
 			this.signal.await(PAUSED_POLL_NANOS);
 			admit();
 		}
@@ -265,26 +280,27 @@ public final class QueueConsumer {
 			long interval = this.queue.commitInterval().toNanos();
 			slice = Math.min(slice, Math.max(Math.min(due, interval), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
-		slice = Math.min(slice, this.relief.shelf().nanosUntilLook());
+		slice = Math.min(slice, Math.min(this.relief.shelf().nanosUntilLook(), this.gaps.nanosUntilLook()));
 		if (this.crashes.isWaitedFor()) {
 			slice = Math.min(slice, PAUSED_POLL_NANOS);
 		}
-		long due = this.intake.nanosUntilDue();
+		long due = this.feed.nanosUntilDue();
 		if (due < Long.MAX_VALUE) {
 			// Kafka would not wait for less than a millisecond, and operators watch.
 			slice = Math.min(slice, Math.max(Math.min(due, ALL_PAUSED_NANOS), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
-		if (this.intake.isAllPaused() && !this.intake.isCrowded() && !this.intake.isOverflowing()) {
+		if (this.feed.isAllPaused() && !this.feed.isCrowded() && !this.feed.isOverflowing()) {
 			// No signal tells that there is room for lower priorities.
-			return Math.min(slice, this.intake.hasLower() ? PAUSED_POLL_NANOS : ALL_PAUSED_NANOS);
+			return Math.min(slice, this.feed.hasLower() ? PAUSED_POLL_NANOS : ALL_PAUSED_NANOS);
 		}
-		return this.intake.isShortOfRoom() ? Math.min(slice, PAUSED_POLL_NANOS) : slice;
+		return this.feed.isShortOfRoom() ? Math.min(slice, PAUSED_POLL_NANOS) : slice;
 	}
 
 	/** Partitions that must not be fetched now. */
 	Set<TopicPartition> paused() {
-		Set<TopicPartition> paused = new HashSet<>(this.intake.paused());
+		Set<TopicPartition> paused = new HashSet<>(this.feed.paused());
 		paused.addAll(this.takeover.waiting());
+		paused.addAll(this.intake.displaced());
 		paused.addAll(this.side.pausedWith(this.pauses.byContainer()));
 		return paused;
 	}
@@ -313,25 +329,31 @@ public final class QueueConsumer {
 		List<TopicPartition> startedOver = new ArrayList<>();
 		for (TopicPartition partition : records.partitions()) {
 			OwnedPartition owned = this.intake.partition(partition);
-			if (records.records(partition).get(0).offset() == 0 && owned != null && owned.expected() > 0) {
+			if (records.records(partition).get(0).offset() == 0 && owned != null && owned.reading().expected() > 0) {
 				startedOver.add(partition);
 			}
 		}
 		this.intake.accept(records);
-		this.intake.reached(this.positions.after(records));
+		this.feed.reached(this.positions.after(records));
 		startedOver.forEach((partition) -> this.topics.startedOver(this.intake.present(partition)));
 		this.handedOver = null;
 		admit();
 	}
 
-	/** If a log went back, the dropped records below that point must be polled again. */
+	/**
+	 * If a log went back, the dropped records and gaps below that point must be polled
+	 * again. Records from before a seek do not count.
+	 */
 	private ConsumerRecords<byte[], byte[]> withoutRewound(ConsumerRecords<byte[], byte[]> records) {
 		Set<TopicPartition> rewound = new HashSet<>();
 		for (TopicPartition partition : records.partitions()) {
 			OwnedPartition owned = this.intake.partition(partition);
 			long first = records.records(partition).get(0).offset();
-			if (owned != null && first < owned.next() && first > owned.ledger().watermark() && owned.hasDropped()) {
-				this.consumer.seek(partition, owned.ledger().watermark());
+			if (owned != null && !owned.reading().isPlaced()) {
+				rewound.add(partition);
+			}
+			else if (owned != null && first < owned.reading().next() && first > owned.stretches().watermark()
+					&& (owned.hasDropped() || owned.stretches().isSplit())) {
 				this.intake.rewind(owned, first);
 				rewound.add(partition);
 			}
@@ -381,7 +403,7 @@ public final class QueueConsumer {
 	void restart(Collection<TopicPartition> partitions) {
 		List<TopicPartition> all = this.intake.partitions()
 			.stream()
-			.filter((partition) -> partition.assignment().stage().allowsSkipping())
+			.filter((partition) -> partition.stage().allowsSkipping())
 			.map(OwnedPartition::id)
 			.toList();
 		(partitions.isEmpty() ? all : partitions).forEach(this.takeover::restart);
@@ -425,6 +447,7 @@ public final class QueueConsumer {
 			this.crashes.close();
 			this.side.endAll();
 			this.relief.shelf().close();
+			this.gaps.close();
 			if (interrupted) {
 				Thread.currentThread().interrupt();
 			}

@@ -42,11 +42,16 @@ final class RankWatch {
 	 * @param paused partitions that the container has paused
 	 */
 	int floor(Set<TopicPartition> paused) {
+		return Math.max(floor(this.intake.feed(), paused), floor(this.intake.gaps(), paused));
+	}
+
+	private int floor(Feed feed, Set<TopicPartition> paused) {
 		int floor = Integer.MIN_VALUE;
-		for (OwnedPartition partition : this.intake.partitions()) {
+		for (Reading partition : feed.readings()) {
 			Stage stage = partition.assignment().stage();
 			if (stage.rank() > floor && partition.isBuffered() && !paused.contains(partition.id())
-					&& !isBlocked(partition) && (partition.hasPending() || hasMore(partition.id()))) {
+					&& !isBlocked(partition)
+					&& (partition.hasPending() || partition.assignment().isBacklog() || hasMore(partition.id()))) {
 				floor = stage.rank();
 			}
 		}
@@ -54,9 +59,9 @@ final class RankWatch {
 	}
 
 	/** Whether its further records could not run, even if slots were free. */
-	private boolean isBlocked(OwnedPartition partition) {
+	private boolean isBlocked(Reading partition) {
 		Assignment assignment = partition.assignment();
-		return assignment.queues().isPaused() || assignment.isFull() || partition.isOverBytes()
+		return partition.isHeld() || assignment.queues().isPaused() || assignment.isFull() || partition.isOverBytes()
 				|| partition.nanosUntilDue(this.time) > 0;
 	}
 

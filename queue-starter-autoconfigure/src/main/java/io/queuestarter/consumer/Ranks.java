@@ -31,9 +31,9 @@ final class Ranks {
 	}
 
 	/** Counts the records that partitions have buffered. */
-	void count(Collection<OwnedPartition> busy) {
+	void count(Collection<Reading> busy) {
 		this.rooms.clear();
-		for (OwnedPartition partition : busy) {
+		for (Reading partition : busy) {
 			Assignment assignment = partition.assignment();
 			if (isLow(partition)) {
 				this.rooms.merge(assignment.stage().rank(),
@@ -45,16 +45,16 @@ final class Ranks {
 	}
 
 	/** Moved records have a buffer of their own, and only the dispatcher ranks them. */
-	static boolean isLow(OwnedPartition partition) {
+	static boolean isLow(Reading partition) {
 		return partition.assignment().stage().rank() < 0 && partition.isBuffered();
 	}
 
 	/** Number of records that a partition may still buffer. */
-	int room(OwnedPartition partition) {
+	int room(Reading partition) {
 		return isLow(partition) ? this.rooms.getOrDefault(partition.assignment().stage().rank(), 0) : Integer.MAX_VALUE;
 	}
 
-	void buffered(OwnedPartition partition, int records) {
+	void buffered(Reading partition, int records) {
 		if (isLow(partition)) {
 			this.rooms.merge(partition.assignment().stage().rank(), -records, Integer::sum);
 		}

@@ -42,16 +42,19 @@ final class RetentionLoss {
 
 	private final Positions positions;
 
-	private final Intake intake;
+	private final Feed feed;
+
+	private final IntakeCounts counts;
 
 	private long lookedNanos;
 
 	RetentionLoss(ConsumerHost queue, Function<TopicPartition, Consumer<?, ?>> consumers, Positions positions,
-			Intake intake, long now) {
+			Feed feed, IntakeCounts counts, long now) {
 		this.queue = queue;
 		this.consumers = consumers;
 		this.positions = positions;
-		this.intake = intake;
+		this.feed = feed;
+		this.counts = counts;
 		this.lookedNanos = now;
 	}
 
@@ -61,7 +64,7 @@ final class RetentionLoss {
 	void polled(ConsumerRecords<byte[], byte[]> records) {
 		Map<TopicPartition, OffsetAndMetadata> positions = this.positions.after(records);
 		for (TopicPartition id : records.partitions()) {
-			OwnedPartition partition = this.intake.partition(id);
+			Reading partition = this.feed.reading(id);
 			long expected = (partition != null) ? partition.expected() : -1;
 			long first = records.records(id).get(0).offset();
 			OffsetAndMetadata position = positions.get(id);
@@ -77,21 +80,22 @@ final class RetentionLoss {
 			return;
 		}
 		this.lookedNanos = now;
-		for (OwnedPartition partition : this.intake.partitions()) {
+		for (Reading partition : this.feed.readings()) {
 			long expected = partition.expected();
-			long position = (expected >= 0) ? this.positions.of(partition.id()) : -1;
+			long position = (expected >= 0 && partition.isPlaced()) ? this.positions.of(partition.id()) : -1;
 			if (position > expected) {
 				lost(partition, expected, position);
-				this.intake.reached(partition, position);
+				this.feed.reached(partition, position);
 			}
 		}
 	}
 
-	private void lost(OwnedPartition partition, long from, long to) {
+	private void lost(Reading partition, long from, long position) {
+		long to = Math.min(position, partition.assignment().end());
 		OffsetRanges settled = partition.ledger().settledAboveWatermark();
 		long lost = to - from - (settled.below(to).count() - settled.below(from).count());
 		if (lost > 0) {
-			this.intake.counts().lost(lost);
+			this.counts.lost(lost);
 			LOGGER.warn("{} records of '{}' were lost to retention: queue '{}' had not yet fetched offsets {} to {}",
 					lost, partition.id(), this.queue.id(), from, to - 1);
 		}

@@ -21,7 +21,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.crash.CrashSearch;
-import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.Progress;
 import io.queuestarter.delivery.TimeSource;
@@ -148,14 +147,29 @@ final class Takeover {
 	void notePositions(Positions positions) {
 		this.unplaced.removeIf((id) -> {
 			OwnedPartition partition = this.intake.partition(id);
-			if (partition == null || partition.expected() >= 0) {
+			if (partition == null || partition.reading().expected() >= 0) {
 				return true;
 			}
 			long position = positions.of(id);
 			if (position >= 0) {
-				this.intake.reached(partition, position);
+				this.intake.feed().reached(partition.reading(), position);
 			}
 			return position >= 0;
+		});
+	}
+
+	/** Moves the consumer to the last stretch of partitions that continue elsewhere. */
+	void place() {
+		this.intake.displaced().removeIf((partition) -> {
+			try {
+				this.intake.present(partition).reading().place(this.consumer);
+				return true;
+			}
+			catch (IllegalStateException ex) {
+				LOGGER.debug("Queue '{}' could not seek in '{}', which is being revoked", this.queue.id(), partition,
+						ex);
+				return false;
+			}
 		});
 	}
 
@@ -163,19 +177,26 @@ final class Takeover {
 	void restart(TopicPartition partition) {
 		OwnedPartition old = this.intake.close(partition);
 		if (old != null) {
-			old.ledger().forEachOutstanding(Delivery::letGo);
+			old.stretches().forEachOutstanding(Delivery::letGo);
 			begin(partition, Progress.UNKNOWN, null);
 		}
 	}
 
 	/** An operator may have paused the partition before it was assigned. */
-	private Assignment begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed) {
-		OwnedPartition owned = this.intake.begin(partition, progress, committed, this.topics.lifeOf(partition));
+	private OwnedPartition begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed) {
+		boolean mayHaveGaps = this.queue.mayHaveGaps(partition.topic());
+		OwnedPartition owned = this.intake.begin(partition,
+				mayHaveGaps ? progress.withLongGaps() : progress.withGaps(List.of()), committed,
+				this.topics.lifeOf(partition));
 		this.crashes.begin(new WatchedPartition(owned, this.intake, new Positions(this.consumer), this.time),
 				this.time.nanoTime());
-		Assignment assignment = owned.assignment();
-		assignment.queues().pause(this.queue.isPaused(partition));
-		return assignment;
+		owned.stretches().all().forEach((stretch) -> stretch.queues().pause(this.queue.isPaused(partition)));
+		if (!owned.reading().isPlaced()) {
+			// The seek follows later: the application may still seek relative to the
+			// commit.
+			this.consumer.pause(List.of(partition));
+		}
+		return owned;
 	}
 
 	/**

@@ -13,7 +13,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.ledger.AckedSetText;
@@ -79,7 +78,7 @@ final class TopicWatch {
 	void stamp(Collection<OwnedPartition> partitions) {
 		for (OwnedPartition partition : partitions) {
 			TopicPartition id = partition.id();
-			partition.assignment().stamp(PartitionStamp.of(this.topics.identity(id.topic()), id.partition()));
+			partition.stretches().stamp(PartitionStamp.of(this.topics.identity(id.topic()), id.partition()));
 		}
 	}
 

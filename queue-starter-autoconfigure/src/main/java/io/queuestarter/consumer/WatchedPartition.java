@@ -1,7 +1,7 @@
 package io.queuestarter.consumer;
 
 import io.queuestarter.crash.Watched;
-import io.queuestarter.delivery.Assignment;
+import io.queuestarter.delivery.Stretches;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.ledger.CrashMark;
 
@@ -18,8 +18,8 @@ record WatchedPartition(OwnedPartition partition, Intake intake, Positions posit
 		TimeSource time) implements Watched {
 
 	@Override
-	public Assignment assignment() {
-		return this.partition.assignment();
+	public Stretches stretches() {
+		return this.partition.stretches();
 	}
 
 	@Override
@@ -29,13 +29,15 @@ record WatchedPartition(OwnedPartition partition, Intake intake, Positions posit
 
 	@Override
 	public boolean hasArrivals() {
-		return this.partition.hasPending() && this.partition.nanosUntilDue(this.time) == 0;
+		return this.partition.readings()
+			.stream()
+			.anyMatch((reading) -> reading.hasPending() && !reading.isHeld() && reading.nanosUntilDue(this.time) == 0);
 	}
 
 	@Override
 	public boolean isCaughtUp() {
-		return assignment().outstanding() == 0 && this.partition.nextPending() == null
-				&& this.positions.isAtEnd(this.partition.id());
+		return !stretches().isSplit() && stretches().last().outstanding() == 0
+				&& this.partition.reading().nextPending() == null && this.positions.isAtEnd(this.partition.id());
 	}
 
 	@Override

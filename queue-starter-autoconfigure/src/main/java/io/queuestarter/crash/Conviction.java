@@ -57,7 +57,7 @@ final class Conviction implements Phase {
 			}
 		}
 		if ((this.guilty != null && this.guilty.isEnded())
-				|| this.partition.assignment().ledger().watermark() > this.verdict.offset()) {
+				|| this.partition.stretches().isPassed(this.verdict.offset())) {
 			return Probation.wary(this.host, this.partition, nowNanos);
 		}
 		if (nowNanos - this.startNanos >= Lineup.ARRIVAL_NANOS) {
@@ -102,7 +102,7 @@ final class Conviction implements Phase {
 		LOGGER.error(
 				"Queue '{}': '{}' stops, because the process still crashes while offset {} is unsettled; "
 						+ "use endpoint queues, action retry or skip",
-				this.host.queue(), this.partition.assignment().partition(), this.verdict.offset());
+				this.host.queue(), this.partition.id(), this.verdict.offset());
 	}
 
 	@Override

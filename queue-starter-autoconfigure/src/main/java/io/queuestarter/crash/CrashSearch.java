@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.Stretches;
 import io.queuestarter.ledger.CrashMark;
 
 /**
@@ -34,7 +34,7 @@ public final class CrashSearch {
 	/** Null if the consumer belongs to no queue. */
 	private final @Nullable CrashHost host;
 
-	private final Map<Assignment, Watch> watches = new LinkedHashMap<>();
+	private final Map<Stretches, Watch> watches = new LinkedHashMap<>();
 
 	/**
 	 * Creates a search.
@@ -52,7 +52,7 @@ public final class CrashSearch {
 	public void begin(Watched partition, long nowNanos) {
 		if (this.host != null) {
 			Phase phase = phase(this.host, partition, partition.suspects().mark().next(), nowNanos);
-			this.watches.put(partition.assignment(), new Watch(partition, phase));
+			this.watches.put(partition.stretches(), new Watch(partition, phase));
 		}
 	}
 
@@ -63,7 +63,7 @@ public final class CrashSearch {
 				LOGGER.warn(
 						"Queue '{}': the owners of '{}' crashed repeatedly at the same records; "
 								+ "these now run one at a time. The cause may be one of them, or may lie elsewhere",
-						host.queue(), partition.assignment().partition());
+						host.queue(), partition.id());
 				yield new Lineup(host, partition, plan, nowNanos);
 			}
 			case ALONE -> {
@@ -71,7 +71,7 @@ public final class CrashSearch {
 					yield new Conviction(host, partition, plan, nowNanos);
 				}
 				LOGGER.warn("Queue '{}': {}@{} was running in the last crash; it now runs alone", host.queue(),
-						partition.assignment().partition(), plan.offset());
+						partition.id(), plan.offset());
 				yield new Lineup(host, partition, plan, nowNanos);
 			}
 		};
@@ -112,7 +112,7 @@ public final class CrashSearch {
 	 * @param partition a partition whose records in flight have ended, or are about to be
 	 * cancelled
 	 */
-	public void end(Assignment partition) {
+	public void end(Stretches partition) {
 		Watch watch = this.watches.remove(partition);
 		if (watch != null && this.host != null) {
 			this.host.solo().leave(watch.partition);

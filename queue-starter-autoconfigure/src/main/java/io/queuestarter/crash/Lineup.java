@@ -118,7 +118,7 @@ final class Lineup implements Phase {
 	}
 
 	private Phase lookForTheOne(long nowNanos) {
-		if (this.passed > 0 || this.partition.assignment().ledger().watermark() > this.plan.offset()) {
+		if (this.passed > 0 || this.partition.stretches().isPassed(this.plan.offset())) {
 			this.host.solo().leave(this.partition);
 			return Probation.cleared(this.host, this.partition, nowNanos);
 		}
@@ -141,11 +141,17 @@ final class Lineup implements Phase {
 		if (this.passed == 0 && this.partition.hasArrivals()) {
 			this.busyNanos = nowNanos;
 		}
-		if ((this.passed >= this.host.mostSuspects() && nowNanos - this.startNanos >= leastNanos)
-				|| nowNanos - this.busyNanos >= leastNanos || nowNanos - this.startNanos >= LONGEST_NANOS) {
+		if ((this.passed >= this.host.mostSuspects() * (this.partition.stretches().isSplit() ? 2 : 1)
+				&& nowNanos - this.startNanos >= leastNanos) || nowNanos - this.busyNanos >= leastNanos
+				|| nowNanos - this.startNanos >= LONGEST_NANOS) {
 			return Probation.wary(this.host, this.partition, nowNanos);
 		}
-		Delivery suspect = this.suspects.first((offset) -> true);
+		// The backlog and new records take turns, because the deadly one may be in
+		// either.
+		long newFrom = this.partition.stretches().last().ledger().watermark();
+		Delivery suspect = this.partition.stretches().isSplit()
+				? this.suspects.first((offset) -> (offset >= newFrom) == (this.passed % 2 == 0)) : null;
+		suspect = (suspect != null) ? suspect : this.suspects.first((offset) -> true);
 		if (suspect != null) {
 			name(suspect, nowNanos);
 		}

@@ -4,6 +4,7 @@ import java.util.concurrent.TimeUnit;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
@@ -11,6 +12,7 @@ import io.queuestarter.delivery.Progress;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.ledger.CrashMark;
 import io.queuestarter.ledger.CrashMark.Step;
+import io.queuestarter.ledger.OffsetRanges;
 
 /**
  * Records run as usual, but a mark is committed before the first, and stays until the
@@ -46,8 +48,8 @@ final class Probation implements Phase {
 
 	private final CrashMark mark;
 
-	/** Offset after the last owner's records in flight, and as many again. */
-	private final long reach;
+	/** In each stretch, the last owner's records in flight, and as many again. */
+	private final OffsetRanges reach;
 
 	private State state = State.IDLE;
 
@@ -67,11 +69,18 @@ final class Probation implements Phase {
 		this.host = host;
 		this.partition = partition;
 		this.mark = mark;
-		Progress progress = partition.assignment().progress();
-		long begun = progress.above().begun();
-		this.reach = begun + Math.min(host.slots(), begun - progress.watermark());
+		this.reach = OffsetRanges.union(partition.stretches()
+			.all()
+			.stream()
+			.map((stretch) -> reach(stretch.progress(), host.slots()))
+			.toList());
 		this.lookedNanos = nowNanos;
 		partition.admit(0);
+	}
+
+	private static OffsetRanges reach(Progress progress, int slots) {
+		long begun = progress.above().begun();
+		return OffsetRanges.EMPTY.missing(progress.watermark(), begun + Math.min(slots, begun - progress.watermark()));
 	}
 
 	@Override
@@ -107,7 +116,7 @@ final class Probation implements Phase {
 			this.partition.admit(isMarked ? Long.MAX_VALUE : 0);
 			return;
 		}
-		int waiting = this.partition.assignment().queues().waiting();
+		long waiting = this.partition.stretches().sum((stretch) -> stretch.queues().waiting());
 		this.isHeld = this.partition.isAheadOfCommit();
 		this.partition.admit(this.isHeld ? 0 : this.host.portion() - waiting);
 		// The last owner did not wait for its commits.
@@ -144,7 +153,7 @@ final class Probation implements Phase {
 	}
 
 	private boolean hasRecords() {
-		return this.partition.assignment().outstanding() > 0;
+		return this.partition.stretches().sum(Assignment::outstanding) > 0;
 	}
 
 	private boolean isRepeat() {
@@ -168,7 +177,7 @@ final class Probation implements Phase {
 		if (attempt != null) {
 			return delivery.state() == DeliveryState.IN_FLIGHT && attempt.startedNanos() - this.untilNanos <= 0;
 		}
-		if (this.state != State.MARKED && delivery.offset() >= this.reach) {
+		if (this.state != State.MARKED && !this.reach.contains(delivery.offset())) {
 			return false;
 		}
 		WaitReason reason = delivery.waitsFor();

@@ -3,8 +3,10 @@ package io.queuestarter.crash;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
-import io.queuestarter.delivery.Assignment;
+import org.apache.kafka.common.TopicPartition;
+
 import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.Stretches;
 import io.queuestarter.delivery.Suspects;
 import io.queuestarter.ledger.CrashMark;
 
@@ -14,10 +16,18 @@ import io.queuestarter.ledger.CrashMark;
 public interface Watched {
 
 	/**
-	 * Ledger and suspects of the partition.
-	 * @return its assignment
+	 * Ledgers and suspects of the partition.
+	 * @return its stretches
 	 */
-	Assignment assignment();
+	Stretches stretches();
+
+	/**
+	 * The partition.
+	 * @return topic and number
+	 */
+	default TopicPartition id() {
+		return stretches().last().partition();
+	}
 
 	/**
 	 * Whether the partition is now read from another position, as another assignment.
@@ -61,7 +71,7 @@ public interface Watched {
 	 * @return the suspects
 	 */
 	default Suspects suspects() {
-		return assignment().suspects();
+		return stretches().suspects();
 	}
 
 	/**
@@ -71,7 +81,7 @@ public interface Watched {
 	 */
 	default boolean hasAny(Predicate<Delivery> wanted) {
 		AtomicBoolean found = new AtomicBoolean();
-		assignment().ledger().forEachOutstanding((delivery) -> found.set(found.get() || wanted.test(delivery)));
+		stretches().forEachOutstanding((delivery) -> found.set(found.get() || wanted.test(delivery)));
 		return found.get();
 	}
 

@@ -1,27 +1,23 @@
 package io.queuestarter.delivery;
 
-import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
-import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.context.RecordContext;
 import io.queuestarter.ledger.AckedSet;
 import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.PartitionLedger;
-import io.queuestarter.ledger.PartitionStamp;
 
 /**
- * A partition during one assignment to a consumer: its ledger, waiting records and memory
- * budget. Each assignment has its own object, so late results of an earlier assignment
- * cannot change the current one. <em>Thread-safe</em>, except where a method says
- * otherwise.
+ * A partition during one assignment to a consumer, or one of its {@link Stretches}: its
+ * ledger, waiting records and memory budget. Each assignment has its own object, so late
+ * results of an earlier assignment cannot change the current one. <em>Thread-safe</em>,
+ * except where a method says otherwise.
  */
 public final class Assignment {
 
@@ -41,7 +37,12 @@ public final class Assignment {
 
 	private final PartitionLedger<Delivery> ledger;
 
-	private final AckedSetCodec codec;
+	private final Stretches stretches;
+
+	private final boolean isBacklog;
+
+	/** Consumer thread only; offset after the stretch. */
+	private long end;
 
 	private final PartitionTasks queues;
 
@@ -50,12 +51,6 @@ public final class Assignment {
 
 	/** Consumer thread only; highest leader epoch of all records polled so far. */
 	private int leaderEpoch;
-
-	/** Consumer thread only. */
-	private PartitionStamp stamp = PartitionStamp.NONE;
-
-	/** Consumer thread only. */
-	private boolean isTruncated;
 
 	private final Departures departures = new Departures();
 
@@ -77,8 +72,6 @@ public final class Assignment {
 
 	private final DroppedOffsets dropped = new DroppedOffsets();
 
-	private final Suspects suspects;
-
 	/**
 	 * Creates an assignment.
 	 * @param partition the partition
@@ -95,18 +88,39 @@ public final class Assignment {
 	 */
 	public Assignment(TopicPartition partition, Stage stage, Progress progress, int capacity, AckedSetCodec codec,
 			PartitionTasks queues, ByteBudget common, ByteBudget own, Runnable headListener) {
+		this(partition, stage, new Progress.Part(progress, Long.MAX_VALUE), capacity,
+				new Stretches(codec, progress.mark()), queues, common, own, headListener);
+	}
+
+	/**
+	 * Creates a stretch, and adds it to those of its partition. Consumer thread only.
+	 * @param partition the partition
+	 * @param stage the role of its topic
+	 * @param part saved progress and end of the stretch
+	 * @param capacity maximum number of tracked records
+	 * @param stretches the other stretches
+	 * @param queues its records that wait for a slot
+	 * @param common bytes held by the whole listener, or by its backlog
+	 * @param own bytes held by this stretch
+	 * @param headListener as above
+	 */
+	public Assignment(TopicPartition partition, Stage stage, Progress.Part part, int capacity, Stretches stretches,
+			PartitionTasks queues, ByteBudget common, ByteBudget own, Runnable headListener) {
+		Progress progress = part.progress();
 		this.partition = partition;
 		this.stage = stage;
 		this.ledger = new PartitionLedger<>(capacity, progress.watermark(), progress.above().settled());
 		this.begunBefore = progress.above().begun();
 		this.leaderEpoch = progress.leaderEpoch();
-		this.suspects = new Suspects(progress.mark());
-		this.codec = codec;
+		this.stretches = stretches;
+		this.end = part.end();
+		this.isBacklog = part.isGap();
 		this.queues = queues;
 		this.common = common;
 		this.own = own;
 		this.headListener = headListener;
 		this.outstanding = new AtomicIntegerArray(queues.lanes() + 1);
+		stretches.add(this);
 	}
 
 	/**
@@ -147,45 +161,49 @@ public final class Assignment {
 	}
 
 	/**
-	 * Progress of the partition. Consumer thread only.
+	 * Progress of this stretch alone. Consumer thread only.
 	 * @return the progress at the last advance of the watermark
 	 */
 	public Progress progress() {
 		return new Progress(this.ledger.watermark(), new AckedSet(this.ledger.settledAboveWatermark(), begun()),
-				this.leaderEpoch, this.suspects.mark());
+				this.leaderEpoch, suspects().mark());
 	}
 
 	/**
-	 * The offset and metadata to commit. Consumer thread only.
-	 * @return the watermark, the leader epoch and the settled offsets above the
-	 * watermark; or {@code null} if no offset is known. The leader epoch lets clients
-	 * detect a truncated log.
+	 * All stretches of the partition, which are committed together.
+	 * @return this one and the others
 	 */
-	public @Nullable OffsetAndMetadata commit() {
-		long watermark = this.ledger.watermark();
-		if (watermark < 0) {
-			return null;
-		}
-		Optional<Integer> epoch = (this.leaderEpoch >= 0) ? Optional.of(this.leaderEpoch) : Optional.empty();
-		AckedSetCodec.Encoded metadata = this.codec.encode(this.ledger, begun(), this.stamp, this.suspects.mark());
-		this.isTruncated = metadata.truncated();
-		return new OffsetAndMetadata(watermark, epoch, metadata.text());
+	public Stretches stretches() {
+		return this.stretches;
 	}
 
 	/**
-	 * Sets the stamp of later commits. Consumer thread only.
-	 * @param current the stamp of the partition
+	 * Whether the stretch began as a gap.
+	 * @return {@code true} if later records of the partition are read at the same time
 	 */
-	public void stamp(PartitionStamp current) {
-		this.stamp = current;
+	public boolean isBacklog() {
+		return this.isBacklog;
 	}
 
 	/**
-	 * Whether the last commit had no room for all settled offsets. Consumer thread only.
-	 * @return {@code true} if so
+	 * End of the stretch. Consumer thread only.
+	 * @return the offset after it, or {@link Long#MAX_VALUE}
 	 */
-	public boolean isTruncated() {
-		return this.isTruncated;
+	public long end() {
+		return this.end;
+	}
+
+	/** No further record belongs to the stretch. Consumer thread only. */
+	public void endHere() {
+		this.end = this.ledger.next();
+	}
+
+	/**
+	 * Highest leader epoch of the records so far. Consumer thread only.
+	 * @return the epoch, or -1 if unknown
+	 */
+	public int leaderEpoch() {
+		return this.leaderEpoch;
 	}
 
 	/**
@@ -195,11 +213,11 @@ public final class Assignment {
 	 * @return {@code true} if the window is full
 	 */
 	public boolean isFull() {
-		return this.ledger.isFull() || !this.codec.hasRoomFor(this.ledger, open());
+		return this.ledger.isFull() || !this.stretches.hasRoom(this, open());
 	}
 
 	/** Unsettled records that may each need a range in the commit metadata. */
-	private int open() {
+	int open() {
 		return Math.max(0, outstanding() - this.dropped.saved());
 	}
 
@@ -209,7 +227,7 @@ public final class Assignment {
 	 * @return {@code true} if dropping some would let the partition be read further
 	 */
 	public boolean isCrowded() {
-		return this.codec.load(this.ledger, open()) > 0.5;
+		return this.stretches.load(this, Assignment::open) > 0.5;
 	}
 
 	/**
@@ -218,7 +236,7 @@ public final class Assignment {
 	 * @return {@code true} if the number of unsettled records in memory begins to matter
 	 */
 	public boolean isWide() {
-		return this.codec.load(this.ledger, Integer.MAX_VALUE) > 0.5;
+		return this.stretches.load(this, (each) -> Integer.MAX_VALUE) > 0.5;
 	}
 
 	/**
@@ -231,7 +249,7 @@ public final class Assignment {
 	 */
 	public boolean mayFetch(long offset, boolean isAlone) {
 		// Until the span outgrows a bitmap, any order fits.
-		return this.codec.hasRoomFor(this.ledger, open() / 3 * 4) || (isAlone && !this.dropped.splits(offset));
+		return this.stretches.hasRoom(this, open() / 3 * 4) || (isAlone && !this.dropped.splits(offset));
 	}
 
 	/**
@@ -247,7 +265,7 @@ public final class Assignment {
 	 * @return the suspects
 	 */
 	public Suspects suspects() {
-		return this.suspects;
+		return this.stretches.suspects();
 	}
 
 	/**
@@ -256,9 +274,10 @@ public final class Assignment {
 	 * that records waiting for their first attempt are settled soon
 	 */
 	public int window() {
-		double load = this.codec.load(this.ledger,
-				Math.max(0, Math.min(open(), outstanding() - this.queues.waiting())));
-		return (int) Math.min(this.ledger.capacity(), (load > 0) ? this.ledger.tracked() / load : Integer.MAX_VALUE);
+		double load = this.stretches.load(this,
+				(each) -> Math.max(0, Math.min(each.open(), each.outstanding() - each.queues.waiting())));
+		return (int) Math.min(this.ledger.capacity(),
+				(load > 0) ? Math.max(1, Math.ceil(this.ledger.tracked() / load)) : Integer.MAX_VALUE);
 	}
 
 	void settled(Delivery delivery) {
@@ -436,11 +455,15 @@ public final class Assignment {
 		return offset < this.begunBefore;
 	}
 
+	long begunBefore() {
+		return this.begunBefore;
+	}
+
 	/**
 	 * Offset after the highest record that a handler was called with, in this or an
 	 * earlier assignment.
 	 */
-	private long begun() {
+	long begun() {
 		return Math.max(this.begunBefore, this.ledger.endOf(Delivery::isBegun));
 	}
 

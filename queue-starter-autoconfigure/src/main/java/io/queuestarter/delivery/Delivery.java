@@ -252,6 +252,20 @@ public final class Delivery extends PolledRecord {
 	}
 
 	/**
+	 * Whether nothing is lost if the record is read again: it has had no attempt, and
+	 * waits for no time.
+	 */
+	boolean isReturnable() {
+		return isUntouched() && (this.state == DeliveryState.QUEUED || this.reason == WaitReason.OUTAGE
+				|| this.reason == WaitReason.PAUSE);
+	}
+
+	/** Releases the record if it is returnable. */
+	boolean letGoIfReturnable() {
+		return isReturnable() && (letGo(DeliveryState.QUEUED) || letGo(DeliveryState.BACKOFF));
+	}
+
+	/**
 	 * Releases the record unsettled and cancels its open attempt.
 	 * @return {@code true} if an attempt or a dead-letter write was in progress
 	 */

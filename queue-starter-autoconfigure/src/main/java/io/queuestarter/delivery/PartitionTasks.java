@@ -66,6 +66,44 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 	}
 
 	/**
+	 * Sets whether the records of other queues go first.
+	 * @param isYielding {@code true} for a backlog beside new records
+	 */
+	public void yieldToOthers(boolean isYielding) {
+		this.own.forEach((queue) -> queue.yieldToOthers(isYielding));
+		this.remote.forEach((queue) -> queue.yieldToOthers(isYielding));
+	}
+
+	/**
+	 * Finds the oldest record that is next in its lane.
+	 * @return the record, or {@code null} if none of the own zone waits for a slot
+	 */
+	public @Nullable Delivery first() {
+		Delivery oldest = null;
+		for (TaskQueue<Delivery> queue : this.own) {
+			Delivery first = queue.first();
+			oldest = (first != null && (oldest == null || first.timestamp() < oldest.timestamp())) ? first : oldest;
+		}
+		return oldest;
+	}
+
+	/**
+	 * Whether records will start without anybody's help.
+	 * @return {@code true} if one waits only for a slot or the rate
+	 */
+	public boolean isMoving() {
+		return this.own.stream()
+			.map(TaskQueue::first)
+			.anyMatch((first) -> first != null && first.waitsFor() != WaitReason.PAUSE);
+	}
+
+	/** Drops the records that have ended while they waited. */
+	public void dropEnded() {
+		this.own.forEach((queue) -> queue.drop(Delivery::isEnded));
+		this.remote.forEach((queue) -> queue.drop(Delivery::isEnded));
+	}
+
+	/**
 	 * Number of lanes.
 	 * @return the number, at least 1
 	 */

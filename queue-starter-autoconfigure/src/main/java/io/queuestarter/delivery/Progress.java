@@ -1,6 +1,12 @@
 package io.queuestarter.delivery;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
 import io.queuestarter.ledger.AckedSet;
+import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.CrashMark;
 import io.queuestarter.ledger.OffsetRanges;
 
@@ -42,7 +48,8 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMar
 		OffsetRanges.Builder settled = new OffsetRanges.Builder();
 		settled.add(offset, this.watermark - 1);
 		settled.addAllFrom(this.above.settled(), this.watermark);
-		return new Progress(offset, new AckedSet(settled.build(), this.above.begun()), this.leaderEpoch, this.mark);
+		return new Progress(offset, new AckedSet(settled.build(), this.above.begun(), this.above.gapEnds()),
+				this.leaderEpoch, this.mark);
 	}
 
 	/**
@@ -53,6 +60,85 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMar
 	 */
 	public Progress below(long end) {
 		return new Progress(Math.min(this.watermark, end), this.above.below(end), -1);
+	}
+
+	/**
+	 * The same progress with other gaps.
+	 * @param ends offset after each gap, ascending
+	 * @return the progress
+	 */
+	public Progress withGaps(List<Long> ends) {
+		return new Progress(this.watermark, new AckedSet(this.above.settled(), this.above.begun(), ends),
+				this.leaderEpoch, this.mark);
+	}
+
+	/**
+	 * Restores the gaps of a commit that an earlier version has written again. No other
+	 * unsettled range of an unordered queue is longer than a bitmap.
+	 * @return the progress with these gaps
+	 */
+	public Progress withLongGaps() {
+		Set<Long> ends = new TreeSet<>(this.above.gapEnds());
+		OffsetRanges open = this.above.settled().missing(this.watermark, this.above.settled().end());
+		for (int range = 0; range < open.size(); range++) {
+			boolean isLong = open.last(range) - open.first(range) >= 6L * AckedSetCodec.MAX_LENGTH;
+			long from = open.first(range);
+			long end = open.last(range) + 1;
+			if (isLong && ends.stream().noneMatch((known) -> known > from && known <= end)) {
+				ends.add(end);
+			}
+		}
+		return withGaps(List.copyOf(ends));
+	}
+
+	/**
+	 * Divides the progress at the ends of its gaps.
+	 * @return the progress of each gap, then that of the rest of the log
+	 */
+	public List<Part> parts() {
+		OffsetRanges settled = this.above.settled();
+
+		List<Part> parts = new ArrayList<>();
+		long start = this.watermark;
+		for (long end : this.above.gapEnds()) {
+			if (end > settled.nextMissing(start)) {
+				parts.add(part(start, end));
+			}
+			start = Math.max(start, end);
+		}
+		parts.add(part(start, Long.MAX_VALUE));
+		return parts;
+	}
+
+	/** A later part has no known leader epoch unless some of its records were polled. */
+	private Part part(long start, long end) {
+		OffsetRanges settled = this.above.settled().between(start, end);
+		if (start == this.watermark) {
+			return new Part(new Progress(start, new AckedSet(settled, Math.min(this.above.begun(), end)),
+					this.leaderEpoch, this.mark), end);
+		}
+		long first = settled.nextMissing(start);
+		long begun = Math.min(Math.max(this.above.begun(), settled.end()), end);
+		return new Part(new Progress(first, new AckedSet(settled.between(first, end), begun),
+				settled.isEmpty() ? -1 : this.leaderEpoch, this.mark), end);
+	}
+
+	/**
+	 * A part of a partition that is read on its own.
+	 *
+	 * @param progress its progress
+	 * @param end offset after it; {@link Long#MAX_VALUE} unless it is a gap
+	 */
+	public record Part(Progress progress, long end) {
+
+		/**
+		 * Whether later records are read beside it.
+		 * @return {@code false} for the last part
+		 */
+		public boolean isGap() {
+			return this.end != Long.MAX_VALUE;
+		}
+
 	}
 
 }

@@ -7,6 +7,8 @@ import java.util.function.ObjIntConsumer;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.dispatch.TaskQueue.Buffer;
+
 /**
  * Runs tasks of several queues on worker threads, with a fixed maximum in flight. Queues
  * take turns, one task each, so a long queue does not delay the others.
@@ -77,7 +79,7 @@ public final class Dispatcher<T> {
 	 * @return the queue, for this dispatcher only
 	 */
 	public TaskQueue<T> open(int queueLowMark, int rank) {
-		return new TaskQueue<>(this.roster, queueLowMark, true, true, new Share(Integer.MAX_VALUE), rank);
+		return new TaskQueue<>(this.roster, queueLowMark, true, Buffer.COMMON, new Share(Integer.MAX_VALUE), rank);
 	}
 
 	/**
@@ -86,7 +88,18 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openUnbuffered(int rank) {
-		return new TaskQueue<>(this.roster, -1, true, false, new Share(Integer.MAX_VALUE), rank);
+		return new TaskQueue<>(this.roster, -1, true, Buffer.NONE, new Share(Integer.MAX_VALUE), rank);
+	}
+
+	/**
+	 * Opens a queue whose tasks are included in {@link #backlog()}, not in
+	 * {@link #buffered()}.
+	 * @param queueLowMark number of its waiting tasks at which the listener is called
+	 * @param rank its priority
+	 * @return the queue
+	 */
+	public TaskQueue<T> openForBacklog(int queueLowMark, int rank) {
+		return new TaskQueue<>(this.roster, queueLowMark, true, Buffer.BACKLOG, new Share(Integer.MAX_VALUE), rank);
 	}
 
 	/**
@@ -121,7 +134,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openAside(int share) {
-		return new TaskQueue<>(this.roster, -1, false, false, new Share(share), 0);
+		return new TaskQueue<>(this.roster, -1, false, Buffer.NONE, new Share(share), 0);
 	}
 
 	/**
@@ -129,7 +142,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openForRetries() {
-		return new TaskQueue<>(this.roster, -1, false, false, this.retries, 0);
+		return new TaskQueue<>(this.roster, -1, false, Buffer.NONE, this.retries, 0);
 	}
 
 	/**
@@ -139,7 +152,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openForReruns(int rank) {
-		TaskQueue<T> queue = new TaskQueue<>(this.roster, -1, false, false, this.retries, rank);
+		TaskQueue<T> queue = new TaskQueue<>(this.roster, -1, false, Buffer.NONE, this.retries, rank);
 		queue.batched = true;
 		return queue;
 	}
@@ -208,6 +221,14 @@ public final class Dispatcher<T> {
 	 */
 	public int buffered() {
 		return this.roster.queues.buffered();
+	}
+
+	/**
+	 * Number of waiting tasks that take room in the buffer of the backlog.
+	 * @return the number; may be slightly outdated
+	 */
+	public int backlog() {
+		return this.roster.queues.backlog();
 	}
 
 	/**

@@ -35,14 +35,24 @@ final class QueuesInTurn<T> {
 	/** Those of them that take room in the buffer. Written and read in the same way. */
 	private volatile int buffered;
 
+	/** The same for the buffer of the backlog. */
+	private volatile int backlog;
+
+	/** Number of waiting tasks in queues that yield. */
+	private int yielding;
+
+	private final BacklogShare share;
+
 	/** Null unless the tasks of a queue take turns by group. */
 	private @Nullable Function<? super T, Object> groupOf;
 
 	/**
 	 * Creates an empty ring.
 	 * @param lowMark number of waiting tasks at which there is room for more
+	 * @param share tells when the queues that yield go first
 	 */
-	QueuesInTurn(int lowMark) {
+	QueuesInTurn(int lowMark, BacklogShare share) {
+		this.share = share;
 		this.lowMark = lowMark;
 	}
 
@@ -58,6 +68,22 @@ final class QueuesInTurn<T> {
 	/** Number of waiting tasks that take room in the buffer. Needs no lock. */
 	int buffered() {
 		return this.buffered;
+	}
+
+	/** The same for the buffer of the backlog. */
+	int backlog() {
+		return this.backlog;
+	}
+
+	void yieldToOthers(TaskQueue<T> queue, boolean yields) {
+		count(queue, -queue.tasks.size());
+		this.share.set(queue, yields);
+		count(queue, queue.tasks.size());
+	}
+
+	/** Whether some of the waiting queues go before others. */
+	private boolean isUneven() {
+		return this.ranked || (this.yielding > 0 && this.yielding < this.waiting);
 	}
 
 	void groupBy(Function<? super T, Object> group) {
@@ -138,7 +164,7 @@ final class QueuesInTurn<T> {
 	 * have used up their share are skipped.
 	 */
 	@Nullable TaskQueue<T> next() {
-		if (this.ranked) {
+		if (isUneven()) {
 			return first((queue) -> this.counted == 0 || !queue.share.isUsedUp());
 		}
 		TaskQueue<T> queue = this.turn.poll();
@@ -167,7 +193,7 @@ final class QueuesInTurn<T> {
 
 	/** Next counted or uncounted queue in turn. There must be one. */
 	private TaskQueue<T> next(boolean ofCounted) {
-		if (this.ranked) {
+		if (isUneven()) {
 			return Objects.requireNonNull(first((queue) -> queue.counted == ofCounted));
 		}
 		TaskQueue<T> queue = this.turn.remove();
@@ -178,11 +204,12 @@ final class QueuesInTurn<T> {
 		return queue;
 	}
 
-	/** Removes the first queue of the highest rank that may go. */
+	/** Removes the first queue that may go. Its rank decides, then whether it yields. */
 	private @Nullable TaskQueue<T> first(Predicate<TaskQueue<T>> may) {
+		boolean isBacklogDue = this.share.isDue();
 		TaskQueue<T> first = null;
 		for (TaskQueue<T> queue : this.turn) {
-			if ((first == null || queue.rank > first.rank) && may.test(queue)) {
+			if ((first == null || goesBefore(queue, first, isBacklogDue)) && may.test(queue)) {
 				first = queue;
 			}
 		}
@@ -190,6 +217,13 @@ final class QueuesInTurn<T> {
 			this.turn.remove(first);
 		}
 		return first;
+	}
+
+	private boolean goesBefore(TaskQueue<T> queue, TaskQueue<T> other, boolean isBacklogDue) {
+		if (this.ranked && queue.rank != other.rank) {
+			return queue.rank > other.rank;
+		}
+		return queue.yields != other.yields && queue.yields == isBacklogDue;
 	}
 
 	void rank(boolean isRanked) {
@@ -222,7 +256,8 @@ final class QueuesInTurn<T> {
 
 	/** Whether the last task taken brought the queue or the total to its low mark. */
 	boolean isRoom(TaskQueue<T> queue) {
-		return queue.tasks.size() == queue.lowMark || this.buffered == this.lowMark;
+		return queue.tasks.size() == queue.lowMark
+				|| ((queue.buffer == TaskQueue.Buffer.BACKLOG) ? this.backlog : this.buffered) == this.lowMark;
 	}
 
 	private void count(TaskQueue<T> queue, int change) {
@@ -233,9 +268,13 @@ final class QueuesInTurn<T> {
 		if (queue.counted) {
 			this.counted += change;
 		}
-		if (queue.buffered) {
+		if (queue.buffer == TaskQueue.Buffer.COMMON) {
 			this.buffered += change;
 		}
+		else if (queue.buffer == TaskQueue.Buffer.BACKLOG) {
+			this.backlog += change;
+		}
+		this.yielding += queue.yields ? change : 0;
 	}
 
 }

@@ -52,8 +52,9 @@ final class Roster<T> {
 
 	Roster(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable roomListener,
 			@Nullable TaskOrder<T> order, @Nullable Batching<T> batching) {
-		this.slots = new Slots<>(maxInFlight);
-		this.queues = new QueuesInTurn<>(lowMark);
+		BacklogShare backlog = new BacklogShare();
+		this.slots = new Slots<>(maxInFlight, backlog);
+		this.queues = new QueuesInTurn<>(lowMark, backlog);
 		this.roomListener = roomListener;
 		this.turns = (order != null) ? new KeyTurns<>(order, this.queues) : null;
 		this.batches = (batching != null) ? new Batches<>(this, batching, this.lock.newCondition()) : null;

@@ -35,7 +35,10 @@ final class Slots<T> {
 	/** Null if tasks may start at any rate. */
 	private volatile @Nullable Throttle<T> throttle;
 
-	Slots(int size) {
+	private final BacklogShare backlog;
+
+	Slots(int size, BacklogShare backlog) {
+		this.backlog = backlog;
 		this.tasks = new AtomicReferenceArray<>(size);
 		this.owners = newOwners(size);
 		this.freeSlots = new int[size];
@@ -116,6 +119,7 @@ final class Slots<T> {
 		this.tasks.set(slot, task);
 		this.owners[slot] = queue;
 		queue.share.occupied();
+		this.backlog.started(queue);
 		Throttle<T> limits = this.throttle;
 		if (limits != null) {
 			limits.started(task);
@@ -130,6 +134,7 @@ final class Slots<T> {
 			throw new IllegalStateException("Slot " + slot + " is already free");
 		}
 		this.owners[slot].share.freed();
+		this.backlog.ended(this.owners[slot]);
 		this.freeSlots[this.free++] = slot;
 		return task;
 	}

@@ -21,8 +21,8 @@ public final class TaskQueue<T> {
 	/** Number of waiting tasks at which the room listener is called. */
 	final int lowMark;
 
-	/** Whether its tasks take room in the common buffer. */
-	final boolean buffered;
+	/** The buffer in which its tasks take room. */
+	final Buffer buffer;
 
 	/** Whether the queue is in the ring of queues with waiting tasks. */
 	boolean inTurn;
@@ -53,12 +53,21 @@ public final class TaskQueue<T> {
 	/** Number of its tasks that wait for their key. */
 	int following;
 
-	TaskQueue(Roster<T> roster, int lowMark, boolean counted, boolean buffered, Share share, int rank) {
+	/**
+	 * Whether its tasks go after those of other queues, beyond their share of the slots.
+	 * Written under the lock, read without it.
+	 */
+	volatile boolean yields;
+
+	/** Number of its tasks that have a slot. */
+	int running;
+
+	TaskQueue(Roster<T> roster, int lowMark, boolean counted, Buffer buffer, Share share, int rank) {
 		this.roster = roster;
 		this.tasks = roster.queues.newTasks();
 		this.lowMark = lowMark;
 		this.counted = counted;
-		this.buffered = buffered;
+		this.buffer = buffer;
 		this.share = share;
 		this.rank = rank;
 	}
@@ -179,10 +188,28 @@ public final class TaskQueue<T> {
 	}
 
 	/**
+	 * Sets whether the tasks of other queues of its rank go first. All queues that yield
+	 * still get every free slot, and together at least a fifth of all.
+	 * @param isYielding whether to let them go first
+	 */
+	public void yieldToOthers(boolean isYielding) {
+		if (isYielding != this.yields) {
+			this.roster.change(() -> this.roster.queues.yieldToOthers(this, isYielding));
+		}
+	}
+
+	/**
 	 * Closes the queue and drops its waiting tasks. Running tasks continue.
 	 */
 	public void close() {
 		this.roster.close(this);
+	}
+
+	/** Where waiting tasks take room. */
+	enum Buffer {
+
+		COMMON, BACKLOG, NONE
+
 	}
 
 }

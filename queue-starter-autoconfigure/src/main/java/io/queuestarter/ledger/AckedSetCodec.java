@@ -3,6 +3,7 @@ package io.queuestarter.ledger;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
@@ -30,6 +31,10 @@ import java.util.zip.CRC32C;
  * variable-length integers.</li>
  * <li>Bitmap: one bit per offset.</li>
  * </ul>
+ * <p>
+ * The end of a gap has the same form: one more byte in the length of the unsettled range
+ * before it. Format versions before 9 read such a text, without the gaps. A bitmap has no
+ * gaps, so it is used for them only if the run lengths do not fit.
  * <p>
  * The text never exceeds the broker's default limit of 4,096 characters
  * ({@code offset.metadata.max.bytes}). To avoid truncation, check {@link #hasRoomFor}
@@ -125,7 +130,30 @@ public final class AckedSetCodec {
 	 * @return the share; above 1, no more records should be tracked
 	 */
 	public double load(PartitionLedger<?> ledger, int open) {
-		return Math.min(ledger.span() / (8.0 * room()), (double) RANGE_BYTES * open / room());
+		return Math.min(bitmapLoad(ledger.span()), (double) RANGE_BYTES * open / room());
+	}
+
+	/**
+	 * Share of the text that a bitmap takes.
+	 * @param span number of its offsets
+	 * @return the share
+	 */
+	public double bitmapLoad(long span) {
+		return span / (8.0 * room());
+	}
+
+	/**
+	 * Share of the text that the run lengths of a ledger take at most, in whatever order
+	 * its records are settled.
+	 * @param ledger one of the ledgers of a partition
+	 * @param open number of its unsettled records
+	 * @return the share
+	 */
+	public double runsLoad(PartitionLedger<?> ledger, int open) {
+		long count = Math.min(open, (ledger.span() + 1) / 2) + ledger.rangesAhead();
+		// A length takes one byte up to 127.
+		long longer = Math.min(2 * count, (ledger.reach() - ledger.watermark()) / 128);
+		return (2.0 * count + longer + NUMBER_BYTES) / room();
 	}
 
 	/**
@@ -149,8 +177,7 @@ public final class AckedSetCodec {
 	public Encoded encode(PartitionLedger<?> ledger, long begun, PartitionStamp stamp, CrashMark mark) {
 		this.ranges.clear();
 		ledger.collectSettled(this.ranges);
-		boolean needsStamp = this.ranges.size() > 0 || mark.offset() >= 0;
-		return encodeRanges(ledger.watermark(), begun, needsStamp ? stamp : PartitionStamp.NONE, mark);
+		return encodeRanges(ledger.watermark(), begun, List.of(), stampIfNeeded(stamp, mark), mark);
 	}
 
 	/**
@@ -173,10 +200,28 @@ public final class AckedSetCodec {
 	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp) {
 		this.ranges.clear();
 		this.ranges.addAllFrom(set.settled(), watermark);
-		return encodeRanges(watermark, set.begun(), stamp, CrashMark.NONE);
+		return encodeRanges(watermark, set.begun(), set.gapEnds(), stamp, CrashMark.NONE);
 	}
 
-	private Encoded encodeRanges(long watermark, long begun, PartitionStamp stamp, CrashMark mark) {
+	/**
+	 * The same with a mark, and with a stamp if the text is about single records.
+	 * @param watermark the committed offset
+	 * @param set progress above it
+	 * @param stamp stamp of the partition
+	 * @param mark what the owner is doing
+	 * @return the text
+	 */
+	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, CrashMark mark) {
+		this.ranges.clear();
+		this.ranges.addAllFrom(set.settled(), watermark);
+		return encodeRanges(watermark, set.begun(), set.gapEnds(), stampIfNeeded(stamp, mark), mark);
+	}
+
+	private PartitionStamp stampIfNeeded(PartitionStamp stamp, CrashMark mark) {
+		return (this.ranges.size() > 0 || mark.offset() >= 0) ? stamp : PartitionStamp.NONE;
+	}
+
+	private Encoded encodeRanges(long watermark, long begun, List<Long> gapEnds, PartitionStamp stamp, CrashMark mark) {
 		int count = this.ranges.size();
 		if (count == 0 && begun <= watermark && mark.equals(CrashMark.NONE)) {
 			return Encoded.NOTHING;
@@ -186,7 +231,7 @@ public final class AckedSetCodec {
 		if (this.maxBytes < Math.max(CHECKSUM_BYTES + NUMBER_BYTES, this.bitmap.length)) {
 			return new Encoded("", count > 0);
 		}
-		Encoding best = choose(watermark, head);
+		Encoding best = choose(watermark, head, gapEnds);
 		char letter = head.letter((best == this.bitmap) ? BITMAP : RUNS);
 		int sum = this.checksum.of(watermark, letter, best.content, CHECKSUM_BYTES, best.length);
 		for (int i = 0; i < CHECKSUM_BYTES; i++) {
@@ -196,14 +241,15 @@ public final class AckedSetCodec {
 	}
 
 	/** Run lengths need at least two bytes per range. */
-	private Encoding choose(long watermark, Head head) {
+	private Encoding choose(long watermark, Head head, List<Long> gapEnds) {
 		int count = this.ranges.size();
 		long span = (count > 0) ? this.ranges.last(count - 1) - watermark + 1 : 0;
 		long room = (this.maxBytes - this.bitmap.length) * 8L;
-		if (span > room || span > 16L * count) {
-			writeRuns(watermark, head);
+		boolean needsRuns = span > room || (count > 0 && !gapEnds.isEmpty());
+		if (needsRuns || span > 16L * count) {
+			writeRuns(watermark, head, gapEnds);
 			boolean complete = this.runs.upTo == this.ranges.last(count - 1);
-			if (complete && (span > room || this.runs.length <= this.bitmap.length + (span + 7) / 8)) {
+			if (complete && (needsRuns || this.runs.length <= this.bitmap.length + (span + 7) / 8)) {
 				return this.runs;
 			}
 			if (!complete && this.runs.upTo - watermark >= room) {
@@ -214,13 +260,21 @@ public final class AckedSetCodec {
 		return this.bitmap;
 	}
 
-	private void writeRuns(long watermark, Head head) {
+	private void writeRuns(long watermark, Head head, List<Long> gapEnds) {
 		Encoding encoding = this.runs;
 		encoding.begin(head);
 		long position = watermark;
+		int gap = 0;
 		for (int range = 0; range < this.ranges.size(); range++) {
 			int start = encoding.length;
 			encoding.number(this.ranges.first(range) - position);
+			int before = gap;
+			while (gap < gapEnds.size() && gapEnds.get(gap) <= this.ranges.last(range)) {
+				gap++;
+			}
+			if (gap > before) {
+				encoding.pad();
+			}
 			encoding.number(this.ranges.last(range) - this.ranges.first(range) + 1);
 			if (encoding.length > this.maxBytes) {
 				encoding.length = start;
@@ -331,9 +385,14 @@ public final class AckedSetCodec {
 				number(Math.max(0, mark.offset() - head.watermark() + 1));
 			}
 			else if (mark.equals(CrashMark.START)) {
-				this.content[this.length - 1] |= (byte) 0x80;
-				this.content[this.length++] = 0;
+				pad();
 			}
+		}
+
+		/** Adds a byte to the last number, which keeps its value. */
+		void pad() {
+			this.content[this.length - 1] |= (byte) 0x80;
+			this.content[this.length++] = 0;
 		}
 
 		void number(long number) {

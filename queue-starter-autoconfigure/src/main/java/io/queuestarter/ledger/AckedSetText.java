@@ -1,7 +1,9 @@
 package io.queuestarter.ledger;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -58,12 +60,14 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 		long begun = Math.addExact(watermark, PartitionStamp.begunIn(first));
 		CrashMark mark = Character.isUpperCase(letter) ? readMark(watermark, reader)
 				: reader.wasPadded(start) ? CrashMark.START : CrashMark.NONE;
+		List<Long> gapEnds = new ArrayList<>();
 		Optional<OffsetRanges> settled = switch (Character.toLowerCase(letter)) {
-			case AckedSetCodec.RUNS -> Optional.of(readRuns(watermark, reader));
+			case AckedSetCodec.RUNS -> Optional.of(readRuns(watermark, reader, gapEnds));
 			case AckedSetCodec.BITMAP -> Optional.of(readBitmap(watermark, reader));
 			default -> Optional.empty();
 		};
-		return settled.map((ranges) -> new AckedSetText(new AckedSet(ranges, begun), PartitionStamp.in(first), mark));
+		return settled.map((ranges) -> new AckedSetText(new AckedSet(ranges, begun, List.copyOf(gapEnds)),
+				PartitionStamp.in(first), mark));
 	}
 
 	private static CrashMark readMark(long watermark, Reader reader) {
@@ -77,11 +81,15 @@ public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
 		return new CrashMark(steps[(int) step], crashes, (place > 0) ? Math.addExact(watermark, place - 1) : -1);
 	}
 
-	private static OffsetRanges readRuns(long watermark, Reader reader) {
+	private static OffsetRanges readRuns(long watermark, Reader reader, List<Long> gapEnds) {
 		OffsetRanges.Builder ranges = new OffsetRanges.Builder();
 		long position = watermark;
 		while (reader.hasMore()) {
+			int start = reader.index;
 			long first = Math.addExact(position, reader.number());
+			if (reader.wasPadded(start)) {
+				gapEnds.add(first);
+			}
 			position = Math.addExact(first, reader.number());
 			ranges.add(first, position - 1);
 		}

@@ -137,6 +137,35 @@ public final class OffsetRanges {
 	}
 
 	/**
+	 * The offsets within limits that are not in the set.
+	 * @param from lowest offset
+	 * @param end offset after the highest
+	 * @return these offsets
+	 */
+	public OffsetRanges missing(long from, long end) {
+		Builder missing = new Builder();
+		long position = from;
+		for (int range = rangeFrom(from); range < this.ranges && first(range) < end; range++) {
+			if (first(range) > position) {
+				missing.add(position, first(range) - 1);
+			}
+			position = last(range) + 1;
+		}
+		if (position < end) {
+			missing.add(position, end - 1);
+		}
+		return missing.build();
+	}
+
+	/**
+	 * End of the set.
+	 * @return the offset after the highest one, or 0 if the set is empty
+	 */
+	public long end() {
+		return isEmpty() ? 0 : last(this.ranges - 1) + 1;
+	}
+
+	/**
 	 * Unites sets.
 	 * @param sets the sets, which may overlap
 	 * @return the offsets of all

@@ -274,6 +274,23 @@ public final class PartitionLedger<E> {
 	}
 
 	/**
+	 * End of what the ledger knows.
+	 * @return {@link #next()}, or the end of the restored offsets if that is higher
+	 */
+	public long reach() {
+		return Math.max(this.next, this.restored.end());
+	}
+
+	/**
+	 * Offsets that are neither tracked nor restored.
+	 * @param end offset after the highest
+	 * @return these offsets, from {@link #next()} on
+	 */
+	public OffsetRanges unread(long end) {
+		return this.restored.missing(this.next, end);
+	}
+
+	/**
 	 * Number of restored ranges that the consumer has not reached yet.
 	 * @return the number of ranges
 	 */

@@ -66,6 +66,9 @@ public final class Doctor implements AutoCloseable {
 	/** Confined to the check thread. */
 	private Map<String, String> known = Map.of();
 
+	/** Confined to the check thread; queues whose retention was asked for in vain. */
+	private List<Queue> asked = List.of();
+
 	/**
 	 * Creates a doctor; {@link #start()} starts it.
 	 * @param queues the queues
@@ -94,11 +97,32 @@ public final class Doctor implements AutoCloseable {
 		this.queues.onRemoval((queue) -> this.demands.remove(queue.id()));
 		long nanos = this.settings.interval().toNanos();
 		this.thread.scheduleWithFixedDelay(this::look, nanos, nanos, TimeUnit.NANOSECONDS);
+		this.thread.scheduleWithFixedDelay(this::lookAtNewGaps, 1, 1, TimeUnit.SECONDS);
 		this.thread.scheduleWithFixedDelay(this::sample, 0, 2, TimeUnit.SECONDS);
 	}
 
 	private void sample() {
 		this.queues.all().forEach((queue) -> demand(queue).sample(queue.inFlight(), queue.isShortOfSlots()));
+	}
+
+	/** Retention may threaten a new gap, so it cannot wait for the next check. */
+	private void lookAtNewGaps() {
+		List<Queue> behind = this.queues.all()
+			.stream()
+			.filter((queue) -> queue.partitions()
+				.stream()
+				.anyMatch((view) -> view.old().records() > 0 && view.log().start() < 0))
+			.toList();
+		try {
+			if (!this.asked.containsAll(behind)) {
+				this.logs.look(behind);
+			}
+			this.asked = behind;
+		}
+		catch (RuntimeException ex) {
+			// An exception would end the schedule.
+			LOGGER.warn("The retention of a backlog could not be read; next attempt in a second", ex);
+		}
 	}
 
 	private void look() {
@@ -218,7 +242,12 @@ public final class Doctor implements AutoCloseable {
 	static void examine(PartitionView view, DoctorSettings settings, Instant now, List<Finding> findings) {
 		OpenRecord head = view.head();
 		Duration retention = view.log().retention();
-		if (head != null && retention != null) {
+		Instant threatened = view.old().threatenedSince();
+		if (threatened != null) {
+			findings.add(finding(Kind.RETENTION, view, view.watermark(), threatened,
+					"the backlog goes before new records, because it has used half of the topic's retention. Raise retention.ms or retention.bytes to let new records go first"));
+		}
+		else if (head != null && retention != null) {
 			Instant since = head.timestamp().plus(scaled(retention, settings));
 			if (since.isBefore(now)) {
 				findings.add(finding(Kind.RETENTION, view, head.offset(), since,

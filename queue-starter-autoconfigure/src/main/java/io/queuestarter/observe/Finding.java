@@ -23,7 +23,10 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 	 */
 	public enum Kind {
 
-		/** The oldest unsettled record is close to expiry. */
+		/**
+		 * The oldest unsettled record is close to expiry, or a backlog goes first to
+		 * avoid that.
+		 */
 		RETENTION,
 
 		/** Commits keep failing. */

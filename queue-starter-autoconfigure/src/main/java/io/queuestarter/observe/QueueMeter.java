@@ -72,6 +72,16 @@ public enum QueueMeter {
 	/** 1 while topic priorities are suspended, because lower ones waited too long. */
 	PRIORITY_SUSPENDED("priority.suspended", Kind.GAUGE, (queue) -> queue.isPrioritySuspended() ? 1 : 0),
 
+	/** Age of the oldest new record that waits; without fresh-first, all are new. */
+	FRESH_AGE("fresh.age", Kind.GAUGE, "seconds", (queue) -> queue.freshFirst().ageSeconds()),
+
+	/** Old records that fresh-first reads beside the new ones. */
+	FRESH_BACKLOG("fresh.backlog", Kind.GAUGE, (queue) -> queue.freshFirst().backlog()),
+
+	/** Time until these old records are finished; NaN while that is unknown. */
+	FRESH_CATCH_UP("fresh.catch.up", Kind.GAUGE, "seconds",
+			(queue) -> Objects.requireNonNullElse(queue.freshFirst().secondsLeft(), Double.NaN)),
+
 	/** Polled records that a handler had already been called with. */
 	REDELIVERED("redelivered", Kind.COUNTER, (queue) -> queue.intakeCounts().redelivered()),
 

@@ -223,6 +223,36 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
+	public @Nullable Duration freshFirst() {
+		return this.lanes.engines().get(0).limits().freshFirst();
+	}
+
+	@Override
+	public boolean mayHaveGaps(String topic) {
+		return this.settings.properties().allowsFreshFirst() && stageOf(topic).allowsSkipping();
+	}
+
+	@Override
+	public boolean isHalted() {
+		return this.lanes.engines().stream().allMatch((engine) -> engine.parts().isPaused());
+	}
+
+	@Override
+	public int slots() {
+		return this.lanes.sum((engine) -> engine.limits().maxInFlight());
+	}
+
+	@Override
+	public void gapsRead(@Nullable RuntimeException error) {
+		if (error != null) {
+			this.troubles.unknown("gaps", "fresh-first cannot read beside the consumer, so records wait", error);
+		}
+		else {
+			this.troubles.report("gaps", List.of());
+		}
+	}
+
+	@Override
 	public SideTopics sideTopics() {
 		return this.topics.sideTopics();
 	}
@@ -301,9 +331,7 @@ final class Consumers implements ConsumerHost {
 
 	@Override
 	public LogBounds log(TopicPartition partition) {
-		LogBounds log = this.logs.getOrDefault(partition, LogBounds.UNKNOWN);
-		long end = this.ends.getOrDefault(partition, -1L);
-		return (end > log.end()) ? new LogBounds(log.start(), end, log.transaction(), log.retention()) : log;
+		return this.logs.getOrDefault(partition, LogBounds.UNKNOWN).reaching(this.ends.getOrDefault(partition, -1L));
 	}
 
 	@Override

@@ -92,8 +92,7 @@ public final class Errands {
 			.toList();
 		boolean isPolled = this.queue.partitions()
 			.stream()
-			.anyMatch((view) -> view.partition().equals(partition)
-					&& command.offset() < Math.max(view.next(), view.committed()));
+			.anyMatch((view) -> view.partition().equals(partition) && view.isPolled(command.offset()));
 		List<Delivery> found = new ArrayList<>();
 		ledgers.forEach((records) -> records.forEach((delivery) -> {
 			if (delivery.offset() == command.offset()) {

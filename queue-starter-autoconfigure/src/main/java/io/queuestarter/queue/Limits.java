@@ -3,6 +3,8 @@ package io.queuestarter.queue;
 import java.time.Duration;
 import java.util.List;
 
+import org.jspecify.annotations.Nullable;
+
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -12,13 +14,17 @@ import io.queuestarter.setting.QueueProperties;
  * @param timeout maximum duration of an attempt
  * @param rate limits per second
  * @param rateOwner the lane that has the rate to itself; empty for that of the queue
+ * @param freshFirst age from which records are a backlog, or {@code null} if the oldest
+ * go first; the same in all lanes
  */
-public record Limits(int maxInFlight, Duration timeout, QueueProperties.Rate rate, String rateOwner) {
+public record Limits(int maxInFlight, Duration timeout, QueueProperties.Rate rate, String rateOwner,
+		@Nullable Duration freshFirst) {
 
 	/** The limits without changes by operators. */
 	static Limits of(QueueSettings settings, HeapShares shares) {
 		return new Limits(shares.maxInFlight(settings), settings.properties().timeout(),
-				settings.properties().dispatch().rate(), settings.rateOwner());
+				settings.properties().dispatch().rate(), settings.rateOwner(),
+				settings.properties().freshFirst().after());
 	}
 
 	/**
@@ -32,7 +38,7 @@ public record Limits(int maxInFlight, Duration timeout, QueueProperties.Rate rat
 		if (changes.isEmpty()) {
 			return limits;
 		}
-		for (LiveSetting setting : LiveSetting.values()) {
+		for (LiveSetting setting : LiveSetting.of(settings)) {
 			String own = setting.valueIn(changes, lane);
 			String shared = setting.isSetFor(lane, settings) ? null : setting.valueIn(changes, "");
 			if (own != null) {
@@ -47,10 +53,15 @@ public record Limits(int maxInFlight, Duration timeout, QueueProperties.Rate rat
 
 	private Limits with(LiveSetting setting, String value, String owner) {
 		return switch (setting) {
-			case MAX_IN_FLIGHT -> new Limits(Integer.parseInt(value), this.timeout, this.rate, this.rateOwner);
-			case TIMEOUT -> new Limits(this.maxInFlight, Duration.parse(value), this.rate, this.rateOwner);
+			case MAX_IN_FLIGHT ->
+				new Limits(Integer.parseInt(value), this.timeout, this.rate, this.rateOwner, this.freshFirst);
+			case TIMEOUT ->
+				new Limits(this.maxInFlight, Duration.parse(value), this.rate, this.rateOwner, this.freshFirst);
 			case RATE -> new Limits(this.maxInFlight, this.timeout,
-					new QueueProperties.Rate(Integer.valueOf(value), this.rate.size(), this.rate.scope()), owner);
+					new QueueProperties.Rate(Integer.valueOf(value), this.rate.size(), this.rate.scope()), owner,
+					this.freshFirst);
+			case FRESH_FIRST -> new Limits(this.maxInFlight, this.timeout, this.rate, this.rateOwner,
+					value.equals(LiveSetting.OFF) ? null : Duration.parse(value));
 		};
 	}
 

@@ -20,7 +20,13 @@ public enum LiveSetting {
 	RATE("rate", "dispatch.rate.", "a whole number of records per second, from 1 to 999999999"),
 
 	/** Maximum duration of an attempt. */
-	TIMEOUT("timeout", "timeout", "a duration from 1ms to 1d, such as 30s");
+	TIMEOUT("timeout", "timeout", "a duration from 1ms to 1d, such as 30s"),
+
+	/** Age from which new records go before a backlog. */
+	FRESH_FIRST("fresh-first", "fresh-first.", "'on', 'off', or an age from 1s to 365d, such as 1m");
+
+	/** The value that switches {@link #FRESH_FIRST} off. */
+	public static final String OFF = "off";
 
 	private static final int MOST_IN_FLIGHT = 100_000;
 
@@ -35,6 +41,25 @@ public enum LiveSetting {
 		this.id = id;
 		this.key = key;
 		this.allowed = allowed;
+	}
+
+	/**
+	 * The settings that a queue allows.
+	 * @param settings its configuration
+	 * @return all, or all but {@link #FRESH_FIRST}
+	 */
+	public static List<LiveSetting> of(QueueSettings settings) {
+		return Stream.of(values())
+			.filter((setting) -> setting != FRESH_FIRST || settings.properties().allowsFreshFirst())
+			.toList();
+	}
+
+	/**
+	 * Whether a lane can have a value of its own.
+	 * @return {@code false} if it applies to the whole queue
+	 */
+	public boolean isForLanes() {
+		return this != FRESH_FIRST;
 	}
 
 	/**
@@ -68,12 +93,18 @@ public enum LiveSetting {
 	 * @return whether it is within the limits of the setting
 	 */
 	public boolean accepts(String value) {
-		if (this != TIMEOUT) {
-			return value.matches("[1-9][0-9]{0,8}") && (this == RATE || Integer.parseInt(value) <= MOST_IN_FLIGHT);
-		}
+		return switch (this) {
+			case MAX_IN_FLIGHT, RATE ->
+				value.matches("[1-9][0-9]{0,8}") && (this == RATE || Integer.parseInt(value) <= MOST_IN_FLIGHT);
+			case TIMEOUT -> isBetween(value, Duration.ofMillis(1), Duration.ofDays(1));
+			case FRESH_FIRST -> value.equals(OFF) || isBetween(value, Duration.ofSeconds(1), Duration.ofDays(365));
+		};
+	}
+
+	private static boolean isBetween(String value, Duration least, Duration most) {
 		try {
-			Duration timeout = Duration.parse(value);
-			return timeout.compareTo(Duration.ofMillis(1)) >= 0 && timeout.compareTo(Duration.ofDays(1)) <= 0;
+			Duration duration = Duration.parse(value);
+			return duration.compareTo(least) >= 0 && duration.compareTo(most) <= 0;
 		}
 		catch (DateTimeException ex) {
 			return false;
@@ -90,6 +121,7 @@ public enum LiveSetting {
 			case MAX_IN_FLIGHT -> Integer.toString(limits.maxInFlight());
 			case RATE -> Objects.toString(limits.rate().records(), null);
 			case TIMEOUT -> limits.timeout().toString();
+			case FRESH_FIRST -> Objects.toString(limits.freshFirst(), OFF);
 		};
 	}
 

@@ -99,20 +99,21 @@ public final class LogWatch {
 		for (TopicPartition partition : partitions) {
 			long end = ends.getOrDefault(partition, -1L);
 			long visible = readable.getOrDefault(partition, -1L);
+			Config config = configs.get(partition.topic());
+			long millis = retention(config, TopicConfig.RETENTION_MS_CONFIG);
 			bounds.put(partition, new LogBounds(starts.getOrDefault(partition, -1L), end,
-					(visible >= 0 && visible < end) ? visible : -1, retention(configs.get(partition.topic()))));
+					(visible >= 0 && visible < end) ? visible : -1, (millis >= 0) ? Duration.ofMillis(millis) : null,
+					retention(config, TopicConfig.RETENTION_BYTES_CONFIG)));
 		}
 		return Map.copyOf(bounds);
 	}
 
-	private static @Nullable Duration retention(@Nullable Config config) {
+	/** Returns -1 if there is no limit, or if it is unknown. */
+	private static long retention(@Nullable Config config, String name) {
 		String policy = value(config, TopicConfig.CLEANUP_POLICY_CONFIG);
-		String millis = value(config, TopicConfig.RETENTION_MS_CONFIG);
-		if (policy == null || millis == null || !policy.contains(TopicConfig.CLEANUP_POLICY_DELETE)) {
-			return null;
-		}
-		long retention = Long.parseLong(millis);
-		return (retention >= 0) ? Duration.ofMillis(retention) : null;
+		String limit = value(config, name);
+		return (policy != null && limit != null && policy.contains(TopicConfig.CLEANUP_POLICY_DELETE))
+				? Long.parseLong(limit) : -1;
 	}
 
 	private static @Nullable String value(@Nullable Config config, String name) {

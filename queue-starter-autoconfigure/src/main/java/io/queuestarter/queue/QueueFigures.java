@@ -9,6 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.admission.Admission;
+import io.queuestarter.consumer.BacklogFigures;
 import io.queuestarter.consumer.IntakeCounts;
 import io.queuestarter.consumer.OpenRecords;
 import io.queuestarter.consumer.PartitionView;
@@ -108,6 +109,14 @@ public abstract class QueueFigures {
 	 */
 	public boolean isPrioritySuspended() {
 		return consumers().turns().isSuspended();
+	}
+
+	/**
+	 * The backlog that is read beside new records.
+	 * @return the figures of this instance
+	 */
+	public BacklogFigures freshFirst() {
+		return BacklogFigures.of(partitions(), Instant.now());
 	}
 
 	/**

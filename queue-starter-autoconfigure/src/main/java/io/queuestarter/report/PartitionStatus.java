@@ -29,10 +29,13 @@ import io.queuestarter.delivery.WaitReason;
  * @param records the first unsettled records
  * @param spans all unsettled records below {@code listedTo}
  * @param listedTo offset up to which the spans are complete
+ * @param gaps offsets below {@code next} that are not polled yet, because new records go
+ * first
  */
 public record PartitionStatus(String name, String source, boolean isScheduled, boolean isPaused, long committed,
 		long next, long end, long unfinished, long scheduled, int outstanding, int finished, Duration stuck,
-		@Nullable Instant delayedUntil, String cells, List<RecordDetail> records, List<Span> spans, long listedTo) {
+		@Nullable Instant delayedUntil, String cells, List<RecordDetail> records, List<Span> spans, long listedTo,
+		List<Gap> gaps) {
 
 	boolean isSource() {
 		return this.name.equals(this.source);
@@ -45,6 +48,25 @@ public record PartitionStatus(String name, String source, boolean isScheduled, b
 	public List<OpenRecords.Cell> row() {
 		OpenRecords.Cell[] states = OpenRecords.Cell.values();
 		return this.cells.chars().mapToObj((digit) -> states[Math.floorMod(digit - '0', states.length)]).toList();
+	}
+
+	/**
+	 * Whether an offset was reached.
+	 * @param offset the offset
+	 * @return {@code false} if it is in a gap, or beyond the last polled record
+	 */
+	public boolean isPolled(long offset) {
+		return offset < this.next
+				&& this.gaps.stream().noneMatch((gap) -> gap.first() <= offset && offset <= gap.last());
+	}
+
+	/**
+	 * Offsets that are not polled yet.
+	 *
+	 * @param first first offset
+	 * @param last last offset
+	 */
+	public record Gap(long first, long last) {
 	}
 
 	/**

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +23,9 @@ import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.ledger.OffsetRanges;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.report.PartitionStatus.Gap;
 import io.queuestarter.report.PartitionStatus.Span;
 
 /**
@@ -36,6 +39,8 @@ final class PartitionStatuses {
 	private static final int RECORDS_PER_PARTITION = 10;
 
 	private static final int SPANS_PER_PARTITION = 200;
+
+	private static final int GAPS_PER_PARTITION = 16;
 
 	private static final int FRAMES = 40;
 
@@ -106,10 +111,18 @@ final class PartitionStatuses {
 		long known = Math.min(next, list(open, spans));
 		int listed = Math.min(spans.size(), Math.min(SPANS_PER_PARTITION, this.spansLeft));
 		this.spansLeft -= listed;
+		for (Span unlisted : spans.subList(listed, spans.size())) {
+			known = Math.min(known, unlisted.first());
+		}
+		OffsetRanges unread = view.old().unread();
+		List<Gap> gaps = IntStream.range(0, hasDetail ? Math.min(unread.size(), GAPS_PER_PARTITION) : 0)
+			.mapToObj((gap) -> new Gap(unread.first(gap), unread.last(gap)))
+			.toList();
+		known = open.hasJumped() ? view.watermark() : unread.isEmpty() ? known : Math.min(known, unread.first(0));
 		return new PartitionStatus(partition.toString(), sourceOf(partition), view.scheduled(), view.held(),
 				view.committed(), next, view.end(), view.unfinished(), view.early(), view.outstanding(), view.settled(),
 				view.stuckFor(this.now), view.delayedUntil(), cells, records, List.copyOf(spans.subList(0, listed)),
-				(listed < spans.size()) ? Math.min(known, spans.get(listed).first()) : known);
+				known, gaps);
 	}
 
 	private String sourceOf(TopicPartition partition) {
@@ -125,8 +138,8 @@ final class PartitionStatuses {
 	}
 
 	/**
-	 * Also counts the records that wait. Returns the first offset that a rebalance has
-	 * taken away, or the largest number.
+	 * Also counts the records that wait. Returns the first offset that is left out or
+	 * that a rebalance has taken away, or the largest number.
 	 */
 	private long list(OpenRecords open, List<Span> spans) {
 		AtomicLong taken = new AtomicLong(Long.MAX_VALUE);
@@ -135,10 +148,10 @@ final class PartitionStatuses {
 			if (reason != null) {
 				this.waiting.merge(reason, 1, Integer::sum);
 			}
-			if (delivery.state() == DeliveryState.LET_GO) {
+			if (delivery.state() == DeliveryState.LET_GO || spans.size() > SPANS_PER_PARTITION) {
 				taken.accumulateAndGet(delivery.offset(), Math::min);
 			}
-			else if (spans.size() <= SPANS_PER_PARTITION) {
+			else {
 				add(spans, new Span(delivery.offset(), delivery.offset(), reason, until(delivery)));
 			}
 		});

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.consumer.BacklogFigures;
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.jobs.JobView;
 import io.queuestarter.observe.DeadLetterWatch;
@@ -203,7 +204,7 @@ final class Reporter {
 					.mapToLong(due)
 					.sum(),
 				views.stream().mapToLong(PartitionView::early).sum(), this.queue.inFlight(), this.queue.limit(),
-				this.sampler.perSecond());
+				this.sampler.perSecond(), BacklogFigures.of(views, Instant.now()));
 	}
 
 	private List<String> errors() {

@@ -6,6 +6,7 @@ import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.consumer.BacklogFigures;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.observe.Finding;
@@ -46,14 +47,17 @@ public record Status(String instance, QueueState state, Load load, LimitReason l
 	 * @param inFlight records in flight
 	 * @param limit maximum number of records in flight
 	 * @param perSecond records processed per second, lately
+	 * @param freshFirst the part of the backlog that is read beside new records
 	 */
-	public record Load(long backlog, long moved, long scheduled, int inFlight, int limit, double perSecond) {
+	public record Load(long backlog, long moved, long scheduled, int inFlight, int limit, double perSecond,
+			BacklogFigures freshFirst) {
 
-		static final Load NONE = new Load(0, 0, 0, 0, 0, 0);
+		static final Load NONE = new Load(0, 0, 0, 0, 0, 0, BacklogFigures.NONE);
 
 		Load plus(Load other) {
 			return new Load(this.backlog + other.backlog, this.moved + other.moved, this.scheduled + other.scheduled,
-					this.inFlight + other.inFlight, this.limit + other.limit, this.perSecond + other.perSecond);
+					this.inFlight + other.inFlight, this.limit + other.limit, this.perSecond + other.perSecond,
+					this.freshFirst.plus(other.freshFirst));
 		}
 
 	}

@@ -78,7 +78,7 @@ final class Fates {
 			}
 		}
 		return (offset < status.listedTo()) ? null
-				: unpolled(record, (offset < status.next()) ? State.UNFINISHED : State.NOT_READ, instance);
+				: unpolled(record, status.isPolled(offset) ? State.UNFINISHED : State.NOT_READ, instance);
 	}
 
 	private boolean isCommitted(TopicPartition partition, long offset) {

@@ -32,6 +32,7 @@ import io.queuestarter.context.Foreign;
  * @param buffer Memory limits for polled records.
  * @param delay Minimum age at which records are processed, counted from their timestamp.
  * @param priority Priorities of topics.
+ * @param freshFirst Precedence of new records over a backlog.
  * @param timeout Maximum duration of an attempt. After that, the attempt has failed.
  * @param maxTimeout Maximum duration of an attempt whose handler asks for more time with
  * 'QueueContext.extend'.
@@ -50,6 +51,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 		@Setting(builtIn = "unordered", attribute = "ordering") Ordering ordering, Dispatch dispatch,
 		@Nullable Batch batch, Buffer buffer,
 		@Setting(builtIn = "0s", min = "0ms", max = "365d", attribute = "delay") Duration delay, Priority priority,
+		FreshFirst freshFirst,
 		@Setting(builtIn = "30s", min = "1ms", max = "1d", attribute = "timeout") Duration timeout,
 		@Setting(builtIn = "1h", min = "0ms", max = "1d") Duration maxTimeout, Retry retry, Ledger ledger, Dlq dlq,
 		CircuitBreaker circuitBreaker, Shutdown shutdown, Reporting reports, Lanes lanes, Zone zone,
@@ -61,6 +63,14 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 */
 	public boolean isOrdered() {
 		return this.ordering != Ordering.UNORDERED;
+	}
+
+	/**
+	 * Whether new records may pass a backlog.
+	 * @return {@code false} with ordering or a delay
+	 */
+	public boolean allowsFreshFirst() {
+		return !isOrdered() && this.delay.isZero();
 	}
 
 	/**
@@ -209,6 +219,16 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 					: 0;
 		}
 
+	}
+
+	/**
+	 * Precedence of new records over a backlog.
+	 *
+	 * @param after Age from which the next record of a partition counts as backlog. The
+	 * partition is then also read from its end, and new records go first. By default, the
+	 * oldest records go first.
+	 */
+	public record FreshFirst(@Setting(min = "1s", max = "365d") @Nullable Duration after) {
 	}
 
 	/**

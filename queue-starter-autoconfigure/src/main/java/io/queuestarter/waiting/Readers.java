@@ -52,7 +52,10 @@ public interface Readers {
 		SIDE,
 
 		/** A few dropped records at a time. */
-		SHELF;
+		SHELF,
+
+		/** The gaps of source partitions. */
+		BACKLOG;
 
 		/**
 		 * What differs from the members of the group.
@@ -68,6 +71,8 @@ public interface Readers {
 				// Each seek discards what was fetched ahead, and waits for the last
 				// fetch.
 				properties.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, "262144");
+			}
+			if (this != SIDE) {
 				properties.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, "20");
 			}
 			return properties;

@@ -112,7 +112,7 @@ class CommitsModelTests {
 				}
 				case 1, 2, 3, 4 -> {
 					if (owned != null) {
-						progress(partition, owned.assignment());
+						progress(partition, owned.reading().assignment());
 					}
 				}
 				case 5, 6 -> commit();
@@ -200,7 +200,7 @@ class CommitsModelTests {
 				TopicPartition partition = entry.getKey();
 				OffsetAndMetadata committed = this.known.get(partition);
 				assertThat(entry.getValue().committedOffset()).isEqualTo((committed != null) ? committed.offset() : -1);
-				long watermark = entry.getValue().ledger().watermark();
+				long watermark = entry.getValue().reading().ledger().watermark();
 				OffsetAndMetadata change = changes.get(entry.getValue());
 				if (change != null) {
 					assertThat(change.offset()).isEqualTo(watermark);

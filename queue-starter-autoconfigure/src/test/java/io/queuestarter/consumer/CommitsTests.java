@@ -112,10 +112,10 @@ class CommitsTests {
 		OwnedPartition partition = owned(5, new OffsetAndMetadata(5));
 		assertThat(changes(partition)).isEmpty();
 
-		partition.ledger().appendSettled(5);
+		partition.reading().ledger().appendSettled(5);
 		admit(partition, 6);
-		partition.ledger().appendSettled(7);
-		partition.ledger().advance();
+		partition.reading().ledger().appendSettled(7);
+		partition.reading().ledger().advance();
 
 		OffsetAndMetadata change = changes(partition).get(partition);
 		assertThat(change).isNotNull();
@@ -129,7 +129,7 @@ class CommitsTests {
 		admit(partition, 5);
 		assertThat(changes(partition)).isEmpty();
 
-		partition.ledger().appendSettled(6);
+		partition.reading().ledger().appendSettled(6);
 
 		assertThat(changes(partition)).containsOnlyKeys(partition);
 	}
@@ -152,8 +152,8 @@ class CommitsTests {
 	void commitCarriesTheLeaderEpoch() {
 		OwnedPartition partition = owned(5, null);
 
-		Records.range(partition.id(), 5, 6, 7).forEach(partition.assignment()::isSettledBefore);
-		Records.range(partition.id(), 6, 7, 6).forEach(partition.assignment()::isSettledBefore);
+		Records.range(partition.id(), 5, 6, 7).forEach(partition.reading().assignment()::isSettledBefore);
+		Records.range(partition.id(), 6, 7, 6).forEach(partition.reading().assignment()::isSettledBefore);
 
 		assertThat(changes(partition)).containsEntry(partition, new OffsetAndMetadata(5, Optional.of(7), ""));
 	}
@@ -227,7 +227,9 @@ class CommitsTests {
 	}
 
 	private static Delivery admit(OwnedPartition partition, long offset) {
-		return partition.assignment().admit(Records.record(partition.id(), offset, 10), RecordContext.DEFAULT, 0);
+		return partition.reading()
+			.assignment()
+			.admit(Records.record(partition.id(), offset, 10), RecordContext.DEFAULT, 0);
 	}
 
 	private static OwnedPartition owned(long watermark, @Nullable OffsetAndMetadata committed) {

@@ -238,18 +238,18 @@ final class FailingService {
 			this.dispatcher.catchUp();
 		}
 		this.logs.forEach(this::poll);
-		this.intake.proceed();
+		this.intake.proceed(false, Integer.MIN_VALUE);
 		work();
 	}
 
 	private void poll(TopicPartition partition, List<Written> log) {
 		int from = this.positions.getOrDefault(partition, 0);
 		int to = Math.min(log.size(), from + 500);
-		if (from < to && !this.intake.isPaused(this.intake.present(partition))) {
+		if (from < to && !this.intake.feed().isPaused(this.intake.present(partition).reading())) {
 			this.positions.put(partition, to);
 			this.intake.accept(Records.polled(
 					IntStream.range(from, to).mapToObj((offset) -> log.get(offset).read(partition, offset)).toList()));
-			this.intake.proceed();
+			this.intake.proceed(false, Integer.MIN_VALUE);
 			work();
 		}
 	}

@@ -56,7 +56,7 @@ class IntakeTests {
 
 		poll(intake, Records.range(P0, 5, 25));
 
-		assertThat(intake.isPaused(intake.present(P0))).isFalse();
+		assertThat(intake.feed().isPaused(intake.present(P0).reading())).isFalse();
 		assertThat(fixture.handleAll(intake)).containsExactlyElementsOf(offsets(5, 25));
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(25);
 	}
@@ -71,8 +71,8 @@ class IntakeTests {
 		poll(intake, Records.range(P0, 0, 30));
 
 		assertThat(fixture.dispatcher.waiting()).isEqualTo(10);
-		assertThat(intake.paused()).containsExactly(P0, P1);
-		assertThat(intake.isAllPaused()).isTrue();
+		assertThat(intake.feed().paused()).containsExactly(P0, P1);
+		assertThat(intake.feed().isAllPaused()).isTrue();
 		assertThat(ledger(intake, P0).tracked()).isEqualTo(10);
 	}
 
@@ -82,17 +82,17 @@ class IntakeTests {
 		Intake intake = fixture.intake();
 		begin(intake, P0, 0, AckedSet.EMPTY, -1);
 		poll(intake, Records.range(P0, 0, 10));
-		assertThat(intake.isPaused(intake.present(P0))).isTrue();
+		assertThat(intake.feed().isPaused(intake.present(P0).reading())).isTrue();
 
 		fixture.handle(4);
-		intake.proceed();
-		assertThat(intake.isPaused(intake.present(P0))).isTrue();
+		intake.proceed(false, Integer.MIN_VALUE);
+		assertThat(intake.feed().isPaused(intake.present(P0).reading())).isTrue();
 		int before = fixture.told;
 		fixture.handle(1);
-		intake.proceed();
+		intake.proceed(false, Integer.MIN_VALUE);
 
 		assertThat(fixture.told).isGreaterThan(before);
-		assertThat(intake.isPaused(intake.present(P0))).isFalse();
+		assertThat(intake.feed().isPaused(intake.present(P0).reading())).isFalse();
 	}
 
 	@Test
@@ -104,15 +104,15 @@ class IntakeTests {
 
 		poll(intake, Records.range(P0, 0, 30), Records.range(P1, 0, 9));
 
-		assertThat(intake.paused()).containsExactly(P0);
-		assertThat(intake.isAllPaused()).isFalse();
+		assertThat(intake.feed().paused()).containsExactly(P0);
+		assertThat(intake.feed().isAllPaused()).isFalse();
 		assertThat(ledger(intake, P0).tracked()).isEqualTo(10);
 		assertThat(ledger(intake, P1).tracked()).isEqualTo(9);
 		fixture.handle(39 - 20);
-		intake.proceed();
-		assertThat(intake.paused()).containsExactly(P0);
+		intake.proceed(false, Integer.MIN_VALUE);
+		assertThat(intake.feed().paused()).containsExactly(P0);
 		fixture.handleAll(intake);
-		assertThat(intake.paused()).isEmpty();
+		assertThat(intake.feed().paused()).isEmpty();
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(30);
 	}
 
@@ -144,7 +144,7 @@ class IntakeTests {
 		poll(intake, List.of(record));
 
 		assertThat(fixture.common.held()).isGreaterThan(1_000_000);
-		assertThat(intake.paused()).containsExactly(P0);
+		assertThat(intake.feed().paused()).containsExactly(P0);
 	}
 
 	@Test
@@ -157,14 +157,12 @@ class IntakeTests {
 		poll(intake, Records.range(P0, 0, 30));
 
 		assertThat(fixture.common.held()).isEqualTo(100);
-		assertThat(intake.partitions()).filteredOn(OwnedPartition::isPaused)
-			.extracting(OwnedPartition::id)
-			.containsExactly(P0);
+		assertThat(intake.feed().readings()).filteredOn(Reading::isPaused).extracting(Reading::id).containsExactly(P0);
 		fixture.handle(5);
-		intake.proceed();
+		intake.proceed(false, Integer.MIN_VALUE);
 		assertThat(fixture.common.held()).isEqualTo(100);
 		assertThat(fixture.handleAll(intake)).hasSize(25);
-		assertThat(intake.paused()).isEmpty();
+		assertThat(intake.feed().paused()).isEmpty();
 	}
 
 	@Test
@@ -176,10 +174,10 @@ class IntakeTests {
 
 		poll(intake, Records.range(P0, 0, 10), Records.range(P1, 0, 9));
 
-		assertThat(intake.paused()).containsExactly(P0);
+		assertThat(intake.feed().paused()).containsExactly(P0);
 		fixture.handle(2);
-		intake.proceed();
-		assertThat(intake.paused()).isEmpty();
+		intake.proceed(false, Integer.MIN_VALUE);
+		assertThat(intake.feed().paused()).isEmpty();
 	}
 
 	@Test
@@ -194,7 +192,7 @@ class IntakeTests {
 		poll(intake, Records.range(P1, 0, 20));
 
 		assertThat(fixture.handleAll(intake)).hasSize(20);
-		assertThat(intake.paused()).containsExactly(P0);
+		assertThat(intake.feed().paused()).containsExactly(P0);
 		assertThat(ledger(intake, P1).watermark()).isEqualTo(20);
 		assertThat(stuck.isEnded()).isFalse();
 	}
@@ -209,14 +207,14 @@ class IntakeTests {
 		Delivery first = fixture.take();
 
 		fixture.handle(9);
-		intake.proceed();
-		assertThat(intake.paused()).containsExactly(P0);
+		intake.proceed(false, Integer.MIN_VALUE);
+		assertThat(intake.feed().paused()).containsExactly(P0);
 		int before = fixture.told;
 		fixture.settle(first);
 		assertThat(fixture.told).isGreaterThan(before);
-		intake.proceed();
+		intake.proceed(false, Integer.MIN_VALUE);
 
-		assertThat(intake.paused()).isEmpty();
+		assertThat(intake.feed().paused()).isEmpty();
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(10);
 	}
 
@@ -245,7 +243,7 @@ class IntakeTests {
 
 		assertThat(fixture.handleAll(intake)).containsExactlyElementsOf(offsets(0, 1000));
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(1000);
-		assertThat(intake.paused()).isEmpty();
+		assertThat(intake.feed().paused()).isEmpty();
 	}
 
 	@Test
@@ -262,7 +260,7 @@ class IntakeTests {
 		assertThat(ledger(intake, P0).tracked()).isEqualTo(13);
 		assertThat(ledger(intake, P1).tracked()).isEqualTo(13);
 		fixture.handle(26);
-		intake.proceed();
+		intake.proceed(false, Integer.MIN_VALUE);
 		assertThat(ledger(intake, P0).next() + ledger(intake, P1).next()).isEqualTo(52);
 		assertThat(ledger(intake, P0).next()).isBetween(25L, 27L);
 	}
@@ -277,7 +275,7 @@ class IntakeTests {
 
 		for (int i = 0; i < 20; i++) {
 			fixture.handle(1);
-			intake.proceed();
+			intake.proceed(false, Integer.MIN_VALUE);
 		}
 
 		assertThat(ledger(intake, P0).next()).isBetween(9L, 12L);
@@ -372,12 +370,12 @@ class IntakeTests {
 		for (int poll = 0; poll < 100; poll++) {
 			poll(intake, Records.range(P0, 1 + poll * 1_000, 1 + (poll + 1) * 1_000));
 			assertThat(fixture.handleAll(intake)).hasSize(1_000);
-			assertThat(intake.paused()).isEmpty();
+			assertThat(intake.feed().paused()).isEmpty();
 		}
 
 		assertThat(ledger(intake, P0).watermark()).isZero();
 		fixture.settle(slow);
-		intake.proceed();
+		intake.proceed(false, Integer.MIN_VALUE);
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(100_001);
 	}
 
@@ -398,16 +396,16 @@ class IntakeTests {
 				fixture.settle(next);
 				handled++;
 			}
-			intake.proceed();
+			intake.proceed(false, Integer.MIN_VALUE);
 		}
 
-		assertThat(intake.isCrowded()).isTrue();
-		assertThat(intake.paused()).containsExactly(P0);
+		assertThat(intake.feed().isCrowded()).isTrue();
+		assertThat(intake.feed().paused()).containsExactly(P0);
 		assertThat(ledger(intake, P0).span()).isBetween(24_000L, 24_400L);
 		open.forEach(fixture::settle);
-		intake.proceed();
+		intake.proceed(false, Integer.MIN_VALUE);
 		assertThat(fixture.handleAll(intake)).hasSize(30_000 - handled - open.size());
-		assertThat(intake.paused()).isEmpty();
+		assertThat(intake.feed().paused()).isEmpty();
 	}
 
 	@Test
@@ -443,8 +441,8 @@ class IntakeTests {
 		begin(intake, P0, 0, AckedSet.EMPTY, -1);
 		poll(intake, Records.records(P0, 0, 2));
 
-		intake.reached(Map.of(P0, new OffsetAndMetadata(7), P1, new OffsetAndMetadata(9)));
-		intake.proceed();
+		intake.feed().reached(Map.of(P0, new OffsetAndMetadata(7), P1, new OffsetAndMetadata(9)));
+		intake.proceed(false, Integer.MIN_VALUE);
 		assertThat(ledger(intake, P0).watermark()).isZero();
 		fixture.handleAll(intake);
 
@@ -469,7 +467,7 @@ class IntakeTests {
 	void unknownStartIsWhatThePollBrings() {
 		Intake intake = new Fixture().intake();
 		begin(intake, P0, -1, AckedSet.EMPTY, -1);
-		intake.proceed();
+		intake.proceed(false, Integer.MIN_VALUE);
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(-1);
 
 		poll(intake, Records.range(P0, 40, 42));
@@ -489,7 +487,7 @@ class IntakeTests {
 		begin(intake, P0, 5, AckedSet.EMPTY, -1);
 		poll(intake, Records.range(P0, 5, 7));
 		fixture.settle(stale);
-		intake.proceed();
+		intake.proceed(false, Integer.MIN_VALUE);
 
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(5);
 		assertThat(fixture.handleAll(intake)).containsExactly(5L, 6L);
@@ -552,7 +550,7 @@ class IntakeTests {
 		assertThat(AckedSetCodec.decode(far, text)).contains(new AckedSet(settled, far));
 
 		fixture.settle(held);
-		intake.proceed();
+		intake.proceed(false, Integer.MIN_VALUE);
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(farther + 6);
 	}
 
@@ -579,7 +577,7 @@ class IntakeTests {
 
 		assertThat(ledger(intake, P0).tracked()).isOne();
 		assertThat(fixture.handleAll(intake)).containsExactly(0L, 1L);
-		assertThat(intake.paused()).isEmpty();
+		assertThat(intake.feed().paused()).isEmpty();
 		assertThat(fixture.common.held()).isZero();
 	}
 
@@ -592,10 +590,10 @@ class IntakeTests {
 
 		OwnedPartition closed = Objects.requireNonNull(intake.close(P0));
 
-		assertThat(closed.ledger().tracked()).isEqualTo(5);
+		assertThat(closed.reading().ledger().tracked()).isEqualTo(5);
 		assertThat(fixture.dispatcher.waiting()).isZero();
 		assertThat(intake.partitions()).isEmpty();
-		assertThat(intake.isAllPaused()).isFalse();
+		assertThat(intake.feed().isAllPaused()).isFalse();
 		assertThat(intake.close(P0)).isNull();
 		assertThat(fixture.handleAll(intake)).isEmpty();
 	}
@@ -624,7 +622,7 @@ class IntakeTests {
 	@SafeVarargs
 	private static void poll(Intake intake, List<ConsumerRecord<byte[], byte[]>>... records) {
 		intake.accept(Records.polled(records));
-		intake.proceed();
+		intake.proceed(false, Integer.MIN_VALUE);
 	}
 
 	private static void begin(Intake intake, TopicPartition partition, long watermark, AckedSet above,
@@ -637,7 +635,7 @@ class IntakeTests {
 	}
 
 	private static Assignment assignment(Intake intake, TopicPartition partition) {
-		return intake.present(partition).assignment();
+		return intake.present(partition).reading().assignment();
 	}
 
 	private static List<Long> offsets(long from, long to) {
@@ -749,9 +747,9 @@ class IntakeTests {
 			for (Delivery next = takeIfAny(); next != null; next = takeIfAny()) {
 				handled.add(next.offset());
 				settle(next);
-				intake.proceed();
+				intake.proceed(false, Integer.MIN_VALUE);
 			}
-			intake.proceed();
+			intake.proceed(false, Integer.MIN_VALUE);
 			return handled;
 		}
 
@@ -807,16 +805,16 @@ class IntakeTests {
 					poll();
 				}
 				handleSome(this.random.nextInt(10));
-				this.intake.proceed();
+				this.intake.proceed(false, Integer.MIN_VALUE);
 				check();
 			}
 			while (!this.fixture.workers.isEmpty()) {
 				handleSome(100);
-				this.intake.proceed();
+				this.intake.proceed(false, Integer.MIN_VALUE);
 				check();
 			}
 			assertThat(this.handled).isEqualTo(this.sent);
-			assertThat(this.intake.paused()).isEmpty();
+			assertThat(this.intake.feed().paused()).isEmpty();
 			assertThat(this.fixture.common.held()).isZero();
 			this.polled.forEach(
 					(partition, end) -> assertThat(ledger(this.intake, partition).watermark()).isEqualTo((long) end));
@@ -824,7 +822,8 @@ class IntakeTests {
 
 		private void poll() {
 			for (TopicPartition partition : List.of(P0, P1, P2)) {
-				if (this.intake.isPaused(this.intake.present(partition)) || this.random.nextBoolean()) {
+				if (this.intake.feed().isPaused(this.intake.present(partition).reading())
+						|| this.random.nextBoolean()) {
 					continue;
 				}
 				List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();

@@ -42,7 +42,7 @@ class LaneSorterTests {
 		LaneSorter lanes = new LaneSorter(rules, List.of(prod, test), false, (delivery) -> true, (delivery) -> {
 		});
 		Assignment assignment = new Assignment(Records.partition(0), Stage.source("orders"), Progress.UNKNOWN, 10,
-				new AckedSetCodec(), lanes.open(0, Stage.source("orders")), new ByteBudget(1 << 20, NOBODY),
+				new AckedSetCodec(), lanes.open(0, Stage.source("orders"), false), new ByteBudget(1 << 20, NOBODY),
 				new ByteBudget(1 << 20, NOBODY), NOBODY);
 		List<Delivery> admitted = List.of(admit(assignment, rules, 0, "prod"), admit(assignment, rules, 1, "test"));
 

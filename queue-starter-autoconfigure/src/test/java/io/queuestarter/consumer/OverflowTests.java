@@ -63,7 +63,7 @@ class OverflowTests {
 			OverflowTests.this.positions.put(partition, position.offset());
 		}
 
-	}, this.intake, this.clock.nanoTime());
+	}, this.intake.feed(), this.clock.nanoTime());
 
 	private int polls;
 
@@ -76,9 +76,9 @@ class OverflowTests {
 		run(200, 0);
 
 		assertThat(this.intake.partitions()).allSatisfy((partition) -> {
-			assertThat(partition.assignment().outstanding()).isPositive();
-			assertThat(partition.ledger().watermark()).isZero();
-			assertThat(partition.expected()).isEqualTo(this.positions.get(partition.id()));
+			assertThat(partition.reading().assignment().outstanding()).isPositive();
+			assertThat(partition.reading().ledger().watermark()).isZero();
+			assertThat(partition.reading().expected()).isEqualTo(this.positions.get(partition.id()));
 		});
 		assertThat(this.polls).isEqualTo(50);
 	}
@@ -92,11 +92,12 @@ class OverflowTests {
 
 		run(999, timestamp);
 		assertThat(this.polls).isEqualTo(50);
-		assertThat(this.intake.partitions()).allSatisfy((partition) -> assertThat(partition.ledger().next()).isZero());
+		assertThat(this.intake.partitions())
+			.allSatisfy((partition) -> assertThat(partition.reading().ledger().next()).isZero());
 		run(300, timestamp);
 
 		assertThat(this.intake.partitions())
-			.allSatisfy((partition) -> assertThat(partition.assignment().outstanding()).isPositive());
+			.allSatisfy((partition) -> assertThat(partition.reading().assignment().outstanding()).isPositive());
 	}
 
 	@Test
@@ -106,10 +107,11 @@ class OverflowTests {
 
 		run(200, 0);
 
-		assertThat(
-				this.intake.partitions().stream().mapToLong((partition) -> partition.assignment().bytes().held()).sum())
-			.isBetween(32_000_000L, 36_000_000L);
-		assertThat(this.intake.present(Records.partition(49)).assignment().outstanding()).isOne();
+		assertThat(this.intake.partitions()
+			.stream()
+			.mapToLong((partition) -> partition.reading().assignment().bytes().held())
+			.sum()).isBetween(32_000_000L, 36_000_000L);
+		assertThat(this.intake.present(Records.partition(49)).reading().assignment().outstanding()).isOne();
 		assertThat(this.polls).isEqualTo(50);
 	}
 
@@ -123,15 +125,17 @@ class OverflowTests {
 	/** Polls one partition a second, if any may be fetched. */
 	private void run(int seconds, long timestamp) {
 		for (int second = 0; second < seconds; second++) {
-			this.intake.proceed();
+			this.intake.proceed(false, Integer.MIN_VALUE);
 			this.overflow.look(this.clock.nanoTime());
 			this.intake.partitions()
 				.stream()
-				.filter((partition) -> !this.intake.isPaused(partition))
+				.filter((partition) -> !this.intake.feed().isPaused(partition.reading()))
 				.findFirst()
 				.ifPresent((partition) -> poll(partition.id(), timestamp));
-			assertThat(this.intake.partitions().stream().mapToLong((partition) -> partition.pending().bytes()).sum())
-				.isLessThan(2 * BUFFER + RECORDS * (this.sizes.applyAsInt(Records.partition(0)) + 1_000L));
+			assertThat(this.intake.partitions()
+				.stream()
+				.mapToLong((partition) -> partition.reading().pending().bytes())
+				.sum()).isLessThan(2 * BUFFER + RECORDS * (this.sizes.applyAsInt(Records.partition(0)) + 1_000L));
 			this.clock.advance(Duration.ofSeconds(1));
 		}
 	}
@@ -145,7 +149,7 @@ class OverflowTests {
 					new RecordHeaders(), Optional.empty()))
 			.toList()));
 		this.positions.put(partition, first + RECORDS);
-		this.intake.reached(Map.of(partition, new OffsetAndMetadata(first + RECORDS)));
+		this.intake.feed().reached(Map.of(partition, new OffsetAndMetadata(first + RECORDS)));
 	}
 
 }

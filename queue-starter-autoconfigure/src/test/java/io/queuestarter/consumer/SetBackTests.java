@@ -41,9 +41,9 @@ class SetBackTests {
 	void commitOfATopicCreatedAnewNamesNoLeaderOfTheOldOne() {
 		this.intake.begin(P0, new Progress(1000, AckedSet.EMPTY, 7), null, 0);
 		this.intake.accept(Records.polled(Records.range(P0, 0, 5, 0)));
-		this.intake.proceed();
+		this.intake.proceed(false, Integer.MIN_VALUE);
 
-		OffsetAndMetadata commit = Objects.requireNonNull(this.intake.present(P0).assignment().commit());
+		OffsetAndMetadata commit = Objects.requireNonNull(this.intake.present(P0).stretches().commit());
 
 		assertThat(commit.offset()).isZero();
 		assertThat(commit.leaderEpoch().orElse(0)).isZero();
@@ -56,9 +56,9 @@ class SetBackTests {
 		partition.sent(Objects.requireNonNull(partition.change()));
 		partition.acknowledged(Objects.requireNonNull(partition.change()));
 		this.intake.accept(Records.polled(Records.range(P0, 0, 5, 3)));
-		this.intake.proceed();
-		partition.ledger().forEachOutstanding((delivery) -> delivery.settle(DeliveryState.QUEUED));
-		this.intake.proceed();
+		this.intake.proceed(false, Integer.MIN_VALUE);
+		partition.reading().ledger().forEachOutstanding((delivery) -> delivery.settle(DeliveryState.QUEUED));
+		this.intake.proceed(false, Integer.MIN_VALUE);
 		PartitionMemory memory = new PartitionMemory();
 		OffsetAndMetadata last = Objects.requireNonNull(partition.change());
 		assertThat(last.offset()).isEqualTo(5);

@@ -114,7 +114,8 @@ final class SimulatedMember {
 		boolean unchanged = before.equals(List.copyOf(this.kafka.owned.values())) && begunBefore.equals(begun());
 		// Others go on also while the poll asks for committed offsets.
 		if (asleep && unchanged && this.signals == signalsBefore) {
-			assertThat(this.queue.intake().isAllPaused()).as("%s goes on without a signal", this.kafka.name).isTrue();
+			assertThat(this.queue.intake().feed().isAllPaused()).as("%s goes on without a signal", this.kafka.name)
+				.isTrue();
 		}
 		this.simulation.note("%s polled %s records of %s", this.kafka.name, records.count(), records.partitions());
 		if (records.isEmpty()) {
@@ -248,7 +249,7 @@ final class SimulatedMember {
 			}
 		}
 		if (outstanding == 0 && !isHeldBack()) {
-			assertThat(this.simulation.outstandingElsewhere(this) ? List.of() : this.queue.intake().paused())
+			assertThat(this.simulation.outstandingElsewhere(this) ? List.of() : this.queue.intake().feed().paused())
 				.as("%s is paused though nothing is outstanding", this.kafka.name)
 				.isEmpty();
 		}
@@ -258,14 +259,14 @@ final class SimulatedMember {
 	 * Such records wait for a commit. They are pending, so they may pause others, too.
 	 */
 	private boolean isHeldBack() {
-		return this.queue.intake().partitions().stream().anyMatch(OwnedPartition::isHeldBack);
+		return this.queue.intake().feed().readings().stream().anyMatch(Reading::isHeldBack);
 	}
 
 	/** An assignment that is drained has left the intake, and still runs. */
 	@Nullable Ownership ownership(Assignment assignment) {
 		Ownership now = this.kafka.owned.get(assignment.partition());
 		OwnedPartition partition = this.queue.intake().partition(assignment.partition());
-		if (now != null && partition != null && partition.assignment() == assignment) {
+		if (now != null && partition != null && partition.reading().assignment() == assignment) {
 			this.ownerships.put(assignment, now);
 		}
 		return this.ownerships.get(assignment);
@@ -279,7 +280,7 @@ final class SimulatedMember {
 		return this.queue.intake()
 			.partitions()
 			.stream()
-			.mapToInt((partition) -> partition.assignment().outstanding())
+			.mapToInt((partition) -> partition.reading().assignment().outstanding())
 			.sum();
 	}
 
@@ -314,8 +315,8 @@ final class SimulatedMember {
 				member.simulation.elsewhere();
 			}
 			// An overflow ends after a time, a hold with a commit; neither by a signal.
-			member.waited = !before && !member.raised && member.queue.intake().isAllPaused()
-					&& !member.queue.intake().isOverflowing() && !member.isHeldBack();
+			member.waited = !before && !member.raised && member.queue.intake().feed().isAllPaused()
+					&& !member.queue.intake().feed().isOverflowing() && !member.isHeldBack();
 			member.raised = false;
 		}
 

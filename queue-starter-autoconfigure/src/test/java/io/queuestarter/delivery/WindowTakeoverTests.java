@@ -43,7 +43,7 @@ class WindowTakeoverTests {
 			offset++;
 		}
 		first.ledger().advance();
-		OffsetAndMetadata commit = Objects.requireNonNull(first.commit());
+		OffsetAndMetadata commit = Objects.requireNonNull(first.stretches().commit());
 
 		Assignment next = begin(new Progress(commit.offset(),
 				AckedSetCodec.decode(commit.offset(), commit.metadata()).orElseThrow(), -1), new AckedSetCodec());
@@ -60,7 +60,7 @@ class WindowTakeoverTests {
 			}
 			again++;
 		}
-		assertThat(Objects.requireNonNull(next.commit()).metadata()).isEqualTo(commit.metadata());
+		assertThat(Objects.requireNonNull(next.stretches().commit()).metadata()).isEqualTo(commit.metadata());
 	}
 
 	/** The window of one that has a hole at its end: an aborted transaction, say. */
@@ -75,7 +75,7 @@ class WindowTakeoverTests {
 		}
 		assertThat(first.isFull()).isFalse();
 		first.admit(Records.record(Records.partition(0), 30_000, 1), RecordContext.DEFAULT, 0);
-		OffsetAndMetadata commit = Objects.requireNonNull(first.commit());
+		OffsetAndMetadata commit = Objects.requireNonNull(first.stretches().commit());
 
 		Assignment next = begin(new Progress(commit.offset(),
 				AckedSetCodec.decode(commit.offset(), commit.metadata()).orElseThrow(), -1), new AckedSetCodec());

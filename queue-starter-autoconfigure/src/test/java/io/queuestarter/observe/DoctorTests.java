@@ -29,6 +29,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.actuate.QueuesEndpoint;
+import io.queuestarter.consumer.Backlog;
 import io.queuestarter.consumer.LogBounds;
 import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.PartitionView;
@@ -101,9 +102,9 @@ class DoctorTests {
 				TimestampType.CREATE_TIME, 0, 0, null, null, new RecordHeaders(), Optional.empty());
 		PartitionView view = new PartitionView(new TopicPartition("orders", 3), false, 0, false,
 				new PartitionView.Commit(12, 0, false, failingSince), 17, unmovedSince, 30,
-				new LogBounds(0, 30, -1, retention), 100, 13, 0, 13, List.of(13), new OpenRecord(record, "default",
+				new LogBounds(0, 30, -1, retention, -1), 100, 13, 0, 13, List.of(13), new OpenRecord(record, "default",
 						Duration.ofSeconds(1), "IN_FLIGHT", null, null, 2, "IOException", null, List::of),
-				null, null, false, Instant.EPOCH);
+				null, null, false, Instant.EPOCH, Backlog.NONE);
 		List<Finding> findings = new ArrayList<>();
 		Doctor.examine(view, SETTINGS, NOW, findings);
 		return findings;

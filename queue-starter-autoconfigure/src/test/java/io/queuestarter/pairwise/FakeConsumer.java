@@ -160,6 +160,9 @@ final class FakeConsumer implements InvocationHandler {
 			revoke(List.copyOf(this.positions.keySet()));
 			this.kafka.remove(this);
 		}
+		else {
+			this.kafka.readers--;
+		}
 	}
 
 	@SuppressWarnings("deprecation")

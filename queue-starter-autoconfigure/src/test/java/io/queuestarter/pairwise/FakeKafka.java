@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -60,6 +61,12 @@ final class FakeKafka {
 	/** Whether no further consumer can be created. */
 	boolean isUnresolvable;
 
+	/** Leader epoch of further records. */
+	int epoch;
+
+	/** Consumers that are open and are no members. */
+	int readers;
+
 	/** Records that compaction has removed. */
 	final Set<ConsumerRecord<byte[], byte[]>> removed = new HashSet<>();
 
@@ -102,6 +109,7 @@ final class FakeKafka {
 		if (this.isUnresolvable) {
 			throw new KafkaException("Failed to construct kafka consumer");
 		}
+		this.readers++;
 		return new FakeConsumer(this).proxy();
 	}
 
@@ -121,9 +129,9 @@ final class FakeKafka {
 				: Math.floorMod(Arrays.hashCode(sent.key()), partitions(sent.topic()).size());
 		List<ConsumerRecord<byte[], byte[]>> log = log(new TopicPartition(sent.topic(), partition));
 		ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>(sent.topic(), partition, log.size(),
-				this.time.now().toEpochMilli(), TimestampType.CREATE_TIME,
+				Objects.requireNonNullElse(sent.timestamp(), this.time.now().toEpochMilli()), TimestampType.CREATE_TIME,
 				(sent.key() != null) ? sent.key().length : -1, sent.value().length, sent.key(), sent.value(),
-				new RecordHeaders(sent.headers().toArray()), Optional.empty());
+				new RecordHeaders(sent.headers().toArray()), Optional.of(this.epoch));
 		log.add(record);
 		return record;
 	}

@@ -1,6 +1,7 @@
 package io.queuestarter.pairwise;
 
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 
@@ -10,12 +11,15 @@ import java.util.SplittableRandom;
 enum Feature {
 
 	ORDERING, BATCHES, LANES, ZONES, CIRCUIT_KEYS, DELAY, SCHEDULE, PRIORITY, RATE, TENANTS, ADAPTIVE, ASYNCHRONOUS,
-	SMALL_WINDOW, SMALL_BUFFER;
+	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST;
 
 	/** Whether startup refuses the combination. */
 	boolean excludes(Feature other) {
 		Set<Feature> pair = EnumSet.of(this, other);
-		return pair.equals(EnumSet.of(ORDERING, ZONES)) || pair.equals(EnumSet.of(ORDERING, TENANTS));
+		return List
+			.of(EnumSet.of(ORDERING, ZONES), EnumSet.of(ORDERING, TENANTS), EnumSet.of(ORDERING, FRESH_FIRST),
+					EnumSet.of(DELAY, FRESH_FIRST))
+			.contains(pair);
 	}
 
 	/** Features without a setting change only the traffic. */
@@ -39,6 +43,7 @@ enum Feature {
 			case SMALL_WINDOW -> setup.with("ledger.capacity", variant ? 20 : 100);
 			case SMALL_BUFFER ->
 				setup.with("buffer.max-size", variant ? "20KB" : "60KB").with("buffer.max-records", 100);
+			case FRESH_FIRST -> setup.with("fresh-first.after", variant ? "1s" : "3s");
 			case SCHEDULE, ASYNCHRONOUS -> setup;
 		};
 	}

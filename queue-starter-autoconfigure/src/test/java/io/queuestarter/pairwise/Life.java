@@ -51,6 +51,9 @@ final class Life {
 			for (int count = this.random.nextInt(4); count > 0; count--) {
 				this.world.later(this.random.nextLong(MILLIS), this::disturb);
 			}
+			if (has(Feature.FRESH_FIRST)) {
+				fallBehind();
+			}
 			this.world.run(MILLIS);
 			this.world.finish(600_000);
 			if (this.world.trips.stream().anyMatch((trip) -> trip.letter != null)) {
@@ -104,6 +107,21 @@ final class Life {
 					this.world.join();
 				}
 			}
+		}
+	}
+
+	/** A pause leaves a backlog, and an operator may switch off and on meanwhile. */
+	private void fallBehind() {
+		pause("", 4_000);
+		for (int count = 0; count < 6; count++) {
+			this.world.later((count < 3) ? 0 : 3_000 + this.random.nextLong(6_000), this::send);
+		}
+		for (int count = oneOf(0, 0, 1, 3); count > 0; count--) {
+			String value = happens(60) ? "off" : "PT1S";
+			this.world.later(this.random.nextLong(MILLIS / 2), () -> {
+				note("fresh-first is %s", value);
+				this.world.freshFirst(value);
+			});
 		}
 	}
 

@@ -29,6 +29,9 @@ final class Trip {
 
 	int bytes = 8;
 
+	/** Age of its timestamp when it is sent. */
+	long age;
+
 	/** Time for which it is scheduled, or 0. */
 	long due;
 

@@ -29,6 +29,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.jobs.Merge;
 import io.queuestarter.queue.Command;
 import io.queuestarter.queue.LaneSettings;
+import io.queuestarter.queue.LiveSetting;
 import io.queuestarter.queue.QueueControls;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.settle.Backoff;
@@ -145,6 +146,7 @@ final class World implements TimeSource {
 
 	private void send(Trip trip) {
 		ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(trip.topic, trip.partition,
+				(trip.age > 0) ? Long.valueOf(now().toEpochMilli() - trip.age) : null,
 				(trip.key != null) ? bytes(trip.key) : null,
 				ByteBuffer.allocate(trip.bytes).putInt(this.trips.size()).array());
 		record.headers().add("tenant", bytes(trip.tenant));
@@ -220,6 +222,13 @@ final class World implements TimeSource {
 
 	void resume(String target) {
 		follow(this.pauses.stream().filter((pause) -> !pause.target().equals(target)));
+	}
+
+	/** Changes {@code fresh-first} as an operator. */
+	void freshFirst(String value) {
+		String target = LiveSetting.FRESH_FIRST.target("");
+		follow(Stream.concat(this.pauses.stream().filter((other) -> !other.target().equals(target)),
+				Stream.of(new Command(Command.Action.LIMIT, target, Instant.EPOCH, null, "operator", "test", value))));
 	}
 
 	/** Acts on a record that is still in its source partition. */

@@ -1,7 +1,11 @@
 package io.queuestarter.queue;
 
 import java.util.List;
+import java.util.Map;
 
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.consumer.LogBounds;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.waiting.SideTopics;
 
@@ -26,6 +30,10 @@ public final class QueueControls {
 	/** Side and schedule topics of a queue. */
 	public static SideTopics sideTopics(Queue queue) {
 		return queue.topics().sideTopics();
+	}
+
+	public static void logs(Queue queue, Map<TopicPartition, LogBounds> bounds) {
+		queue.consumers().logs(bounds);
 	}
 
 }

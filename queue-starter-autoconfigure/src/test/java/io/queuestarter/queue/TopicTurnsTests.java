@@ -9,6 +9,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+import io.queuestarter.consumer.Backlog;
 import io.queuestarter.consumer.LogBounds;
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.delivery.Stage;
@@ -52,7 +53,7 @@ class TopicTurnsTests {
 	private static PartitionView view(String topic, @Nullable Instant waitsSince) {
 		return new PartitionView(new TopicPartition(topic, 0), false, 0, false,
 				new PartitionView.Commit(0, 0, false, null), 0, NOW, 1, LogBounds.UNKNOWN, 0, 1, 0, 1, List.of(1), null,
-				waitsSince, null, false, Instant.EPOCH);
+				waitsSince, null, false, Instant.EPOCH, Backlog.NONE);
 	}
 
 }

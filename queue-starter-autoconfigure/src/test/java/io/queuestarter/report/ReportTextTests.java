@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.consumer.BacklogFigures;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.jobs.JobView;
@@ -31,12 +32,14 @@ class ReportTextTests {
 		String text = " a=b:c\n#ü\\u0041 <b>\0";
 		RecordDetail record = new RecordDetail(7, "", "PT1S", "IN_FLIGHT", null, 0, text, Instant.EPOCH,
 				List.of(text, ""), WaitReason.RATE);
-		Status status = new Status(text, QueueState.PAUSED, new Status.Load(1, 0, 3, 4, 5, 0.5), LimitReason.TIMEOUTS,
+		Status status = new Status(text, QueueState.PAUSED,
+				new Status.Load(1, 0, 3, 4, 5, 0.5, new BacklogFigures(7, null, 0.25)), LimitReason.TIMEOUTS,
 				Map.of(WaitReason.KEY, 0),
 				List.of(new Finding(Finding.Kind.BROKER, null, 0, null, Instant.EPOCH, text)), List.of(), List.of(),
 				Map.of("a.b", 2),
 				List.of(new PartitionStatus("a.b-0", "a.b-0", false, true, -1, 0, 9, 9, 0, 1, 0, Duration.ofSeconds(3),
-						null, "012", List.of(record), List.of(new PartitionStatus.Span(0, 0, null, null)), 1)),
+						null, "012", List.of(record), List.of(new PartitionStatus.Span(0, 0, null, null)), 1,
+						List.of(new PartitionStatus.Gap(0, 5)))),
 				List.of(), new Status.Followed(List.of(), Map.of(text, 0), 0),
 				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))), 0L, Duration.ZERO);
 		ReportKey key = new ReportKey(ReportKey.Kind.JOB, text, "a b", "", "+");

@@ -62,7 +62,8 @@ export function giveUp(id, waiting) {
 }
 
 /** @type {Record<string, [string, string]>} */
-const LIMITS = { 'max-in-flight': ['Records in flight, per instance', '50'], rate: ['Records per second', '200'], timeout: ['Timeout', '30s'] };
+const LIMITS = { 'max-in-flight': ['Records in flight, per instance', '50'], rate: ['Records per second', '200'], timeout: ['Timeout', '30s'],
+  'fresh-first': ['New records go before a backlog older than', '1m, on or off'] };
 
 /**
  * @param {Limit} limit
@@ -72,7 +73,10 @@ function valueOf(limit, value) {
   if (!value) {
     return 'no limit';
   }
-  if (limit.setting !== 'timeout') {
+  if (value === 'off') {
+    return value;
+  }
+  if (!value.startsWith('P')) {
     return number(Number(value));
   }
   return Number.isInteger(seconds(value)) ? duration(value) : `${seconds(value)} s`;

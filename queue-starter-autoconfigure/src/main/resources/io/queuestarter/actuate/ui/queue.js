@@ -11,12 +11,27 @@ import { duration, number, plain, seconds, some, time, upTo, waits } from './wor
 const LIMIT = { SLOW_START: 'the queue is still speeding up', THROUGHPUT: 'more would not be faster', TIMEOUTS: 'many attempts timed out', REFUSALS: 'a service is busy' };
 
 /**
+ * @param {string} name
+ * @param {Content} value
+ * @param {Content} note
+ */
+const figure = (name, value, note) => h('div', { className: 'card' }, h('dt', {}, name), h('dd', {}, value), h('dd', { className: 'quiet' }, note));
+
+/** @param {BacklogFigures} old */
+function freshFirst({ backlog, secondsLeft, ageSeconds }) {
+  const age = ageSeconds < 10 ? number(ageSeconds) + ' s' : duration(`PT${ageSeconds}S`);
+  const isKnown = typeof secondsLeft === 'number';
+  return backlog > 0 && [h('h2', {}, 'Fresh first'), h('dl', { className: 'figures', id: 'fresh-first' },
+    figure('New records wait', age, 'for their start'),
+    figure('Old records left', number(backlog), 'read beside the new ones'),
+    figure('Time to finish them', isKnown ? duration(`PT${secondsLeft}S`) : 'unknown', isKnown ? 'at the recent pace' : 'none has finished lately'))];
+}
+
+/**
  * @param {QueueDetail} detail
  * @param {QueueHistory} history
  */
 function figures({ pauses, summary: { id, all: { load, deadLetters, complete, verdict: { level, partition } } } }, { catchUp }) {
-  const figure = (/** @type {string} */ name, /** @type {Content} */ value, /** @type {Content} */ note) =>
-    h('div', { className: 'card' }, h('dt', {}, name), h('dd', {}, value), h('dd', { className: 'quiet' }, note));
   const gone = catchUp && seconds(catchUp) > 0 ? `gone in about ${duration(catchUp)}` : 'not shrinking';
   const isSmall = load.backlog <= Math.max(load.inFlight, load.perSecond);
   const isHeld = isSmall ? Boolean(partition) || level === 'BAD' : pauses.length > 0;
@@ -111,7 +126,7 @@ export function queue(id) {
       quiet(`Group ${detail.summary.group}, ${some(all.instances, 'instance')}. ${upTo(all.age)}`),
       missing(all.problem), problems(detail),
       h('div', { className: 'buttons' }, detail.pauses.filter(({ target }) => target && !detail.all.lanes.some((lane) => lane.name === target)).map(({ target }) => pause(id, detail.pauses, target))),
-      detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), figures(detail, history));
+      detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), figures(detail, history), freshFirst(all.load.freshFirst));
     plots.draw(history.samples);
     show(bottom, tables(id, detail, committed));
   } };

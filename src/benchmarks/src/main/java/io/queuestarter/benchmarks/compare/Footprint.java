@@ -83,7 +83,7 @@ public final class Footprint {
 					delivery.settle(DeliveryState.QUEUED);
 				}
 			});
-			assignment.commit();
+			assignment.stretches().commit();
 		}
 		long held = heap() - before;
 		int settled = assignments.stream().mapToInt((assignment) -> assignment.ledger().settled()).sum();

@@ -1,0 +1,163 @@
+package io.queuestarter.consumer;
+
+import java.time.Duration;
+import java.time.Instant;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.Cut;
+import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.Stretches;
+
+/**
+ * Watches the old records of one partition: how old, how many, and whether retention
+ * threatens them. <em>Consumer thread only.</em>
+ */
+final class CatchUp {
+
+	/**
+	 * Share of the retention from which the backlog goes first; all slots need time, too.
+	 */
+	private static final double THREAT = 0.5;
+
+	/** Share below which new records go first again. */
+	private static final double SAFE = 0.4;
+
+	/** Time in which older samples of the pace lose most of their weight. */
+	private static final double PACE_SECONDS = 10;
+
+	private final OwnedPartition partition;
+
+	/** Time of the last jump, and the offset at which it has continued. */
+	private Instant jumped = Instant.EPOCH;
+
+	private long jumpedTo = -1;
+
+	private @Nullable Instant threatenedSince;
+
+	private double recordBytes;
+
+	private long left;
+
+	private long lookedNanos;
+
+	/** Sums of the samples, weighted by their age. */
+	private double finished;
+
+	private double seconds;
+
+	CatchUp(OwnedPartition partition) {
+		this.partition = partition;
+	}
+
+	void jumped(long offset, Instant now) {
+		this.jumpedTo = offset;
+		this.jumped = now;
+		this.left = left();
+	}
+
+	/** If no record has started since the last jump, another would only use up a gap. */
+	boolean hasMovedOn(Cut cut) {
+		return cut.from() > this.jumpedTo;
+	}
+
+	/**
+	 * Records may arrive with old timestamps. The time between jumps doubles with each
+	 * gap, so that those do not use up the gaps at once.
+	 */
+	boolean hasRested(Duration after, Instant now) {
+		Duration rest = Duration.ofMillis(500L << this.partition.stretches().gaps().size());
+		return !now.isBefore(this.jumped.plus((rest.compareTo(after) < 0) ? rest : after));
+	}
+
+	/**
+	 * Time since which the next new record waits, or null. The first one after a jump is
+	 * an old one.
+	 */
+	@Nullable Instant newSince() {
+		Next next = Next.of(this.partition.reading());
+		if (next == null) {
+			return null;
+		}
+		return (next.offset() > this.jumpedTo) ? next.time() : this.jumped;
+	}
+
+	boolean isThreatened() {
+		return this.threatenedSince != null;
+	}
+
+	void look(LogBounds log, Instant now, long nowNanos) {
+		lookAtPace(nowNanos);
+		Reading gap = this.partition.gap();
+		Next oldest = Next.of((gap != null) ? gap : this.partition.reading());
+		if (oldest == null) {
+			// A gap has no waiting record while the next ones are fetched.
+			this.threatenedSince = (gap != null || this.partition.reading().ledger().tracked() > 0)
+					? this.threatenedSince : null;
+			return;
+		}
+		this.recordBytes += (oldest.bytes() - this.recordBytes) / ((this.recordBytes > 0) ? 20 : 1);
+		double used = log.retentionUsed(Duration.between(oldest.time(), now), this.partition.stretches().watermark(),
+				this.recordBytes);
+		if (used < SAFE) {
+			this.threatenedSince = null;
+		}
+		else if (used >= THREAT && this.threatenedSince == null) {
+			this.threatenedSince = now;
+		}
+	}
+
+	private void lookAtPace(long nowNanos) {
+		long before = this.left;
+		this.left = left();
+		double passed = (nowNanos - this.lookedNanos) / 1e9;
+		double kept = (before > 0) ? Math.exp(-passed / PACE_SECONDS) : 0;
+		this.finished = (before > 0) ? this.finished * kept + Math.max(0, before - this.left) : 0;
+		this.seconds = (before > 0) ? this.seconds * kept + passed : 0;
+		this.lookedNanos = nowNanos;
+	}
+
+	/** Old records that wait for their next attempt no longer make a backlog. */
+	private long left() {
+		Stretches stretches = this.partition.stretches();
+		if (!stretches.isSplit()) {
+			return 0;
+		}
+		long unread = stretches.unread().count();
+		boolean waits = unread > 0 || stretches.all()
+			.stream()
+			.anyMatch((stretch) -> stretch.isBacklog() && stretch.queues().first() != null);
+		return waits ? unread + stretches.sum((stretch) -> stretch.isBacklog() ? stretch.outstanding() : 0) : 0;
+	}
+
+	Backlog view() {
+		return new Backlog(left(), this.partition.stretches().unread(),
+				(this.seconds >= 1) ? this.finished / this.seconds : 0, newSince(), this.threatenedSince);
+	}
+
+	/**
+	 * The oldest record of a stretch that waits for a slot or for room.
+	 */
+	private record Next(long offset, Instant time, int bytes) {
+
+		/** Returns null if there is none, or if it has no timestamp. */
+		static @Nullable Next of(Reading reading) {
+			Delivery queued = reading.assignment().queues().first();
+			ConsumerRecord<byte[], byte[]> pending = reading.nextPending();
+			if (queued != null) {
+				return of(queued.offset(), queued.timestamp(), queued.size());
+			}
+			return (pending != null)
+					? of(pending.offset(), pending.timestamp(),
+							Math.max(pending.serializedKeySize(), 0) + Math.max(pending.serializedValueSize(), 0))
+					: null;
+		}
+
+		private static @Nullable Next of(long offset, long millis, int bytes) {
+			return (millis > 0) ? new Next(offset, Instant.ofEpochMilli(millis), bytes) : null;
+		}
+
+	}
+
+}

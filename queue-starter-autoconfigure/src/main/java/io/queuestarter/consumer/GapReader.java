@@ -1,0 +1,230 @@
+package io.queuestarter.consumer;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.Assignment;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.waiting.Readers;
+
+/**
+ * Reads the gaps of one consumer's partitions, one gap of each at a time. Its Kafka
+ * consumer never joins the group, and exists only while there are gaps. <em>Consumer
+ * thread only.</em>
+ */
+final class GapReader {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(GapReader.class);
+
+	private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+	private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+	/**
+	 * One thread polls this consumer and the member, so the member must not wait for
+	 * long.
+	 */
+	private static final long FETCHING_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+	private static final long PAUSED_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+	private final ConsumerHost queue;
+
+	private final Readers readers;
+
+	private final Intake intake;
+
+	private final Feed feed;
+
+	private final TimeSource time;
+
+	private @Nullable Connection connection;
+
+	private boolean hasFailed;
+
+	private long restUntilNanos;
+
+	private long nanosUntilLook = Long.MAX_VALUE;
+
+	GapReader(ConsumerHost queue, Readers readers, Intake intake, TimeSource time) {
+		this.queue = queue;
+		this.readers = readers;
+		this.intake = intake;
+		this.feed = intake.gaps();
+		this.time = time;
+		this.restUntilNanos = time.nanoTime();
+	}
+
+	/**
+	 * Asks for the ends of partitions, which shows that the reader works. The answer is
+	 * empty if it does not.
+	 */
+	Map<TopicPartition, Long> ends(Collection<TopicPartition> partitions) {
+		try {
+			return isResting() ? Map.of() : connect().consumer().endOffsets(partitions, TIMEOUT);
+		}
+		catch (KafkaException ex) {
+			failed(ex);
+			return Map.of();
+		}
+	}
+
+	/**
+	 * Polls once, without waiting.
+	 * @param paused partitions that the container has paused
+	 */
+	void look(Set<TopicPartition> paused) {
+		this.intake.split().forEach(this::choose);
+		this.nanosUntilLook = this.intake.split().isEmpty() ? Long.MAX_VALUE : PAUSED_NANOS;
+		if (this.feed.readings().isEmpty()) {
+			if (this.connection != null || hasRested()) {
+				close();
+				this.queue.gapsRead(null);
+			}
+			return;
+		}
+		try {
+			if (!isResting()) {
+				poll(connect(), paused);
+			}
+		}
+		catch (KafkaException ex) {
+			failed(ex);
+		}
+	}
+
+	/** A gap with restored ranges goes first, because they take commit metadata. */
+	private void choose(OwnedPartition partition) {
+		Reading current = partition.gap();
+		if (current != null && current.isAtEnd() && !current.hasPending()) {
+			current.assignment().endHere();
+		}
+		List<Assignment> gaps = partition.stretches().gaps();
+		Assignment next = gaps.stream()
+			.filter((gap) -> gap.ledger().rangesAhead() > 0)
+			.findFirst()
+			.orElse(gaps.isEmpty() ? null : gaps.get(0));
+		if (next != ((current != null) ? current.assignment() : null)) {
+			this.intake.readGap(partition, next);
+		}
+	}
+
+	private void poll(Connection current, Set<TopicPartition> pausedByContainer) {
+		Consumer<byte[], byte[]> consumer = current.consumer();
+		Set<TopicPartition> wanted = this.feed.readings().stream().map(Reading::id).collect(Collectors.toSet());
+		if (!wanted.equals(consumer.assignment())) {
+			consumer.assign(wanted);
+		}
+		this.feed.readings()
+			.stream()
+			.filter((reading) -> !reading.isPlaced())
+			.forEach((reading) -> reading.place(consumer));
+		long now = this.time.nanoTime();
+		current.losses().lookIfDue(now);
+		current.overflow().look(now);
+		Set<TopicPartition> paused = new HashSet<>(this.feed.paused());
+		paused.addAll(pausedByContainer);
+		current.pauses().apply(paused);
+		ConsumerRecords<byte[], byte[]> records = Positions.withoutEmptyLists(consumer.poll(Duration.ZERO));
+		current.losses().polled(records);
+		for (TopicPartition partition : records.partitions()) {
+			accept(this.intake.present(partition), records.records(partition));
+		}
+		this.feed.reached(new Positions(consumer).after(records));
+		if (!records.isEmpty()) {
+			this.queue.gapsRead(null);
+		}
+		this.nanosUntilLook = !records.isEmpty() ? 0 : paused.containsAll(wanted) ? PAUSED_NANOS : FETCHING_NANOS;
+	}
+
+	/**
+	 * Later records cannot have an earlier leader epoch, unless the log was truncated
+	 * since they were read.
+	 */
+	private void accept(OwnedPartition partition, List<ConsumerRecord<byte[], byte[]>> records) {
+		Reading reading = Objects.requireNonNull(partition.gap());
+		long end = reading.assignment().end();
+		int laterEpoch = partition.stretches()
+			.all()
+			.stream()
+			.filter((stretch) -> stretch.end() > end && stretch.leaderEpoch() >= 0)
+			.mapToInt(Assignment::leaderEpoch)
+			.min()
+			.orElse(Integer.MAX_VALUE);
+		for (ConsumerRecord<byte[], byte[]> record : records) {
+			if (record.offset() < reading.next()
+					|| (record.offset() < end && record.leaderEpoch().orElse(-1) > laterEpoch)) {
+				LOGGER.warn("The log of '{}' went back; queue '{}' processes all records from offset {} on",
+						partition.id(), this.queue.id(), record.offset());
+				this.intake.rewind(partition, record.offset());
+				return;
+			}
+		}
+		this.feed.add(reading, records);
+	}
+
+	private Connection connect() {
+		if (this.connection == null) {
+			Consumer<byte[], byte[]> consumer = this.readers.open(Readers.Purpose.BACKLOG);
+			long now = this.time.nanoTime();
+			this.connection = new Connection(consumer, new Pauses(this.queue.id(), consumer),
+					new Overflow(consumer, this.feed, now), new RetentionLoss(this.queue, (partition) -> consumer,
+							new Positions(consumer), this.feed, this.intake.counts(), now));
+		}
+		return this.connection;
+	}
+
+	private void failed(KafkaException error) {
+		close();
+		this.hasFailed = true;
+		this.restUntilNanos = this.time.nanoTime() + PAUSE_NANOS;
+		this.queue.gapsRead(error);
+	}
+
+	private boolean isResting() {
+		return this.time.nanoTime() - this.restUntilNanos < 0;
+	}
+
+	/**
+	 * Whether a failure no longer matters, because nothing has needed the reader since.
+	 */
+	private boolean hasRested() {
+		boolean isOver = this.hasFailed && this.time.nanoTime() - this.restUntilNanos > PAUSE_NANOS;
+		this.hasFailed &= !isOver;
+		return isOver;
+	}
+
+	/** Time after which {@link #look} should be called again. */
+	long nanosUntilLook() {
+		return this.nanosUntilLook;
+	}
+
+	void close() {
+		if (this.connection != null) {
+			Readers.close(this.connection.consumer());
+			this.connection = null;
+		}
+		this.feed.readings().forEach(Reading::displace);
+	}
+
+	private record Connection(Consumer<byte[], byte[]> consumer, Pauses pauses, Overflow overflow,
+			RetentionLoss losses) {
+	}
+
+}
