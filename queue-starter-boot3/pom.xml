@@ -18,7 +18,7 @@
 		<mdep.analyze.skip>true</mdep.analyze.skip>
 		<spring-boot.version>3.5.16</spring-boot.version>
 		<kafka.version>3.9.2</kafka.version>
-		<boot3.tests>CompanyClusterTests,CompanySettingsTests,CompanyUpgradeTests,DeprecatedKeysTests,ExactJobTests#services*+broker*,FailureTests,GroupTests#stuck*,HandlerContextTests,HandlerResultTests,HttpPushTests#recordArrives*,InboxTests,InboxTransactionTests,LaneTests,ListenerParityTests,OldHandlerTests,PayloadTests,PoisonRecordTests#header*,QueueDlqEndpointTests,QueueObservationTests,QueueSimulatorTests,QueueTemplateTests,ReleasedApiTests#nothingIsRemoved,ReleasedDataTests,RequestPathTests#servlet*,TombstoneTests,TypedRecordTests,TypedSettingsTests</boot3.tests>
+		<boot3.tests>CompanyClusterTests,CompanySettingsTests,CompanyUpgradeTests,DeprecatedKeysTests,ExactJobTests#services*+broker*,FailureTests,FreshFirstBrokerTests#inbox*,GroupTests#stuck*,HandlerContextTests,HandlerResultTests,HttpPushTests#recordArrives*,InboxTests,InboxTransactionTests,LaneTests,ListenerParityTests,OldHandlerTests,PayloadTests,PoisonRecordTests#header*,QueueDlqEndpointTests,QueueObservationTests,QueueSimulatorTests,QueueTemplateTests,ReleasedApiTests#nothingIsRemoved,ReleasedDataTests,RequestPathTests#servlet*,TombstoneTests,TypedRecordTests,TypedSettingsTests</boot3.tests>
 	</properties>
 
 	<dependencies>

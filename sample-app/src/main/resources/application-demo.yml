@@ -97,6 +97,14 @@ spring:
 demo:
   rate: 10
 
+kafka-queue:
+  listeners:
+    billing-backlog:
+      dispatch:
+        max-in-flight: 8
+      fresh-first:
+        after: 1m
+
 management:
   endpoint:
     queues:

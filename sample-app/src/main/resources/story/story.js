@@ -7,6 +7,7 @@ const LATENCIES = [20, 50, 100, 200, 500, 1000, 2000, 5000];
 const NAMES = { VISA: 'Visa', MASTERCARD: 'Mastercard' };
 const TOPICS = { NATIVE: 'trips-native', PARALLEL: 'trips-parallel', QUEUE: 'trips-queue' };
 const DEAD_LETTERS = '/actuator/queuedlq/billing-queue';
+const BACKLOG_QUEUE = '/actuator/queues/billing-backlog';
 
 const $ = (selector, parent = document) => parent.querySelector(selector);
 const narrow = matchMedia('(max-width: 45rem)');
@@ -152,6 +153,25 @@ async function carryOut(action, confirm) {
   event = action;
 }
 
+/* Backlog */
+
+/** Whether the checkbox shows the user's choice, which the queue has not confirmed yet. */
+let switching = false;
+
+async function showBacklog() {
+  const [{ left, all, waited }, queue] = await Promise.all([call('/story/backlog'), call(BACKLOG_QUEUE)]);
+  const { secondsLeft } = queue.summary.all.load.freshFirst;
+  if (!switching) {
+    $('#backlog input').checked = queue.limits.find((limit) => limit.setting === 'fresh-first').value !== 'off';
+  }
+  $('#backlog button').disabled = left > 0;
+  $('#backlog .row:last-child').hidden = left === 0;
+  Object.assign($('#backlog data'), { value: waited, textContent: time(waited) });
+  $('#backlog .wait').classList.toggle('bad', waited > 1500);
+  Object.assign($('#backlog progress'), { max: all, value: all - left });
+  $('#left').textContent = `${number(left)} old trips left` + (secondsLeft ? `, about ${secondsLeft} s` : '');
+}
+
 /* The page */
 
 function showNote() {
@@ -185,7 +205,7 @@ async function refresh() {
       const answer = await call('/story');
       scene = starting ? null : answer;
       document.body.classList.toggle('starting', !scene);
-      await showLetters();
+      await Promise.all([showLetters(), showBacklog()]);
       if (scene) {
         scene.customers.forEach((customers) => showProvider(customers, !before));
         $(`#designs [value=${scene.design}]`).checked = true;
@@ -224,5 +244,15 @@ $('#merge').onclick = () => act(async () => {
   await carryOut('merge', 'trips-queue-dlq');
 });
 $('#purge').onclick = () => act(() => carryOut('purge', 'delete trips-queue-dlq'));
+$('#backlog button').onclick = () => act(() => call('/story/backlog', 'POST'));
+$('#backlog input').onchange = (change) => act(async () => {
+  switching = true;
+  try {
+    await call(BACKLOG_QUEUE + '/fresh-first', 'POST', { value: change.target.checked ? 'on' : 'off', reason: 'Billing story' });
+  }
+  finally {
+    switching = false;
+  }
+});
 Object.keys(NAMES).forEach(addProvider);
 refresh();

@@ -131,6 +131,15 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		}
 	}
 
+	/** Returns null unless the queue's configuration excludes a setting. */
+	static @Nullable Problem conflict(Queue queue, String setting) {
+		boolean isExcluded = setting.equals(LiveSetting.FRESH_FIRST.id())
+				&& !queue.settings().properties().allowsFreshFirst();
+		return isExcluded ? Problem.of("queue/oldest-first", "Records must run oldest first", 409,
+				"Queue '" + queue.id() + "' has an ordering or a delay, so new records cannot go first.",
+				"Remove that setting if the records may run in any order.") : null;
+	}
+
 	/** Changes a limit for all instances, or ends such a change. */
 	CommandResult limit(Queue queue, String name, @Nullable String value, Request request) {
 		LiveSetting setting = Stream.of(LiveSetting.values())
@@ -138,10 +147,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			.findAny()
 			.orElseThrow(() -> new InvalidParameterException("setting", name,
 					Stream.of(LiveSetting.values()).map(LiveSetting::id).toList()));
-		if (!LiveSetting.of(queue.settings()).contains(setting)) {
-			throw new InvalidParameterException("setting", name,
-					List.of("another one; this queue has an ordering or a delay, so new records cannot go first"));
-		}
+
 		List<String> lanes = setting.isForLanes() ? queue.servedLanes().stream().map(QueueLane::name).toList()
 				: List.of();
 		if (!request.place().isEmpty() && !lanes.contains(request.place())) {

@@ -196,10 +196,11 @@ public final class Relief {
 	 * end. That must gain something, or it would go round and round.
 	 */
 	private @Nullable Destination onward(Delivery delivery, boolean isFull, boolean isHeldBack, long nowNanos) {
-		if (delivery.state() != DeliveryState.BACKOFF) {
+		boolean isParked = delivery.state() == DeliveryState.BACKOFF;
+		if (!isParked && delivery.waitsFor() != WaitReason.PAUSE) {
 			return null;
 		}
-		long until = delivery.waitsUntil();
+		long until = isParked ? delivery.waitsUntil() : Delivery.NOT_KNOWN;
 		boolean gains = (until != Delivery.NOT_KNOWN)
 				? isFull || Schedule.isFar(TimeUnit.NANOSECONDS.toMillis(until - nowNanos)) : isHeldBack;
 		return gains ? lane(delivery).routes().schedule(delivery, (until != Delivery.NOT_KNOWN) ? until : nowNanos)

@@ -55,7 +55,7 @@ class LiveLimitTests {
 			app.bean(Checkout.class).hold.awaitArrived(1);
 			assertThat(Http.actuator(app).get(QUEUE).json().get("limits"))
 				.extracting((limit) -> limit.get("value").asString())
-				.containsExactly("10", "1", "PT20M");
+				.containsExactly("10", "1", "PT20M", "off");
 
 			Http.actuator(app).post(QUEUE + "/rate", Map.of("value", "configured"));
 			Http.actuator(app).post(QUEUE + "/max-in-flight", Map.of("value", 1, "duration", "1s", "reason", "INC-7"));

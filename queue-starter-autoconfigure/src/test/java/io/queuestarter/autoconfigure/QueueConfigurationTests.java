@@ -100,6 +100,18 @@ class QueueConfigurationTests {
 				.isEqualTo("own"));
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "ordering=key, would pass older ones", "ordering=partition, would pass older ones",
+			"delay=5s, holds back the newest records" })
+	void freshFirstIsRefusedWithOrderingOrDelay(String setting, String why) {
+		this.billing
+			.withPropertyValues("kafka-queue.listeners.billing.fresh-first.after=1m",
+					"kafka-queue.listeners.billing." + setting)
+			.run((context) -> assertThat(context).getFailure()
+				.hasStackTraceContaining("fresh-first.after")
+				.hasStackTraceContaining(why));
+	}
+
 	@Test
 	void deadLettersAreSwitchedOffByAPlaceholder() {
 		this.runner.withBean(Dynamic.class)

@@ -114,16 +114,24 @@ public final class ProcessTrial implements AutoCloseable {
 	public void load(int perSecond) {
 		this.sender.scheduleAtFixedRate(() -> {
 			for (int i = 0; i < perSecond * TICK_MILLIS / 1000; i++) {
-				send();
+				send(System.currentTimeMillis());
 			}
 		}, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
 	}
 
-	private void send() {
+	/** Sends records with old timestamps. */
+	public void backlog(int count, Duration age) {
+		for (int i = 0; i < count; i++) {
+			send(System.currentTimeMillis() - age.toMillis());
+		}
+		this.producer.flush();
+	}
+
+	private void send(long timestamp) {
 		long number = this.numbers.getAndIncrement();
 		int partition = (int) (number % this.partitions);
 		byte[] value = Long.toString(number).getBytes(StandardCharsets.UTF_8);
-		this.producer.send(new ProducerRecord<>(this.topic, partition, null, value), (metadata, error) -> {
+		this.producer.send(new ProducerRecord<>(this.topic, partition, timestamp, null, value), (metadata, error) -> {
 			if (error == null) {
 				this.sent.add(new Sent(partition, metadata.offset()));
 			}

@@ -1,5 +1,8 @@
 package io.queuestarter.upgrade;
 
+import java.io.File;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,6 +29,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.ledger.AckedSet;
+import io.queuestarter.ledger.AckedSetCodec;
+import io.queuestarter.ledger.OffsetRanges;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.DeadLetter;
@@ -78,6 +84,7 @@ class RollingUpgradeTests {
 	void nothingIsLostOrEarly(String protocol) throws Exception {
 		String released = Release.SECOND.build(this.folder);
 		String current = System.getProperty("java.class.path");
+		requireGapsAreRead(released);
 		send("down", PARTITIONS);
 		ChildJvm old = start(released, protocol);
 		Future<?> sending = this.traffic.scheduleWithFixedDelay(this::sendSome, 0, Effort.of(500, 50),
@@ -117,6 +124,24 @@ class RollingUpgradeTests {
 		assertThat(this.workers.stream().flatMap((worker) -> worker.output().lines()))
 			.noneMatch(Pattern.compile("Cannot read the command|Commit metadata of|STATE_UNREADABLE").asPredicate());
 		System.out.println(this.sent.size() + " records, " + runs().count() + " runs");
+	}
+
+	/** The release must know what is finished beyond a gap of fresh-first. */
+	private static void requireGapsAreRead(String released) throws Exception {
+		OffsetRanges.Builder settled = new OffsetRanges.Builder();
+		settled.add(12, 14);
+		settled.add(1_000_000, 1_000_500);
+		String text = new AckedSetCodec().encode(10, new AckedSet(settled.build(), 16, List.of(1_000_000L))).text();
+		List<URL> places = new ArrayList<>();
+		for (String place : released.split(File.pathSeparator)) {
+			places.add(Path.of(place).toUri().toURL());
+		}
+		try (URLClassLoader loader = new URLClassLoader(places.toArray(URL[]::new),
+				ClassLoader.getPlatformClassLoader())) {
+			assertThat(loader.loadClass(AckedSetCodec.class.getName())
+				.getMethod("decode", long.class, String.class)
+				.invoke(null, 10, text)).hasToString("Optional[AckedSet[settled=[12-14, 1000000-1000500], begun=16]]");
+		}
 	}
 
 	static List<String> protocols() {

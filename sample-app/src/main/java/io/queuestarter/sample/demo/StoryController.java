@@ -41,17 +41,21 @@ class StoryController {
 
 	private final DemoProperties demo;
 
+	private final BacklogController backlog;
+
 	private volatile @Nullable Run run;
 
-	StoryController(Stage stage, Providers providers, DemoProperties demo) {
+	StoryController(Stage stage, Providers providers, DemoProperties demo, BacklogController backlog) {
 		this.stage = stage;
 		this.providers = providers;
 		this.demo = demo;
+		this.backlog = backlog;
 	}
 
 	/** Starts the story: a plain listener, and Visa is slow. */
 	void begin() throws InterruptedException {
 		this.providers.of(Card.VISA).set(this.demo.slow(), 0);
+		this.backlog.begin();
 		listen(Design.NATIVE);
 	}
 

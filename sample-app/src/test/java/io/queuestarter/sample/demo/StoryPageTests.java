@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import com.deque.html.axecore.playwright.AxeBuilder;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserType;
+import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
@@ -73,6 +74,7 @@ class StoryPageTests {
 			page.onPageError(errors::add);
 			page.navigate(this.address);
 			play(page);
+			catchUp(page);
 		}
 		assertThat(errors).isEmpty();
 	}
@@ -93,6 +95,25 @@ class StoryPageTests {
 		click(page, "Fix the cause and merge");
 		PlaywrightAssertions.assertThat(page.getByText("DeclinedException after")).hasCount(0);
 		assertThat(skipped()).isZero();
+	}
+
+	private void catchUp(Page page) {
+		Locator wait = page.locator("#backlog data");
+		page.getByLabel("New trips go first").uncheck();
+		await(page,
+				() -> page.request()
+					.get(this.address + "/actuator/queues/billing-backlog")
+					.text()
+					.contains("Billing story"));
+		click(page, "Send two hours of old trips");
+		await(page, () -> Long.parseLong(wait.getAttribute("value")) > 2000);
+		page.getByLabel("New trips go first").check();
+		await(page, () -> Long.parseLong(wait.getAttribute("value")) < 1000
+				&& page.locator("#left").textContent().contains("about"));
+		look(page, "backlog");
+		page.navigate(this.address + "/actuator/queueui#/queue/billing-backlog");
+		PlaywrightAssertions.assertThat(page.locator("#fresh-first")).containsText("Old records left");
+		look(page, "operator");
 	}
 
 	private static void click(Page page, String button) {

@@ -65,10 +65,14 @@ final class Cluster implements AutoCloseable {
 				new ByteArraySerializer());
 	}
 
+	void create(String topic, int partitions) {
+		get(this.admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 1)
+			.configs(Map.of("max.message.bytes", Integer.toString(8 * 1024 * 1024))))).all());
+	}
+
 	/** Creates a topic that holds the backlog of a scenario. */
 	void create(String topic, Load load) {
-		get(this.admin.createTopics(List.of(new NewTopic(topic, load.partitions(), (short) 1)
-			.configs(Map.of("max.message.bytes", Integer.toString(8 * 1024 * 1024))))).all());
+		create(topic, load.partitions());
 		if (!load.broker()) {
 			return;
 		}
