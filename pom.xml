@@ -69,6 +69,7 @@
 		<playwright.version>1.64.0</playwright.version>
 		<parallel-consumer.version>0.5.3.3</parallel-consumer.version>
 		<protobuf.version>4.36.2</protobuf.version>
+		<reactor-kafka.version>1.3.25</reactor-kafka.version>
 		<uplot.version>1.6.30</uplot.version>
 		<xchart.version>3.8.8</xchart.version>
 
@@ -338,6 +339,11 @@
 				<groupId>io.confluent.parallelconsumer</groupId>
 				<artifactId>parallel-consumer-core</artifactId>
 				<version>${parallel-consumer.version}</version>
+			</dependency>
+			<dependency>
+				<groupId>io.projectreactor.kafka</groupId>
+				<artifactId>reactor-kafka</artifactId>
+				<version>${reactor-kafka.version}</version>
 			</dependency>
 			<!-- Spring Boot 3 does not manage it -->
 			<dependency>

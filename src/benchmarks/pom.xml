@@ -40,6 +40,14 @@
 			<artifactId>parallel-consumer-core</artifactId>
 		</dependency>
 		<dependency>
+			<groupId>io.micrometer</groupId>
+			<artifactId>micrometer-registry-prometheus</artifactId>
+		</dependency>
+		<dependency>
+			<groupId>io.projectreactor.kafka</groupId>
+			<artifactId>reactor-kafka</artifactId>
+		</dependency>
+		<dependency>
 			<groupId>io.queuestarter</groupId>
 			<artifactId>queue-starter</artifactId>
 		</dependency>

@@ -1,4 +1,4 @@
-# Prometheus rules. The runbook is in src/docs/guide/operations.md#alerts
+# Prometheus rules. The runbook is in src/docs/guide/monitoring.md#alerts
 #
 # One cause pages once. A rule is silent while a cause exists that explains it, and for five minutes afterwards.
 groups:
@@ -39,7 +39,7 @@ groups:
           severity: page
         annotations:
           summary: "Queues get no answer from Kafka, or are denied"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueWithoutConsumer
         expr: |
           max by (queue) (queue:cause{cause="no_consumer"})
@@ -49,7 +49,7 @@ groups:
           severity: page
         annotations:
           summary: "No instance reads {{ $labels.queue }}"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueuePaused
         expr: |
           max by (queue) (queue:cause{cause="outage"})
@@ -59,7 +59,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $labels.queue }} is paused because a service fails"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueCommitsFail
         expr: |
           sum by (queue) (kafka_queue_findings{kind="commits_failing"}) > 0
@@ -69,7 +69,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $labels.queue }} cannot commit its offsets"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueDeadLettersNotWritten
         expr: |
           max by (queue) (queue:cause{cause="dead_letters"})
@@ -79,7 +79,7 @@ groups:
           severity: page
         annotations:
           summary: "Dead letters of {{ $labels.queue }} cannot be written"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueStuck
         expr: |
           max by (queue) (queue:cause{cause="stuck"})
@@ -89,7 +89,7 @@ groups:
           severity: page
         annotations:
           summary: "A record has held a partition of {{ $labels.queue }} for more than five minutes"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueStandsStill
         expr: |
           sum by (queue) (kafka_queue_waiting{reason=~"slot|fetch"}) > 0
@@ -100,7 +100,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $labels.queue }} has records that could run, but settled none for ten minutes"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueRecordsExpired
         expr: sum by (queue) (increase(kafka_queue_retention_lost_total[10m])) > 0
         for: 0m
@@ -108,7 +108,7 @@ groups:
           severity: page
         annotations:
           summary: "The broker deleted records of {{ $labels.queue }} before they were read"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueWindowNearlyFull
         expr: |
           max by (queue) (kafka_queue_ledger_fill) > 0.9
@@ -118,7 +118,7 @@ groups:
           severity: ticket
         annotations:
           summary: "A partition of {{ $labels.queue }} is about to stop"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueDeadLetters
         expr: sum by (queue) (increase(kafka_queue_records_total{outcome="dlq"}[10m])) > 10
         for: 0m
@@ -126,7 +126,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.queue }} has dead-lettered more than ten records in ten minutes"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueFetchTooWide
         expr: sum by (queue) (kafka_queue_findings{kind="fetch_too_wide"}) > 0
         for: 5m
@@ -134,7 +134,7 @@ groups:
           severity: ticket
         annotations:
           summary: "A consumer of {{ $labels.queue }} has so many partitions that it can stall the brokers"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#overloaded-brokers
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/broker-load.md
       - alert: QueueFinding
         expr: |
           sum by (queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained"}) > 0
@@ -144,7 +144,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.queue }} has the finding {{ $labels.kind }}"
-          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/operations.md#alerts
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueProxyConfigurationRefused
         expr: max(kafka_queue_proxy_configuration_refused) > 0
         for: 5m

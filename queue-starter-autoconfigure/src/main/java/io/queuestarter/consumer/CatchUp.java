@@ -2,10 +2,13 @@ package io.queuestarter.consumer;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Cut;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.Stretches;
@@ -87,24 +90,25 @@ final class CatchUp {
 		return this.threatenedSince != null;
 	}
 
-	void look(LogBounds log, Instant now, long nowNanos) {
+	/**
+	 * Takes a sample.
+	 * @param log the log, or {@code null} while the oldest records go first anyway
+	 */
+	void look(@Nullable LogBounds log, Instant now, long nowNanos) {
 		lookAtPace(nowNanos);
-		Reading gap = this.partition.gap();
-		Next oldest = Next.of((gap != null) ? gap : this.partition.reading());
-		if (oldest == null) {
-			// A gap has no waiting record while the next ones are fetched.
-			this.threatenedSince = (gap != null || this.partition.reading().ledger().tracked() > 0)
-					? this.threatenedSince : null;
-			return;
-		}
-		this.recordBytes += (oldest.bytes() - this.recordBytes) / ((this.recordBytes > 0) ? 20 : 1);
-		double used = log.retentionUsed(Duration.between(oldest.time(), now), this.partition.stretches().watermark(),
-				this.recordBytes);
-		if (used < SAFE) {
+		List<Assignment> gaps = this.partition.stretches().gaps();
+		Reading reading = gaps.isEmpty() ? this.partition.reading() : this.partition.gap();
+		boolean isOldest = reading != null && (gaps.isEmpty() || reading.assignment() == gaps.get(0));
+		Next oldest = (reading != null && isOldest) ? Next.of(reading) : null;
+		if (log == null || (oldest == null && gaps.isEmpty() && this.partition.reading().ledger().tracked() == 0)) {
 			this.threatenedSince = null;
 		}
-		else if (used >= THREAT && this.threatenedSince == null) {
-			this.threatenedSince = now;
+		else if (oldest != null && log.start() >= 0) {
+			// Otherwise the last state holds, until the next record or the log is known.
+			this.recordBytes += (oldest.bytes() - this.recordBytes) / ((this.recordBytes > 0) ? 20 : 1);
+			double used = log.retentionUsed(Duration.between(oldest.time(), now), oldest.offset(), this.recordBytes);
+			boolean isThreatened = used >= (isThreatened() ? SAFE : THREAT);
+			this.threatenedSince = isThreatened ? Objects.requireNonNullElse(this.threatenedSince, now) : null;
 		}
 	}
 

@@ -106,8 +106,8 @@ final class FreshFirst {
 				this.watched.computeIfAbsent(partition, CatchUp::new);
 			}
 		}
-		this.watched.forEach((partition, catchUp) -> catchUp
-			.look(isOn ? this.queue.log(partition.id()) : LogBounds.UNKNOWN, now, nowNanos));
+		this.watched
+			.forEach((partition, catchUp) -> catchUp.look(isOn ? this.queue.log(partition.id()) : null, now, nowNanos));
 	}
 
 	private void order(OwnedPartition partition, boolean isFreshFirst) {
@@ -156,7 +156,9 @@ final class FreshFirst {
 			Cut cut = Objects.requireNonNull(cuts.get(end.getKey()));
 			long offset = end.getValue() - 1;
 			// A log that went back must be noticed by the next poll.
-			if (offset > cut.from() && end.getValue() >= partition.reading().expected()) {
+			long position = this.positions.of(partition.id());
+			long expected = partition.reading().expected();
+			if (offset > cut.from() && end.getValue() >= expected && (position < 0 || position >= expected)) {
 				LOGGER.info(
 						"Queue '{}' is behind in '{}': it continues at offset {}, and catches up from {} beside that",
 						this.queue.id(), partition.id(), offset, cut.from());
@@ -167,6 +169,15 @@ final class FreshFirst {
 			}
 		}
 		return hasJumped;
+	}
+
+	/**
+	 * Longest poll. One that brings partitions with gaps returns no record, because they
+	 * wait for a seek.
+	 */
+	long nanosUntilLook() {
+		boolean mayGetGaps = this.queue.freshFirst() != null || !this.queue.arePausesKnown();
+		return Math.min(this.reader.nanosUntilLook(), mayGetGaps ? 2 * INTERVAL_NANOS : Long.MAX_VALUE);
 	}
 
 	/**

@@ -9,12 +9,14 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +35,10 @@ final class GapReader {
 	private static final Logger LOGGER = LoggerFactory.getLogger(GapReader.class);
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+	private static final Duration ASK_AGAIN = Duration.ofSeconds(15);
+
+	private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
 	private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -60,6 +66,10 @@ final class GapReader {
 
 	private long restUntilNanos;
 
+	private long askFromNanos;
+
+	private long askedNanos;
+
 	private long nanosUntilLook = Long.MAX_VALUE;
 
 	GapReader(ConsumerHost queue, Readers readers, Intake intake, TimeSource time) {
@@ -69,20 +79,41 @@ final class GapReader {
 		this.feed = intake.gaps();
 		this.time = time;
 		this.restUntilNanos = time.nanoTime();
+		this.askFromNanos = this.restUntilNanos;
 	}
 
 	/**
-	 * Asks for the ends of partitions, which shows that the reader works. The answer is
-	 * empty if it does not.
+	 * Asks for the ends of partitions, which shows that the reader works. Those without
+	 * an answer are left out.
 	 */
 	Map<TopicPartition, Long> ends(Collection<TopicPartition> partitions) {
+		if (isResting() || this.time.nanoTime() - this.askFromNanos < 0) {
+			return Map.of();
+		}
 		try {
-			return isResting() ? Map.of() : connect().consumer().endOffsets(partitions, TIMEOUT);
+			this.askedNanos = this.time.nanoTime();
+			Consumer<?, ?> consumer = connect().consumer();
+			List<TopicPartition> led = partitions.stream()
+				.filter((partition) -> hasLeader(consumer, partition))
+				.toList();
+			return led.isEmpty() ? Map.of() : consumer.endOffsets(led, TIMEOUT);
+		}
+		catch (TimeoutException ex) {
+			LOGGER.warn("Queue '{}' could not read the ends of {}, so new records still wait; next attempt in {} s: {}",
+					this.queue.id(), partitions, ASK_AGAIN.toSeconds(), ex.toString());
+			this.askFromNanos = this.time.nanoTime() + ASK_AGAIN.toNanos();
+			return Map.of();
 		}
 		catch (KafkaException ex) {
 			failed(ex);
 			return Map.of();
 		}
+	}
+
+	private static boolean hasLeader(Consumer<?, ?> consumer, TopicPartition partition) {
+		return consumer.partitionsFor(partition.topic(), TIMEOUT)
+			.stream()
+			.anyMatch((info) -> info.partition() == partition.partition() && info.leader() != null);
 	}
 
 	/**
@@ -91,9 +122,11 @@ final class GapReader {
 	 */
 	void look(Set<TopicPartition> paused) {
 		this.intake.split().forEach(this::choose);
-		this.nanosUntilLook = this.intake.split().isEmpty() ? Long.MAX_VALUE : PAUSED_NANOS;
+		this.nanosUntilLook = this.feed.readings().isEmpty() ? Long.MAX_VALUE : PAUSED_NANOS;
 		if (this.feed.readings().isEmpty()) {
-			if (this.connection != null || hasRested()) {
+			// A partition that cannot jump yet must not open a connection for each
+			// attempt.
+			if ((this.connection != null && this.time.nanoTime() - this.askedNanos > LINGER_NANOS) || hasRested()) {
 				close();
 				this.queue.gapsRead(null);
 			}
@@ -109,15 +142,19 @@ final class GapReader {
 		}
 	}
 
-	/** A gap with restored ranges goes first, because they take commit metadata. */
+	/**
+	 * The oldest gap is read, after two exceptions: the first records of a new one show
+	 * whether the log was truncated, and restored ranges take commit metadata.
+	 */
 	private void choose(OwnedPartition partition) {
 		Reading current = partition.gap();
 		if (current != null && current.isAtEnd() && !current.hasPending()) {
 			current.assignment().endHere();
 		}
 		List<Assignment> gaps = partition.stretches().gaps();
-		Assignment next = gaps.stream()
-			.filter((gap) -> gap.ledger().rangesAhead() > 0)
+		Assignment next = Stream
+			.concat(gaps.stream().filter(Assignment::isUnconfirmed),
+					gaps.stream().filter((gap) -> gap.ledger().rangesAhead() > 0))
 			.findFirst()
 			.orElse(gaps.isEmpty() ? null : gaps.get(0));
 		if (next != ((current != null) ? current.assignment() : null)) {

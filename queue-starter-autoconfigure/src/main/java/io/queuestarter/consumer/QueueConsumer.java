@@ -280,7 +280,7 @@ public final class QueueConsumer {
 			long interval = this.queue.commitInterval().toNanos();
 			slice = Math.min(slice, Math.max(Math.min(due, interval), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
-		slice = Math.min(slice, Math.min(this.relief.shelf().nanosUntilLook(), this.gaps.nanosUntilLook()));
+		slice = Math.min(slice, Math.min(this.relief.shelf().nanosUntilLook(), this.freshFirst.nanosUntilLook()));
 		if (this.crashes.isWaitedFor()) {
 			slice = Math.min(slice, PAUSED_POLL_NANOS);
 		}

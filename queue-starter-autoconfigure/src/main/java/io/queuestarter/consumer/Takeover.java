@@ -192,11 +192,19 @@ final class Takeover {
 				this.time.nanoTime());
 		owned.stretches().all().forEach((stretch) -> stretch.queues().pause(this.queue.isPaused(partition)));
 		if (!owned.reading().isPlaced()) {
-			// The seek follows later: the application may still seek relative to the
-			// commit.
-			this.consumer.pause(List.of(partition));
+			pause(partition);
 		}
 		return owned;
+	}
+
+	/** The seek follows later: the application may still seek relative to the commit. */
+	private void pause(TopicPartition partition) {
+		try {
+			this.consumer.pause(List.of(partition));
+		}
+		catch (IllegalStateException ex) {
+			LOGGER.debug("Queue '{}' could not pause '{}', which is being revoked", this.queue.id(), partition, ex);
+		}
 	}
 
 	/**

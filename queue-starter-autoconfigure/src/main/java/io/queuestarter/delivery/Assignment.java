@@ -41,6 +41,8 @@ public final class Assignment {
 
 	private final boolean isBacklog;
 
+	private final long start;
+
 	/** Consumer thread only; offset after the stretch. */
 	private long end;
 
@@ -113,6 +115,7 @@ public final class Assignment {
 		this.begunBefore = progress.above().begun();
 		this.leaderEpoch = progress.leaderEpoch();
 		this.stretches = stretches;
+		this.start = progress.watermark();
 		this.end = part.end();
 		this.isBacklog = part.isGap();
 		this.queues = queues;
@@ -183,6 +186,15 @@ public final class Assignment {
 	 */
 	public boolean isBacklog() {
 		return this.isBacklog;
+	}
+
+	/**
+	 * Whether the stretch is a gap whose first fetch may still reveal a truncated log.
+	 * Consumer thread only.
+	 * @return {@code false} once it has moved on, or without a leader epoch
+	 */
+	public boolean isUnconfirmed() {
+		return this.isBacklog && this.leaderEpoch >= 0 && this.ledger.next() == this.start;
 	}
 
 	/**

@@ -198,8 +198,16 @@ public final class Stretches {
 				this.suspects.mark());
 	}
 
+	/** A later epoch would hide a truncation from the next owner. */
 	private int leaderEpoch() {
-		return isSplit() ? this.all.stream().mapToInt(Assignment::leaderEpoch).max().orElse(-1) : last().leaderEpoch();
+		if (!isSplit()) {
+			return last().leaderEpoch();
+		}
+		return this.all.stream()
+			.filter(Assignment::isUnconfirmed)
+			.mapToInt(Assignment::leaderEpoch)
+			.min()
+			.orElseGet(() -> this.all.stream().mapToInt(Assignment::leaderEpoch).max().orElse(-1));
 	}
 
 	/**

@@ -80,7 +80,8 @@ final class FakeConsumer implements InvocationHandler {
 			case "pause" -> this.paused.addAll(assigned(first));
 			case "resume" -> this.paused.removeAll(assigned(first));
 			case "seek" -> this.positions.put(assigned(List.of(first)).iterator().next(),
-					(args[1] instanceof OffsetAndMetadata offset) ? offset.offset() : (long) args[1]);
+					(args[1] instanceof OffsetAndMetadata offset) ? validated((TopicPartition) first, offset)
+							: (long) args[1]);
 			case "seekToBeginning" -> assigned(first).forEach((partition) -> this.positions.put(partition, 0L));
 			case "commitSync", "commitAsync" -> {
 				Map<TopicPartition, OffsetAndMetadata> offsets = (Map<TopicPartition, OffsetAndMetadata>) first;
@@ -130,6 +131,19 @@ final class FakeConsumer implements InvocationHandler {
 		Collection<TopicPartition> partitions = (Collection<TopicPartition>) argument;
 		partitions.forEach(this::position);
 		return partitions;
+	}
+
+	/** Kafka's client goes back to the end of the leader epoch, if that is earlier. */
+	private long validated(TopicPartition partition, OffsetAndMetadata offset) {
+		int epoch = offset.leaderEpoch().orElse(Integer.MAX_VALUE);
+		return (epoch >= this.kafka.epoch) ? offset.offset()
+				: this.kafka.log(partition)
+					.stream()
+					.filter((record) -> record.leaderEpoch().orElseThrow() > epoch)
+					.mapToLong(ConsumerRecord::offset)
+					.filter((end) -> end < offset.offset())
+					.findFirst()
+					.orElse(offset.offset());
 	}
 
 	private long position(TopicPartition partition) {

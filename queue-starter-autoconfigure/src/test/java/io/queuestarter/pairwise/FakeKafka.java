@@ -28,6 +28,7 @@ import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
@@ -63,6 +64,9 @@ final class FakeKafka {
 
 	/** Leader epoch of further records. */
 	int epoch;
+
+	/** Partitions whose end cannot be asked for. */
+	final Set<TopicPartition> leaderless = new HashSet<>();
 
 	/** Consumers that are open and are no members. */
 	int readers;
@@ -165,7 +169,8 @@ final class FakeKafka {
 
 	List<PartitionInfo> describe(String topic) {
 		return partitions(topic).stream()
-			.map((partition) -> new PartitionInfo(topic, partition.partition(), null, null, null))
+			.map((partition) -> new PartitionInfo(topic, partition.partition(),
+					this.leaderless.contains(partition) ? null : new Node(1, "broker", 9092), null, null))
 			.toList();
 	}
 

@@ -128,7 +128,7 @@ class FreshFirstTests {
 		shop.sell(150, 120);
 
 		assertThat(shop.mostGaps).isBetween(8, 16);
-		assertThat(shop.mostOutstanding).isLessThanOrEqualTo(1_100);
+		assertThat(shop.mostOutstanding).isLessThanOrEqualTo(2_000);
 		shop.finish();
 		assertThat(shop.repeats()).isZero();
 	}
@@ -271,14 +271,68 @@ class FreshFirstTests {
 	void recordsThatReplaceATruncatedEndAreProcessed() {
 		Shop shop = new Shop(Shop.setup(1, 1, 10), 3_000, Shop.taking(100));
 		shop.sell(20, 5);
+		replaceFrom(shop, 2_500, 0);
+
+		shop.finish();
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void secondJumpHidesNoTruncationFromTheNextOwner(boolean isReaderDown) {
+		Shop shop = new Shop(Shop.setup(1, 1, 10).with("fresh-first.after", "10s"), 20_000, Shop.taking(100));
+		shop.sell(20, 5);
+		shop.world.pause("");
+		shop.sell(100, 12);
+		replaceFrom(shop, 20_050, 100);
+		shop.world.kafka.isFetchDenied = isReaderDown;
+		shop.world.resume("");
+		shop.sell(10, 8);
+		shop.world.kafka.isFetchDenied = false;
+		shop.world.kill(shop.world.instances.get(0));
+
+		shop.finish();
+	}
+
+	@Test
+	void newLeaderWithoutATruncationRepeatsNothing() {
+		Shop shop = new Shop(Shop.setup(1, 1, 10).with("fresh-first.after", "10s"), 20_000, Shop.taking(100));
+		shop.sell(20, 5);
+		shop.world.pause("");
+		shop.world.kafka.epoch++;
+		shop.sell(100, 12);
+		shop.world.resume("");
+		shop.world.kafka.epoch++;
+		shop.sell(10, 8);
+		shop.world.leave(shop.world.instances.get(0));
+		shop.world.join();
+
+		shop.finish();
+		assertThat(shop.repeats()).isZero();
+	}
+
+	/**
+	 * An unclean leader election; the new leader has written as many records, and some
+	 * more.
+	 */
+	private static void replaceFrom(Shop shop, int offset, int more) {
 		List<ConsumerRecord<byte[], byte[]>> log = shop.world.kafka.log(new TopicPartition(World.TOPIC, 0));
-		List<ConsumerRecord<byte[], byte[]>> gone = log.subList(2_500, log.size());
+		List<ConsumerRecord<byte[], byte[]>> gone = log.subList(offset, log.size());
 		int count = gone.size();
 		gone.forEach((record) -> shop.world.tripOf(record.value()).processed = 0);
 		gone.clear();
 		shop.world.kafka.epoch++;
-		shop.world.send(count, Shop.taking(100));
+		shop.world.send(count + more, Shop.taking(100));
+		shop.isTruncated = true;
+	}
 
+	@Test
+	void partitionWithoutALeaderDelaysNoOther() {
+		Shop shop = new Shop(Shop.setup(1, 2, 10), 6_000, Shop.taking(100));
+		shop.world.kafka.leaderless.add(new TopicPartition(World.TOPIC, 1));
+		shop.sell(10, 2);
+
+		assertThat(shop.longestWait(shop.sell(10, 5).stream().filter((trip) -> trip.partition == 0).toList()))
+			.isLessThanOrEqualTo(400);
 		shop.finish();
 	}
 

@@ -32,6 +32,9 @@ final class Shop {
 	/** Changes each record before it is sent. */
 	BiConsumer<Trip, Integer> kind;
 
+	/** Whether a commit may be ahead of the log until the queue notices. */
+	boolean isTruncated;
+
 	int mostGaps;
 
 	long mostOutstanding;
@@ -84,7 +87,8 @@ final class Shop {
 			this.mostGaps = Math.max(this.mostGaps, view.old().unread().size());
 			this.mostOutstanding = Math.max(this.mostOutstanding, view.outstanding());
 		}
-		if (this.world.kafka.isEmpty(World.SIDE) && this.world.kafka.isEmpty(World.SIDE + "-scheduled")) {
+		if (!this.isTruncated && this.world.kafka.isEmpty(World.SIDE)
+				&& this.world.kafka.isEmpty(World.SIDE + "-scheduled")) {
 			this.world.kafka.commits.forEach(this::requireFinished);
 		}
 	}

@@ -26,6 +26,16 @@ final class Application implements Arm.Running {
 	}
 
 	static Application start(Class<?> source, Records records, Probe probe, Map<String, Object> settings) {
+		return start(source, records, settings, Map.of("probe", probe, "kafkaConsumerFactory", factory(records)));
+	}
+
+	/** With Spring Boot's own consumer factory. */
+	static Application startPlain(Class<?> source, Records records, Probe probe, Map<String, Object> settings) {
+		return start(source, records, settings, Map.of("probe", probe));
+	}
+
+	private static Application start(Class<?> source, Records records, Map<String, Object> settings,
+			Map<String, Object> beans) {
 		Map<String, Object> properties = new HashMap<>(settings);
 		properties.put("spring.main.banner-mode", "off");
 		properties.put("spring.kafka.bootstrap-servers", records.configuration().get("bootstrap.servers"));
@@ -33,10 +43,7 @@ final class Application implements Arm.Running {
 		properties.put("compared.group", records.group());
 		return new Application(new SpringApplicationBuilder(source).web(WebApplicationType.NONE)
 			.properties(properties)
-			.initializers((created) -> {
-				created.getBeanFactory().registerSingleton("probe", probe);
-				created.getBeanFactory().registerSingleton("kafkaConsumerFactory", factory(records));
-			})
+			.initializers((created) -> beans.forEach(created.getBeanFactory()::registerSingleton))
 			.run(), records);
 	}
 
@@ -52,6 +59,10 @@ final class Application implements Arm.Running {
 			}
 
 		};
+	}
+
+	<T> T bean(Class<T> type) {
+		return this.context.getBean(type);
 	}
 
 	@Override

@@ -1,6 +1,7 @@
 package io.queuestarter.benchmarks.compare;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 import io.confluent.parallelconsumer.ParallelConsumerOptions.ProcessingOrder;
@@ -12,21 +13,31 @@ final class Arms {
 
 	static final String RAW = "raw";
 
+	static final String THREADS = "threads";
+
 	static final String LISTENER = "listener";
+
+	static final String LISTENER_JSON = "listener-json";
 
 	static final String PARALLEL = "parallel";
 
 	static final String PARALLEL_DEFAULTS = "parallel-defaults";
 
+	static final String PARALLEL_PLATFORM = "parallel-platform";
+
 	static final String PARALLEL_KEY = "parallel-key";
+
+	static final String PARALLEL_KEY_DEFAULTS = "parallel-key-defaults";
+
+	static final String REACTOR = "reactor";
 
 	static final String SHARE = "share";
 
 	static final String QUEUE = "queue";
 
-	static final String QUEUE_DEFAULTS = "queue-defaults";
-
 	static final String QUEUE_KEY = "queue-key";
+
+	static final String QUEUE_JSON = "queue-json";
 
 	static final String ENGINE = "engine";
 
@@ -34,18 +45,32 @@ final class Arms {
 	}
 
 	static Map<String, Arm> all(Cluster cluster) {
+		boolean isVirtual = Workers.areVirtual();
 		Map<String, Arm> arms = new LinkedHashMap<>();
-		arms.put(RAW, new RawLoop());
+		arms.put(RAW, new RawLoop(false));
+		arms.put(THREADS, new RawLoop(true));
 		arms.put(LISTENER, new ListenerArm());
-		arms.put(PARALLEL, new ParallelArm(ProcessingOrder.UNORDERED, true));
-		arms.put(PARALLEL_DEFAULTS, new ParallelArm(ProcessingOrder.UNORDERED, false));
-		arms.put(PARALLEL_KEY, new ParallelArm(ProcessingOrder.KEY, true));
+		arms.put(LISTENER_JSON, new JsonArm(false));
+		arms.put(PARALLEL, new ParallelArm(ProcessingOrder.UNORDERED, true, isVirtual));
+		arms.put(PARALLEL_DEFAULTS, new ParallelArm(ProcessingOrder.UNORDERED, false, isVirtual));
+		if (isVirtual) {
+			arms.put(PARALLEL_PLATFORM, new ParallelArm(ProcessingOrder.UNORDERED, true, false));
+		}
+		arms.put(PARALLEL_KEY, new ParallelArm(ProcessingOrder.KEY, true, isVirtual));
+		arms.put(PARALLEL_KEY_DEFAULTS, new ParallelArm(ProcessingOrder.KEY, false, isVirtual));
+		arms.put(REACTOR, new ReactorArm());
 		arms.put(SHARE, new ShareArm(cluster));
-		arms.put(QUEUE, new QueueArm("unordered", true));
-		arms.put(QUEUE_DEFAULTS, new QueueArm("unordered", false));
-		arms.put(QUEUE_KEY, new QueueArm("key", true));
+		arms.put(QUEUE, new QueueArm("unordered"));
+		arms.put(QUEUE_KEY, new QueueArm("key"));
+		arms.put(QUEUE_JSON, new JsonArm(true));
 		arms.put(ENGINE, new EngineArm());
 		return arms;
+	}
+
+	/** The settings of the Parallel Consumer that keep the same order as an arm. */
+	static List<String> parallelLike(String arm) {
+		return arm.contains("-key") ? List.of(PARALLEL_KEY, PARALLEL_KEY_DEFAULTS)
+				: List.of(PARALLEL, PARALLEL_DEFAULTS, PARALLEL_PLATFORM);
 	}
 
 }

@@ -61,14 +61,14 @@ final class Charts {
 		}
 		CategoryChart chart = new CategoryChartBuilder().width(900)
 			.height(420)
-			.title("records/s, as multiples of the Parallel Consumer's")
+			.title("records/s, as multiples of the Parallel Consumer's at its best")
 			.yAxisTitle("times")
 			.build();
 		chart.getStyler().setXAxisLabelRotation(45);
 		chart.getStyler().setChartBackgroundColor(Color.WHITE);
 		chart.getStyler().setYAxisDecimalPattern("#,##0.0");
 		List<String> names = compared.stream().map((result) -> result.scenario().name()).toList();
-		for (String arm : List.of(Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.SHARE, Arms.QUEUE, Arms.ENGINE)) {
+		for (String arm : List.of(Arms.THREADS, Arms.REACTOR, Arms.SHARE, Arms.QUEUE)) {
 			chart.addSeries(arm, names,
 					compared.stream()
 						.map((result) -> result.isComplete(arm) ? result.ratioToParallel(arm) : 0.0)

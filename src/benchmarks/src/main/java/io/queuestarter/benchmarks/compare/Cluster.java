@@ -82,8 +82,7 @@ final class Cluster implements AutoCloseable {
 			for (int number = 0; number < load.backlog(); number++) {
 				int key = keys.applyAsInt(number);
 				int partition = (load.keys() == Keys.EVEN) ? load.partitionOf(number) : key % load.partitions();
-				producer.send(
-						new ProducerRecord<>(topic, partition, key(key), Probe.value(number, 0, load.valueBytes())),
+				producer.send(new ProducerRecord<>(topic, partition, key(key), load.value(number)),
 						(metadata, error) -> {
 							if (error != null) {
 								failure.set(error);

@@ -17,10 +17,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Comparison {
 
-	private static final List<String> SHORT = List.of("A", "A-source", "B", "D", "F", "G");
+	private static final List<String> SHORT = List.of("A", "A-source", "B", "D", "F", "G", "M");
 
-	/** Those that tell how fast the queue is beside others run more often. */
-	private static final Set<String> OFTEN = Set.of("A", "B", "C", "D", "E");
+	/**
+	 * Those that tell how fast the queue is beside others run more often, after a
+	 * warm-up.
+	 */
+	private static final Set<String> OFTEN = Set.of("A", "B", "C", "E", "M");
 
 	private static final Set<String> VALUES = Set.of("arms", "rounds", "warmups", "factor", "out");
 
@@ -106,12 +109,13 @@ public final class Comparison {
 	}
 
 	private Result run(Scenario scenario) {
-		int warmups = this.options.get("warmups", this.options.has("short") ? 0 : 1);
-		int usualRounds = OFTEN.contains(scenario.name()) ? 5 : 3;
+		boolean isOften = OFTEN.contains(scenario.name());
+		int warmups = this.options.get("warmups", (isOften && !this.options.has("short")) ? 1 : 0);
+		int usualRounds = isOften ? 3 : 2;
 		int rounds = this.options.get("rounds", this.options.has("short") ? 1 : usualRounds);
 		List<String> usual = new ArrayList<>(this.arms.keySet());
 		if (this.options.has("short")) {
-			usual.remove(Arms.PARALLEL_KEY);
+			usual.removeAll(List.of(Arms.PARALLEL_KEY, Arms.PARALLEL_PLATFORM));
 		}
 		Set<String> chosen = Set.of(this.options.get("arms", String.join(",", usual)).split(","));
 		if (!this.arms.keySet().containsAll(chosen)) {

@@ -46,7 +46,7 @@ public final class FreshFirstLoad {
 
 	private static final int PARTITIONS = 4;
 
-	private static final int ROUNDS = 3;
+	private static final int ROUNDS = 2;
 
 	private static final int KILLS = 5;
 
@@ -96,6 +96,8 @@ public final class FreshFirstLoad {
 			.setYAxisDecimalPattern("#,###")
 			.setChartBackgroundColor(Color.WHITE);
 		try (BrokerProcess broker = BrokerProcess.start(); Cluster cluster = new Cluster(broker.address())) {
+			System.out.printf("| run | records/s | new records | p50 | p99 | longest | processed | ran twice |%n|%s%n",
+					"---|".repeat(8));
 			for (int run = 0; run < 2 * ROUNDS; run++) {
 				boolean isOn = run % 2 != run / 2 % 2;
 				FreshFirstLoad load = new FreshFirstLoad(cluster, "fresh-" + run, isOn);
@@ -169,7 +171,9 @@ public final class FreshFirstLoad {
 		if (this.isOn) {
 			command.add("--kafka-queue.defaults.fresh-first.after=1m");
 		}
-		return new ProcessBuilder(command).inheritIO().start();
+		return new ProcessBuilder(command).redirectErrorStream(true)
+			.redirectOutput(ProcessBuilder.Redirect.appendTo(Path.of("fresh-first.log").toFile()))
+			.start();
 	}
 
 	private void await(BooleanSupplier isDone) throws InterruptedException {
@@ -194,8 +198,7 @@ public final class FreshFirstLoad {
 			.filter((time) -> time >= from && time < to)
 			.count();
 		long[] waits = waits(this.beganMillis + SETTLING_MILLIS, old[BACKLOG - 1]);
-		System.out.printf(
-				"%s%s: %,d records/s; %,d new records waited %,d ms (p50), %,d ms (p99), %,d ms (longest); %,d records, none lost, %,d ran twice%n",
+		System.out.printf("| %s%s | %,d | %,d | %,d ms | %,d ms | %,d ms | %,d | %,d |%n",
 				this.isOn ? "fresh-first" : "oldest first", hasFaults ? " with kills" : "",
 				between * 1000 / (to - from), waits.length, waits[waits.length / 2], p99(waits),
 				waits[waits.length - 1], total,

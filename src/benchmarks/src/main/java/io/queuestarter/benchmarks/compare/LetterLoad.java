@@ -76,8 +76,8 @@ public final class LetterLoad {
 	 */
 	public static void main(String[] args) throws Exception {
 		System.setProperty("logging.config", "classpath:logback.xml");
-		System.out.printf("Java %s, heap of %d MB; seconds for %s%n", System.getProperty("java.version"),
-				Runtime.getRuntime().maxMemory() >> 20, STEPS);
+		System.out.printf("Java %s, heap of %d MB%n| letters | %s |%n|%s%n", System.getProperty("java.version"),
+				Runtime.getRuntime().maxMemory() >> 20, String.join(" | ", STEPS), "---|".repeat(STEPS.size() + 1));
 		CategoryChart chart = new CategoryChartBuilder().width(760)
 			.height(360)
 			.title("Time for all dead letters")
@@ -89,11 +89,11 @@ public final class LetterLoad {
 			// Warms the process up.
 			round(broker.address(), new Size(500_000, 200, "none"));
 			for (Size size : SIZES) {
-				System.out.printf("%-24s", size);
+				System.out.printf("| %s |", size);
 				List<double[]> rounds = new ArrayList<>();
 				while (rounds.size() < ROUNDS) {
 					rounds.add(round(broker.address(), size));
-					System.out.print(".");
+					System.err.print(".");
 				}
 				for (String step : STEPS) {
 					double median = rounds.stream()
@@ -101,7 +101,7 @@ public final class LetterLoad {
 						.sorted()
 						.toArray()[ROUNDS / 2];
 					series.computeIfAbsent(step, (key) -> new ArrayList<>()).add(median);
-					System.out.printf("%8.2f", median);
+					System.out.printf(" %.2f s |", median);
 				}
 				System.out.println();
 			}

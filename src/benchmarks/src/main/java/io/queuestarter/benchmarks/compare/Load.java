@@ -10,10 +10,13 @@ package io.queuestarter.benchmarks.compare;
  * @param rate records sent a second while the consumers run, 0 for none; those of a hot
  * partition's scenario go to the others
  * @param paced how many are sent at that rate
- * @param valueBytes size of a value
+ * @param valueBytes size of a value, or {@link #JSON}
  * @param keys keys of the records
  */
 record Load(boolean broker, int partitions, int backlog, boolean hot, int rate, int paced, int valueBytes, Keys keys) {
+
+	/** In place of a size: the values of {@link JsonArm}. */
+	static final int JSON = -1;
 
 	static Load backlog(int partitions, int records) {
 		return new Load(true, partitions, records, false, 0, 0, 100, Keys.EVEN);
@@ -48,6 +51,10 @@ record Load(boolean broker, int partitions, int backlog, boolean hot, int rate, 
 		return new Load(this.broker, this.partitions,
 				(int) Math.max(Math.min(500, this.backlog), this.backlog * factor), this.hot, this.rate,
 				(int) (this.paced * factor), this.valueBytes, this.keys);
+	}
+
+	byte[] value(int number) {
+		return (this.valueBytes == JSON) ? JsonArm.value(number) : Probe.value(number, 0, this.valueBytes);
 	}
 
 	int records() {

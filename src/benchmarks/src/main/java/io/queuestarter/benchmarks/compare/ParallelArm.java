@@ -17,9 +17,8 @@ import io.queuestarter.benchmarks.compare.Probe.HandlerFailure;
 
 /**
  * Confluent's Parallel Consumer. To go by keys they are strings, since it compares byte
- * arrays by identity. If it is tuned it commits as often as the queue, instead of every 5
- * seconds; and its buffer is what the queue's is, since it would grow from twice the
- * number in flight for minutes otherwise.
+ * arrays by identity. If it is tuned, its buffer has a fixed size, since it would grow
+ * from twice the number in flight for minutes otherwise.
  */
 final class ParallelArm implements Arm {
 
@@ -27,7 +26,10 @@ final class ParallelArm implements Arm {
 
 	private final boolean tuned;
 
-	ParallelArm(ProcessingOrder order, boolean tuned) {
+	private final boolean isVirtual;
+
+	ParallelArm(ProcessingOrder order, boolean tuned, boolean isVirtual) {
+		this.isVirtual = isVirtual;
 		this.order = order;
 		this.tuned = tuned;
 	}
@@ -47,8 +49,9 @@ final class ParallelArm implements Arm {
 			.defaultMessageRetryDelay(Duration.ofMillis(100))
 			.ignoreReflectiveAccessExceptionsForAutoCommitDisabledCheck(true);
 		if (this.tuned) {
-			options.commitInterval(Duration.ofMillis(500)).messageBufferSize(QueueArm.buffer(scenario));
+			options.messageBufferSize(Math.max(2000, 4 * scenario.inFlight()));
 		}
+		VirtualThreadNaming.offer(this.isVirtual);
 		ParallelStreamProcessor<K, byte[]> processor = ParallelStreamProcessor
 			.createEosStreamProcessor(options.build());
 		processor.subscribe(List.of(records.topic()));
@@ -63,6 +66,7 @@ final class ParallelArm implements Arm {
 			@Override
 			public void close() {
 				processor.closeDontDrainFirst();
+				VirtualThreadNaming.offer(false);
 			}
 
 		};

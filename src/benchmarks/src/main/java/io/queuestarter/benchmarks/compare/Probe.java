@@ -65,6 +65,16 @@ final class Probe {
 		return value;
 	}
 
+	/** Handles a record on a thread that nobody waits for. */
+	void handleToEnd(byte[] value) {
+		try {
+			handle(value);
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+		}
+	}
+
 	/**
 	 * Handles a record.
 	 * @param value its value
@@ -86,9 +96,13 @@ final class Probe {
 		if (this.handlers.holds(number)) {
 			hold(number);
 		}
-		if (this.keys.isAside(number)) {
-			return;
+		if (!this.keys.isAside(number)) {
+			count(number);
 		}
+	}
+
+	/** Counts an attempt that has ended. */
+	void count(int number) {
 		int before = this.attempts.getAndIncrement(number);
 		if (number < this.soundFrom && this.handlers.fails(number)) {
 			if (before + 1 == Handlers.ATTEMPTS) {

@@ -7,9 +7,12 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Polls, handles, and commits every half second: the limit for one thread.
+ * Polls, handles, and commits every half second. It tracks nothing, so a crash would lose
+ * records. On its own thread it shows the limit for one thread; with a thread for each
+ * record, the limit of handlers that wait.
  */
 final class RawLoop implements Arm {
 
@@ -17,11 +20,18 @@ final class RawLoop implements Arm {
 
 	private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+	private final boolean hasThreads;
+
+	RawLoop(boolean hasThreads) {
+		this.hasThreads = hasThreads;
+	}
+
 	@Override
 	public Running start(Scenario scenario, Records records, Probe probe) {
 		Consumer<byte[], byte[]> consumer = records.consumer();
 		consumer.subscribe(List.of(records.topic()));
-		PollLoop loop = PollLoop.start("raw-loop", new Turns(consumer, probe), consumer::close);
+		Workers workers = this.hasThreads ? Workers.limited(scenario.inFlight()) : null;
+		PollLoop loop = PollLoop.start("raw-loop", new Turns(consumer, probe, workers), consumer::close);
 		return new Running() {
 
 			@Override
@@ -32,6 +42,9 @@ final class RawLoop implements Arm {
 			@Override
 			public void close() {
 				loop.stop();
+				if (workers != null) {
+					workers.close();
+				}
 			}
 
 		};
@@ -43,11 +56,14 @@ final class RawLoop implements Arm {
 
 		private final Probe probe;
 
+		private final @Nullable Workers workers;
+
 		private long committedNanos = System.nanoTime();
 
 		private boolean uncommitted;
 
-		Turns(Consumer<byte[], byte[]> consumer, Probe probe) {
+		Turns(Consumer<byte[], byte[]> consumer, Probe probe, @Nullable Workers workers) {
+			this.workers = workers;
 			this.consumer = consumer;
 			this.probe = probe;
 		}
@@ -56,7 +72,12 @@ final class RawLoop implements Arm {
 		public void run() throws InterruptedException {
 			ConsumerRecords<byte[], byte[]> polled = this.consumer.poll(POLL);
 			for (ConsumerRecord<byte[], byte[]> record : polled) {
-				this.probe.handle(record.value());
+				if (this.workers != null) {
+					this.workers.execute(() -> this.probe.handleToEnd(record.value()));
+				}
+				else {
+					this.probe.handle(record.value());
+				}
 			}
 			this.uncommitted |= !polled.isEmpty();
 			if (this.uncommitted && System.nanoTime() - this.committedNanos >= COMMIT_NANOS) {

@@ -46,11 +46,12 @@ record Result(Scenario scenario, Map<String, List<Measurement>> rounds) {
 	}
 
 	/**
-	 * The arm's rate as a part of the Parallel Consumer's, of the faster one if it ran
-	 * with two settings.
+	 * The arm's rate as a part of the Parallel Consumer's, with the same order and its
+	 * best settings.
 	 */
 	double ratioToParallel(String arm) {
-		return median(arm, Measurement::rate) / Math.max(rate(Arms.PARALLEL), rate(Arms.PARALLEL_DEFAULTS));
+		return median(arm, Measurement::rate)
+				/ Arms.parallelLike(arm).stream().mapToDouble(this::rate).max().orElseThrow();
 	}
 
 	private double rate(String arm) {

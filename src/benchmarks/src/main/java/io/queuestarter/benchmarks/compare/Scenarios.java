@@ -13,13 +13,16 @@ final class Scenarios {
 	private static final Handlers NO_WAIT = Handlers.waiting(0);
 
 	private static final Set<String> ALL = arms(Arms.RAW, Arms.LISTENER, Arms.PARALLEL, Arms.PARALLEL_DEFAULTS,
-			Arms.PARALLEL_KEY, Arms.SHARE, Arms.QUEUE, Arms.QUEUE_KEY, Arms.ENGINE);
+			Arms.PARALLEL_PLATFORM, Arms.REACTOR, Arms.SHARE, Arms.QUEUE, Arms.ENGINE);
 
-	private static final Set<String> PARALLEL = arms(Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.SHARE, Arms.QUEUE,
-			Arms.ENGINE);
+	private static final Set<String> PARALLEL = arms(Arms.THREADS, Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.REACTOR,
+			Arms.SHARE, Arms.QUEUE);
 
-	/** Arms as they come. */
-	private static final Set<String> DEFAULTS = arms(Arms.PARALLEL_DEFAULTS, Arms.QUEUE_DEFAULTS);
+	/** The same, and in one run with them those that keep the order of a key. */
+	private static final Set<String> KEYED = arms(Arms.THREADS, Arms.PARALLEL, Arms.PARALLEL_DEFAULTS,
+			Arms.PARALLEL_KEY, Arms.PARALLEL_KEY_DEFAULTS, Arms.REACTOR, Arms.SHARE, Arms.QUEUE, Arms.QUEUE_KEY);
+
+	private static final Set<String> DEFAULTS = arms(Arms.PARALLEL_DEFAULTS, Arms.QUEUE);
 
 	/** Arms that leave others alone while one record is slow or fails. */
 	private static final Set<String> SINGLE = arms(Arms.PARALLEL, Arms.SHARE, Arms.QUEUE);
@@ -45,18 +48,20 @@ final class Scenarios {
 		return List.of(
 				new Scenario("B", "10 ms, 1,000 in flight, 1 partition", Load.backlog(1, 400_000), Handlers.waiting(10),
 						1000, false, PARALLEL),
-				new Scenario("D", "10 ms, 1 in 1,000 takes 2 s, 200 in flight, 1 partition, default settings",
-						Load.backlog(1, 400_000), Handlers.waiting(10).slow(1000, 2000), 200, false, DEFAULTS),
-				new Scenario("D-slow", "10 ms, 1 in 20,000 takes 20 s, 200 in flight, 1 partition, default settings",
+				new Scenario("D", "10 ms, 1 in 1,000 takes 2 s, 200 in flight, 1 partition", Load.backlog(1, 400_000),
+						Handlers.waiting(10).slow(1000, 2000), 200, false, DEFAULTS),
+				new Scenario("D-slow", "10 ms, 1 in 20,000 takes 20 s, 200 in flight, 1 partition",
 						Load.backlog(1, 800_000), Handlers.waiting(10).slow(20_000, 20_000), 200, false, DEFAULTS),
 				new Scenario("E", "1 ms, 250 in flight, 4 partitions", Load.backlog(4, 500_000), Handlers.waiting(1),
-						250, false, PARALLEL),
+						250, false, KEYED),
 				new Scenario("C", "10 ms, 5,000 in flight, 4 partitions", Load.backlog(4, 1_000_000),
 						Handlers.waiting(10), 5000, false, PARALLEL),
-				new Scenario("L",
-						"handlers that only compute, as many as processors, 18 KB, 1 partition, default settings",
+				new Scenario("L", "handlers that only compute, as many as processors, 18 KB, 1 partition",
 						Load.backlog(1, 100_000).ofBytes(18_000), Handlers.computing(30),
-						Runtime.getRuntime().availableProcessors(), false, arms(Arms.LISTENER, Arms.QUEUE_DEFAULTS)),
+						Runtime.getRuntime().availableProcessors(), false, arms(Arms.LISTENER, Arms.QUEUE)),
+				new Scenario("M", "1 KB of JSON into a record class, with observations and Prometheus, 4 partitions",
+						Load.backlog(4, 400_000).ofBytes(Load.JSON), NO_WAIT, 250, false,
+						arms(Arms.LISTENER_JSON, Arms.QUEUE_JSON)),
 				new Scenario("A", "handlers that do nothing, 1 partition", Load.backlog(1, 1_000_000), NO_WAIT, 100,
 						false, ALL),
 				new Scenario("A-source", "handlers that do nothing, 1 partition, records without a broker",

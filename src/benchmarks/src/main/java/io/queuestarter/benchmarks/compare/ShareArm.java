@@ -41,7 +41,7 @@ final class ShareArm implements Arm {
 	@Override
 	public Running start(Scenario scenario, Records records, Probe probe) {
 		this.cluster.readFromBeginning(records.group());
-		Workers workers = Workers.of(scenario.inFlight());
+		Workers workers = Workers.limited(scenario.inFlight());
 		Acknowledged acknowledged = new Acknowledged(scenario.load().records());
 		List<PollLoop> loops = new ArrayList<>();
 		for (int i = 0; i < CONSUMERS; i++) {

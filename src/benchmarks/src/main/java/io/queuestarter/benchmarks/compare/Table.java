@@ -9,10 +9,10 @@ import java.util.Locale;
 final class Table {
 
 	private static final String HEAD = String.format(
-			"| %-17s | %10s | %4s | %8s | %8s | %8s | %8s | %10s | %8s | %8s | %8s | %6s | %5s | %5s |%n", "arm",
+			"| %-21s | %10s | %4s | %8s | %8s | %8s | %8s | %10s | %8s | %8s | %8s | %6s | %5s | %5s |%n", "arm",
 			"records/s", "± %", "possible", "parallel", "raw", "CPU µs", "bytes", "p50 ms", "p99 ms", "max ms",
 			"idle %", "twice", "lost")
-			+ "|-------------------|-----------:|-----:|---------:|---------:|---------:|---------:|-----------:|---------:"
+			+ "|-----------------------|-----------:|-----:|---------:|---------:|---------:|---------:|-----------:|---------:"
 			+ "|---------:|---------:|-------:|------:|------:|" + System.lineSeparator();
 
 	private Table() {
@@ -28,7 +28,7 @@ final class Table {
 			}
 			double rate = result.median(arm, Measurement::rate);
 			text.append(String.format(Locale.ROOT,
-					"| %-17s | %,10.0f | %4s | %8s | %8s | %8s | %8s | %10s | %8s | %8s | %8s | %6s | %5d | %5s |%n",
+					"| %-21s | %,10.0f | %4s | %8s | %8s | %8s | %8s | %10s | %8s | %8s | %8s | %6s | %5d | %5s |%n",
 					arm, rate, number("%.0f", 100 * result.spread(arm, Measurement::rate)),
 					number("%.2f", scenario.load().hot() ? Double.NaN : rate / scenario.possible()),
 					number("%.2f", scenario.load().hot() ? Double.NaN : result.ratioToParallel(arm)),

@@ -2,10 +2,12 @@ package io.queuestarter.benchmarks.compare;
 
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.core.task.VirtualThreadTaskExecutor;
 
 /**
  * Threads that an arm without threads of its own runs handlers on: virtual ones where
@@ -26,17 +28,38 @@ final class Workers implements Executor, AutoCloseable {
 		return Runtime.version().feature() >= 21;
 	}
 
+	static ThreadFactory virtualThreads() {
+		return new VirtualThreadTaskExecutor().getVirtualThreadFactory();
+	}
+
+	/** The caller limits the tasks that run at once. */
 	static Workers of(int count) {
 		if (areVirtual()) {
-			SimpleAsyncTaskExecutor executor = new SimpleAsyncTaskExecutor("worker-");
-			executor.setVirtualThreads(true);
-			executor.setConcurrencyLimit(count);
-			return new Workers(executor, executor::close);
+			ThreadFactory threads = virtualThreads();
+			return new Workers((task) -> threads.newThread(task).start(), () -> {
+			});
 		}
 		ThreadPoolExecutor pool = new ThreadPoolExecutor(count, count, 30, TimeUnit.SECONDS,
 				new LinkedBlockingQueue<>());
 		pool.allowCoreThreadTimeOut(true);
 		return new Workers(pool, pool::shutdownNow);
+	}
+
+	/** The same, but {@link #execute} waits while that many tasks run. */
+	static Workers limited(int count) {
+		Workers workers = of(count);
+		Semaphore slots = new Semaphore(count);
+		return new Workers((task) -> {
+			slots.acquireUninterruptibly();
+			workers.execute(() -> {
+				try {
+					task.run();
+				}
+				finally {
+					slots.release();
+				}
+			});
+		}, workers::close);
 	}
 
 	@Override
