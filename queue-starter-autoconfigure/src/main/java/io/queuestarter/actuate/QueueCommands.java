@@ -4,7 +4,6 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -51,9 +50,6 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 
 	/** The broker limits the size of what all instances share. */
 	static final int LONGEST_REASON = 300;
-
-	/** What "on" means if the queue has no {@code fresh-first.after}. */
-	private static final Duration FRESH_AGE = Duration.ofMinutes(1);
 
 	/** Time in which the instance that has the record must carry out the command. */
 	private static final Duration RECORD_LIFE = Duration.ofMinutes(1);
@@ -179,7 +175,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 
 	private static String stored(Queue queue, LiveSetting setting, String text) {
 		if (setting == LiveSetting.FRESH_FIRST && text.matches("(?i)on|true")) {
-			return Objects.requireNonNullElse(queue.ownLimits().freshFirst(), FRESH_AGE).toString();
+			return queue.settings().properties().freshFirst().age().toString();
 		}
 		if (setting == LiveSetting.FRESH_FIRST && text.matches("(?i)off|false")) {
 			return LiveSetting.OFF;

@@ -153,12 +153,13 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		lookup.require(
 				values.dispatch().tenantHeader() == null || (!values.isOrdered() && queue.retry().sideTopic() != null),
 				TENANT_HEADER, "unset or empty if ordering is not 'unordered', or if there is no side topic");
-		lookup.require(values.freshFirst().after() == null || values.allowsFreshFirst(), "fresh-first.after",
-				values.isOrdered()
-						? "unset while ordering is " + values.ordering()
-								+ ", because new records would pass older ones that must run first"
-						: "unset while delay is " + values.delay()
-								+ ", because the delay holds back the newest records on purpose");
+		String why = values.isOrdered()
+				? "ordering is " + values.ordering() + ", because new records would pass older ones that must run first"
+				: "delay is " + values.delay() + ", because the delay holds back the newest records on purpose";
+		boolean hasAge = values.freshFirst().after() != null && values.freshFirst().enabled() == null;
+		lookup.require(!values.freshFirst().applies() || values.allowsFreshFirst(),
+				hasAge ? "fresh-first.after" : "fresh-first.enabled", "unset while " + why
+						+ ". To keep a default for other queues, set fresh-first.enabled to false for this one");
 		String phase = "spring.lifecycle.timeout-per-shutdown-phase";
 		Duration limit = Binder.get(this.environment).bind(phase, Duration.class).orElse(Duration.ofSeconds(30));
 		lookup.require(values.shutdown().drainTimeout().compareTo(limit) <= 0, "shutdown.drain-timeout",

@@ -7,17 +7,22 @@ import java.util.Objects;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Cut;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.Stretches;
+import io.queuestarter.delivery.WaitReason;
 
 /**
  * Watches the old records of one partition: how old, how many, and whether retention
  * threatens them. <em>Consumer thread only.</em>
  */
 final class CatchUp {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(FreshFirst.class);
 
 	/**
 	 * Share of the retention from which the backlog goes first; all slots need time, too.
@@ -95,7 +100,11 @@ final class CatchUp {
 	 * @param log the log, or {@code null} while the oldest records go first anyway
 	 */
 	void look(@Nullable LogBounds log, Instant now, long nowNanos) {
+		boolean wasBehind = this.left > 0;
 		lookAtPace(nowNanos);
+		if (wasBehind && this.left == 0) {
+			LOGGER.info("The backlog of '{}' is finished", this.partition.id());
+		}
 		List<Assignment> gaps = this.partition.stretches().gaps();
 		Reading reading = gaps.isEmpty() ? this.partition.reading() : this.partition.gap();
 		boolean isOldest = reading != null && (gaps.isEmpty() || reading.assignment() == gaps.get(0));
@@ -122,22 +131,24 @@ final class CatchUp {
 		this.lookedNanos = nowNanos;
 	}
 
-	/** Old records that wait for their next attempt no longer make a backlog. */
 	private long left() {
 		Stretches stretches = this.partition.stretches();
-		if (!stretches.isSplit()) {
-			return 0;
-		}
-		long unread = stretches.unread().count();
-		boolean waits = unread > 0 || stretches.all()
-			.stream()
-			.anyMatch((stretch) -> stretch.isBacklog() && stretch.queues().first() != null);
-		return waits ? unread + stretches.sum((stretch) -> stretch.isBacklog() ? stretch.outstanding() : 0) : 0;
+		return stretches.isSplit() ? stretches.unread().count()
+				+ stretches.sum((stretch) -> stretch.isBacklog() ? stretch.outstanding() : 0) : 0;
+	}
+
+	/** In an outage, the oldest records are parked and wait in no line. */
+	static @Nullable Instant withParked(OwnedPartition partition, @Nullable Instant since) {
+		Delivery head = partition.reading().ledger().head();
+		boolean isParked = head != null && head.waitsFor() == WaitReason.OUTAGE && head.timestamp() > 0
+				&& partition.reading().isBuffered();
+		return (head != null && isParked) ? Instant.ofEpochMilli(head.timestamp()) : since;
 	}
 
 	Backlog view() {
 		return new Backlog(left(), this.partition.stretches().unread(),
-				(this.seconds >= 1) ? this.finished / this.seconds : 0, newSince(), this.threatenedSince);
+				(this.seconds >= 1) ? this.finished / this.seconds : 0, withParked(this.partition, newSince()),
+				this.threatenedSince);
 	}
 
 	/**

@@ -187,7 +187,7 @@ final class FreshFirst {
 	Backlog view(OwnedPartition partition, @Nullable Instant waitsSince) {
 		CatchUp catchUp = this.watched.get(partition);
 		if (catchUp == null && !partition.stretches().isSplit()) {
-			return new Backlog(0, OffsetRanges.EMPTY, 0, waitsSince, null);
+			return new Backlog(0, OffsetRanges.EMPTY, 0, CatchUp.withParked(partition, waitsSince), null);
 		}
 		return ((catchUp != null) ? catchUp : new CatchUp(partition)).view();
 	}

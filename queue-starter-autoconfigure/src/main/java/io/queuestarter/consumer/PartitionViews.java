@@ -117,7 +117,8 @@ final class PartitionViews {
 		OpenRecord head = headOf(stretches.first());
 		boolean isPaused = isPaused(partition);
 		boolean isHeld = stretches.last().queues().isPaused();
-		if (!PartitionView.isAtFault(head, isPaused || isHeld)) {
+		boolean isNext = partition.gap() == null || partition.gap().assignment() == stretches.first();
+		if (!PartitionView.isAtFault(head, isPaused || isHeld || !isNext)) {
 			this.excused.put(partition, this.time.now());
 		}
 		Instant waitsSince = (isHeld || !reading.isBuffered()) ? null : waitsSince(partition, isBehind && delay == 0);

@@ -16,6 +16,7 @@ import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.ResolvableType;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageHeaders;
+import org.springframework.messaging.handler.annotation.Header;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.handler.Protobufs;
@@ -71,12 +72,14 @@ final class HandlerMethod implements PayloadTypes {
 	@Override
 	public boolean areBinary() {
 		return IntStream.range(0, this.method.getParameterCount())
+			.filter((index) -> !this.method.getParameters()[index].isAnnotationPresent(Header.class))
 			.anyMatch((index) -> isBinary(ResolvableType.forMethodParameter(this.method, index, this.bean)));
 	}
 
 	private static boolean isBinary(ResolvableType type) {
 		Class<?> raw = type.toClass();
-		return (raw == List.class || raw == Message.class) ? isBinary(type.getGeneric(0)) : Protobufs.isGenerated(raw);
+		return (raw == List.class || raw == Message.class) ? isBinary(type.getGeneric(0))
+				: raw == byte[].class || Protobufs.isGenerated(raw);
 	}
 
 }

@@ -17,7 +17,7 @@ sealed interface PayloadTypes permits HandlerMethod, HandlerClass {
 	/** The type to which a record is converted. */
 	@Nullable Type of(ConsumerRecord<?, ?> record, @Nullable Type inferred);
 
-	/** Whether a payload is a Protobuf message. */
+	/** Whether a payload is an array of bytes or a Protobuf message. */
 	boolean areBinary();
 
 	/** Fails with a {@code ConversionException} if no method takes the message. */

@@ -24,7 +24,7 @@ public record Limits(int maxInFlight, Duration timeout, QueueProperties.Rate rat
 	static Limits of(QueueSettings settings, HeapShares shares) {
 		return new Limits(shares.maxInFlight(settings), settings.properties().timeout(),
 				settings.properties().dispatch().rate(), settings.rateOwner(),
-				settings.properties().freshFirst().after());
+				settings.properties().freshFirst().applies() ? settings.properties().freshFirst().age() : null);
 	}
 
 	/**

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.observe.Finding;
+import io.queuestarter.observe.Finding.Kind;
 import io.queuestarter.queue.QueueState;
 
 /**
@@ -143,7 +144,13 @@ public record GroupDetail(List<Instance> instances, List<Partition> partitions, 
 		static Progress of(PartitionStatus status) {
 			return new Progress(status.name(), status.isPaused(), status.committed(), status.unfinished(),
 					status.scheduled(), status.outstanding(), status.finished(), status.stuck().toString(),
-					status.delayedUntil(), status.records().isEmpty() ? null : status.records().get(0));
+					status.delayedUntil(),
+					status.records()
+						.stream()
+						.limit(1)
+						.filter((first) -> status.gaps().stream().allMatch((gap) -> gap.first() > first.offset()))
+						.findAny()
+						.orElse(null));
 		}
 
 	}

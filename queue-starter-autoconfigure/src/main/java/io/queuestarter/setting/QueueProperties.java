@@ -227,8 +227,27 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param after Age from which the next record of a partition counts as backlog. The
 	 * partition is then also read from its end, and new records go first. By default, the
 	 * oldest records go first.
+	 * @param enabled Whether new records go first. Defaults to whether 'after' is set.
+	 * Without 'after', the age is one minute.
 	 */
-	public record FreshFirst(@Setting(min = "1s", max = "365d") @Nullable Duration after) {
+	public record FreshFirst(@Setting(min = "1s", max = "365d") @Nullable Duration after, @Nullable Boolean enabled) {
+
+		/**
+		 * The age that applies while new records go first.
+		 * @return 'after', or else one minute
+		 */
+		public Duration age() {
+			return (this.after != null) ? this.after : Duration.ofMinutes(1);
+		}
+
+		/**
+		 * Whether new records go first.
+		 * @return {@code false} by default
+		 */
+		public boolean applies() {
+			return (this.enabled != null) ? this.enabled : this.after != null;
+		}
+
 	}
 
 	/**

@@ -112,6 +112,17 @@ class QueueConfigurationTests {
 				.hasStackTraceContaining(why));
 	}
 
+	@ParameterizedTest
+	@CsvSource({
+			"defaults.fresh-first.after=5m, listeners.billing.fresh-first.enabled=false, listeners.billing.ordering=key,",
+			"defaults.fresh-first.enabled=true, defaults.timeout=1m, defaults.delay=0s, PT1M" })
+	void freshFirstIsSwitchedWithoutAnAge(String one, String two, String three, Duration age) {
+		this.billing.withPropertyValues("kafka-queue." + one, "kafka-queue." + two, "kafka-queue." + three)
+			.run((context) -> assertThat(
+					context.getBean(Queues.class).find("billing").orElseThrow().ownLimits().freshFirst())
+				.isEqualTo(age));
+	}
+
 	@Test
 	void deadLettersAreSwitchedOffByAPlaceholder() {
 		this.runner.withBean(Dynamic.class)

@@ -184,6 +184,17 @@ class FreshFirstTests {
 	}
 
 	@Test
+	void figuresHoldDuringAnOutage() {
+		Shop shop = new Shop(Shop.setup(1, 1, 10), 5_000, Shop.taking(100));
+		shop.sell(10, 5);
+		shop.world.down.add("a");
+		shop.sell(10, 40);
+
+		assertThat(shop.figures().backlog()).isCloseTo(5_000 - Shop.finished(shop.old), within(1L));
+		assertThat(shop.figures().ageSeconds()).isBetween(38.0, 41.0);
+	}
+
+	@Test
 	void slowLaneThatFillsTheWindowIsPassedToo() {
 		Setup setup = new Setup().on(1, 1).with("dispatch.max-in-flight", 10).withLanes();
 		Shop shop = new Shop(setup, 40_000, (trip, number) -> {

@@ -4,6 +4,7 @@ import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -73,6 +74,13 @@ class PayloadTests {
 		QUEUES.send("times", "{\"seconds\":5}").awaitDeadLettered();
 		assertThat(QUEUES.send("fares", "{\"cents\":").awaitDeadLettered().exceptionMessage())
 			.contains("is not valid JSON");
+	}
+
+	@Test
+	void bytesNeedNoSetting() {
+		QUEUES.send("bytes", new byte[] { 0, (byte) 0xff }).awaitProcessed();
+
+		assertThat(RECEIVED).containsExactly("[0, -1]");
 	}
 
 	@Test
@@ -168,6 +176,11 @@ class PayloadTests {
 	}
 
 	static class Handlers {
+
+		@QueueListener(id = "bytes", topics = "bytes", groupId = "bytes")
+		void bytes(byte[] value) {
+			RECEIVED.add(Arrays.toString(value));
+		}
 
 		@QueueListener(id = "fares", topics = "fares", groupId = "fares")
 		void fare(Fare fare) {

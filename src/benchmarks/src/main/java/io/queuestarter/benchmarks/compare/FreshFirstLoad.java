@@ -166,7 +166,9 @@ public final class FreshFirstLoad {
 				List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx512m", "-classpath",
 						System.getProperty("java.class.path"), Instance.class.getName(),
 						"--spring.kafka.bootstrap-servers=" + this.cluster.address(), "--topic=" + this.topic,
-						"--starts=" + this.file, "--spring.kafka.consumer.properties.session.timeout.ms=6000",
+						"--starts=" + this.file,
+
+						"--spring.kafka.consumer.properties.session.timeout.ms=6000",
 						"--spring.kafka.consumer.heartbeat-interval=1s"));
 		if (this.isOn) {
 			command.add("--kafka-queue.defaults.fresh-first.after=1m");
