@@ -233,8 +233,9 @@ public final class Intake {
 
 	/**
 	 * Advances the watermarks, dispatches pending records within the limits, and decides
-	 * which partitions are paused. @param isHeld whether all polled records stay
-	 * pending @param floor rank that lower ones wait for
+	 * which partitions are paused.
+	 * @param isHeld whether all polled records stay pending
+	 * @param floor rank that lower ones wait for
 	 */
 	void proceed(boolean isHeld, int floor) {
 		this.feed.admit(isHeld, floor);

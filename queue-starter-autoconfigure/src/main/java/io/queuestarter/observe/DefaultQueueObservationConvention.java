@@ -27,10 +27,13 @@ public class DefaultQueueObservationConvention implements QueueObservationConven
 	@Override
 	public KeyValues getLowCardinalityKeyValues(QueueObservationContext context) {
 		Throwable error = context.getError();
-		return KeyValues.of("queue", context.queue(), "lane", context.attempt().lane(), "outcome", context.outcome(),
-				"messaging.system", "kafka", "messaging.operation.name", "process", "messaging.operation.type",
-				"process", "messaging.destination.name", context.record().topic(), "messaging.consumer.group.name",
-				context.group(), "error.type", (error != null) ? nameOf(error.getClass()) : "none");
+		// In the order of the keys, so that Micrometer need not sort them for each
+		// record.
+		return KeyValues.of("error.type", (error != null) ? nameOf(error.getClass()) : "none", "lane",
+				context.attempt().lane(), "messaging.consumer.group.name", context.group(),
+				"messaging.destination.name", context.record().topic(), "messaging.operation.name", "process",
+				"messaging.operation.type", "process", "messaging.system", "kafka", "outcome", context.outcome(),
+				"queue", context.queue());
 	}
 
 	private static String nameOf(Class<?> type) {

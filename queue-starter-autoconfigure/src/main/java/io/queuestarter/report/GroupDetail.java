@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.observe.Finding;
-import io.queuestarter.observe.Finding.Kind;
 import io.queuestarter.queue.QueueState;
 
 /**

@@ -110,7 +110,9 @@ public final class Comparison {
 
 	private Result run(Scenario scenario) {
 		boolean isOften = OFTEN.contains(scenario.name());
-		int warmups = this.options.get("warmups", (isOften && !this.options.has("short")) ? 1 : 0);
+		// The first scenario also waits for the compiler.
+		int usualWarmups = (isOften ? 1 : 0) + ((this.topics == 0) ? 1 : 0);
+		int warmups = this.options.get("warmups", this.options.has("short") ? 0 : usualWarmups);
 		int usualRounds = isOften ? 3 : 2;
 		int rounds = this.options.get("rounds", this.options.has("short") ? 1 : usualRounds);
 		List<String> usual = new ArrayList<>(this.arms.keySet());
