@@ -81,7 +81,7 @@ class ArchitectureTests {
 		Map.entry("send", Set.of("", "setting", "context", "handler", "queue")),
 		Map.entry("jobs", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "admission", "browse", "queue")),
 		Map.entry("observe", Set.of("", "setting", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue")),
-		Map.entry("report", Set.of("", "setting", "cluster", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue", "observe")),
+		Map.entry("report", Set.of("", "setting", "cluster", "ledger", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue", "observe")),
 			Map.entry("search", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "deadletter", "browse", "queue", "report")),
 			Map.entry("actuate", Set.of("", "setting", "cluster", "context", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue", "observe", "report", "search")),
 		Map.entry("compat", Set.of("", "setting", "deadletter", "settle", "outage", "consumer", "queue", "listener")),
