@@ -58,7 +58,10 @@ class BacklogController implements DisposableBean {
 	/** Ids of the old trips that are not charged. */
 	private final Set<Long> old = ConcurrentHashMap.newKeySet();
 
-	/** When the new trips that are not charged were ordered, by id. */
+	/**
+	 * When the trips after the last charged new one were ordered, by id. Earlier ones
+	 * have become old.
+	 */
 	private final ConcurrentSkipListMap<Long, Instant> ordered = new ConcurrentSkipListMap<>();
 
 	/** Time that the last new trip took until it was charged. */
@@ -106,6 +109,7 @@ class BacklogController implements DisposableBean {
 		this.old.remove(trip.id());
 		Instant time = this.ordered.remove(trip.id());
 		if (time != null) {
+			this.ordered.headMap(trip.id()).clear();
 			this.waited = Duration.between(time, Instant.now());
 		}
 	}
