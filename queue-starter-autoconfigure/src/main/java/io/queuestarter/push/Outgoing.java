@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
@@ -121,9 +122,11 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 		}
 	}
 
+	/** Topic and group choose the gRPC method, so a record must not replace them. */
 	private static void forward(Header header, Protocol protocol, Map<String, String> headers) {
 		String name = header.key();
-		if (header.value() != null && protocol.allows(name) && !name.equalsIgnoreCase(CONTENT_TYPE)) {
+		if (header.value() != null && protocol.allows(name)
+				&& Stream.of(CONTENT_TYPE, TOPIC, GROUP).noneMatch(name::equalsIgnoreCase)) {
 			headers.put(name, protocol.valueOf(name, header.value()));
 		}
 	}

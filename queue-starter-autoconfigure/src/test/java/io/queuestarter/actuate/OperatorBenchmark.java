@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -16,6 +17,7 @@ import javax.management.MBeanServer;
 import javax.management.ObjectName;
 
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 import org.springframework.kafka.annotation.KafkaListener;
 
 import io.queuestarter.QueueListener;
@@ -50,8 +52,10 @@ class OperatorBenchmark extends BrowserVisits {
 		Map<String, Long> queue = requestsOf(Charges.class, topic, broker);
 
 		assertThat(queue).as("reports").containsKey("Produce");
-		print(String.format("Idle requests a minute: plain listener %d, queue %d, ratio %.2f%n  %s%n  %s", sum(plain),
-				sum(queue), (double) sum(queue) / sum(plain), plain, queue));
+		LoggerFactory.getLogger(OperatorBenchmark.class).info("Plain listener: {}; queue: {}", plain, queue);
+		print("requests in a minute without records, 4 partitions on one broker",
+				"%d, and %d for a `@KafkaListener`: %.2f times as many".formatted(sum(queue), sum(plain),
+						(double) sum(queue) / sum(plain)));
 	}
 
 	private static Map<String, Long> requestsOf(Class<?> listener, String topic, Map<String, Long> broker)
@@ -119,8 +123,10 @@ class OperatorBenchmark extends BrowserVisits {
 				});
 			}
 			assertThat(millis).hasSize(6);
-			print("Overview of " + QUEUES + " queues on 3 instances, with an empty browser cache, in ms: first look "
-					+ millis.subList(0, 2) + ", later " + millis.subList(2, 6));
+			Collections.sort(millis);
+			print("overview of " + QUEUES + " queues on 3 instances, with an empty browser cache",
+					"median %.1f s; %.1f to %.1f s in six looks".formatted((millis.get(2) + millis.get(3)) / 2e3,
+							millis.get(0) / 1e3, millis.get(5) / 1e3));
 		}
 	}
 
@@ -133,9 +139,9 @@ class OperatorBenchmark extends BrowserVisits {
 			.start();
 	}
 
-	private static void print(String text) throws IOException {
-		Files.writeString(Path.of("target", "operator.txt"), text + "\n", StandardOpenOption.CREATE,
-				StandardOpenOption.APPEND);
+	private static void print(String measured, String result) throws IOException {
+		Files.writeString(Path.of("target", "operator.txt"), "| " + measured + " | " + result + " |\n",
+				StandardOpenOption.CREATE, StandardOpenOption.APPEND);
 	}
 
 	static class Plain {

@@ -170,16 +170,18 @@ class GrpcPushTests {
 				List.of(new RecordHeader("Trace-Bin", binary),
 						new RecordHeader("authorization", Broker.bytes("Bearer abc")),
 						new RecordHeader("note", Broker.bytes("a\r\nb: c")),
+						new RecordHeader("kafka-topic", Broker.bytes("refunds")),
 						new RecordHeader("grpc-timeout", Broker.bytes("1n")))));
 
 		try (QueueApp app = this.push.to(this.service.url())
-			.with(PushApp.QUEUE + "push.forward-headers", "trace-bin,authorization,note,grpc-timeout")
+			.with(PushApp.QUEUE + "push.forward-headers", "trace-bin,authorization,note,grpc-timeout,kafka-topic")
 			.start()) {
 			assertThat(this.push.deadLettersAt(1)).isZero();
 			GrpcService.Call call = this.service.calls().get(0);
 			assertThat(call.headers().get(Metadata.Key.of("trace-bin", Metadata.BINARY_BYTE_MARSHALLER)))
 				.isEqualTo(binary);
 			assertThat(call.header("authorization")).isEqualTo("Bearer abc");
+			assertThat(call.header("kafka-topic")).isEqualTo(this.push.topic());
 			assertThat(call.header("note")).isEqualTo("a%0D%0Ab:%20c");
 		}
 	}

@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -60,34 +60,49 @@ class ProxyBenchmark {
 			write(Stream.concat(healthy, Stream.of(queue("slow", topic, "http://" + services.address() + "/slow"),
 					queue("dead", topic, "http://127.0.0.1:" + ask(services, "ports").get("dead")))));
 			try (ProxyJar proxy = new ProxyJar(this.folder, JVM)) {
-				print(proxy.awaitLine("Started QueueProxy").replaceFirst(".*Started", "Started"));
+				print("start", proxy.awaitLine("Started QueueProxy").replaceFirst(".* in ([0-9.]+) seconds.*", "$1 s"));
 				Thread.sleep(WARM_UP.toMillis());
-				List<Double> ratios = new ArrayList<>();
+				DoubleSummaryStatistics ratios = new DoubleSummaryStatistics();
+				DoubleSummaryStatistics rates = new DoubleSummaryStatistics();
 				double before = rate(services, "off");
 				for (int round = 1; round <= ROUNDS; round++) {
 					double troubled = rate(services, "on");
 					double after = rate(services, "off");
-					ratios.add(2 * troubled / (before + after));
-					print("Round %d of %d, records a second of the other 198: %.0f, with trouble %.0f, %.0f"
-						.formatted(round, ROUNDS, before, troubled, after));
+					ratios.accept(2 * troubled / (before + after));
+					rates.accept(after);
+					LoggerFactory.getLogger(ProxyBenchmark.class).info("Round {} of {} is over", round, ROUNDS);
 					before = after;
 				}
-				print("With trouble / without: "
-						+ ratios.stream().mapToDouble(Double::doubleValue).summaryStatistics());
-				String scrape = "";
-				for (int count = 0; count < 3; count++) {
-					long start = System.nanoTime();
-					scrape = proxy.actuator().get("prometheus").body();
-					print("Scrape of %d KB in %d ms".formatted(scrape.length() / 1024,
-							TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start)));
-				}
-				scrape.lines()
-					.filter((line) -> line
-						.matches("(jvm_gc_live_data_size|jvm_gc_overhead|jvm_threads_live|process_files_open).*"))
-					.forEach(ProxyBenchmark::print);
+				print("rate of the other 198 queues with trouble, against without",
+						"%.2f times on average; %.2f to %.2f".formatted(ratios.getAverage(), ratios.getMin(),
+								ratios.getMax()));
+				print("their rate without trouble",
+						"%,.0f to %,.0f records a second".formatted(rates.getMin(), rates.getMax()));
+				scrape(proxy);
 				assertThat(proxy.isAlive()).isTrue();
 			}
 		}
+	}
+
+	private static void scrape(ProxyJar proxy) {
+		String text = "";
+		List<String> times = new ArrayList<>();
+		for (int count = 0; count < 3; count++) {
+			long start = System.nanoTime();
+			text = proxy.actuator().get("prometheus").body();
+			times.add("%.1f s".formatted((System.nanoTime() - start) / 1e9));
+		}
+		print("three Prometheus scrapes of %.1f MB".formatted(text.length() / 1e6), String.join(", ", times));
+		print("heap after a collection", "%.0f MB; collections take %.0f %% of the time"
+			.formatted(meter(text, "jvm_gc_live_data_size") / 1e6, 100 * meter(text, "jvm_gc_overhead")));
+	}
+
+	private static double meter(String scrape, String name) {
+		return scrape.lines()
+			.filter((line) -> line.startsWith(name))
+			.mapToDouble((line) -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+			.findFirst()
+			.orElseThrow();
 	}
 
 	private static double rate(Receiver services, String trouble) throws Exception {
@@ -120,8 +135,9 @@ class ProxyBenchmark {
 					.atMost(Duration.ofMinutes(5))
 					.until(() -> Stream.of("http", "grpc")
 						.allMatch((id) -> Broker.committedOffset(topic + id, topic, 0) == 50_000));
-				print("HTTP through a balancer: " + spread(ask(services, "counts").values().stream()));
-				print("gRPC to eight addresses: " + spread(grpc.stream().map((service) -> service.calls().size())));
+				print("50,000 records of one partition over 8 HTTP servers, behind a TCP balancer",
+						spread(ask(services, "counts").values().stream()));
+				print("the same over 8 gRPC addresses", spread(grpc.stream().map((service) -> service.calls().size())));
 			}
 		}
 		finally {
@@ -159,7 +175,8 @@ class ProxyBenchmark {
 		}
 	}
 
-	private static void print(String line) {
+	private static void print(String measured, String result) {
+		String line = "| " + measured + " | " + result + " |";
 		LoggerFactory.getLogger(ProxyBenchmark.class).info(line);
 		((ThrowingSupplier<Path>) () -> Files.writeString(Path.of("target/proxy.txt"), line + "\n",
 				StandardOpenOption.CREATE, StandardOpenOption.APPEND))

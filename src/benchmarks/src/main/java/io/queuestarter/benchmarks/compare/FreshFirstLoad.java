@@ -267,7 +267,7 @@ public final class FreshFirstLoad {
 	 * The application, with default settings and handlers of 10 ms.
 	 */
 	@EnableAutoConfiguration
-	static class Instance {
+	public static class Instance {
 
 		private final Starts starts;
 
@@ -275,6 +275,10 @@ public final class FreshFirstLoad {
 			this.starts = new Starts(Path.of(file));
 		}
 
+		/**
+		 * Starts an instance.
+		 * @param args its properties
+		 */
 		public static void main(String[] args) {
 			System.setProperty("logging.config", "classpath:logback.xml");
 			new SpringApplicationBuilder(Instance.class).web(WebApplicationType.NONE)
