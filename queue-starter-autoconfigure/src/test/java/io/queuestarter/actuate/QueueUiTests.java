@@ -3,14 +3,11 @@ package io.queuestarter.actuate;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
-import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -191,20 +188,30 @@ class QueueUiTests extends BrowserVisits {
 		try (QueueApp app = app(topic).web().start()) {
 			DeadLetter.await(topic, 1);
 			visit(app, "", null, (page) -> {
-				AtomicBoolean isPartial = new AtomicBoolean(true);
-				page.route(Pattern.compile(".*/queuedlq(/billing)?$"), (route) -> {
-					String body = route.fetch().text();
-					route.fulfill(new Route.FulfillOptions()
-						.setBody(isPartial.get() ? body.replace("\"complete\":true", "\"complete\":false")
-							.replace("\"toScan\":1", "\"toScan\":3") : body));
-				});
+				// The first address leads on to the page.
+				page.locator("#letters-billing").waitFor();
+				page.evaluate(
+						"""
+								() => {
+								  const real = fetch;
+								  window.isPartial = true;
+								  window.fetch = async (address, options) => {
+								    const answer = await real(address, options);
+								    if (!isPartial || !/queuedlq(.billing)?$/.test(address)) {
+								      return answer;
+								    }
+								    await new Promise((resolve) => setTimeout(resolve, 100));
+								    const text = await answer.text();
+								    return new Response(text.replaceAll('"complete":true', '"complete":false').replaceAll('"toScan":1', '"toScan":3'), answer);
+								  };
+								}""");
 				page.locator("#letters-billing").click();
 				button(page, "Purge ...").click();
 				PlaywrightAssertions.assertThat(page.getByText("1 of 3 records read. These figures are partial."))
 					.hasCount(2);
 				look(page, "counting");
 
-				isPartial.set(false);
+				page.evaluate("isPartial = false");
 				PlaywrightAssertions.assertThat(button(page, "Purge 1")).isVisible();
 				PlaywrightAssertions.assertThat(page.getByText("partial")).hasCount(0);
 			});
