@@ -17,6 +17,7 @@ import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
+import com.microsoft.playwright.options.RequestOptions;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -110,8 +111,13 @@ class StoryPageTests {
 		page.getByLabel("New trips go first").check();
 		await(page, () -> Long.parseLong(wait.getAttribute("value")) < 1000
 				&& page.locator("#left").textContent().contains("about"));
+		// The backlog must outlast the pictures.
+		assertThat(page.request()
+			.post(this.address + "/actuator/queues/billing-backlog",
+					RequestOptions.create().setData(Map.of("action", "pause", "reason", "Pictures")))
+			.status()).isEqualTo(200);
 		look(page, "backlog");
-		page.navigate(this.address + "/actuator/queueui#/queue/billing-backlog");
+		page.navigate(this.address + "/actuator/queueui/index.html#/queue/billing-backlog");
 		PlaywrightAssertions.assertThat(page.locator("#fresh-first")).containsText("Old records left");
 		look(page, "operator");
 	}
