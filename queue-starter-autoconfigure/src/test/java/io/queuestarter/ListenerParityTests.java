@@ -166,13 +166,14 @@ class ListenerParityTests {
 			.with("spring.kafka.producer.transaction-id-prefix", topic + "-")
 			.with("spring.kafka.consumer.isolation-level", "read_committed")
 			.start()) {
-			awaitCommits(topic, 3, "-plain", "-queue", "-acks", "-database");
+			awaitCommits(topic, 3, "-plain", "-queue", "-acks", "-early", "-silent", "-database");
 			app.bean(QueueTemplate.class).send(topic + "-out", "end").join();
 
 			List<String> sent = app.bean(Forwarding.class).sent;
 			QueueApp.eventually().until(() -> sent.contains("end"));
 			assertThat(sent).containsExactlyInAnyOrder("plain 0", "plain 1", "plain 2", "queue 0", "queue 1", "queue 2",
-					"acks 0", "acks 1", "acks 2", "database 0", "database 1", "database 2", "end");
+					"acks 0", "acks 1", "acks 2", "database 0", "database 1", "database 2", "early 0", "early 1",
+					"early 2", "silent 0", "silent 1", "silent 2", "end");
 		}
 	}
 
@@ -422,6 +423,19 @@ class ListenerParityTests {
 		@QueueListener(topics = "${topic}", groupId = "${topic}-acks")
 		void acknowledging(String value, Acknowledgment acknowledgment) {
 			forward("acks " + value, acknowledgment::acknowledge);
+		}
+
+		@QueueListener(topics = "${topic}", groupId = "${topic}-early")
+		void acknowledgingFirst(String value, Acknowledgment acknowledgment) {
+			acknowledgment.acknowledge();
+			forward("early " + value, this.kafka::flush);
+		}
+
+		@QueueListener(topics = "${topic}", groupId = "${topic}-silent")
+		void acknowledgingWithoutASend(String value, Acknowledgment acknowledgment) {
+			this.sent.add("silent " + value);
+			acknowledgment.acknowledge();
+			throw new IllegalStateException("Fails after its acknowledgment");
 		}
 
 		@QueueListener(topics = "${topic}", groupId = "${topic}-database")

@@ -77,6 +77,8 @@ final class SendTransaction implements InvocationHandler {
 		}
 		TransactionSynchronizationManager.bindResource(this.producers, this.holder);
 		CURRENT.set(this);
+		// A send may follow the acknowledgement.
+		AfterCommit.begun(this.status);
 		boolean isCommitted = false;
 		try {
 			Object result = handler.call();
@@ -132,6 +134,8 @@ final class SendTransaction implements InvocationHandler {
 	private void end(boolean isCommitted) {
 		Producer<?, ?> used = this.producer;
 		if (used == null) {
+			// Nothing was undone, so an acknowledgement counts also after a failure.
+			AfterCommit.ended(this.status, true);
 			return;
 		}
 		// After a timeout, the interrupt would end the abort, too.
@@ -178,7 +182,6 @@ final class SendTransaction implements InvocationHandler {
 			this.turn = own;
 			this.producer = this.producers.createProducer();
 			own.handlerContinues();
-			AfterCommit.begun(this.status);
 			this.producer.beginTransaction();
 		}
 		return this.producer;
