@@ -3,6 +3,7 @@ package io.queuestarter.settle;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,8 @@ import io.queuestarter.waiting.WaitingRoom;
  * result counts. <em>Thread-safe; never blocks.</em>
  */
 public final class Interventions {
+
+	private static final Predicate<Attempt> ANY = (attempt) -> true;
 
 	private final Routes routes;
 
@@ -55,14 +58,17 @@ public final class Interventions {
 	 * keeps its retry delay.
 	 * @param delivery the record
 	 * @param destination a side, schedule or dead-letter topic
-	 * @return {@code false} if the record is already settled, released or being written
+	 * @return {@code false} if the record is already settled, released or being written,
+	 * or if its running attempt still has more than half of its time
 	 */
 	public boolean moveAside(Delivery delivery, Destination destination) {
 		Failure blocking = failure(delivery, DeadLetterReason.BLOCKING, "Would have blocked its partition");
-		if (!destination.kind().isRead()) {
-			return write(delivery, destination, blocking);
-		}
-		return take(delivery, true, blocking.error(), () -> {
+		// A retry may have started since the record was chosen.
+		Predicate<Attempt> isSlow = (attempt) -> attempt.isHalfOver(this.time.nanoTime());
+		return take(delivery, true, isSlow, blocking.error(), () -> {
+			if (!destination.kind().isRead()) {
+				return publish(delivery, destination, blocking);
+			}
 			Failure failure = (delivery.attempt() != null) ? withRetry(delivery, blocking) : Failure.NONE;
 			delivery.waits(WaitReason.MOVE, Delivery.NOT_KNOWN);
 			return publish(delivery, destination, failure);
@@ -74,7 +80,7 @@ public final class Interventions {
 		long left = (until != Delivery.NOT_KNOWN) ? until - this.time.nanoTime() : 0;
 		Instant now = this.time.now();
 		long due = (left > 0) ? now.plusNanos(left).toEpochMilli() + 1 : now.toEpochMilli();
-		return new Failure(failure.reason(), failure.attempts(), failure.error(),
+		return new Failure(failure.reason(), attempts(delivery), failure.error(),
 				delivery.failed().toStore(now.toEpochMilli(), due));
 	}
 
@@ -109,7 +115,7 @@ public final class Interventions {
 	 * @return {@code false} if the record is already settled, released or being written
 	 */
 	public boolean skip(Delivery delivery, String why) {
-		return take(delivery, false, new QueueException(why, null), () -> delivery.settle(DeliveryState.DECIDED));
+		return take(delivery, false, ANY, new QueueException(why, null), () -> delivery.settle(DeliveryState.DECIDED));
 	}
 
 	/**
@@ -123,7 +129,7 @@ public final class Interventions {
 		if (queue == null || delivery.state() == DeliveryState.QUEUED) {
 			return queue != null;
 		}
-		return take(delivery, false, new QueueException(why, null), () -> {
+		return take(delivery, false, ANY, new QueueException(why, null), () -> {
 			boolean isQueued = delivery.move(DeliveryState.DECIDED, DeliveryState.QUEUED);
 			if (isQueued) {
 				queue.giveBack(delivery);
@@ -150,7 +156,7 @@ public final class Interventions {
 	}
 
 	private boolean write(Delivery delivery, Destination destination, Failure failure) {
-		return take(delivery, true, failure.error(), () -> publish(delivery, destination, failure));
+		return take(delivery, true, ANY, failure.error(), () -> publish(delivery, destination, failure));
 	}
 
 	private boolean publish(Delivery delivery, Destination destination, Failure failure) {
@@ -165,14 +171,14 @@ public final class Interventions {
 	 * Takes a record. The consequence gets it in state {@code DECIDED}, unless it was
 	 * released meanwhile, and returns whether it had an effect.
 	 */
-	private boolean take(Delivery delivery, boolean needsContent, @Nullable Throwable why,
+	private boolean take(Delivery delivery, boolean needsContent, Predicate<Attempt> mayCancel, @Nullable Throwable why,
 			BooleanSupplier consequence) {
 		if (delivery.take(needsContent)) {
 			return consequence.getAsBoolean();
 		}
 		Attempt attempt = delivery.attempt();
 		AtomicBoolean taken = new AtomicBoolean();
-		if (attempt == null || !this.decisions.cutOff(attempt, () -> {
+		if (attempt == null || !mayCancel.test(attempt) || !this.decisions.cutOff(attempt, () -> {
 			attempt.concluded(AttemptOutcome.CANCELLED, why);
 			taken.set(consequence.getAsBoolean());
 		})) {
@@ -184,10 +190,14 @@ public final class Interventions {
 	}
 
 	private static Failure failure(Delivery delivery, DeadLetterReason reason, String why) {
-		Attempt attempt = delivery.attempt();
 		String last = delivery.lastError();
-		return new Failure(reason, (attempt != null) ? attempt.attempt() : delivery.history().attempts(),
+		return new Failure(reason, attempts(delivery),
 				new QueueException((last != null) ? why + " after " + last : why, null));
+	}
+
+	private static int attempts(Delivery delivery) {
+		Attempt attempt = delivery.attempt();
+		return (attempt != null) ? attempt.attempt() : delivery.history().attempts();
 	}
 
 }
