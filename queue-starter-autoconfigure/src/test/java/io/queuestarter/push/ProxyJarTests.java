@@ -132,7 +132,8 @@ class ProxyJarTests {
 				good + "kafka-queue.listeners.ratings.timeout: soon\n", "'soon' (URL [file:proxy.yml] - " + next,
 				good.replace("bundle: ratings", "bundle: other"), "no such bundle", "", "missing or empty",
 				good.replace("\n  listeners:", "\nlisteners:"), "is not below kafka-queue.listeners",
-				good.replace("    group: ", "    group: ${UNSET}"), "without a value");
+				good.replace("    group: ", "    group: ${UNSET}"), "without a value", good + "loop: &loop [*loop]\n",
+				"StackOverflowError");
 		for (Map.Entry<String, String> fault : faults.entrySet()) {
 			ProxyJar.write(this.folder, fault.getKey());
 			assertThat(proxy.awaitLine(fault.getValue())).contains("ERROR", "last good one stays", "proxy.yml")

@@ -90,7 +90,17 @@ class ConfigurationWatch implements SmartLifecycle {
 				TimeUnit.SECONDS);
 	}
 
+	/** An error, such as that of a YAML anchor within itself, must not end the watch. */
 	private void look() {
+		try {
+			follow();
+		}
+		catch (StackOverflowError | LinkageError | OutOfMemoryError ex) {
+			refuse(new IllegalStateException("Reading or applying it failed with " + ex));
+		}
+	}
+
+	private void follow() {
 		ConfigurationFiles next;
 		try {
 			next = this.started.readAgain();
