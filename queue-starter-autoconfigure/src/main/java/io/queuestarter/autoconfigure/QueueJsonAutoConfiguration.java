@@ -2,6 +2,9 @@ package io.queuestarter.autoconfigure;
 
 import java.lang.reflect.Type;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -39,6 +42,8 @@ public final class QueueJsonAutoConfiguration {
 	@ConditionalOnMissingBean
 	JsonPayloads queueJsonPayloads(JsonMapper mapper) {
 		ObjectReader strict = mapper.reader().without(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
+		Map<Type, ObjectReader> readers = new ConcurrentHashMap<>();
+		Function<Type, ObjectReader> readerFor = (type) -> strict.forType(mapper.constructType(type));
 		return new JsonPayloads() {
 
 			@Override
@@ -48,7 +53,7 @@ public final class QueueJsonAutoConfiguration {
 
 			@Override
 			public @Nullable Object readStrictly(byte[] json, Type type) {
-				return strict.forType(mapper.constructType(type)).readValue(json);
+				return readers.computeIfAbsent(type, readerFor).readValue(json);
 			}
 
 			@Override

@@ -25,10 +25,8 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 	/** Worker thread only; the thread's earlier log context. */
 	private LogContext before = LogContext.EMPTY;
 
-	/**
-	 * Volatile; log context including entries of the observer; null without an observer.
-	 */
-	private volatile @Nullable LogContext context;
+	/** Volatile; entries that the observer has put into the MDC, such as a trace id. */
+	private volatile @Nullable LogContext traced;
 
 	HandlerScope(Surroundings surroundings, Attempt attempt, @Nullable ObservedAttempt observed) {
 		this.surroundings = surroundings;
@@ -43,6 +41,11 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 	void open() {
 		this.before = LogContext.current();
 		TransactionGuard.set(this);
+		if (this.observed != null) {
+			this.observed.enter();
+			// Before the record's entries, which would be expensive to copy.
+			this.traced = LogContext.current();
+		}
 		try {
 			fill();
 		}
@@ -51,10 +54,6 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 		}
 		if (this.attempt.delivery().context().isTold()) {
 			CurrentContext.set(this.attempt);
-		}
-		if (this.observed != null) {
-			this.observed.enter();
-			this.context = LogContext.current();
 		}
 	}
 
@@ -101,13 +100,13 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 
 	@Override
 	public void run(Runnable task) {
-		LogContext own = this.context;
-		if (own != null) {
-			own.run(task);
-		}
-		else {
-			LogContext.run(this::fill, task);
-		}
+		LogContext trace = this.traced;
+		LogContext.run(() -> {
+			if (trace != null) {
+				trace.add();
+			}
+			fill();
+		}, task);
 	}
 
 	@Override

@@ -69,7 +69,14 @@ public final class LogContext {
 			task.run();
 			return;
 		}
-		run(() -> this.entries.forEach(MDC::put), task);
+		run(this::add, task);
+	}
+
+	/**
+	 * Adds these entries to the MDC of the calling thread. Throws if the MDC does.
+	 */
+	public void add() {
+		this.entries.forEach(MDC::put);
 	}
 
 	/**

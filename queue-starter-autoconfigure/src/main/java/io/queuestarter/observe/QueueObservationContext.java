@@ -2,6 +2,9 @@ package io.queuestarter.observe;
 
 import java.nio.charset.StandardCharsets;
 
+import io.micrometer.common.KeyValue;
+import io.micrometer.common.KeyValues;
+import io.micrometer.observation.Observation;
 import io.micrometer.observation.transport.ReceiverContext;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
@@ -28,6 +31,12 @@ public final class QueueObservationContext extends ReceiverContext<ConsumerRecor
 
 	/** Set when the observation ends. */
 	private volatile @Nullable AttemptOutcome outcome;
+
+	/**
+	 * Written under this object's lock. Micrometer's own map would be sorted again for
+	 * each meter of each record.
+	 */
+	private volatile KeyValues tags = KeyValues.empty();
 
 	QueueObservationContext(String queue, String group, QueueContext attempt, ConsumerRecord<byte[], byte[]> record) {
 		super(QueueObservationContext::header);
@@ -88,6 +97,33 @@ public final class QueueObservationContext extends ReceiverContext<ConsumerRecor
 
 	void concluded(AttemptOutcome attemptOutcome) {
 		this.outcome = attemptOutcome;
+	}
+
+	@Override
+	public Observation.Context addLowCardinalityKeyValue(KeyValue tag) {
+		return addLowCardinalityKeyValues(KeyValues.of(tag));
+	}
+
+	@Override
+	public synchronized Observation.Context addLowCardinalityKeyValues(KeyValues added) {
+		this.tags = this.tags.and(added);
+		return this;
+	}
+
+	@Override
+	public synchronized Observation.Context removeLowCardinalityKeyValue(String key) {
+		this.tags = KeyValues.of(this.tags.stream().filter((tag) -> !tag.getKey().equals(key)).toList());
+		return this;
+	}
+
+	@Override
+	public KeyValues getLowCardinalityKeyValues() {
+		return this.tags;
+	}
+
+	@Override
+	public @Nullable KeyValue getLowCardinalityKeyValue(String key) {
+		return this.tags.stream().filter((tag) -> tag.getKey().equals(key)).findFirst().orElse(null);
 	}
 
 }

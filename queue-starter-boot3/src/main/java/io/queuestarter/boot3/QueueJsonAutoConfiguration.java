@@ -3,6 +3,9 @@ package io.queuestarter.boot3;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -42,6 +45,8 @@ public final class QueueJsonAutoConfiguration {
 		ObjectReader strict = mapper.reader()
 			.without(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
 			.with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+		Map<Type, ObjectReader> readers = new ConcurrentHashMap<>();
+		Function<Type, ObjectReader> readerFor = (type) -> strict.forType(mapper.constructType(type));
 		return new JsonPayloads() {
 
 			@Override
@@ -51,7 +56,7 @@ public final class QueueJsonAutoConfiguration {
 
 			@Override
 			public @Nullable Object readStrictly(byte[] json, Type type) throws IOException {
-				return strict.forType(mapper.constructType(type)).readValue(json);
+				return readers.computeIfAbsent(type, readerFor).readValue(json);
 			}
 
 			@Override
