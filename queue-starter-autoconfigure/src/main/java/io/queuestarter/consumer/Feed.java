@@ -25,8 +25,9 @@ import io.queuestarter.delivery.TimeSource;
  * the limits, and decides which partitions are paused. <em>Consumer thread only.</em>
  * <p>
  * Polled records beyond the limits stay pending. A partition with pending records is
- * paused, and all are paused while these records take too much memory. Partitions with
- * pending records share free capacity evenly.
+ * paused unless it {@linkplain ReadAhead reads ahead}, and all are paused while these
+ * records take too much memory. Partitions with pending records share free capacity
+ * evenly.
  */
 final class Feed {
 
@@ -49,6 +50,8 @@ final class Feed {
 
 	private final Ranks ranks;
 
+	private final ReadAhead ahead;
+
 	/** Whether all polled records stay pending. */
 	private boolean isHeld;
 
@@ -69,6 +72,7 @@ final class Feed {
 	Feed(IntakeLimits limits, LaneSorter lanes, IntSupplier buffered, ByteBudget bytes, TimeSource time) {
 		this.limits = limits;
 		this.ranks = new Ranks(limits.records());
+		this.ahead = new ReadAhead(bytes, time.nanoTime());
 		this.lanes = lanes;
 		this.buffered = buffered;
 		this.bytes = bytes;
@@ -143,7 +147,13 @@ final class Feed {
 			this.pendingBytes += partition.pending().bytes();
 			partition.setPaused(partition.isPaused() ? !hasRoom(partition) : isFull(partition));
 		}
+		this.ahead.choose(this.busy, this.pendingBytes);
 		this.busy.removeIf(Reading::isIdle);
+	}
+
+	/** Lets full partitions be fetched while others are at their end. */
+	void readAhead(Positions positions, long nowNanos) {
+		this.ahead.lookIfDue(readings(), positions::isAtEnd, nowNanos);
 	}
 
 	private void admit() {
@@ -221,7 +231,7 @@ final class Feed {
 
 	/** Whether no source partition must be fetched now. */
 	private boolean isClosed() {
-		return this.full || isOverPending();
+		return this.full || this.ahead.isAtLimit() || isOverPending();
 	}
 
 	private boolean isOverPending() {
@@ -230,7 +240,7 @@ final class Feed {
 
 	/** Whether a partition waits only because of the pending records of others. */
 	boolean isOverflowing() {
-		return isClosed() && !this.full && !this.isHeld && !readings().stream().allMatch(Reading::isPaused);
+		return isOverPending() && !this.full && !this.isHeld && !readings().stream().allMatch(Reading::isPaused);
 	}
 
 	/** Whether unsettled records leave a good part of the buffer free. */
@@ -256,7 +266,7 @@ final class Feed {
 		}
 		List<TopicPartition> paused = new ArrayList<>();
 		for (Reading partition : this.busy) {
-			if (partition.isPaused()) {
+			if (!partition.wantsRecords()) {
 				paused.add(partition.id());
 			}
 		}
@@ -269,7 +279,7 @@ final class Feed {
 	 * @return {@code true} if it is paused by a limit
 	 */
 	boolean isPaused(Reading partition) {
-		return (partition.isBuffered() ? isClosed() : isOverPending()) || partition.isPaused();
+		return (partition.isBuffered() ? isClosed() : isOverPending()) || !partition.wantsRecords();
 	}
 
 	/**
@@ -322,7 +332,7 @@ final class Feed {
 		if (this.readings.isEmpty() || isClosed()) {
 			return !this.readings.isEmpty() && readings().stream().allMatch(this::isPaused);
 		}
-		return this.busy.size() == this.readings.size() && this.busy.stream().allMatch(Reading::isPaused);
+		return this.busy.size() == this.readings.size() && this.busy.stream().noneMatch(Reading::wantsRecords);
 	}
 
 }

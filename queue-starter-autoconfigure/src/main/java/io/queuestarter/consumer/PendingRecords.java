@@ -29,6 +29,12 @@ final class PendingRecords {
 
 	private long bytes;
 
+	/** Bytes that left for the ledger in this period. */
+	private long takenBytes;
+
+	/** The same in the period before. */
+	private long takenBefore;
+
 	/** The last poll with records. */
 	private Poll polled = new Poll(0, 0);
 
@@ -74,7 +80,19 @@ final class PendingRecords {
 	}
 
 	void removeFirst() {
-		this.bytes -= sizeOf(this.records.remove());
+		long size = sizeOf(this.records.remove());
+		this.bytes -= size;
+		this.takenBytes += size;
+	}
+
+	void beginPeriod() {
+		this.takenBefore = this.takenBytes;
+		this.takenBytes = 0;
+	}
+
+	/** Bytes that left for the ledger in this period and the one before. */
+	long recentBytes() {
+		return this.takenBefore + this.takenBytes;
 	}
 
 	/**

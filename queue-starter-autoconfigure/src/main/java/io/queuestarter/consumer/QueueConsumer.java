@@ -241,6 +241,7 @@ public final class QueueConsumer {
 		this.gaps.look(this.pauses.byContainer());
 		this.takeover.place();
 		this.crashes.look(now);
+		this.feed.readAhead(this.positions, now);
 		admit();
 		this.overflow.look(now);
 		this.relief.lookIfDue(this.intake.assignments(), now);

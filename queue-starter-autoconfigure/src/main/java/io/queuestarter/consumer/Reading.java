@@ -35,6 +35,9 @@ final class Reading {
 
 	private boolean paused;
 
+	/** Whether it is fetched although a limit has paused it. */
+	private boolean readsAhead;
+
 	/** Whether the consumer's position belongs to this stretch. */
 	private boolean isPlaced = true;
 
@@ -165,6 +168,19 @@ final class Reading {
 
 	void setPaused(boolean paused) {
 		this.paused = paused;
+	}
+
+	boolean readsAhead() {
+		return this.readsAhead;
+	}
+
+	void readAhead(boolean isAhead) {
+		this.readsAhead = isAhead;
+	}
+
+	/** Whether its own limits let it be fetched. */
+	boolean wantsRecords() {
+		return !this.paused || this.readsAhead;
 	}
 
 	boolean isHeld() {

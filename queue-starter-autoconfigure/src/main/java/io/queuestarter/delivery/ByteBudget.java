@@ -53,7 +53,11 @@ public final class ByteBudget {
 		return new ByteBudget(bytes, () -> this.share.getAsLong() / 2, listener);
 	}
 
-	private long limit() {
+	/**
+	 * Current limit.
+	 * @return the bytes
+	 */
+	public long limit() {
 		return Math.min(this.limit, this.share.getAsLong());
 	}
 

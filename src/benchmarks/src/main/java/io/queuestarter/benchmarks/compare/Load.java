@@ -68,7 +68,12 @@ record Load(boolean broker, int partitions, int backlog, boolean hot, int rate, 
 
 	/** Whether all records are waited for. */
 	boolean isAllAwaited() {
-		return !this.hot && !this.keys.hot();
+		return !isBesideBacklog() && !this.keys.hot();
+	}
+
+	/** Whether only the paced records count, while another partition has a backlog. */
+	boolean isBesideBacklog() {
+		return this.hot && this.rate > 0;
 	}
 
 	/** Partition of a record, if that does not follow from its key. */

@@ -96,7 +96,8 @@ final class Trial {
 
 	private Measurement measurement(Arm.Running running, Cost before, Cost after, long sound, long ended) {
 		Load load = this.scenario.load();
-		long lost = load.hot() ? load.paced() - this.probe.pacedEnded() : load.awaited() - this.probe.ended();
+		long lost = load.isBesideBacklog() ? load.paced() - this.probe.pacedEnded()
+				: load.awaited() - this.probe.ended();
 		boolean committed = !load.isAllAwaited() || (lost == 0 && await(running::isCommitted, COMMIT_LIMIT_NANOS));
 		double idle = (this.scenario.idle() && committed) ? idle() : Double.NaN;
 		double records = Math.max(1, ended);
