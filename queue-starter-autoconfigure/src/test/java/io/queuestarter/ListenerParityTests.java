@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -166,14 +167,14 @@ class ListenerParityTests {
 			.with("spring.kafka.producer.transaction-id-prefix", topic + "-")
 			.with("spring.kafka.consumer.isolation-level", "read_committed")
 			.start()) {
-			awaitCommits(topic, 3, "-plain", "-queue", "-acks", "-early", "-silent", "-database");
+			awaitCommits(topic, 3, "-plain", "-queue", "-acks", "-early", "-elsewhere", "-silent", "-database");
 			app.bean(QueueTemplate.class).send(topic + "-out", "end").join();
 
 			List<String> sent = app.bean(Forwarding.class).sent;
 			QueueApp.eventually().until(() -> sent.contains("end"));
 			assertThat(sent).containsExactlyInAnyOrder("plain 0", "plain 1", "plain 2", "queue 0", "queue 1", "queue 2",
 					"acks 0", "acks 1", "acks 2", "database 0", "database 1", "database 2", "early 0", "early 1",
-					"early 2", "silent 0", "silent 1", "silent 2", "end");
+					"early 2", "elsewhere 0", "elsewhere 1", "elsewhere 2", "silent 0", "silent 1", "silent 2", "end");
 		}
 	}
 
@@ -429,6 +430,12 @@ class ListenerParityTests {
 		void acknowledgingFirst(String value, Acknowledgment acknowledgment) {
 			acknowledgment.acknowledge();
 			forward("early " + value, this.kafka::flush);
+		}
+
+		@QueueListener(topics = "${topic}", groupId = "${topic}-elsewhere")
+		void acknowledgingOnAnotherThread(List<String> values, Acknowledgment acknowledgment) {
+			values.forEach((value) -> forward("elsewhere " + value,
+					() -> CompletableFuture.runAsync(acknowledgment::acknowledge).join()));
 		}
 
 		@QueueListener(topics = "${topic}", groupId = "${topic}-silent")

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.Acknowledgment;
 
 import io.queuestarter.outage.Circuit;
@@ -53,6 +54,9 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	/** Volatile; set by the worker before the handler runs. */
 	private volatile boolean shared;
+
+	/** Volatile; set by the worker before the handler runs. */
+	private volatile @Nullable OpenSends sends;
 
 	Attempt(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number, Answers answers, int slot,
 			TimeSource time, long timeoutNanos, Circuit circuit) {
@@ -235,6 +239,11 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	}
 
 	@Override
+	public void awaitSends(OpenSends open) {
+		this.sends = open;
+	}
+
+	@Override
 	public void undone() {
 		// An exception follows, which fails the attempt.
 	}
@@ -256,7 +265,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	@Override
 	public void handled() {
-		AfterCommit.run(() -> this.answers.handled(this), this::rolledBack);
+		AfterCommit.run(() -> OpenSends.after(this.sends, () -> this.answers.handled(this)), this::rolledBack);
 	}
 
 	/**

@@ -27,6 +27,13 @@ public interface HandlerCall {
 	void undone();
 
 	/**
+	 * Lets acknowledgements wait for the handler's sends. Worker thread only, before the
+	 * handler is called.
+	 * @param sends its sends
+	 */
+	void awaitSends(OpenSends sends);
+
+	/**
 	 * Whether the handler asked for a retry or rejected the record, or was cut off.
 	 * Worker thread only.
 	 * @return {@code true} if its work must be undone

@@ -15,6 +15,7 @@ import io.queuestarter.delivery.Answers;
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.HandlerCall;
+import io.queuestarter.delivery.OpenSends;
 import io.queuestarter.delivery.RolledBackException;
 
 /**
@@ -59,6 +60,9 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	 * which records it belonged to.
 	 */
 	private volatile boolean undone;
+
+	/** Volatile; set by the worker before the handler runs. */
+	private volatile @Nullable OpenSends sends;
 
 	BatchCall(List<Attempt> attempts, Answers answers) {
 		this.attempts = attempts;
@@ -128,6 +132,11 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	@Override
 	public void omit(Attempt attempt) {
 		this.handed = this.handed.stream().filter((other) -> other != attempt).toList();
+	}
+
+	@Override
+	public void awaitSends(OpenSends open) {
+		this.sends = open;
 	}
 
 	@Override
@@ -216,7 +225,8 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	}
 
 	private void handled(List<Attempt> records) {
-		AfterCommit.run(() -> records.forEach(this.answers::handled), this::rolledBack);
+		AfterCommit.run(() -> OpenSends.after(this.sends, () -> records.forEach(this.answers::handled)),
+				this::rolledBack);
 	}
 
 	/**

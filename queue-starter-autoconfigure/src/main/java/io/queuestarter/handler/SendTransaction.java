@@ -16,12 +16,11 @@ import org.springframework.kafka.core.KafkaResourceHolder;
 import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.transaction.KafkaTransactionManager;
 import org.springframework.transaction.TransactionExecution;
-import org.springframework.transaction.support.SimpleTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-import io.queuestarter.delivery.AfterCommit;
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.HandlerCall;
+import io.queuestarter.delivery.OpenSends;
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.handler.SendTransactions.Turn;
 
@@ -51,10 +50,13 @@ final class SendTransaction implements InvocationHandler {
 
 	private final HandlerCall call;
 
-	private final SimpleTransactionStatus status = new SimpleTransactionStatus();
+	private final OpenSends sends = new OpenSends();
 
 	private final Holder<?, ?> holder = new Holder<>((Producer<?, ?>) Proxy
 		.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { Producer.class }, this));
+
+	/** Whether the handler has tried to send, even if it got no producer. */
+	private boolean isUsed;
 
 	private @Nullable Turn turn;
 
@@ -77,8 +79,7 @@ final class SendTransaction implements InvocationHandler {
 		}
 		TransactionSynchronizationManager.bindResource(this.producers, this.holder);
 		CURRENT.set(this);
-		// A send may follow the acknowledgement.
-		AfterCommit.begun(this.status);
+		this.call.awaitSends(this.sends);
 		boolean isCommitted = false;
 		try {
 			Object result = handler.call();
@@ -132,23 +133,24 @@ final class SendTransaction implements InvocationHandler {
 	}
 
 	private void end(boolean isCommitted) {
+		boolean isAborted = this.isUsed && !isCommitted;
+		if (isAborted) {
+			this.call.undone();
+		}
+		this.sends.ended(isAborted);
 		Producer<?, ?> used = this.producer;
 		if (used == null) {
-			// Nothing was undone, so an acknowledgement counts also after a failure.
-			AfterCommit.ended(this.status, true);
 			return;
 		}
 		// After a timeout, the interrupt would end the abort, too.
 		boolean isInterrupted = Thread.interrupted();
 		try {
 			if (!isCommitted) {
-				this.call.undone();
 				abort(used);
 			}
 			used.close(CLOSE);
 		}
 		finally {
-			AfterCommit.ended(this.status, isCommitted);
 			if (isInterrupted) {
 				Thread.currentThread().interrupt();
 			}
@@ -178,6 +180,7 @@ final class SendTransaction implements InvocationHandler {
 
 	private Producer<?, ?> begun() {
 		if (this.producer == null) {
+			this.isUsed = true;
 			Turn own = (this.turn != null) ? this.turn : this.all.awaitTurn();
 			this.turn = own;
 			this.producer = this.producers.createProducer();

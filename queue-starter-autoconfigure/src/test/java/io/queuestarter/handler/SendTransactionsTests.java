@@ -6,13 +6,23 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
+import org.apache.kafka.common.config.ConfigException;
 import org.junit.jupiter.api.Test;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
+import org.springframework.kafka.core.KafkaTemplate;
+
+import io.queuestarter.delivery.HandlerCall;
+import io.queuestarter.delivery.OpenSends;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.BDDMockito.then;
+import static org.mockito.BDDMockito.willAnswer;
+import static org.mockito.Mockito.mock;
 
 /**
- * Slow handlers that send hold up no others.
+ * Tests for {@link SendTransactions} and {@link SendTransaction}.
  */
 class SendTransactionsTests {
 
@@ -27,6 +37,25 @@ class SendTransactionsTests {
 		turns.get(0).handlerContinues();
 
 		assertThat(next).succeedsWithin(Duration.ofSeconds(30));
+	}
+
+	@Test
+	void acknowledgementDoesNotCountIfTheSendGetsNoProducer() {
+		DefaultKafkaProducerFactory<String, String> producers = new DefaultKafkaProducerFactory<>(Map.of());
+		producers.setTransactionIdPrefix("no-serializers-");
+		HandlerCall call = mock(HandlerCall.class);
+		Runnable settle = mock(Runnable.class);
+		willAnswer((invocation) -> {
+			OpenSends.after(invocation.getArgument(0), settle);
+			return null;
+		}).given(call).awaitSends(any());
+
+		assertThatExceptionOfType(ConfigException.class)
+			.isThrownBy(() -> new SendTransaction(new SendTransactions(producers), call)
+				.run(() -> new KafkaTemplate<>(producers).send("charges", "trip")));
+
+		then(call).should().undone();
+		then(settle).shouldHaveNoInteractions();
 	}
 
 }
