@@ -35,6 +35,9 @@ final class PendingRecords {
 	/** The same in the period before. */
 	private long takenBefore;
 
+	/** Bytes of the largest poll, halved in each period. */
+	private long pollBytes;
+
 	/** The last poll with records. */
 	private Poll polled = new Poll(0, 0);
 
@@ -49,10 +52,12 @@ final class PendingRecords {
 	void add(List<ConsumerRecord<byte[], byte[]>> added, TimeSource time) {
 		this.polled = new Poll(time.now().toEpochMilli(), time.nanoTime());
 		this.dropped = null;
+		long before = this.bytes;
 		for (ConsumerRecord<byte[], byte[]> record : added) {
 			this.records.add(record);
 			this.bytes += sizeOf(record);
 		}
+		this.pollBytes = Math.max(this.pollBytes, this.bytes - before);
 	}
 
 	boolean isEmpty() {
@@ -88,6 +93,12 @@ final class PendingRecords {
 	void beginPeriod() {
 		this.takenBefore = this.takenBytes;
 		this.takenBytes = 0;
+		this.pollBytes /= 2;
+	}
+
+	/** Bytes that the next poll may add, judged by recent ones. */
+	long pollBytes() {
+		return this.pollBytes;
 	}
 
 	/** Bytes that left for the ledger in this period and the one before. */

@@ -53,11 +53,11 @@ final class ReadAhead {
 	/** Decides which of the full partitions are fetched. */
 	void choose(Collection<Reading> busy, long pendingBytes) {
 		long most = this.buffer.limit();
-		// Below the limit at which pending records are dropped.
-		boolean isAllowed = this.isNeeded && pendingBytes <= most + most / 2;
+		// Pending records are dropped at twice the buffer's size.
+		long room = most + most / 2 - pendingBytes;
 		long ahead = 0;
 		for (Reading partition : busy) {
-			partition.readAhead(isAllowed && isShort(partition));
+			partition.readAhead(this.isNeeded && partition.pending().pollBytes() <= room && isShort(partition));
 			// A lower priority must not delay the fetch of a higher one.
 			ahead += (partition.readsAhead() && !Ranks.isLow(partition)) ? partition.pending().bytes() : 0;
 		}

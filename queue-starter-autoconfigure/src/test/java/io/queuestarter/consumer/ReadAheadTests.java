@@ -75,6 +75,8 @@ class ReadAheadTests {
 
 	private int size = 1000;
 
+	private int compression = 1;
+
 	private long polled;
 
 	private long fetched;
@@ -123,6 +125,17 @@ class ReadAheadTests {
 	}
 
 	@Test
+	void compressedRecordsAreNotReadAheadUntilTheyWouldBeDropped() {
+		this.size = 24_000;
+		this.compression = 12;
+		begin(1);
+
+		run(4000);
+
+		assertThat(this.mostPending).isLessThan(2 * BUFFER);
+	}
+
+	@Test
 	void partitionThatAnOperatorPausesDelaysNoOther() {
 		begin(40);
 		run(4000);
@@ -160,7 +173,7 @@ class ReadAheadTests {
 	private void poll(List<TopicPartition> paused) {
 		boolean isWanted = !paused.contains(HOT);
 		if (this.millis >= this.heldUntil && !paused.contains(OTHER) && !(isWanted && this.polled < this.fetched)) {
-			this.fetched += isWanted ? MEGABYTE / this.size : 0;
+			this.fetched += isWanted ? this.compression * MEGABYTE / this.size : 0;
 			this.heldUntil = this.millis + (isWanted ? 0 : 500);
 			this.otherFetched = this.heldUntil;
 		}
