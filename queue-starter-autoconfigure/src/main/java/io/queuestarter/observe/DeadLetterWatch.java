@@ -94,8 +94,8 @@ public final class DeadLetterWatch implements AutoCloseable {
 				isCounting = found.stream().anyMatch(SourceOverview::isCounting);
 			}
 		}
-		catch (RuntimeException ex) {
-			// An exception would end the schedule.
+		catch (Throwable ex) {
+			// An exception or error would end the schedule.
 			this.queues.all().forEach((queue) -> failed(queue, ex));
 		}
 	}
@@ -120,7 +120,7 @@ public final class DeadLetterWatch implements AutoCloseable {
 		}
 	}
 
-	private void failed(Queue queue, RuntimeException error) {
+	private void failed(Queue queue, Throwable error) {
 		this.depths.remove(queue.id());
 		boolean hasFinding = (error instanceof ClusterException cause && cause.isDenied()) || queue.troubles()
 			.all()

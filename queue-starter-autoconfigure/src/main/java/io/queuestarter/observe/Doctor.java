@@ -119,8 +119,8 @@ public final class Doctor implements AutoCloseable {
 			}
 			this.asked = behind;
 		}
-		catch (RuntimeException ex) {
-			// An exception would end the schedule.
+		catch (Throwable ex) {
+			// An exception or error would end the schedule.
 			LOGGER.warn("The retention of a backlog could not be read; next attempt in a second", ex);
 		}
 	}
@@ -135,8 +135,8 @@ public final class Doctor implements AutoCloseable {
 			this.queues.all().forEach((queue) -> demand(queue).look(Demand.Counts.of(queue), System.nanoTime()));
 			report();
 		}
-		catch (RuntimeException ex) {
-			// An exception would end the schedule.
+		catch (Throwable ex) {
+			// An exception or error would end the schedule.
 			LOGGER.warn("Queue health check failed; next check in {}", this.settings.interval(), ex);
 		}
 	}

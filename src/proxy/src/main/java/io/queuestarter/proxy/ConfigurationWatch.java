@@ -92,20 +92,11 @@ class ConfigurationWatch implements SmartLifecycle {
 
 	/** An error, such as that of a YAML anchor within itself, must not end the watch. */
 	private void look() {
-		try {
-			follow();
-		}
-		catch (StackOverflowError | LinkageError | OutOfMemoryError ex) {
-			refuse(new IllegalStateException("Reading or applying it failed with " + ex));
-		}
-	}
-
-	private void follow() {
 		ConfigurationFiles next;
 		try {
 			next = this.started.readAgain();
 		}
-		catch (RuntimeException ex) {
+		catch (Throwable ex) {
 			if (isDue(describe(ex))) {
 				refuse(ex);
 			}
@@ -115,7 +106,7 @@ class ConfigurationWatch implements SmartLifecycle {
 			try {
 				apply(next);
 			}
-			catch (RuntimeException ex) {
+			catch (Throwable ex) {
 				refuse(ex);
 			}
 		}
@@ -145,7 +136,7 @@ class ConfigurationWatch implements SmartLifecycle {
 		this.state = new State(null, restart);
 	}
 
-	private void refuse(RuntimeException error) {
+	private void refuse(Throwable error) {
 		String problem = describe(error);
 		if (!problem.equals(this.state.problem())) {
 			boolean isPartial = error instanceof QueueException && !(error instanceof QueueConfigurationException);
@@ -156,9 +147,12 @@ class ConfigurationWatch implements SmartLifecycle {
 		this.state = new State(problem, this.state.needsRestart());
 	}
 
-	private String describe(RuntimeException error) {
+	private String describe(Throwable error) {
 		if (error instanceof QueueConfigurationException wrong) {
 			return wrong.getDescription() + " " + wrong.getAction();
+		}
+		if (error instanceof Error) {
+			return this.good.names() + ": " + error;
 		}
 		if (error instanceof QueueException) {
 			return String.valueOf(error.getMessage());
