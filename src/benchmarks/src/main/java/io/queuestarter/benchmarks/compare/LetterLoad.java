@@ -89,12 +89,12 @@ public final class LetterLoad {
 			// Warms the process up.
 			round(broker.address(), new Size(500_000, 200, "none"));
 			for (Size size : SIZES) {
-				System.out.printf("| %s |", size);
 				List<double[]> rounds = new ArrayList<>();
 				while (rounds.size() < ROUNDS) {
 					rounds.add(round(broker.address(), size));
 					System.err.print(".");
 				}
+				System.out.printf("| %s |", size);
 				for (String step : STEPS) {
 					double median = rounds.stream()
 						.mapToDouble((times) -> times[STEPS.indexOf(step)])
@@ -218,8 +218,9 @@ public final class LetterLoad {
 
 		@Override
 		public String toString() {
-			return String.format(Locale.ROOT, "%,d of %s", this.letters,
-					(this.bytes < 1000) ? this.bytes + " B" : this.bytes / 1000 + " KB");
+			return String.format(Locale.ROOT, "%,d of %s%s", this.letters,
+					(this.bytes < 1000) ? this.bytes + " B" : this.bytes / 1000 + " KB",
+					this.compression.equals("none") ? "" : ", compressed");
 		}
 
 	}

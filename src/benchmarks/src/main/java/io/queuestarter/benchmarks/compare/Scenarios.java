@@ -22,16 +22,17 @@ final class Scenarios {
 	private static final Set<String> KEYED = arms(Arms.THREADS, Arms.PARALLEL, Arms.PARALLEL_DEFAULTS,
 			Arms.PARALLEL_KEY, Arms.PARALLEL_KEY_DEFAULTS, Arms.REACTOR, Arms.SHARE, Arms.QUEUE, Arms.QUEUE_KEY);
 
-	private static final Set<String> DEFAULTS = arms(Arms.PARALLEL_DEFAULTS, Arms.QUEUE);
+	private static final Set<String> PAIR = arms(Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.QUEUE);
 
 	/** Arms that leave others alone while one record is slow or fails. */
-	private static final Set<String> SINGLE = arms(Arms.PARALLEL, Arms.SHARE, Arms.QUEUE);
+	private static final Set<String> SINGLE = arms(Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.SHARE, Arms.QUEUE);
 
 	/** Arms that do not wait for a backlog; a large buffer lets records wait in it. */
 	private static final Set<String> LATENCY = arms(Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.SHARE, Arms.QUEUE);
 
-	/** Arms that keep the order of a key, and two that do not. */
-	private static final Set<String> ORDERED = arms(Arms.PARALLEL, Arms.PARALLEL_KEY, Arms.QUEUE, Arms.QUEUE_KEY);
+	/** Arms that keep the order of a key, and the same without order. */
+	private static final Set<String> ORDERED = arms(Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.PARALLEL_KEY,
+			Arms.PARALLEL_KEY_DEFAULTS, Arms.QUEUE, Arms.QUEUE_KEY);
 
 	private Scenarios() {
 	}
@@ -49,9 +50,9 @@ final class Scenarios {
 				new Scenario("B", "10 ms, 1,000 in flight, 1 partition", Load.backlog(1, 400_000), Handlers.waiting(10),
 						1000, false, PARALLEL),
 				new Scenario("D", "10 ms, 1 in 1,000 takes 2 s, 200 in flight, 1 partition", Load.backlog(1, 400_000),
-						Handlers.waiting(10).slow(1000, 2000), 200, false, DEFAULTS),
+						Handlers.waiting(10).slow(1000, 2000), 200, false, PAIR),
 				new Scenario("D-slow", "10 ms, 1 in 20,000 takes 20 s, 200 in flight, 1 partition",
-						Load.backlog(1, 800_000), Handlers.waiting(10).slow(20_000, 20_000), 200, false, DEFAULTS),
+						Load.backlog(1, 800_000), Handlers.waiting(10).slow(20_000, 20_000), 200, false, PAIR),
 				new Scenario("E", "1 ms, 250 in flight, 4 partitions", Load.backlog(4, 500_000), Handlers.waiting(1),
 						250, false, KEYED),
 				new Scenario("C", "10 ms, 5,000 in flight, 4 partitions", Load.backlog(4, 1_000_000),
@@ -76,7 +77,8 @@ final class Scenarios {
 						arms(Arms.RAW, Arms.LISTENER, Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.SHARE, Arms.QUEUE,
 								Arms.ENGINE)),
 				new Scenario("I", "handlers that do nothing, 1,000 partitions", Load.backlog(1000, 1_000_000), NO_WAIT,
-						100, false, arms(Arms.RAW, Arms.LISTENER, Arms.PARALLEL, Arms.QUEUE, Arms.ENGINE)),
+						100, false,
+						arms(Arms.RAW, Arms.LISTENER, Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.QUEUE, Arms.ENGINE)),
 				new Scenario("H-cold", "5 ms, 100 records a second in 3 partitions, 100 in flight",
 						Load.backlog(4, 100).onHotPartition().paced(100, 8), Handlers.waiting(5), 100, false, LATENCY),
 				new Scenario("H", "as H-cold, with 1,000,000 records in a fourth partition",
@@ -91,7 +93,7 @@ final class Scenarios {
 						Handlers.waiting(1), 250, false, ORDERED),
 				new Scenario("K-even", "5 ms, 50 in flight, 4 partitions, 4,000 keys",
 						Load.backlog(4, 60_000).keyed(new Keys(4000, 0, false)), Handlers.waiting(5), 50, false,
-						arms(Arms.PARALLEL_KEY, Arms.QUEUE_KEY)),
+						arms(Arms.PARALLEL_KEY, Arms.PARALLEL_KEY_DEFAULTS, Arms.QUEUE_KEY)),
 				new Scenario("K-hot", "as K-even, and as many records of one more key, which do not count",
 						Load.backlog(4, 120_000).keyed(new Keys(4000, 0, true)), Handlers.waiting(5), 50, false,
 						arms(Arms.QUEUE_KEY)),

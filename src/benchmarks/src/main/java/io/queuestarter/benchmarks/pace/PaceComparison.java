@@ -91,7 +91,7 @@ public final class PaceComparison {
 				}
 			}
 		}
-		System.out.printf("%n| %d instances |", setting.instances());
+		System.out.printf("%n| %d %s |", setting.instances(), (setting.instances() == 1) ? "instance" : "instances");
 		PHASES.forEach((phase) -> System.out.printf(" %s |", phase.name()));
 		System.out.printf("%n|%s%n| best fixed limit |", "---|".repeat(PHASES.size() + 1));
 		PHASES.forEach((phase) -> System.out.printf(" %,.0f/s with %d |", best.get(phase), limits.get(phase)));
