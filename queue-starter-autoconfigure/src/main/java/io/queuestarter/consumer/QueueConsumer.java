@@ -43,6 +43,12 @@ public final class QueueConsumer {
 	/** Maximum wait while all partitions are paused. */
 	private static final long ALL_PAUSED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+	/**
+	 * Maximum duration of a poll without partitions. With the consumer protocol, Kafka's
+	 * client may not fetch in the poll that assigns the first ones.
+	 */
+	private static final long UNASSIGNED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
 	private final ConsumerHost queue;
 
 	private final Consumer<byte[], byte[]> consumer;
@@ -276,6 +282,9 @@ public final class QueueConsumer {
 	private long pollNanos(long timeoutNanos) {
 		long slice = this.takeover.waiting().isEmpty() ? timeoutNanos
 				: Math.min(timeoutNanos, Takeover.ASK_AGAIN_NANOS);
+		if (this.feed.readings().isEmpty()) {
+			slice = Math.min(slice, UNASSIGNED_NANOS);
+		}
 		if (this.committer.hasUncommitted()) {
 			long due = this.committer.commits().nanosUntilDue(this.time.nanoTime());
 			long interval = this.queue.commitInterval().toNanos();

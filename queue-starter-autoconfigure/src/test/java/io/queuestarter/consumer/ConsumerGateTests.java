@@ -145,6 +145,15 @@ class ConsumerGateTests {
 	}
 
 	@Test
+	void pollIsShortUntilTheFirstPartitionsArrive() {
+		assign();
+
+		this.consumer.poll(Duration.ofSeconds(5));
+
+		assertThat(this.kafka.timeout).isEqualTo(Duration.ofMillis(500));
+	}
+
+	@Test
 	void nobodyElseCommits() {
 		assign(P0);
 
@@ -210,6 +219,8 @@ class ConsumerGateTests {
 
 		private @Nullable TopicPartition taken;
 
+		private Duration timeout = Duration.ZERO;
+
 		ScriptedConsumer() {
 			super("earliest");
 		}
@@ -222,6 +233,12 @@ class ConsumerGateTests {
 		public synchronized void subscribe(Collection<String> topics, ConsumerRebalanceListener rebalanceListener) {
 			this.listener = rebalanceListener;
 			super.subscribe(topics, rebalanceListener);
+		}
+
+		@Override
+		public synchronized ConsumerRecords<byte[], byte[]> poll(Duration longest) {
+			this.timeout = longest;
+			return super.poll(longest);
 		}
 
 		@Override
