@@ -34,7 +34,6 @@ class DelayTests {
 			Map<String, Long> handled = app.bean(Handler.class).handled;
 
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 4);
-			assertThat(handled.get("due")).isLessThan(handled.get("young"));
 			assertThat(handled.get("young")).isGreaterThanOrEqualTo(now + DELAY);
 			assertThat(handled.get("due, but behind")).isGreaterThanOrEqualTo(now + DELAY);
 			assertThat(handled.get("from the future")).isGreaterThanOrEqualTo(now + DELAY);
@@ -46,11 +45,14 @@ class DelayTests {
 	}
 
 	@Test
-	void recordIsNotEarlyAfterARestart() {
+	void dueRecordDoesNotWaitAndAYoungOneIsNotEarlyAfterARestart() {
 		String topic = Broker.newTopic("delayed", 1);
 		long sent = System.currentTimeMillis();
+		send(topic, 0, sent - Duration.ofHours(1).toMillis(), "due");
 		send(topic, 0, sent, "young");
-		app(topic).start().close();
+		try (QueueApp app = app(topic).with("delay", "1h").start()) {
+			QueueApp.eventually().until(() -> app.bean(Handler.class).handled.containsKey("due"));
+		}
 
 		try (QueueApp app = app(topic).start()) {
 			Map<String, Long> handled = app.bean(Handler.class).handled;
