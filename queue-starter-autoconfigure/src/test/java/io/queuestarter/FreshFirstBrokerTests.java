@@ -190,12 +190,13 @@ class FreshFirstBrokerTests {
 	}
 
 	@Test
-	void onlyUncommittedRecordsRunAgainAfterFiveKillsAndTwoRebalances(@TempDir Path folder) {
+	void onlyUncommittedRecordsRunAgainAfterKillsAndTwoRebalances(@TempDir Path folder) {
+		int kills = Effort.of(2, 5);
 		String topic = Broker.newTopic("killed", 2);
 		try (ProcessTrial trial = new ProcessTrial(Broker.bootstrap(), topic, 2, folder)) {
 			trial.backlog(Effort.of(16_000, 60_000), Duration.ofHours(2));
 			trial.load(100);
-			for (int kill = 0; kill < 5; kill++) {
+			for (int kill = 0; kill < kills; kill++) {
 				ProcessTrial.WorkerProcess worker = worker(trial);
 				awaitNewRecord(trial, topic);
 				trial.fault("kill " + kill);
@@ -209,7 +210,7 @@ class FreshFirstBrokerTests {
 			Deliveries deliveries = trial.awaitAll();
 
 			assertThat(deliveries.violations()).isEmpty();
-			assertThat(deliveries.takeovers()).hasSizeGreaterThanOrEqualTo(14)
+			assertThat(deliveries.takeovers()).hasSizeGreaterThanOrEqualTo(2 * kills + 4)
 				.allSatisfy((takeover) -> assertThat(takeover.beyond()).as(takeover.toString()).isEmpty());
 		}
 	}

@@ -11,7 +11,7 @@ public final class Interleavings {
 
 	private static final int SCENARIOS = Effort.of(5, 200);
 
-	private static final int FEW_SCENARIOS = Effort.of(2, 200);
+	private static final int FEW_SCENARIOS = Effort.of(1, 200);
 
 	private static final int INVOCATIONS = Effort.of(200, 10_000);
 
