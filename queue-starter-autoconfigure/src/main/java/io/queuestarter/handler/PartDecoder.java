@@ -1,6 +1,7 @@
 package io.queuestarter.handler;
 
 import java.lang.ref.WeakReference;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -48,12 +49,17 @@ public final class PartDecoder {
 	/** Null if threads share the first. */
 	private final @Nullable Deserializers instances;
 
+	private final boolean isUtf8;
+
 	private PartDecoder(String part, Deserializer<?> first, Supplier<Deserializers> instances) {
 		this.part = part;
 		this.exceptionHeader = part.equals("key") ? KafkaUtils.KEY_DESERIALIZER_EXCEPTION_HEADER
 				: KafkaUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER;
 		this.first = first;
 		this.instances = STATELESS.contains(first.getClass()) ? null : instances.get();
+		// The deserializer has no getter for its encoding.
+		this.isUtf8 = uses(StringDeserializer.class)
+				&& "€".equals(first.deserialize("", "€".getBytes(StandardCharsets.UTF_8)));
 	}
 
 	/**
@@ -84,6 +90,11 @@ public final class PartDecoder {
 	 */
 	public boolean uses(Class<?> type) {
 		return this.first.getClass() == type;
+	}
+
+	/** Whether it only decodes UTF-8 to a string. */
+	boolean isUtf8() {
+		return this.isUtf8;
 	}
 
 	private static Deserializers shared(Deserializer<?> deserializer) {

@@ -38,6 +38,9 @@ public final class QueueObservationContext extends ReceiverContext<ConsumerRecor
 	 */
 	private volatile KeyValues tags = KeyValues.empty();
 
+	/** The same for key values of high cardinality. */
+	private volatile KeyValues details = KeyValues.empty();
+
 	QueueObservationContext(String queue, String group, QueueContext attempt, ConsumerRecord<byte[], byte[]> record) {
 		super(QueueObservationContext::header);
 		setCarrier(record);
@@ -124,6 +127,33 @@ public final class QueueObservationContext extends ReceiverContext<ConsumerRecor
 	@Override
 	public @Nullable KeyValue getLowCardinalityKeyValue(String key) {
 		return this.tags.stream().filter((tag) -> tag.getKey().equals(key)).findFirst().orElse(null);
+	}
+
+	@Override
+	public Observation.Context addHighCardinalityKeyValue(KeyValue tag) {
+		return addHighCardinalityKeyValues(KeyValues.of(tag));
+	}
+
+	@Override
+	public synchronized Observation.Context addHighCardinalityKeyValues(KeyValues added) {
+		this.details = this.details.and(added);
+		return this;
+	}
+
+	@Override
+	public synchronized Observation.Context removeHighCardinalityKeyValue(String key) {
+		this.details = KeyValues.of(this.details.stream().filter((tag) -> !tag.getKey().equals(key)).toList());
+		return this;
+	}
+
+	@Override
+	public KeyValues getHighCardinalityKeyValues() {
+		return this.details;
+	}
+
+	@Override
+	public @Nullable KeyValue getHighCardinalityKeyValue(String key) {
+		return this.details.stream().filter((tag) -> tag.getKey().equals(key)).findFirst().orElse(null);
 	}
 
 }

@@ -10,6 +10,8 @@ import io.micrometer.common.KeyValues;
 import io.micrometer.observation.Observation;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueContext;
 
@@ -35,25 +37,32 @@ class QueueObservationContextTests {
 			String key = tag().getKey();
 			assertThat(own.getAllKeyValues()).containsExactlyElementsOf(expected.getAllKeyValues());
 			assertThat(own.getLowCardinalityKeyValue(key)).isEqualTo(expected.getLowCardinalityKeyValue(key));
+			assertThat(own.getHighCardinalityKeyValues()).isEqualTo(expected.getHighCardinalityKeyValues());
+			assertThat(own.getHighCardinalityKeyValue(key)).isEqualTo(expected.getHighCardinalityKeyValue(key));
 		}
 	}
 
-	@Test
-	void micrometerHasNoOtherWayToTheTags() {
+	@ParameterizedTest
+	@ValueSource(strings = { "LowCardinality", "HighCardinality" })
+	void micrometerHasNoOtherWayToTheTags(String kind) {
 		assertThat(Observation.Context.class.getMethods()).extracting(Method::getName)
-			.filteredOn((name) -> name.contains("LowCardinality"))
-			.containsExactlyInAnyOrder("addLowCardinalityKeyValue", "addLowCardinalityKeyValues",
-					"removeLowCardinalityKeyValue", "removeLowCardinalityKeyValues", "getLowCardinalityKeyValue",
-					"getLowCardinalityKeyValues");
+			.filteredOn((name) -> name.contains(kind))
+			.map((name) -> name.replace(kind, ""))
+			.containsExactlyInAnyOrder("addKeyValue", "addKeyValues", "removeKeyValue", "removeKeyValues",
+					"getKeyValue", "getKeyValues");
 	}
 
 	private Consumer<Observation.Context> change() {
 		KeyValue first = tag();
 		KeyValue second = tag();
-		return switch (this.random.nextInt(5)) {
+		return switch (this.random.nextInt(10)) {
 			case 0 -> (context) -> context.addLowCardinalityKeyValue(first);
 			case 1 -> (context) -> context.removeLowCardinalityKeyValue(first.getKey());
 			case 2 -> (context) -> context.removeLowCardinalityKeyValues(first.getKey(), second.getKey());
+			case 3 -> (context) -> context.addHighCardinalityKeyValue(first);
+			case 4 -> (context) -> context.removeHighCardinalityKeyValue(first.getKey());
+			case 5 -> (context) -> context.removeHighCardinalityKeyValues(first.getKey(), second.getKey());
+			case 6, 7 -> (context) -> context.addHighCardinalityKeyValues(KeyValues.of(first, second));
 			default -> (context) -> context.addLowCardinalityKeyValues(KeyValues.of(first, second));
 		};
 	}

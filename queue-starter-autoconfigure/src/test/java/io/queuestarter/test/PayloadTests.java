@@ -1,6 +1,7 @@
 package io.queuestarter.test;
 
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -74,6 +75,16 @@ class PayloadTests {
 		QUEUES.send("times", "{\"seconds\":5}").awaitDeadLettered();
 		assertThat(QUEUES.send("fares", "{\"cents\":").awaitDeadLettered().exceptionMessage())
 			.contains("is not valid JSON");
+	}
+
+	@Test
+	void malformedUtf8InJsonIsReplacedAsInAnyText() {
+		String json = "{\"cents\":1,\"note\":\"café\"}";
+
+		QUEUES.send("fares", json.getBytes(StandardCharsets.UTF_8)).awaitProcessed();
+		QUEUES.send("fares", json.getBytes(StandardCharsets.ISO_8859_1)).awaitProcessed();
+
+		assertThat(RECEIVED).extracting("note").containsExactly("café", "caf" + (char) 0xFFFD);
 	}
 
 	@Test
