@@ -53,9 +53,6 @@ public final class FreshFirstLoad {
 	/** Room for the backlog, and for ten minutes of new records. */
 	private static final int RECORDS = BACKLOG + 600 * PER_SECOND;
 
-	/** New records count from this time after the start of the process. */
-	private static final long SETTLING_MILLIS = 10_000;
-
 	private final Cluster cluster;
 
 	private final String topic;
@@ -199,7 +196,8 @@ public final class FreshFirstLoad {
 			.mapToLong(this.starts::first)
 			.filter((time) -> time >= from && time < to)
 			.count();
-		long[] waits = waits(this.beganMillis + SETTLING_MILLIS, old[BACKLOG - 1]);
+		// Records that were sent before the application was up belong to the backlog.
+		long[] waits = waits(old[0], old[BACKLOG - 1]);
 		System.out.printf("| %s%s | %,d | %,d | %,d ms | %,d ms | %,d ms | %,d | %,d |%n",
 				this.isOn ? "fresh-first" : "oldest first", hasFaults ? " with kills" : "",
 				between * 1000 / (to - from), waits.length, waits[waits.length / 2], p99(waits),

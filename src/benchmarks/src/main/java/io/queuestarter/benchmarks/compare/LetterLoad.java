@@ -78,7 +78,7 @@ public final class LetterLoad {
 		System.setProperty("logging.config", "classpath:logback.xml");
 		System.out.printf("Java %s, heap of %d MB%n| letters | %s |%n|%s%n", System.getProperty("java.version"),
 				Runtime.getRuntime().maxMemory() >> 20, String.join(" | ", STEPS), "---|".repeat(STEPS.size() + 1));
-		CategoryChart chart = new CategoryChartBuilder().width(760)
+		CategoryChart chart = new CategoryChartBuilder().width(1000)
 			.height(360)
 			.title("Time for all dead letters")
 			.yAxisTitle("seconds")
