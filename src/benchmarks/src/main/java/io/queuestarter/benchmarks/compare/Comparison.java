@@ -113,7 +113,7 @@ public final class Comparison {
 		// The first scenario also waits for the compiler.
 		int usualWarmups = (isOften ? 1 : 0) + ((this.topics == 0) ? 1 : 0);
 		// No other scenario warms up Jackson and Micrometer.
-		usualWarmups += scenario.arms().contains(Arms.QUEUE_JSON) ? 2 : 0;
+		usualWarmups += scenario.arms().contains(Arms.QUEUE_JSON) ? 1 : 0;
 		int warmups = this.options.get("warmups", this.options.has("short") ? 0 : usualWarmups);
 		int usualRounds = isOften ? 3 : 2;
 		int rounds = this.options.get("rounds", this.options.has("short") ? 1 : usualRounds);

@@ -61,7 +61,7 @@ final class Scenarios {
 						Load.backlog(1, 100_000).ofBytes(18_000), Handlers.computing(30),
 						Runtime.getRuntime().availableProcessors(), false, arms(Arms.LISTENER, Arms.QUEUE)),
 				new Scenario("M", "1 KB of JSON into a record class, with observations and Prometheus, 4 partitions",
-						Load.backlog(4, 400_000).ofBytes(Load.JSON), NO_WAIT, 250, false,
+						Load.backlog(4, 1_000_000).ofBytes(Load.JSON), NO_WAIT, 250, false,
 						arms(Arms.LISTENER_JSON, Arms.QUEUE_JSON)),
 				new Scenario("A", "handlers that do nothing, 1 partition", Load.backlog(1, 1_000_000), NO_WAIT, 100,
 						false, ALL),

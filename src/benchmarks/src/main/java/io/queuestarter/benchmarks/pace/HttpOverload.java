@@ -97,6 +97,8 @@ public final class HttpOverload {
 		List<Future<Boolean>> results = new ArrayList<>();
 		for (HttpRun run : runs) {
 			Callable<Boolean> task = () -> {
+				// The first seconds of the JVM would be much of a short case.
+				TimeUnit.SECONDS.sleep((LONGEST_SECONDS - run.setting().seconds()) / 2);
 				run.run();
 				return true;
 			};
