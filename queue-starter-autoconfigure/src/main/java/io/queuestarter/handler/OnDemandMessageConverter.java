@@ -122,15 +122,11 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 
 	@Override
 	protected Object extractAndConvertValue(ConsumerRecord<?, ?> record, @Nullable Type type) {
-		if (record instanceof TextRecord text && type != null && this.json != null && takesJson(String.class, type)) {
-			return fromText(new JsonReader(this.json), text, type);
-		}
 		Object value = record.value();
 		if (value instanceof byte[] bytes && type instanceof Class<?> message && Protobufs.isGenerated(message)) {
 			return fromProtobuf(bytes, message, record);
 		}
-		boolean isRaw = value instanceof String || value instanceof byte[];
-		return (isRaw && type != null && takesJson(value.getClass(), type)) ? fromJson(value, type, record)
+		return (type != null && isJson(value, type)) ? fromJson(Objects.requireNonNull(value), type, record)
 				: super.extractAndConvertValue(record, type);
 	}
 
@@ -155,36 +151,32 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 		}
 		JsonReader reader = new JsonReader(this.json);
 		try {
-			byte[] bytes = (value instanceof String text) ? text.getBytes(StandardCharsets.UTF_8) : (byte[]) value;
-			return Objects.requireNonNullElse(reader.read(bytes, type), KafkaNull.INSTANCE);
+			Object payload = reader.read(bytesOf(value, record), type);
+			return (payload != null) ? payload : KafkaNull.INSTANCE;
 		}
 		catch (Exception ex) {
-			return leaveToConverters(value, type, () -> new ConversionException(reader.problem(ex, type), record, ex));
+			if (this.converters.get().canConvert(value.getClass(), ResolvableType.forType(type).toClass())) {
+				return value;
+			}
+			throw new ConversionException(reader.problem(ex, type), record, ex);
 		}
 	}
 
-	private Object fromText(JsonReader reader, TextRecord record, Type type) {
-		try {
-			return Objects.requireNonNullElse(reader.read(record.bytes(), type), KafkaNull.INSTANCE);
+	private static byte[] bytesOf(Object value, ConsumerRecord<?, ?> record) {
+		if (record instanceof TextRecord text) {
+			return text.utf8();
 		}
-		catch (Exception ex) {
-			return record.hasReplacements() ? fromJson(record.value(), type, record) : leaveToConverters(record.value(),
-					type, () -> new ConversionException(reader.problem(ex, type), record, ex));
-		}
+		return (value instanceof String text) ? text.getBytes(StandardCharsets.UTF_8) : (byte[]) value;
 	}
 
-	private Object leaveToConverters(Object value, Type type, Supplier<ConversionException> otherwise) {
-		if (!this.converters.get().canConvert(value.getClass(), ResolvableType.forType(type).toClass())) {
-			throw otherwise.get();
+	/** Whether a value is text or bytes, and the handler takes an object. */
+	private static boolean isJson(@Nullable Object value, Type type) {
+		if (!(value instanceof String || value instanceof byte[])) {
+			return false;
 		}
-		return value;
-	}
-
-	/** Whether the handler takes an object instead of the text or the bytes. */
-	private static boolean takesJson(Class<?> value, Type type) {
 		Class<?> raw = (type instanceof ParameterizedType parameterized) ? (Class<?>) parameterized.getRawType()
 				: (type instanceof Class<?> plain) ? plain : Object.class;
-		return !raw.isAssignableFrom(value) && !BeanUtils.isSimpleValueType(raw) && raw != byte[].class
+		return !raw.isInstance(value) && !BeanUtils.isSimpleValueType(raw) && raw != byte[].class
 				&& raw != QueueContext.class && raw != MessageHeaders.class;
 	}
 

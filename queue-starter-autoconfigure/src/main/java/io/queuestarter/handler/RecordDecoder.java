@@ -41,10 +41,10 @@ public final class RecordDecoder {
 			headers.add(header);
 		}
 		Object key = this.keys.decode(record.topic(), headers, record.key());
-		if (this.values.isUtf8() && record.value() != null) {
-			return new TextRecord(record, key, headers);
-		}
 		Object value = this.values.decode(record.topic(), headers, record.value());
+		if (value instanceof String text && this.values.isUtf8()) {
+			return new TextRecord(record, key, text, headers);
+		}
 		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
 				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), key, value, headers,
 				record.leaderEpoch());

@@ -38,7 +38,7 @@ public final class QueueObservationContext extends ReceiverContext<ConsumerRecor
 	 */
 	private volatile KeyValues tags = KeyValues.empty();
 
-	/** The same for key values of high cardinality. */
+	/** Key values of high cardinality. Written under this object's lock. */
 	private volatile KeyValues details = KeyValues.empty();
 
 	QueueObservationContext(String queue, String group, QueueContext attempt, ConsumerRecord<byte[], byte[]> record) {

@@ -2,12 +2,10 @@ package io.queuestarter.handler;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Random;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
-import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,20 +18,29 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class TextRecordTests {
 
-	private final Headers headers = new RecordHeaders();
+	private final Random random = new Random(1);
 
 	@Test
-	void looksLikeARecordThatIsDecodedAtOnce() {
-		ConsumerRecord<?, ?> text = new TextRecord(record(new byte[1], "5 €".getBytes(StandardCharsets.UTF_8)), "k",
-				this.headers);
+	void bytesAreThoseOfTheTextAlsoIfThePolledOnesAreMalformed() {
+		for (int round = 0; round < 10_000; round++) {
+			byte[] polled = new byte[this.random.nextInt(5)];
+			this.random.nextBytes(polled);
+			String text = new String(polled, StandardCharsets.UTF_8);
 
-		assertThat(text).hasToString(record("k", "5 €").toString());
-		assertThat(text.value()).isEqualTo("5 €").isSameAs(text.value());
+			assertThat(record(polled, text).utf8()).isEqualTo(text.getBytes(StandardCharsets.UTF_8));
+		}
+	}
+
+	@Test
+	void wellFormedTextIsNotEncodedAgain() {
+		byte[] polled = "5 €".getBytes(StandardCharsets.UTF_8);
+
+		assertThat(record(polled, "5 €").utf8()).isSameAs(polled);
 	}
 
 	@ParameterizedTest
 	@CsvSource({ "UTF-8, true", "utf8, true", "ISO-8859-1, false", "UTF-16, false", "US-ASCII, false" })
-	void standsOnlyForADeserializerOfUtf8(String encoding, boolean isUtf8) {
+	void encodingOfTheDeserializerIsRecognized(String encoding, boolean isUtf8) {
 		StringDeserializer deserializer = new StringDeserializer();
 		deserializer.configure(Map.of("value.deserializer.encoding", encoding), false);
 
@@ -41,14 +48,13 @@ class TextRecordTests {
 	}
 
 	@Test
-	void doesNotStandForASubclass() {
+	void subclassOfTheDeserializerMayChangeTheText() {
 		assertThat(PartDecoder.single("value", new StringDeserializer() {
 		}).isUtf8()).isFalse();
 	}
 
-	private <T> ConsumerRecord<T, T> record(T key, T value) {
-		return new ConsumerRecord<>("trips", 3, 17, 1000, TimestampType.CREATE_TIME, 1, 5, key, value, this.headers,
-				Optional.of(2));
+	private static TextRecord record(byte[] polled, String text) {
+		return new TextRecord(new ConsumerRecord<>("trips", 3, 17, null, polled), null, text, new RecordHeaders());
 	}
 
 }

@@ -83,8 +83,10 @@ class PayloadTests {
 
 		QUEUES.send("fares", json.getBytes(StandardCharsets.UTF_8)).awaitProcessed();
 		QUEUES.send("fares", json.getBytes(StandardCharsets.ISO_8859_1)).awaitProcessed();
+		// These two bytes are an overlong form of '<'.
+		QUEUES.send("fares", json.replace("é", "À¼").getBytes(StandardCharsets.ISO_8859_1)).awaitProcessed();
 
-		assertThat(RECEIVED).extracting("note").containsExactly("café", "caf" + (char) 0xFFFD);
+		assertThat(RECEIVED).extracting("note").containsExactly("café", "caf�", "caf��");
 	}
 
 	@Test
