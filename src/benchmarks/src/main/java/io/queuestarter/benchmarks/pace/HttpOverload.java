@@ -97,7 +97,7 @@ public final class HttpOverload {
 		List<Future<Boolean>> results = new ArrayList<>();
 		for (HttpRun run : runs) {
 			Callable<Boolean> task = () -> {
-				// Short cases start later, so that the JVM's warm-up does not distort them.
+				// Short cases start later, when the JVM is warm.
 				TimeUnit.SECONDS.sleep((LONGEST_SECONDS - run.setting().seconds()) / 2);
 				run.run();
 				return true;
