@@ -258,7 +258,6 @@ public final class QueueEngine {
 
 	private void resize(int slots) {
 		this.overstays.grow(slots);
-		this.workers.grow(slots + this.settings.properties().dispatch().maxLeaked());
 		this.pace.resize(slots);
 		Tenants tenants = this.parts.tenants();
 		if (tenants != null) {

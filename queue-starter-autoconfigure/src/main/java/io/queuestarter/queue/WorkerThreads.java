@@ -1,10 +1,13 @@
 package io.queuestarter.queue;
 
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -59,31 +62,34 @@ final class WorkerThreads implements Executor, AutoCloseable {
 			return new WorkerThreads(executor, lookout, WorkerThreads::park, executor::close);
 		}
 		AtomicInteger count = new AtomicInteger();
-		// Never more workers than this, so almost nothing waits in the executor's
-		// queue.
-		int most = blocks
-				? settings.properties().dispatch().maxInFlight() + settings.properties().dispatch().maxLeaked() : FEW;
-		ThreadPoolExecutor pool = new ThreadPoolExecutor(most, most, KEEP_ALIVE_SECONDS, TimeUnit.SECONDS,
-				new LinkedBlockingQueue<>(), (task) -> {
-					Thread thread = new Thread(task, prefix + count.incrementAndGet());
-					thread.setDaemon(true);
-					return thread;
-				});
+		ThreadFactory threads = (task) -> {
+			Thread thread = new Thread(task, prefix + count.incrementAndGet());
+			thread.setDaemon(true);
+			return thread;
+		};
+		ExecutorService pool = blocks ? onDemand(threads) : few(threads);
+		return new WorkerThreads(pool, lookout, WorkerThreads::park, pool::shutdownNow);
+	}
+
+	/**
+	 * Reuses the thread that became idle last, and starts one only if none is idle. So a
+	 * quiet queue keeps few threads, whatever its limit.
+	 */
+	private static ExecutorService onDemand(ThreadFactory threads) {
+		return new ThreadPoolExecutor(0, Integer.MAX_VALUE, KEEP_ALIVE_SECONDS, TimeUnit.SECONDS,
+				new SynchronousQueue<>(), threads);
+	}
+
+	private static ExecutorService few(ThreadFactory threads) {
+		ThreadPoolExecutor pool = new ThreadPoolExecutor(FEW, FEW, KEEP_ALIVE_SECONDS, TimeUnit.SECONDS,
+				new LinkedBlockingQueue<>(), threads);
 		pool.allowCoreThreadTimeOut(true);
-		return new WorkerThreads(blocks ? pool : pool::execute, lookout, WorkerThreads::park, pool::shutdownNow);
+		return pool;
 	}
 
 	@Override
 	public void execute(Runnable worker) {
 		this.delegate.execute(worker);
-	}
-
-	/** Lets a pool for blocking handlers start as many threads. */
-	void grow(int threads) {
-		if (this.delegate instanceof ThreadPoolExecutor pool && threads > pool.getMaximumPoolSize()) {
-			pool.setMaximumPoolSize(threads);
-			pool.setCorePoolSize(threads);
-		}
 	}
 
 	/** Schedules a periodic check on the timeout thread. */

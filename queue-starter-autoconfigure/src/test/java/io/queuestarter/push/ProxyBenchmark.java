@@ -60,7 +60,8 @@ class ProxyBenchmark {
 			write(Stream.concat(healthy, Stream.of(queue("slow", topic, "http://" + services.address() + "/slow"),
 					queue("dead", topic, "http://127.0.0.1:" + ask(services, "ports").get("dead")))));
 			try (ProxyJar proxy = new ProxyJar(this.folder, JVM)) {
-				print("start", proxy.awaitLine("Started QueueProxy").replaceFirst(".* in ([0-9.]+) seconds.*", "$1 s"));
+				print("start", proxy.awaitLine("Started QueueProxy")
+					.replaceFirst(".* in ([0-9]+\\.[0-9])[0-9]* seconds.*", "$1 s"));
 				Thread.sleep(WARM_UP.toMillis());
 				DoubleSummaryStatistics ratios = new DoubleSummaryStatistics();
 				DoubleSummaryStatistics rates = new DoubleSummaryStatistics();

@@ -91,6 +91,7 @@ public final class FreshFirstLoad {
 		chart.getStyler()
 			.setYAxisLogarithmic(true)
 			.setYAxisDecimalPattern("#,###")
+			.setXAxisTickMarkSpacingHint(100)
 			.setChartBackgroundColor(Color.WHITE);
 		try (BrokerProcess broker = BrokerProcess.start(); Cluster cluster = new Cluster(broker.address())) {
 			System.out.printf("| run | records/s | new records | p50 | p99 | longest | processed | ran twice |%n|%s%n",
