@@ -43,7 +43,7 @@ public final class Dispatcher<T> {
 	 * Creates a dispatcher.
 	 * @param maxInFlight number of slots; each task of a batch occupies one
 	 * @param lowMark number of waiting tasks at which the listener is called
-	 * @param workers starts a worker; at most {@code maxInFlight} workers are alive
+	 * @param workers starts a worker; workers are started only for free slots
 	 * @param runner runs a task
 	 * @param roomListener called when the number of waiting tasks drops to the common low
 	 * mark or to that of a queue; runs on a worker or on the thread that closes a queue,

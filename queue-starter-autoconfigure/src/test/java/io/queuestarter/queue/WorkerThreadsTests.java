@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -54,7 +55,7 @@ class WorkerThreadsTests {
 	}
 
 	@Test
-	void raisedLimitGetsAsManyThreads() {
+	void poolDoesNotLimitTheWorkersSoTheLimitCanRise() {
 		assertThat(block(20)).hasSize(20);
 	}
 
@@ -71,7 +72,9 @@ class WorkerThreadsTests {
 	}
 
 	private Thread runUntilIdle() {
-		Thread thread = CompletableFuture.supplyAsync(Thread::currentThread, this.threads).join();
+		Thread thread = CompletableFuture.supplyAsync(Thread::currentThread, this.threads)
+			.orTimeout(30, TimeUnit.SECONDS)
+			.join();
 		awaitIdle(thread);
 		return thread;
 	}

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.List;
 import java.util.Properties;
 import java.util.stream.Stream;
 
@@ -62,15 +63,22 @@ record Machine(String processor, int processors, long gigabytes, String system, 
 		return properties.getProperty("version", "unknown");
 	}
 
+	/** Changes of the docs do not count, because a run writes its figures there. */
 	private static String readCommit() {
 		try {
-			Process git = new ProcessBuilder("git", "describe", "--always", "--dirty").start();
-			String commit = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).trim();
-			return commit.isEmpty() ? "unknown" : commit;
+			String commit = git("describe", "--always");
+			String changes = git("status", "--porcelain", "--untracked-files=no", ":/", ":(top,exclude)src/docs");
+			return commit.isEmpty() ? "unknown" : commit + (changes.isEmpty() ? "" : "-dirty");
 		}
 		catch (IOException ex) {
 			return "unknown";
 		}
+	}
+
+	private static String git(String... arguments) throws IOException {
+		ProcessBuilder git = new ProcessBuilder("git");
+		git.command().addAll(List.of(arguments));
+		return new String(git.start().getInputStream().readAllBytes(), StandardCharsets.UTF_8).trim();
 	}
 
 	@Override
