@@ -221,10 +221,10 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			return;
 		}
 		letter.log()
-			.run(() -> this.moved.warn(LOGGER, "Queue '{}': {} moved to '{}'{} after {} attempts: {}, {}",
+			.run(() -> this.moved.warn(LOGGER, "Queue '{}': {} moved to '{}'{} after {} {}: {}, {}",
 					this.settings.listener(), letter.delivery().toString(), letter.destination().topic(), form.text,
-					letter.failure().attempts(), letter.failure().reason().tag(),
-					Errors.describe(letter.failure().error())));
+					letter.failure().attempts(), (letter.failure().attempts() == 1) ? "attempt" : "attempts",
+					letter.failure().reason().tag(), Errors.describe(letter.failure().error())));
 	}
 
 	private void failed(Letter letter, Form form, Compression compression, Throwable error) {

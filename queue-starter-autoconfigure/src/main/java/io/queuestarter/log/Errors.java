@@ -18,8 +18,8 @@ public final class Errors {
 	/** Frames of these packages are skipped, to find the application's own code. */
 	private static final List<String> LIBRARIES = List.of("java.", "javax.", "jdk.", "sun.", "com.sun.", "kotlin.",
 			"kotlinx.", "org.springframework.", "org.apache.kafka.", "reactor.", "io.micrometer.",
-			"io.queuestarter.settle.", "io.queuestarter.delivery.", "io.queuestarter.handler.",
-			"io.queuestarter.push.");
+			"io.queuestarter.settle.", "io.queuestarter.delivery.", "io.queuestarter.handler.", "io.queuestarter.push.",
+			"io.queuestarter.dispatch.", "io.queuestarter.queue.QueueEngine");
 
 	/**
 	 * Messages without data of a record: of Spring and this library about records that do

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
  * Limits warnings of one kind to about one in 10 seconds. <em>Thread-safe.</em>
  * <p>
  * The first event is logged at once. Later events are counted. After 10 seconds, the last
- * of them is logged with the number of the others. Each suppressed event is also logged
- * at DEBUG.
+ * of them is logged with its age and the number of the others. Each suppressed event is
+ * also logged at DEBUG.
  */
 public final class LogLimit {
 
@@ -66,12 +66,12 @@ public final class LogLimit {
 		long nowNanos = this.nanoTime.getAsLong();
 		long due = this.next.get();
 		if (nowNanos - due >= 0 && this.next.compareAndSet(due, nowNanos + INTERVAL_NANOS)) {
-			tell(new Event(logger, text, arguments), this.untold.sumThenReset());
+			tell(new Event(logger, text, arguments, nowNanos), 0, this.untold.sumThenReset());
 			return;
 		}
 		// Count first: a thread that reads the event must also see its count.
 		this.untold.increment();
-		this.last = new Event(logger, text, arguments);
+		this.last = new Event(logger, text, arguments, nowNanos);
 		if (this.pending.compareAndSet(false, true)) {
 			tellLater();
 		}
@@ -96,15 +96,16 @@ public final class LogLimit {
 		// Another event may have logged the count meanwhile.
 		long count = (event != null) ? this.untold.sumThenReset() : 0;
 		if (event != null && count > 0) {
-			this.next.set(this.nanoTime.getAsLong() + INTERVAL_NANOS);
-			tell(event, count - 1);
+			long nowNanos = this.nanoTime.getAsLong();
+			this.next.set(nowNanos + INTERVAL_NANOS);
+			tell(event, TimeUnit.NANOSECONDS.toSeconds(nowNanos - event.nanos), count - 1);
 		}
 	}
 
-	private static void tell(Event event, long more) {
-		log((line, values) -> event.logger.warn(line, values),
-				(more > 0) ? event.text + ", and " + more + " more since the last such line" : event.text,
-				event.arguments);
+	private static void tell(Event event, long ageSeconds, long more) {
+		String age = (ageSeconds > 0) ? " (logged " + ageSeconds + " s later)" : "";
+		String others = (more > 0) ? ", and " + more + " more since the last such line" : "";
+		log((line, values) -> event.logger.warn(line, values), event.text + age + others, event.arguments);
 	}
 
 	private static void log(BiConsumer<String, @Nullable Object[]> line, String text, @Nullable Object[] arguments) {
@@ -128,7 +129,7 @@ public final class LogLimit {
 		return names;
 	}
 
-	private record Event(Logger logger, String text, @Nullable Object[] arguments) {
+	private record Event(Logger logger, String text, @Nullable Object[] arguments, long nanos) {
 
 	}
 

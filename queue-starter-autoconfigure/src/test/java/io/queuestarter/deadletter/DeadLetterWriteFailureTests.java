@@ -147,7 +147,7 @@ class DeadLetterWriteFailureTests {
 				.doesNotContain(KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.DLT_EXCEPTION_STACKTRACE);
 			assertThat(publisher.problem()).isNull();
 			QueueApp.eventually()
-				.until(() -> output.getAll().contains(" without exception message and stack trace after 1 attempts"));
+				.until(() -> output.getAll().contains(" without exception message and stack trace after 1 attempt:"));
 		}
 	}
 

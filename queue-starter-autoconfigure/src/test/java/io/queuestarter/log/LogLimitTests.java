@@ -61,7 +61,8 @@ class LogLimitTests {
 		this.limit.warn(LOGGER, "failed at last");
 
 		assertThat(this.lines.texts(Level.WARN)).containsExactly("0 failed",
-				"39 failed, and 38 more since the last such line", "failed again", "failed at last");
+				"39 failed (logged 10 s later), and 38 more since the last such line",
+				"failed again (logged 10 s later)", "failed at last");
 		assertThat(this.later).isEmpty();
 	}
 
@@ -122,7 +123,7 @@ class LogLimitTests {
 		// The first line may already count events that came while it was written.
 		List<String> texts = this.lines.texts(Level.WARN);
 		assertThat(texts).hasSize(2).allMatch((text) -> text.startsWith("failed"));
-		int more = texts.stream().mapToInt((text) -> Integer.parseInt("0" + text.replaceAll("\\D", ""))).sum();
+		int more = texts.stream().mapToInt((text) -> Integer.parseInt("0" + text.replaceAll("\\(.*\\)|\\D", ""))).sum();
 		assertThat(more).isEqualTo(798);
 		assertThat(this.later).isEmpty();
 	}

@@ -9,7 +9,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
+import ch.qos.logback.classic.Level;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.google.protobuf.Timestamp;
@@ -26,6 +28,7 @@ import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.LogLines;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -75,6 +78,18 @@ class PayloadTests {
 		QUEUES.send("times", "{\"seconds\":5}").awaitDeadLettered();
 		assertThat(QUEUES.send("fares", "{\"cents\":").awaitDeadLettered().exceptionMessage())
 			.contains("is not valid JSON");
+	}
+
+	@Test
+	void logOfAnUnreadableRecordNamesNoLineOfTheQueue() {
+		try (LogLines lines = LogLines.of("io.queuestarter.failures", Level.DEBUG)) {
+			QUEUES.send("fares", "{bad").awaitDeadLettered();
+
+			assertThat(Stream.concat(lines.texts(Level.WARN).stream(), lines.texts(Level.DEBUG).stream()))
+				.filteredOn((line) -> line.contains("is not valid JSON"))
+				.isNotEmpty()
+				.noneMatch((line) -> line.matches(".* at io\\.queuestarter\\.(?!test\\.).*"));
+		}
 	}
 
 	@Test
