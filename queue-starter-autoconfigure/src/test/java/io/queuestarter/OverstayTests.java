@@ -1,12 +1,19 @@
 package io.queuestarter;
 
+import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
+import io.queuestarter.observe.Doctor;
+import io.queuestarter.observe.Finding;
+import io.queuestarter.queue.Command;
 import io.queuestarter.settle.Outcomes;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Hold;
@@ -32,14 +39,15 @@ class OverstayTests {
 			.with("kafka-queue.listeners.stubborn.timeout", "200ms")
 			.with("kafka-queue.listeners.stubborn.dispatch.grace", "100ms")
 			.with("kafka-queue.listeners.stubborn.retry.max-attempts", "1000")
-			.with("kafka-queue.listeners.stubborn.retry.max-attempts", "1000")
 			.with("kafka-queue.defaults.shutdown.drain-timeout", "0")
 			.start()) {
 			Stubborn handler = app.bean(Stubborn.class);
 
 			QueueApp.eventually().until(() -> app.queue("stubborn").leaked() == 1);
 			QueueApp.eventually().until(() -> handler.running.get() == 3);
+			QueueApp.eventually().until(() -> stuck(app).equals(List.of("2 slots")));
 			handler.hold.release();
+			QueueApp.eventually().until(() -> stuck(app).isEmpty());
 
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 20);
 			assertThat(handler.most.get()).as("bodies at one time").isEqualTo(3);
@@ -48,6 +56,41 @@ class OverstayTests {
 			assertThat(app.queue("stubborn").outcomes().lateCount()).isPositive();
 			assertThat(app.queue("stubborn").outcomes().acknowledgedCount()).isEqualTo(20);
 		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ ", 2", "3, 3" })
+	void defaultOfTheExtraThreadsFollowsALiveLimit(Integer maxLeaked, int expected) {
+		String topic = Broker.newTopic("lowered", 1);
+
+		try (QueueApp app = QueueApp.of(Stubborn.class)
+			.with("topic", topic)
+			.with("kafka-queue.defaults.dispatch.max-leaked", (maxLeaked != null) ? maxLeaked : "")
+			.with("kafka-queue.defaults.timeout", "200ms")
+			.with("kafka-queue.defaults.dispatch.grace", "100ms")
+			.with("kafka-queue.defaults.retry.max-attempts", "1000")
+			.start()) {
+			Stubborn handler = app.bean(Stubborn.class);
+			app.queue("stubborn")
+				.commands()
+				.give(new Command(Command.Action.LIMIT, "/max-in-flight", Instant.now(), null, "ops", "INC-7", "8"));
+			QueueApp.eventually().until(() -> app.queue("stubborn").mostInFlight() == 8);
+			Broker.sendNumbers(topic, 1, 20);
+
+			QueueApp.eventually().until(() -> !stuck(app).isEmpty());
+			assertThat(app.queue("stubborn").leaked()).isEqualTo(expected);
+			handler.hold.release();
+		}
+	}
+
+	/** The slots that the findings name. */
+	private static List<String> stuck(QueueApp app) {
+		return app.bean(Doctor.class)
+			.findings(app.queue("stubborn"))
+			.stream()
+			.filter((finding) -> finding.kind() == Finding.Kind.HANDLERS_STUCK)
+			.map((finding) -> finding.text().replaceFirst(".* keep ([^.]*)\\..*", "$1"))
+			.toList();
 	}
 
 	/*

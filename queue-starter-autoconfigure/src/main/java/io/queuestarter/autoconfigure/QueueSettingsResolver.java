@@ -201,7 +201,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 			LOGGER.warn("Queue '{}' runs up to {} transactions at a time, but the pool has {} connections; remove {} "
 					+ "or enlarge the pool", definition.id(), slots, connections, key);
 		}
-		lookup.derive("dispatch.max-leaked", Math.max(1, slots / 4));
+		lookup.derive("dispatch.max-leaked", QueueSettings.defaultMaxLeaked(slots));
 		if (definition.takesBatch()) {
 			int size = lookup.derive("batch.size", Math.min(100, slots));
 			// The size is set for the queue, but a lane may have fewer slots than that.

@@ -218,6 +218,7 @@ public final class Doctor implements AutoCloseable {
 	private List<Finding> unloggedFindings(Queue queue) {
 		List<Finding> findings = new ArrayList<>(this.sourceFindings.getOrDefault(queue.id(), List.of()));
 		findings.addAll(this.loadFindings.getOrDefault(queue.id(), List.of()));
+		findings.addAll(StuckHandlerCheck.findings(queue));
 		Instant now = Instant.now();
 		for (PartitionView view : queue.partitions()) {
 			examine(view, this.settings, now, findings);

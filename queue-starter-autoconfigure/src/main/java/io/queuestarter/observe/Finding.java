@@ -83,7 +83,10 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		INBOX_OUTLIVED,
 
 		/** Records are held back, because one of them may kill the process. */
-		CRASH_SEARCH;
+		CRASH_SEARCH,
+
+		/** Handlers that ignore their interrupt keep slots. */
+		HANDLERS_STUCK;
 
 		/**
 		 * Value of the meter tag {@code kind}.

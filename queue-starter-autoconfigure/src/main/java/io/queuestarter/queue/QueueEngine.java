@@ -258,6 +258,7 @@ public final class QueueEngine {
 
 	private void resize(int slots) {
 		this.overstays.grow(slots);
+		this.overstays.allow(this.settings.maxLeaked(slots));
 		this.pace.resize(slots);
 		Tenants tenants = this.parts.tenants();
 		if (tenants != null) {

@@ -20,6 +20,7 @@ import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.outage.CircuitState;
 import io.queuestarter.settle.Outcomes;
+import io.queuestarter.settle.Overstays;
 
 /**
  * What operators can read of a queue: sums over its lanes and consumers. Reading changes
@@ -248,6 +249,14 @@ public abstract class QueueFigures {
 	 */
 	public int leaked() {
 		return lanes().sum((engine) -> engine.overstays().leaked());
+	}
+
+	/**
+	 * Slots that stuck handlers keep.
+	 * @return one entry for each lane that has such slots
+	 */
+	public List<Overstays.Blockage> blockages() {
+		return lanes().blockages();
 	}
 
 	/**

@@ -24,6 +24,7 @@ import io.queuestarter.outage.CircuitState;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.settle.Interventions;
 import io.queuestarter.settle.Outcomes;
+import io.queuestarter.settle.Overstays;
 import io.queuestarter.waiting.Routes;
 import io.queuestarter.waiting.SideTopics;
 
@@ -150,6 +151,10 @@ final class QueueLanes {
 
 	List<CircuitState> circuitStates() {
 		return this.engines.stream().flatMap((engine) -> engine.circuits().states().stream()).toList();
+	}
+
+	List<Overstays.Blockage> blockages() {
+		return this.engines.stream().flatMap((engine) -> Stream.ofNullable(engine.overstays().blockage())).toList();
 	}
 
 	LimitReason limitReason() {

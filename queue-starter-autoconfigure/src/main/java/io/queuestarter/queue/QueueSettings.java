@@ -79,6 +79,20 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 				buffer.partition().maxRecords(), buffer.partition().maxSize().toBytes());
 	}
 
+	/**
+	 * Default of {@code dispatch.max-leaked}.
+	 * @param slots maximum number of records in flight
+	 * @return maximum number of stuck handlers whose slot is released
+	 */
+	public static int defaultMaxLeaked(int slots) {
+		return Math.max(1, slots / 4);
+	}
+
+	/** The value that is set, or else the default for this number of slots. */
+	int maxLeaked(int slots) {
+		return isDefault("dispatch.max-leaked") ? defaultMaxLeaked(slots) : this.properties.dispatch().maxLeaked();
+	}
+
 	/** Whether handlers run on virtual threads. */
 	boolean isVirtual() {
 		return HAS_VIRTUAL_THREADS && this.properties.dispatch().mode() != QueueProperties.Mode.PLATFORM;

@@ -1,6 +1,7 @@
 package io.queuestarter.settle;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -35,7 +36,7 @@ public final class Overstays {
 
 	private final long graceNanos;
 
-	private final int allowed;
+	private volatile int allowed;
 
 	/** Running handlers by slot. Volatile; a longer list keeps the elements. */
 	private volatile List<AtomicReference<@Nullable Attempt>> handlers = List.of();
@@ -43,6 +44,9 @@ public final class Overstays {
 	private final ConcurrentLinkedQueue<Overstay> cancelled = new ConcurrentLinkedQueue<>();
 
 	private final AtomicInteger leaked = new AtomicInteger();
+
+	/** Volatile; written by {@link #look}. */
+	private volatile @Nullable Blockage blockage;
 
 	private final LogLimit answered;
 
@@ -77,6 +81,14 @@ public final class Overstays {
 		this.handlers = more;
 	}
 
+	/**
+	 * Changes the maximum number of extra threads. Released slots are not taken back.
+	 * @param threads the maximum
+	 */
+	public void allow(int threads) {
+		this.allowed = threads;
+	}
+
 	/** Called on the worker thread before the handler. */
 	void entered(Attempt attempt) {
 		this.handlers.get(attempt.slot()).lazySet(attempt);
@@ -108,6 +120,24 @@ public final class Overstays {
 			}
 		}
 		this.cancelled.removeIf((overstay) -> isOver(overstay, nowNanos));
+		this.blockage = blockageAt(nowNanos);
+	}
+
+	private @Nullable Blockage blockageAt(long nowNanos) {
+		if (this.cancelled.isEmpty()) {
+			return null;
+		}
+		long stuck = this.cancelled.stream()
+			.filter((overstay) -> nowNanos - overstay.sinceNanos >= this.graceNanos)
+			.map((overstay) -> overstay.attempt)
+			.distinct()
+			.count();
+		int released = this.leaked.get();
+		if (released < this.allowed || stuck <= released) {
+			return null;
+		}
+		Blockage before = this.blockage;
+		return new Blockage((int) stuck - released, (before != null) ? before.since : Instant.now());
 	}
 
 	private boolean isOver(Overstay overstay, long nowNanos) {
@@ -135,6 +165,24 @@ public final class Overstays {
 	 */
 	public int leaked() {
 		return this.leaked.get();
+	}
+
+	/**
+	 * Slots that stuck handlers keep, because no more may be released.
+	 * @return them, or {@code null} if there are none
+	 */
+	public @Nullable Blockage blockage() {
+		return this.blockage;
+	}
+
+	/**
+	 * Slots that stuck handlers keep.
+	 *
+	 * @param slots their number
+	 * @param since since when there are any
+	 */
+	public record Blockage(int slots, Instant since) {
+
 	}
 
 	/** Used only by the thread that calls {@code look}. */
