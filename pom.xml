@@ -697,7 +697,8 @@
 				<test.broker>${root.directory}/src/broker/target/classpath</test.broker>
 			</properties>
 		</profile>
-		<!-- Only the tests tagged "slow", each class in a JVM of its own: mvn -Pslow verify -->
+		<!-- Only the tests tagged "slow", each class in a JVM of its own: mvn -Pslow verify
+			Lincheck rewrites loaded classes, and their parameter names are lost for later tests. -->
 		<profile>
 			<id>slow</id>
 			<properties>

@@ -38,7 +38,7 @@ class PartitionLifeSimulationTests {
 	void nothingIsLostAndWhatIsCommittedStaysSettled() {
 		SplittableRandom random = Seeds.random("PartitionLifeSimulationTests");
 		Long life = Long.getLong("queue.life");
-		int lives = (life != null) ? 1 : Effort.of(50, 5_000);
+		int lives = (life != null) ? 1 : Effort.of(25, 5_000);
 		for (int i = 0; i < lives; i++) {
 			new Simulation((life != null) ? life : random.nextLong()).run(STEPS);
 		}

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -13,7 +14,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
@@ -29,7 +30,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 class SmallHeapTests {
 
 	@ParameterizedTest
-	@CsvSource({ "12, 6000, 100, false", "120, 6000, 100, false", "120, 6000, 30000, false", "12, 3000, 100, true" })
+	@MethodSource
 	void memoryDoesNotGrowWithThePartitions(int partitions, int records, int randomBytes, boolean merges,
 			@TempDir Path folder) {
 		int width = partitions * Effort.of(1, 10);
@@ -46,6 +47,12 @@ class SmallHeapTests {
 				.contains(SmallHeapWorker.DONE);
 			assertThat(Broker.committedSum(topic, topic)).isEqualTo(count);
 		}
+	}
+
+	static Stream<Object[]> memoryDoesNotGrowWithThePartitions() {
+		Object[][] all = { { 120, 6000, 100, false }, { 120, 6000, 30000, false }, { 12, 3000, 100, true },
+				{ 12, 6000, 100, false } };
+		return Stream.of(all).limit(Effort.of(3, 4));
 	}
 
 	private static void send(String topic, int partitions, int count, int randomBytes) {

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -78,8 +79,13 @@ class PaymentTests {
 	private final DeadLetterBrowser browser = new DeadLetterBrowser((own) -> LetterScanner.open(own, System::nanoTime),
 			new SearchSettings(1, Duration.ofSeconds(10), 1), System::nanoTime);
 
+	/** The run without an inbox only shows that the faults cause duplicates. */
+	static Stream<Boolean> withAndWithoutAnInbox() {
+		return Stream.of(true, false).limit(Effort.of(1, 2));
+	}
+
 	@ParameterizedTest
-	@ValueSource(booleans = { true, false })
+	@MethodSource("withAndWithoutAnInbox")
 	void eachPaymentIsChargedAndBookedOnceWithAnInboxAndTheIdentityAsKey(boolean once, @TempDir Path folder)
 			throws IOException {
 		SplittableRandom random = Seeds.random("payments");
