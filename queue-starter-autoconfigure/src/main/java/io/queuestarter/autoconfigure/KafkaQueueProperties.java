@@ -94,8 +94,9 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled,
 	/**
 	 * Access to dead letters, and limits for searching and merging them.
 	 *
-	 * @param showPayloads Visibility of payloads, keys and headers of dead letters, and
-	 * of payloads and keys of unfinished records.
+	 * @param showPayloads Visibility of payloads, keys, headers and exception messages of
+	 * dead letters, and of payloads and keys of unfinished records: 'never',
+	 * 'when-authorized' or 'always'.
 	 * @param roles Roles that may see payloads with 'when-authorized'. One of them is
 	 * enough. If empty, every authenticated user may.
 	 * @param maxMerges Maximum number of merges per dead letter. After that, merge jobs

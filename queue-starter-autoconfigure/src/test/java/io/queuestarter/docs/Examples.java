@@ -49,6 +49,7 @@ final class Examples {
 			import org.apache.kafka.common.header.Header;
 			import org.junit.jupiter.api.Test;
 			import org.springframework.beans.factory.annotation.Autowired;
+			import org.springframework.boot.ApplicationRunner;
 			import org.springframework.boot.SpringApplication;
 			import org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest;
 			import org.springframework.context.annotation.Bean;

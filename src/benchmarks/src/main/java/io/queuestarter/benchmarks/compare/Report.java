@@ -79,7 +79,8 @@ final class Report {
 	}
 
 	private void writeTables() throws IOException {
-		List<String> lines = new ArrayList<>();
+		List<String> lines = new ArrayList<>(List.of("# Results of the comparison", "",
+				"[The method](../README.md#the-comparison) explains the scenarios, arms and columns.", ""));
 		for (Part part : this.parts) {
 			lines.add("Measured on: " + part.machine() + System.lineSeparator());
 			part.results().forEach((result) -> lines.add(Table.of(result)));
