@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 
 import io.queuestarter.observe.Doctor;
 import io.queuestarter.observe.Finding;
@@ -69,6 +70,7 @@ class OverstayTests {
 			.with("kafka-queue.defaults.timeout", "200ms")
 			.with("kafka-queue.defaults.dispatch.grace", "100ms")
 			.with("kafka-queue.defaults.retry.max-attempts", "1000")
+			.with("kafka-queue.defaults.shutdown.drain-timeout", "0")
 			.start()) {
 			Stubborn handler = app.bean(Stubborn.class);
 			app.queue("stubborn")
@@ -79,7 +81,9 @@ class OverstayTests {
 
 			QueueApp.eventually().until(() -> !stuck(app).isEmpty());
 			assertThat(app.queue("stubborn").leaked()).isEqualTo(expected);
+			app.bean(KafkaListenerEndpointRegistry.class).getListenerContainer("stubborn").stop();
 			handler.hold.release();
+			QueueApp.eventually().until(() -> stuck(app).isEmpty());
 		}
 	}
 

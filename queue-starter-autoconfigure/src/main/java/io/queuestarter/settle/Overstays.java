@@ -172,7 +172,8 @@ public final class Overstays {
 	 * @return them, or {@code null} if there are none
 	 */
 	public @Nullable Blockage blockage() {
-		return this.blockage;
+		// Nothing looks while the queue is stopped, but its handlers may still return.
+		return this.cancelled.stream().allMatch((overstay) -> overstay.attempt.hasLeft()) ? null : this.blockage;
 	}
 
 	/**
@@ -185,7 +186,7 @@ public final class Overstays {
 
 	}
 
-	/** Used only by the thread that calls {@code look}. */
+	/** Changed only by the thread that calls {@code look}. */
 	private static final class Overstay {
 
 		private final Attempt attempt;
