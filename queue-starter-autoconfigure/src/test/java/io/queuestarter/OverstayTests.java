@@ -17,7 +17,9 @@ import io.queuestarter.observe.Finding;
 import io.queuestarter.queue.Command;
 import io.queuestarter.settle.Outcomes;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.Hold;
+import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -87,6 +89,31 @@ class OverstayTests {
 		}
 	}
 
+	@Test
+	void stuckBatchesMakeTheVerdictBad() {
+		String topic = Broker.newTopic("batches", 1);
+		Broker.sendNumbers(topic, 1, 20);
+
+		try (QueueApp app = Checkout.exposed(QueueApp.ofDefaults(StubbornBatches.class))
+			.with("topic", topic)
+			.with("kafka-queue.defaults.timeout", "200ms")
+			.with("kafka-queue.defaults.dispatch.grace", "100ms")
+			.with("kafka-queue.defaults.retry.max-attempts", "1000")
+			.start()) {
+			Http http = Http.actuator(app);
+
+			QueueApp.eventually().untilAsserted(() -> {
+				Http.Answer queue = http.get("queues/stubborn");
+				assertThat(queue.at("/summary/all/verdict/level")).isEqualTo("BAD");
+				assertThat(queue.at("/summary/all/verdict/text"))
+					.startsWith("Handlers that ignore their interrupt keep ");
+			});
+			app.bean(StubbornBatches.class).hold.release();
+
+			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 20 && stuck(app).isEmpty());
+		}
+	}
+
 	/** The slots that the findings name. */
 	private static List<String> stuck(QueueApp app) {
 		return app.bean(Doctor.class)
@@ -146,6 +173,17 @@ class OverstayTests {
 				context.ack();
 				this.hold.awaitStubbornly();
 			}
+		}
+
+	}
+
+	static class StubbornBatches {
+
+		final Hold hold = new Hold();
+
+		@QueueListener(id = "stubborn", topics = "${topic}", groupId = "${topic}", maxInFlight = "4")
+		void handle(List<String> values) {
+			this.hold.awaitStubbornly();
 		}
 
 	}

@@ -23,9 +23,10 @@ final class StuckHandlerCheck {
 		}
 		int slots = lanes.stream().mapToInt(Blockage::slots).sum();
 		Instant since = lanes.stream().map(Blockage::since).min(Comparator.naturalOrder()).orElseThrow();
-		return List.of(new Finding(Kind.HANDLERS_STUCK, null, null, null, since,
-				"handlers that ignore their interrupt keep " + slots + ((slots == 1) ? " slot" : " slots")
-						+ ". Find them in a thread dump, and give their calls a timeout. A restart frees the slots."));
+		return List
+			.of(new Finding(Kind.HANDLERS_STUCK, null, null, null, since, "handlers that ignore their interrupt keep "
+					+ slots + ((slots == 1) ? " slot" : " slots")
+					+ ". Find them in a thread dump, and give their calls a timeout. Restarting the application frees the slots."));
 	}
 
 }

@@ -36,6 +36,7 @@ public final class Overstays {
 
 	private final long graceNanos;
 
+	/** Volatile; written by the thread that changes the limits. */
 	private volatile int allowed;
 
 	/** Running handlers by slot. Volatile; a longer list keeps the elements. */
