@@ -44,13 +44,13 @@ class GrpcPushTests {
 		Iterator<Function<GrpcService.Call, Status>> answers = List.<Function<GrpcService.Call, Status>>of(
 				(call) -> Status.UNAVAILABLE, (call) -> Status.INTERNAL, (call) -> Status.RESOURCE_EXHAUSTED,
 				(call) -> Status.UNAVAILABLE, (call) -> call.with("kafka-action", "Retry", Status.INVALID_ARGUMENT),
-				(call) -> call.with("kafka-action", "Typo", Status.INVALID_ARGUMENT), (call) -> null,
-				(call) -> Status.OK)
+				(call) -> call.with("kafka-action", "Typo", Status.INVALID_ARGUMENT),
+				(call) -> Status.DEADLINE_EXCEEDED, (call) -> Status.OK)
 			.iterator();
 		this.service.answering((call) -> answers.next().apply(call));
 		this.push.send("one");
 
-		try (QueueApp app = this.push.to(this.service.url()).with(PushApp.QUEUE + "timeout", "5s").start()) {
+		try (QueueApp app = this.push.to(this.service.url()).start()) {
 			assertThat(this.push.deadLettersAt(1)).isZero();
 			assertThat(this.service.headers("kafka-retrycount")).containsExactly("0", "0", "0", "1", "1", "2", "2",
 					"3");
@@ -59,11 +59,28 @@ class GrpcPushTests {
 		}
 	}
 
+	/** On a busy machine, attempts may also time out before the service sees them. */
+	@Test
+	void timeoutIsCountedAsARetry() {
+		this.service.answering((call) -> (this.service.calls().size() == 1) ? null : Status.OK);
+		this.push.send("one");
+
+		try (QueueApp app = this.push.to(this.service.url())
+			.with(PushApp.QUEUE + "timeout", "1s")
+			.with(PushApp.QUEUE + "retry.max-attempts", 100)
+			.start()) {
+			assertThat(this.push.deadLettersAt(1)).isZero();
+			GrpcService.Call unanswered = this.service.calls().get(0);
+			GrpcService.Call next = this.service.calls().get(1);
+			assertThat(next.retries() - unanswered.retries()).isBetween(1, next.attempts() - unanswered.attempts());
+		}
+	}
+
 	@Test
 	void serviceThatSkipsAfterThreeRetriesDropsNothingInAnOutage() {
 		this.service
 			.answering((call) -> (call.retries() >= 3) ? call.with("kafka-action", "Skip", Status.FAILED_PRECONDITION)
-					: (Integer.parseInt(call.header("kafka-attemptcount")) < 5) ? Status.UNAVAILABLE : Status.OK);
+					: (call.attempts() < 5) ? Status.UNAVAILABLE : Status.OK);
 		this.push.send(20);
 
 		try (QueueApp app = this.push.to(this.service.url()).start()) {

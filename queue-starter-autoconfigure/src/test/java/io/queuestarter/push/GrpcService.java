@@ -135,6 +135,10 @@ public final class GrpcService implements AutoCloseable {
 			return this.headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
 		}
 
+		public int attempts() {
+			return Integer.parseInt(header("kafka-attemptcount"));
+		}
+
 		public int retries() {
 			return Integer.parseInt(header("kafka-retrycount"));
 		}
