@@ -92,8 +92,10 @@ class DeadLetterSizeTests {
 
 		assertThat(letters).singleElement().satisfies((letter) -> assertThat(letter.value()).isEqualTo("small"));
 		assertThat(app.queue("size").deadLetters().problem()).isEqualTo(problem);
-		assertThat(app.queue("size").partitions()).singleElement()
-			.satisfies((view) -> assertThat(Objects.requireNonNull(view.head()).state()).isEqualTo("DEAD_LETTER_HELD"));
+		QueueApp.eventually()
+			.untilAsserted(() -> assertThat(app.queue("size").partitions()).singleElement()
+				.extracting((view) -> (view.head() != null) ? view.head().state() : null)
+				.isEqualTo("DEAD_LETTER_HELD"));
 		long start = System.nanoTime();
 		app.close();
 

@@ -27,9 +27,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Attempts that do not answer in time. Handlers block, or return results that never
- * complete, with a timeout of 200 ms: the attempt fails, its thread is interrupted, what
- * it says later changes nothing, and after the last attempt the record is a dead letter
- * that tells of the timeout. Nothing else of the queue notices.
+ * complete, with a timeout of one second: the attempt fails, its thread is interrupted,
+ * what it says later changes nothing, and after the last attempt the record is a dead
+ * letter that tells of the timeout. Nothing else of the queue notices.
  */
 @Tag("threads")
 class TimeoutTests {
@@ -127,11 +127,15 @@ class TimeoutTests {
 			.start()) {
 			Queue queue = app.queue("timeout");
 			QueueApp.eventually().until(() -> queue.outcomes().acknowledgedCount() == 99);
-			QueueApp.eventually().until(() -> queue.headAge().compareTo(Duration.ofMillis(100)) > 0);
-			assertThat(queue.partitions()).singleElement().extracting(PartitionView::head).satisfies((head) -> {
-				assertThat(head).isNotNull();
-				assertThat(head.offset()).isEqualTo(5);
-			});
+			// The view is a snapshot, which may be older than the last acknowledgments.
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(queue.partitions()).singleElement()
+					.extracting(PartitionView::head)
+					.satisfies((head) -> {
+						assertThat(head).isNotNull();
+						assertThat(head.offset()).isEqualTo(5);
+						assertThat(queue.headAge()).isGreaterThan(Duration.ofMillis(100));
+					}));
 
 			DeadLetter letter = DeadLetter.awaitOne(topic);
 			awaitCommitted(topic, 100);
