@@ -84,13 +84,18 @@ class NetworkFaultTests {
 			try (Load load = Load.poisoned(cluster.bootstrap(), topic, PARTITIONS, 500)) {
 				for (Fault fault : faults) {
 					int revocations = trial.auditor().revocations();
+					// The last fault may have thrown the member out.
+					QueueApp.eventually().until(() -> trial.auditor().assignments() > revocations);
 					AtomicLong end = new AtomicLong();
 					stalls.around(protocol + " " + fault, () -> fault.happen(random), () -> {
 						RELAY.heal();
 						end.set(cluster.records(topic));
 					}, () -> trial.auditor().acknowledged() >= end.get());
 					if (fault == Fault.SILENCE) {
-						assertThat(trial.auditor().revocations()).as("thrown out").isGreaterThan(revocations);
+						// A fetch can return before the member learns of it.
+						QueueApp.eventually()
+							.untilAsserted(() -> assertThat(trial.auditor().revocations()).as("thrown out")
+								.isGreaterThan(revocations));
 					}
 					assertThat(Trial.queue(app).state()).isEqualTo(QueueState.RUNNING);
 				}
