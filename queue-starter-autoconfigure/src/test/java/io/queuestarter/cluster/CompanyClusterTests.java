@@ -1,5 +1,7 @@
 package io.queuestarter.cluster;
 
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -11,7 +13,10 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,9 +38,11 @@ import io.queuestarter.observe.DeadLetterWatch;
 import io.queuestarter.queue.QueueState;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
@@ -117,6 +124,54 @@ class CompanyClusterTests {
 				.toList());
 			assertThat(this.rig.denials(this.service.name())).isEmpty();
 		}
+	}
+
+	@Test
+	void laneThatIsStuckOnOneInstanceShowsOnTheOtherAndHoldsUpNoOtherLane() {
+		this.service.grantAll();
+		int good = Effort.of(200, 2_000);
+		try (QueueApp first = stubborn(); QueueApp second = stubborn()) {
+			RigService.patiently()
+				.until(() -> first.queue(Charges.ID).partitions().size() == 1
+						&& second.queue(Charges.ID).partitions().size() == 1);
+			int partition = first.queue(Charges.ID).partitions().get(0).partition().partition();
+			List<Header> lane = List.of(new RecordHeader("tenancy", "test".getBytes(StandardCharsets.UTF_8)));
+			this.service.send("stuck", 5,
+					(record) -> new ProducerRecord<>(record.topic(), partition, (String) null, record.value(), lane));
+			Supplier<String> verdict = () -> Http.actuator(second)
+				.get("queues/charges")
+				.at("/summary/all/verdict/text");
+			Supplier<List<String>> handled = () -> Stream.of(first, second)
+				.flatMap((app) -> app.bean(Stubborn.class).handled.stream())
+				.distinct()
+				.toList();
+
+			RigService.patiently()
+				.untilAsserted(() -> assertThat(verdict.get())
+					.isEqualTo("Handlers that ignore their interrupt keep 2 slots."));
+			this.service.send("good", good);
+			RigService.patiently().untilAsserted(() -> assertThat(handled.get()).hasSize(good));
+			assertThat(Charges.findings(second)).noneMatch((finding) -> finding.startsWith("HANDLERS_STUCK"));
+
+			first.bean(Stubborn.class).hold.release();
+			second.bean(Stubborn.class).hold.release();
+			RigService.patiently().untilAsserted(() -> assertThat(handled.get()).hasSize(good + 5));
+			this.service.awaitCommitted(good + 5);
+			RigService.patiently().untilAsserted(() -> assertThat(verdict.get()).doesNotContain("interrupt"));
+			assertThat(this.rig.records(this.service.deadLetters())).isZero();
+		}
+	}
+
+	private QueueApp stubborn() {
+		String lane = "kafka-queue.defaults.lanes.named.test.";
+		return Checkout.exposed(this.service.app(Stubborn.class))
+			.with("kafka-queue.defaults.lanes.header", "tenancy")
+			.with(lane + "dispatch.max-in-flight", "2")
+			.with(lane + "dispatch.max-leaked", "1")
+			.with(lane + "dispatch.grace", "100ms")
+			.with(lane + "timeout", "500ms")
+			.with(lane + "retry.max-attempts", "1000")
+			.start();
 	}
 
 	private QueueApp screening() {
@@ -277,6 +332,22 @@ class CompanyClusterTests {
 			assertThat(DeadLetter.awaitOne(this.service.name()).value()).isEqualTo("bad elsewhere");
 			assertThat(this.rig.records(this.service.deadLetters())).isEqualTo(3);
 		}
+	}
+
+	static class Stubborn {
+
+		final Hold hold = new Hold(Duration.ofMinutes(10));
+
+		final Collection<String> handled = new ConcurrentLinkedQueue<>();
+
+		@QueueListener(id = Charges.ID, topics = "${topic}", groupId = "${topic}")
+		void handle(String value) {
+			if (value.startsWith("stuck")) {
+				this.hold.awaitStubbornly();
+			}
+			this.handled.add(value);
+		}
+
 	}
 
 	record Fare(int number) {
