@@ -3,9 +3,18 @@ package io.queuestarter;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.Timer;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.stream.Stream;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.Dependency;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -23,6 +32,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.Ordered;
+import org.springframework.util.CustomizableThreadCreator;
 
 import io.queuestarter.delivery.Stage;
 
@@ -57,6 +67,7 @@ class ArchitectureTests {
 		Map.entry("", Set.of()),
 		Map.entry("ledger", Set.of()),
 		Map.entry("lock", Set.of()),
+		Map.entry("thread", Set.of()),
 		Map.entry("dispatch", Set.of("lock")),
 		Map.entry("log", Set.of()),
 		Map.entry("context", Set.of("", "log")),
@@ -64,30 +75,30 @@ class ArchitectureTests {
 		Map.entry("outage", Set.of("context", "lock", "log")),
 		Map.entry("delivery", Set.of("", "context", "ledger", "dispatch", "outage", "log")),
 		Map.entry("handler", Set.of("", "context", "delivery", "dispatch", "outage", "log")),
-		Map.entry("inbox", Set.of("", "delivery", "log")),
-		Map.entry("push", Set.of("", "setting", "delivery", "log")),
+		Map.entry("inbox", Set.of("", "thread", "delivery", "log")),
+		Map.entry("push", Set.of("", "thread", "setting", "delivery", "log")),
 			Map.entry("spread", Set.of()),
-		Map.entry("cluster", Set.of("")),
-		Map.entry("deadletter", Set.of("", "setting", "cluster", "delivery", "handler", "log")),
+		Map.entry("cluster", Set.of("", "thread")),
+		Map.entry("deadletter", Set.of("", "thread", "setting", "cluster", "delivery", "handler", "log")),
 		Map.entry("waiting", Set.of("context", "delivery", "dispatch", "deadletter", "outage", "log")),
 		Map.entry("settle", Set.of("", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "waiting", "outage", "log")),
 		Map.entry("admission", Set.of("", "setting", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "waiting", "settle", "outage", "log")),
 		Map.entry("crash", Set.of("ledger", "delivery")),
 		Map.entry("consumer", Set.of("", "cluster", "crash", "context", "ledger", "delivery", "dispatch", "waiting", "admission")),
 		Map.entry("browse", Set.of("", "cluster", "context", "ledger", "deadletter")),
-		Map.entry("queue", Set.of("", "setting", "cluster", "browse", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "settle",
+		Map.entry("queue", Set.of("", "thread", "setting", "cluster", "browse", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "settle",
 				"waiting", "admission", "outage", "log", "crash", "consumer", "spread")),
-		Map.entry("listener", Set.of("", "setting", "log", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "waiting", "consumer", "queue", "spread")),
-		Map.entry("send", Set.of("", "setting", "context", "handler", "queue")),
-		Map.entry("jobs", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "admission", "browse", "queue")),
-		Map.entry("observe", Set.of("", "setting", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue")),
+		Map.entry("listener", Set.of("", "thread", "setting", "log", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "waiting", "consumer", "queue", "spread")),
+		Map.entry("send", Set.of("", "thread", "setting", "context", "handler", "queue")),
+		Map.entry("jobs", Set.of("", "thread", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "admission", "browse", "queue")),
+		Map.entry("observe", Set.of("", "thread", "setting", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue")),
 		Map.entry("report", Set.of("", "setting", "cluster", "ledger", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue", "observe")),
 			Map.entry("search", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "deadletter", "browse", "queue", "report")),
 			Map.entry("actuate", Set.of("", "setting", "cluster", "context", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue", "observe", "report", "search")),
 		Map.entry("compat", Set.of("", "setting", "deadletter", "settle", "outage", "consumer", "queue", "listener")),
-			Map.entry("autoconfigure", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
+			Map.entry("autoconfigure", Set.of("", "thread", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
 				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "send", "push", "observe", "report", "actuate", "compat", "spread")),
-		Map.entry("test", Set.of("", "setting", "cluster", "delivery", "handler", "inbox", "deadletter", "waiting", "settle", "outage", "consumer", "queue", "listener", "send"))
+		Map.entry("test", Set.of("", "thread", "setting", "cluster", "delivery", "handler", "inbox", "deadletter", "waiting", "settle", "outage", "consumer", "queue", "listener", "send"))
 	// @formatter:on
 	);
 
@@ -106,6 +117,13 @@ class ArchitectureTests {
 		.should()
 		.dependOnClassesThat()
 		.belongToAnyOf(Admin.class, KafkaConsumer.class, KafkaProducer.class);
+
+	@ArchTest
+	static final ArchRule onlyThePackageThreadCreatesThreads = noClasses().that()
+		.resideOutsideOfPackage(ROOT + ".thread..")
+		.should()
+		.accessTargetWhere(DescribedPredicate.describe("a thread inherits from its creator, or is of the common pool",
+				ArchitectureTests::startsUncleanThread));
 
 	@ArchTest
 	static final ArchRule ledgerIsPureJava = classes().that()
@@ -187,6 +205,19 @@ class ArchitectureTests {
 
 	@ArchTest
 	static final ArchRule packagesAreNullMarked = classes().should(resideInNullMarkedPackage());
+
+	private static boolean startsUncleanThread(JavaAccess<?> access) {
+		JavaClass owner = access.getTargetOwner();
+		String signature = access.getTarget().getFullName();
+		boolean creates = access.getName().equals("<init>")
+				&& Stream.of(Thread.class, Timer.class, ThreadPoolExecutor.class, CustomizableThreadCreator.class)
+					.anyMatch(owner::isAssignableTo);
+		if (creates || owner.isEquivalentTo(Executors.class) || owner.isAssignableTo(ForkJoinPool.class)) {
+			return !signature.contains(ThreadFactory.class.getName());
+		}
+		return owner.isAssignableTo(CompletionStage.class) && access.getName().matches(".*Async|delayedExecutor")
+				&& !signature.contains(Executor.class.getName());
+	}
 
 	private static ArchCondition<JavaClass> useOnlyAllowedPackages() {
 		return new ArchCondition<>("use only the packages that the table allows") {

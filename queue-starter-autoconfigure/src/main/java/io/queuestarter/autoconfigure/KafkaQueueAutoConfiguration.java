@@ -67,6 +67,7 @@ import io.queuestarter.queue.LogWatch;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.Queues;
 import io.queuestarter.report.Reports;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Auto-configuration of queues, which are methods annotated with {@link QueueListener}.
@@ -161,12 +162,13 @@ public final class KafkaQueueAutoConfiguration {
 	@ConditionalOnMissingBean
 	QueueRuntime queueRuntime(ObjectProvider<ConsumerFactory<?, ?>> consumerFactories,
 			ObjectProvider<ProducerFactory<?, ?>> producerFactories, ObjectProvider<CircuitBreakerRegistry> breakers,
-			ObjectProvider<QueueCircuitKey> circuitKeys) {
+			ObjectProvider<QueueCircuitKey> circuitKeys, ConfigurableListableBeanFactory beanFactory) {
+		QueueThreads threads = new QueueThreads(beanFactory.getBeanClassLoader());
 		ConsumerFactory<?, ?> consumers = unique(consumerFactories);
 		ProducerFactory<?, ?> producers = producerFactories.getIfUnique();
-		return new QueueRuntime(TimeSource.SYSTEM,
+		return new QueueRuntime(TimeSource.SYSTEM, threads,
 				new Clusters(consumers::getConfigurationProperties,
-						(producers != null) ? producers::getConfigurationProperties : Map::of),
+						(producers != null) ? producers::getConfigurationProperties : Map::of, threads),
 				breakers.getIfUnique(CircuitBreakerRegistry::ofDefaults), circuitKeys.getIfUnique());
 	}
 
@@ -208,7 +210,7 @@ public final class KafkaQueueAutoConfiguration {
 	// With the runtime as a parameter, the checks end before their clients close.
 	Doctor queueDoctor(Queues queues, QueueRuntime runtime, KafkaQueueProperties properties) {
 		return new Doctor(queues, new SourceCheck(), new BrokerLoadCheck(), new LogWatch(),
-				properties.doctor().settings());
+				properties.doctor().settings(), runtime.threads());
 	}
 
 	@Bean
@@ -235,9 +237,10 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean(initMethod = "start")
 	@Lazy(false)
 	@ConditionalOnMissingBean
-	DeadLetterWatch queueDeadLetterWatch(Queues queues, DeadLetterBrowser browser, KafkaQueueProperties properties) {
+	DeadLetterWatch queueDeadLetterWatch(Queues queues, DeadLetterBrowser browser, KafkaQueueProperties properties,
+			QueueRuntime runtime) {
 		return new DeadLetterWatch(queues, browser, properties.metrics().validDlqDepthInterval(),
-				properties.inbox().retention());
+				properties.inbox().retention(), runtime.threads());
 	}
 
 	@Bean

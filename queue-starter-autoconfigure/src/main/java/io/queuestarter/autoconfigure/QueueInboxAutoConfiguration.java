@@ -36,6 +36,7 @@ import io.queuestarter.inbox.Inbox;
 import io.queuestarter.inbox.InboxTable;
 import io.queuestarter.inbox.IsolationGuard;
 import io.queuestarter.inbox.JdbcInbox;
+import io.queuestarter.queue.QueueRuntime;
 
 /**
  * Auto-configuration of the inbox. Its beans are created when a queue needs them.
@@ -56,9 +57,10 @@ public final class QueueInboxAutoConfiguration {
 	@Lazy
 	@ConditionalOnBean(QueueInbox.class)
 	Inbox queueInboxTransactions(QueueInbox store, KafkaQueueProperties properties,
-			ObjectProvider<DataSource> databases, ObjectProvider<PlatformTransactionManager> managers) {
+			ObjectProvider<DataSource> databases, ObjectProvider<PlatformTransactionManager> managers,
+			QueueRuntime runtime) {
 		DataSource database = (store instanceof JdbcInbox) ? databases.getIfUnique() : null;
-		return new Inbox(store, managerOf(database, managers), properties.inbox().validRetention());
+		return new Inbox(store, managerOf(database, managers), properties.inbox().validRetention(), runtime.threads());
 	}
 
 	@Bean

@@ -18,6 +18,7 @@ import io.queuestarter.queue.Queues;
 import io.queuestarter.send.LaneHeaders;
 import io.queuestarter.send.Sender;
 import io.queuestarter.setting.QueueProperties;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Auto-configuration of the {@link QueueTemplate}.
@@ -40,7 +41,7 @@ public final class QueueTemplateAutoConfiguration {
 		QueueProperties defaults = properties.defaults();
 		return new Sender(() -> unique(factories), json.getIfUnique(),
 				new LaneHeaders(queues, (defaults != null) ? defaults.lanes() : null),
-				(template) -> observe(template, context));
+				(template) -> observe(template, context), new QueueThreads(context.getClassLoader()));
 	}
 
 	private static ProducerFactory<?, ?> unique(ObjectProvider<ProducerFactory<?, ?>> factories) {

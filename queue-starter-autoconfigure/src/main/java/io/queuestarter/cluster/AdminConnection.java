@@ -9,6 +9,8 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.thread.QueueThreads;
+
 /**
  * The admin client of one user. It is created on first use and replaced when it cannot
  * connect. A client never recovers from an expired key store, an old password, or brokers
@@ -23,6 +25,8 @@ final class AdminConnection {
 
 	private final Supplier<Map<String, Object>> user;
 
+	private final QueueThreads threads;
+
 	@GuardedBy("this")
 	private @Nullable Admin client;
 
@@ -36,7 +40,8 @@ final class AdminConnection {
 	@GuardedBy("this")
 	private @Nullable KafkaException failure;
 
-	AdminConnection(Supplier<Map<String, Object>> user) {
+	AdminConnection(Supplier<Map<String, Object>> user, QueueThreads threads) {
+		this.threads = threads;
 		this.user = user;
 	}
 
@@ -50,7 +55,7 @@ final class AdminConnection {
 			this.createdNanos = System.nanoTime();
 			this.failure = null;
 			try {
-				this.client = Admin.create(ClientProperties.admin(properties));
+				this.client = this.threads.withClassLoader(() -> Admin.create(ClientProperties.admin(properties)));
 			}
 			catch (KafkaException ex) {
 				this.failure = ex;

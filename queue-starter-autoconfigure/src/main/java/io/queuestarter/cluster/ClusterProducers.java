@@ -57,7 +57,8 @@ final class ClusterProducers implements CopyProducers {
 			writer = choose(topic);
 			this.writers.put(topic, writer);
 		}
-		return this.producers.computeIfAbsent(new Variant(writer, compression), this::create);
+		return this.producers.computeIfAbsent(new Variant(writer, compression),
+				(variant) -> variant.user().threads().withClassLoader(() -> create(variant)));
 	}
 
 	private User choose(String topic) {

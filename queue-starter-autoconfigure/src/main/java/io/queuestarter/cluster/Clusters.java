@@ -7,6 +7,8 @@ import java.util.function.Supplier;
 
 import org.apache.kafka.clients.CommonClientConfigs;
 
+import io.queuestarter.thread.QueueThreads;
+
 /**
  * The clusters of an application. Queues that connect in the same way share one
  * {@link KafkaCluster}. <em>Thread-safe.</em>
@@ -17,14 +19,28 @@ public final class Clusters implements AutoCloseable {
 
 	private final Supplier<Map<String, Object>> producer;
 
+	private final QueueThreads threads;
+
 	private final Map<Key, KafkaCluster> clusters = new ConcurrentHashMap<>();
+
+	/**
+	 * Creates clusters whose clients need no class of an application.
+	 * @param consumer current properties of the application's consumers
+	 * @param producer current properties of its producers
+	 */
+	public Clusters(Supplier<Map<String, Object>> consumer, Supplier<Map<String, Object>> producer) {
+		this(consumer, producer, QueueThreads.SHARED);
+	}
 
 	/**
 	 * Creates the clusters, without connecting.
 	 * @param consumer current properties of the application's consumers
 	 * @param producer current properties of its producers
+	 * @param threads has the class loader for their clients
 	 */
-	public Clusters(Supplier<Map<String, Object>> consumer, Supplier<Map<String, Object>> producer) {
+	public Clusters(Supplier<Map<String, Object>> consumer, Supplier<Map<String, Object>> producer,
+			QueueThreads threads) {
+		this.threads = threads;
 		this.consumer = consumer;
 		this.producer = producer;
 	}
@@ -42,7 +58,7 @@ public final class Clusters implements AutoCloseable {
 			properties.putAll(own);
 			return properties;
 		};
-		User user = new User(current.get(), current);
+		User user = new User(current.get(), current, this.threads);
 		return this.clusters.computeIfAbsent(new Key(user.address(), own),
 				(key) -> new KafkaCluster(new Users(user, () -> ClientProperties.tuned(this.producer.get(), own),
 						own.containsKey(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG))));

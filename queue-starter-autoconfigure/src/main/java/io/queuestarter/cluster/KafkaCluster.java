@@ -9,6 +9,8 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
+import io.queuestarter.thread.QueueThreads;
+
 /**
  * A cluster as queues connect to it. It creates all their clients, except the consumers
  * of their containers. <em>Thread-safe.</em>
@@ -90,7 +92,16 @@ public final class KafkaCluster {
 	public Consumer<byte[], byte[]> newConsumer(Map<String, Object> overrides) {
 		Map<String, Object> properties = ClientProperties.reader(this.users.consumer().properties());
 		properties.putAll(overrides);
-		return new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+		return threads().withClassLoader(
+				() -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+	}
+
+	/**
+	 * Creates threads on which clients of this cluster can run.
+	 * @return the factory
+	 */
+	public QueueThreads threads() {
+		return this.users.consumer().threads();
 	}
 
 	/**

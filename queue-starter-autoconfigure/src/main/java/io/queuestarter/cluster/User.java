@@ -4,6 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
+import io.queuestarter.thread.QueueThreads;
+
 /**
  * A user at fixed bootstrap servers. It follows the application's properties while they
  * name these servers. <em>Thread-safe.</em>
@@ -14,7 +16,9 @@ final class User {
 
 	private final Supplier<Map<String, Object>> application;
 
-	private final Requests requests = new Requests(new AdminConnection(this::properties));
+	private final Requests requests;
+
+	private final QueueThreads threads;
 
 	/** Volatile; the last properties that named the address. */
 	private volatile Map<String, Object> properties;
@@ -22,10 +26,16 @@ final class User {
 	/** Volatile; set once. */
 	private volatile boolean isClosed;
 
-	User(Map<String, Object> first, Supplier<Map<String, Object>> application) {
+	User(Map<String, Object> first, Supplier<Map<String, Object>> application, QueueThreads threads) {
 		this.address = ClientProperties.address(first);
 		this.properties = new HashMap<>(first);
 		this.application = application;
+		this.threads = threads;
+		this.requests = new Requests(new AdminConnection(this::properties, threads));
+	}
+
+	QueueThreads threads() {
+		return this.threads;
 	}
 
 	String address() {

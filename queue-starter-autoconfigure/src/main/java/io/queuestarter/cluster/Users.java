@@ -57,7 +57,8 @@ final class Users {
 			return Optional.empty();
 		}
 		return Optional
-			.of(this.producers.computeIfAbsent(address, (key) -> new User(properties, this.producerProperties)))
+			.of(this.producers.computeIfAbsent(address,
+					(key) -> new User(properties, this.producerProperties, this.consumer.threads())))
 			.filter(this::isOnSameCluster);
 	}
 

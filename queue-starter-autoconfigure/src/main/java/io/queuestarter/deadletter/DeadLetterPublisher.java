@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
@@ -32,6 +33,7 @@ import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.log.Errors;
 import io.queuestarter.log.LogLimit;
 import io.queuestarter.setting.TooLarge;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Writes the dead letters of one queue, and its records for side topics and other lanes.
@@ -96,36 +98,34 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 	 */
 	public DeadLetterPublisher(DeadLetterSettings settings, CopyProducers producers, DeadLetterTopics topics,
 			LongSupplier nanoTime) {
-		this(settings, producers, topics, nanoTime, null);
+		this(settings, producers, topics, nanoTime, QueueThreads.SHARED, null);
 	}
 
 	/**
-	 * Creates a publisher for a simulation.
+	 * Creates a publisher of an application or a simulation.
 	 * @param settings the queue's settings
 	 * @param producers supplies the producer
 	 * @param topics checks and creates topics
 	 * @param nanoTime monotonic clock
+	 * @param threads creates its own thread
 	 * @param timer runs its tasks one after the other, or {@code null} for an own thread
 	 */
 	public DeadLetterPublisher(DeadLetterSettings settings, CopyProducers producers, DeadLetterTopics topics,
-			LongSupplier nanoTime, @Nullable ScheduledExecutorService timer) {
+			LongSupplier nanoTime, QueueThreads threads, @Nullable ScheduledExecutorService timer) {
 		this.settings = settings;
 		this.producers = producers;
 		this.topics = topics;
 		this.nanoTime = nanoTime;
 		this.moved = new LogLimit(nanoTime);
 		this.refusals = new LogLimit(nanoTime);
-		this.thread = (timer != null) ? timer : newThread("queue-" + settings.listener() + "-dead-letters");
+		this.thread = (timer != null) ? timer
+				: newThread(threads.named("queue-" + settings.listener() + "-dead-letters"));
 		this.stop = (timer != null) ? () -> {
 		} : this.thread::shutdownNow;
 	}
 
-	private static ScheduledExecutorService newThread(String name) {
-		ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, (task) -> {
-			Thread thread = new Thread(task, name);
-			thread.setDaemon(true);
-			return thread;
-		});
+	private static ScheduledExecutorService newThread(ThreadFactory factory) {
+		ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, factory);
 		executor.setKeepAliveTime(30, TimeUnit.SECONDS);
 		executor.allowCoreThreadTimeOut(true);
 		return executor;

@@ -23,6 +23,7 @@ import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.HandlerCall;
 import io.queuestarter.delivery.IdentityRule;
 import io.queuestarter.log.LogLimit;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Calls handlers in a transaction that also remembers their records. So a record has its
@@ -49,11 +50,12 @@ public final class Inbox implements AutoCloseable {
 	 * @param store remembers the records
 	 * @param manager manages the transactions of handlers and store
 	 * @param retention age at which records are removed
+	 * @param threads creates the thread that removes old ids
 	 */
-	public Inbox(QueueInbox store, PlatformTransactionManager manager, Duration retention) {
+	public Inbox(QueueInbox store, PlatformTransactionManager manager, Duration retention, QueueThreads threads) {
 		this.store = store;
 		this.manager = manager;
-		this.cleaner = new InboxCleaner(store, new TransactionTemplate(manager), retention);
+		this.cleaner = new InboxCleaner(store, new TransactionTemplate(manager), retention, threads);
 	}
 
 	/**

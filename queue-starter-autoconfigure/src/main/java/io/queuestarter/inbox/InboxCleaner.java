@@ -10,6 +10,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueInbox;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Removes old records from the inbox, in its own thread. Age is the only safe sign: a
@@ -41,7 +42,7 @@ final class InboxCleaner {
 
 	private final Duration retention;
 
-	private final Thread thread = new Thread(this::run, "queue-inbox");
+	private final Thread thread;
 
 	private final CountDownLatch closed = new CountDownLatch(1);
 
@@ -55,12 +56,13 @@ final class InboxCleaner {
 	 * @param store the inbox
 	 * @param transactions its transactions
 	 * @param retention age at which records are removed
+	 * @param threads creates its thread
 	 */
-	InboxCleaner(QueueInbox store, TransactionTemplate transactions, Duration retention) {
+	InboxCleaner(QueueInbox store, TransactionTemplate transactions, Duration retention, QueueThreads threads) {
 		this.store = store;
 		this.transactions = transactions;
 		this.retention = retention;
-		this.thread.setDaemon(true);
+		this.thread = threads.create("queue-inbox", this::run);
 		this.thread.start();
 	}
 

@@ -156,11 +156,10 @@ public final class DeadLetterJobs implements SmartLifecycle {
 	private void begin(Job job, Queue queue) {
 		tell((listener) -> listener.started(job.view(Instant.now())));
 		JobRun run = new JobRun(job, queue, this.clients, this.instance, this.rules);
-		Thread thread = new Thread(() -> {
+		Thread thread = queue.cluster().threads().create("queue-job-" + job.id(), () -> {
 			run.run();
 			ended(job);
-		}, "queue-job-" + job.id());
-		thread.setDaemon(true);
+		});
 		synchronized (this) {
 			if (!this.running) {
 				throw new JobFailedException("The application is shutting down", null);

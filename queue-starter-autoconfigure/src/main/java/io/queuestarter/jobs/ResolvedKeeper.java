@@ -159,8 +159,7 @@ final class ResolvedKeeper {
 		Member(KafkaCluster cluster, String group, Set<String> topics) {
 			this.cluster = cluster;
 			this.topics = topics;
-			this.thread = new Thread(() -> stay(group), "queue-keeper-" + group);
-			this.thread.setDaemon(true);
+			this.thread = cluster.threads().create("queue-keeper-" + group, () -> stay(group));
 		}
 
 		private void stay(String group) {

@@ -335,7 +335,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		ContainerProperties properties = (topics != null && !topics.isEmpty())
 				? new ContainerProperties(queue.topics().subscription().toArray(new String[0]))
 				: new ContainerProperties(queue.topics().sourcesOf(Objects.requireNonNull(endpoint.getTopicPattern())));
-		return new QueueMessageListenerContainer(consumers, properties, queue);
+		return new QueueMessageListenerContainer(consumers, properties, queue, this.runtime.threads());
 	}
 
 	/** All containers have stopped by now. */

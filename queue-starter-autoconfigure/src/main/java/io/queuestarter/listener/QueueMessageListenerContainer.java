@@ -1,7 +1,9 @@
 package io.queuestarter.listener;
 
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
@@ -10,6 +12,7 @@ import org.springframework.kafka.listener.ContainerProperties.AssignmentCommitOp
 
 import io.queuestarter.consumer.IntakeListener;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Spring Kafka's container with the properties that a queue requires, regardless of any
@@ -25,21 +28,40 @@ final class QueueMessageListenerContainer extends ConcurrentMessageListenerConta
 
 	private final Queue queue;
 
+	private final QueueThreads threads;
+
+	private final AtomicInteger started = new AtomicInteger();
+
 	private final IntakeListener listener = new IntakeListener();
 
 	QueueMessageListenerContainer(ConsumerFactory<byte[], byte[]> consumerFactory,
-			ContainerProperties containerProperties, Queue queue) {
+			ContainerProperties containerProperties, Queue queue, QueueThreads threads) {
 		super(consumerFactory, containerProperties);
 		this.queue = queue;
+		this.threads = threads;
 	}
 
 	@Override
 	protected void doStart() {
-		if (!isRunning()) {
-			prepare();
-			this.queue.starting();
-		}
-		super.doStart();
+		// Creates the consumers on the calling thread.
+		this.threads.withClassLoader(() -> {
+			if (!isRunning()) {
+				prepare();
+				this.queue.starting();
+			}
+			super.doStart();
+			return this;
+		});
+	}
+
+	/**
+	 * Named as Spring Kafka names it. It keeps an application without a web server alive.
+	 */
+	private Thread newConsumerThread(Runnable consumer) {
+		int index = this.started.getAndIncrement() % getConcurrency();
+		Thread thread = this.threads.create(this.queue.id() + "-" + index + "-C-1", consumer);
+		thread.setDaemon(false);
+		return thread;
 	}
 
 	private void prepare() {
@@ -57,6 +79,9 @@ final class QueueMessageListenerContainer extends ConcurrentMessageListenerConta
 				this.queue.settings().properties().shutdown().drainTimeout().plus(CLOSE_MARGIN).toMillis());
 		if (properties.getAuthExceptionRetryInterval() == null) {
 			properties.setAuthExceptionRetryInterval(AUTHORIZATION_PAUSE);
+		}
+		if (properties.getListenerTaskExecutor() == null) {
+			properties.setListenerTaskExecutor(new SimpleAsyncTaskExecutor(this::newConsumerThread));
 		}
 		setCommonErrorHandler(new QueueErrorHandler(this.queue));
 		setRecordInterceptor(null);

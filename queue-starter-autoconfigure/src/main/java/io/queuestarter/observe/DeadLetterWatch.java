@@ -25,6 +25,7 @@ import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.Queues;
 import io.queuestarter.queue.Rest;
 import io.queuestarter.queue.Trouble;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Counts the unresolved dead letters of each queue at regular intervals, in its own
@@ -60,17 +61,15 @@ public final class DeadLetterWatch implements AutoCloseable {
 	 * @param browser reads the dead letters
 	 * @param interval time between two counts
 	 * @param inboxRetention how long an inbox keeps ids
+	 * @param threads creates its thread
 	 */
-	public DeadLetterWatch(Queues queues, DeadLetterBrowser browser, Duration interval, Duration inboxRetention) {
+	public DeadLetterWatch(Queues queues, DeadLetterBrowser browser, Duration interval, Duration inboxRetention,
+			QueueThreads threads) {
 		this.inbox = new InboxCheck(inboxRetention);
 		this.queues = queues;
 		this.browser = browser;
 		this.interval = interval;
-		this.thread = Executors.newSingleThreadScheduledExecutor((task) -> {
-			Thread created = new Thread(task, "queue-dead-letter-watch");
-			created.setDaemon(true);
-			return created;
-		});
+		this.thread = Executors.newSingleThreadScheduledExecutor(threads.named("queue-dead-letter-watch"));
 	}
 
 	/**

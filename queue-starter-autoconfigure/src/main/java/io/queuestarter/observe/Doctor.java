@@ -26,6 +26,7 @@ import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.Queues;
 import io.queuestarter.queue.Rest;
 import io.queuestarter.queue.Trouble;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Checks queues for missing topics, stuck partitions, failing commits, records close to
@@ -76,18 +77,16 @@ public final class Doctor implements AutoCloseable {
 	 * @param load looks for queues that can overload the brokers
 	 * @param logs reads log offsets and retention from the broker
 	 * @param settings interval and thresholds
+	 * @param threads creates its thread
 	 */
-	public Doctor(Queues queues, SourceCheck sources, BrokerLoadCheck load, LogWatch logs, DoctorSettings settings) {
+	public Doctor(Queues queues, SourceCheck sources, BrokerLoadCheck load, LogWatch logs, DoctorSettings settings,
+			QueueThreads threads) {
 		this.queues = queues;
 		this.sources = sources;
 		this.load = load;
 		this.logs = logs;
 		this.settings = settings;
-		this.thread = Executors.newSingleThreadScheduledExecutor((task) -> {
-			Thread created = new Thread(task, "queue-doctor");
-			created.setDaemon(true);
-			return created;
-		});
+		this.thread = Executors.newSingleThreadScheduledExecutor(threads.named("queue-doctor"));
 	}
 
 	/**

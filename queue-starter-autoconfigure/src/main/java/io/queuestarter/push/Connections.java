@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
 
 import io.queuestarter.QueueContext;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * The client of an endpoint, created on first use. A new one replaces it when its
@@ -57,9 +58,7 @@ final class Connections<C> {
 	}
 
 	static Thread newThread(Runnable task) {
-		Thread thread = new Thread(task, "queue-push");
-		thread.setDaemon(true);
-		return thread;
+		return QueueThreads.SHARED.create("queue-push", task);
 	}
 
 	synchronized C current() {

@@ -5,6 +5,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -14,7 +15,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /**
  * Repeats tasks that may wait for a broker. Threads start as they are needed, so a
@@ -35,9 +35,7 @@ public final class Chores implements AutoCloseable {
 
 	private final ThreadPoolExecutor threads;
 
-	Chores(String name, ScheduledExecutorService timer) {
-		CustomizableThreadFactory factory = new CustomizableThreadFactory(name + "-");
-		factory.setDaemon(true);
+	Chores(ThreadFactory factory, ScheduledExecutorService timer) {
 		this.timer = timer;
 		this.threads = new ThreadPoolExecutor(0, MOST_THREADS, 5, TimeUnit.SECONDS, new SynchronousQueue<>(), factory);
 	}

@@ -9,6 +9,7 @@ import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 
 import io.queuestarter.cluster.Clusters;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * A runtime without threads and brokers, for tests: the test moves the clock and runs the
@@ -29,9 +30,10 @@ public final class ManualRuntime {
 	 */
 	public static QueueRuntime of(TimeSource time, ScheduledExecutorService timer, Executor workers,
 			DefaultKafkaProducerFactory<byte[], byte[]> producers) {
-		return new QueueRuntime(time, timer, (settings, blocks) -> new WorkerThreads(workers, timer, (nanos) -> {
-		}, () -> {
-		}), new Clusters(Map::of, Map::of), (topic, compression) -> producers.createProducer(),
+		return new QueueRuntime(time, QueueThreads.SHARED, timer,
+				(settings, blocks) -> new WorkerThreads(workers, timer, (nanos) -> {
+				}, () -> {
+				}), new Clusters(Map::of, Map::of), (topic, compression) -> producers.createProducer(),
 				CircuitBreakerRegistry.ofDefaults(), null);
 	}
 

@@ -26,6 +26,7 @@ import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.outage.Circuits;
 import io.queuestarter.spread.Spread;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Shared by all queues of an application: timer, Kafka clients and circuit breaker
@@ -38,6 +39,8 @@ public final class QueueRuntime implements AutoCloseable {
 	private static final Duration MAX_PAUSE = Duration.ofSeconds(30);
 
 	private final TimeSource time;
+
+	private final QueueThreads threads;
 
 	private final ScheduledExecutorService timer;
 
@@ -68,20 +71,23 @@ public final class QueueRuntime implements AutoCloseable {
 	/**
 	 * Creates a runtime.
 	 * @param time time source
+	 * @param threads creates the threads
 	 * @param clusters clusters of the queues
 	 * @param breakers registry of the circuit breakers
 	 * @param circuitKey chooses the circuit breaker of a record, or {@code null} to use
 	 * the settings
 	 */
-	public QueueRuntime(TimeSource time, Clusters clusters, CircuitBreakerRegistry breakers,
+	public QueueRuntime(TimeSource time, QueueThreads threads, Clusters clusters, CircuitBreakerRegistry breakers,
 			@Nullable QueueCircuitKey circuitKey) {
-		this(time, newTimer(), WorkerThreads::of, clusters, null, breakers, circuitKey);
+		this(time, threads, newTimer(threads), (settings, blocks) -> WorkerThreads.of(settings, blocks, threads),
+				clusters, null, breakers, circuitKey);
 	}
 
-	QueueRuntime(TimeSource time, ScheduledExecutorService timer,
+	QueueRuntime(TimeSource time, QueueThreads threads, ScheduledExecutorService timer,
 			BiFunction<QueueSettings, Boolean, WorkerThreads> workers, Clusters clusters,
 			@Nullable CopyProducers simulated, CircuitBreakerRegistry breakers, @Nullable QueueCircuitKey circuitKey) {
 		this.time = time;
+		this.threads = threads;
 		this.timer = timer;
 		this.workers = workers;
 		this.breakers = breakers;
@@ -90,12 +96,8 @@ public final class QueueRuntime implements AutoCloseable {
 		this.simulated = simulated;
 	}
 
-	private static ScheduledExecutorService newTimer() {
-		ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, (task) -> {
-			Thread thread = new Thread(task, "queue-timer");
-			thread.setDaemon(true);
-			return thread;
-		});
+	private static ScheduledExecutorService newTimer(QueueThreads threads) {
+		ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, threads.named("queue-timer"));
 		timer.setRemoveOnCancelPolicy(true);
 		return timer;
 	}
@@ -106,6 +108,14 @@ public final class QueueRuntime implements AutoCloseable {
 	 */
 	public TimeSource time() {
 		return this.time;
+	}
+
+	/**
+	 * Creates the threads of all queues.
+	 * @return the factory
+	 */
+	public QueueThreads threads() {
+		return this.threads;
 	}
 
 	ScheduledExecutorService timer() {
@@ -163,7 +173,8 @@ public final class QueueRuntime implements AutoCloseable {
 	 * @return the threads, which end with this runtime
 	 */
 	public Chores chores(String purpose) {
-		return this.chores.computeIfAbsent(purpose, (key) -> new Chores("queue-" + purpose, this.timer));
+		return this.chores.computeIfAbsent(purpose,
+				(key) -> new Chores(this.threads.numbered("queue-" + purpose + "-"), this.timer));
 	}
 
 	Circuits circuits(QueueSettings settings) {
@@ -183,7 +194,7 @@ public final class QueueRuntime implements AutoCloseable {
 				new DeadLetterSettings(settings.id(), group, fallback, written,
 						settings.properties().dlq().onTooLarge(), FIRST_PAUSE, MAX_PAUSE),
 				(this.simulated != null) ? this.simulated : cluster, hasBroker() ? topics : DeadLetterTopics.NONE,
-				this.time::nanoTime, hasBroker() ? null : this.timer);
+				this.time::nanoTime, this.threads, hasBroker() ? null : this.timer);
 	}
 
 	/**

@@ -10,11 +10,12 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
+
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Threads that process the records of one queue. Not a bean, because Spring shuts down
@@ -49,24 +50,15 @@ final class WorkerThreads implements Executor, AutoCloseable {
 	 * Creates the threads of a lane.
 	 * @param blocks whether its handler may block; otherwise a few threads suffice
 	 */
-	static WorkerThreads of(QueueSettings settings, boolean blocks) {
+	static WorkerThreads of(QueueSettings settings, boolean blocks, QueueThreads factory) {
 		String prefix = "queue-" + settings.id() + "-";
-		ScheduledExecutorService lookout = Executors.newSingleThreadScheduledExecutor((task) -> {
-			Thread thread = new Thread(task, prefix + "timeouts");
-			thread.setDaemon(true);
-			return thread;
-		});
+		ScheduledExecutorService lookout = Executors
+			.newSingleThreadScheduledExecutor(factory.named(prefix + "timeouts"));
 		if (settings.isVirtual()) {
-			SimpleAsyncTaskExecutor executor = new SimpleAsyncTaskExecutor(prefix);
-			executor.setVirtualThreads(true);
+			SimpleAsyncTaskExecutor executor = new SimpleAsyncTaskExecutor(factory.virtual(prefix));
 			return new WorkerThreads(executor, lookout, WorkerThreads::park, executor::close);
 		}
-		AtomicInteger count = new AtomicInteger();
-		ThreadFactory threads = (task) -> {
-			Thread thread = new Thread(task, prefix + count.incrementAndGet());
-			thread.setDaemon(true);
-			return thread;
-		};
+		ThreadFactory threads = factory.numbered(prefix);
 		ExecutorService pool = blocks ? onDemand(threads) : few(threads);
 		return new WorkerThreads(pool, lookout, WorkerThreads::park, pool::shutdownNow);
 	}

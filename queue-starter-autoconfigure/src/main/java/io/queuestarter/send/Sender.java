@@ -21,6 +21,7 @@ import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueTemplate;
 import io.queuestarter.handler.JsonPayloads;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * A {@link QueueTemplate} with a producer of its own, created with the first record. The
@@ -32,6 +33,8 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 
 	private final LaneHeaders lanes;
 
+	private final QueueThreads threads;
+
 	/** Volatile; null before the first record. */
 	private volatile @Nullable DefaultKafkaProducerFactory<String, Object> producers;
 
@@ -41,9 +44,11 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 	 * @param json the application's JSON mapper, or {@code null}
 	 * @param lanes the headers of lanes
 	 * @param preparation sets up the observation of sends
+	 * @param threads has the class loader for the producer
 	 */
 	public Sender(Supplier<ProducerFactory<?, ?>> application, @Nullable JsonPayloads json, LaneHeaders lanes,
-			Consumer<KafkaTemplate<?, ?>> preparation) {
+			Consumer<KafkaTemplate<?, ?>> preparation, QueueThreads threads) {
+		this.threads = threads;
 		this.lanes = lanes;
 		this.kafka = SingletonSupplier.of(() -> {
 			DefaultKafkaProducerFactory<String, Object> own = copy(application.get(), json);
@@ -85,7 +90,8 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 	}
 
 	CompletableFuture<RecordMetadata> send(ProducerRecord<String, Object> record) {
-		return this.kafka.obtain().send(record).thenApply(SendResult::getRecordMetadata);
+		return this.threads.withClassLoader(() -> this.kafka.obtain().send(record))
+			.thenApply(SendResult::getRecordMetadata);
 	}
 
 	/** Waits for the records that are not acknowledged yet. */

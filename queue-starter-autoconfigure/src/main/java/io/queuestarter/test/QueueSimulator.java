@@ -50,6 +50,7 @@ import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.queue.Queues;
 import io.queuestarter.send.Payloads;
+import io.queuestarter.thread.QueueThreads;
 import io.queuestarter.waiting.Readers;
 
 /**
@@ -116,7 +117,7 @@ public final class QueueSimulator implements AutoCloseable {
 		created.addBeanFactoryPostProcessor((factory) -> created.removeBeanDefinition("queuePropertiesCheck"));
 		created.registerBean(Inbox.class, () -> {
 			SimulatedInbox inbox = new SimulatedInbox();
-			return new Inbox(inbox, inbox, PATIENCE);
+			return new Inbox(inbox, inbox, PATIENCE, QueueThreads.SHARED);
 		});
 		for (Object bean : beans) {
 			register(created, bean);

@@ -8,6 +8,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import io.queuestarter.thread.QueueThreads;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 class ClientPropertiesTests {
@@ -81,8 +83,8 @@ class ClientPropertiesTests {
 		Map<String, Object> producer = new HashMap<>(Map.of("bootstrap.servers", address));
 		producer.computeIfAbsent("security.protocol", (name) -> protocol);
 
-		assertThat(new Users(new User(consumer, () -> consumer), () -> producer, false).producer().isPresent())
-			.isEqualTo(expected);
+		assertThat(new Users(new User(consumer, () -> consumer, QueueThreads.SHARED), () -> producer, false).producer()
+			.isPresent()).isEqualTo(expected);
 	}
 
 	private static Map<String, Object> producer(Map<String, Object> application) {

@@ -30,6 +30,7 @@ import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.thread.QueueThreads;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -108,7 +109,7 @@ class InboxTableTests {
 		store.add(Set.of("young"));
 
 		assertThat(store.removeBefore(Instant.now().minusSeconds(3600))).isEqualTo(1_000);
-		Inbox inbox = new Inbox(store, new JdbcTransactionManager(database), Duration.ofHours(1));
+		Inbox inbox = new Inbox(store, new JdbcTransactionManager(database), Duration.ofHours(1), QueueThreads.SHARED);
 		try (inbox) {
 			QueueApp.eventually()
 				.until(() -> jdbc.queryForList("SELECT id FROM kafka_queue_inbox WHERE id LIKE 'old%'").isEmpty());

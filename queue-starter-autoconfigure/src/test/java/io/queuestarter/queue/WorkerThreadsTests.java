@@ -13,14 +13,16 @@ import org.junit.jupiter.api.Test;
 
 import io.queuestarter.autoconfigure.Settings;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.thread.QueueThreads;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 @Tag("threads")
 class WorkerThreadsTests {
 
-	private final WorkerThreads threads = WorkerThreads
-		.of(Settings.of(Map.of("dispatch.mode", "platform", "dispatch.max-in-flight", 4), false), true);
+	private final WorkerThreads threads = WorkerThreads.of(
+			Settings.of(Map.of("dispatch.mode", "platform", "dispatch.max-in-flight", 4), false), true,
+			QueueThreads.SHARED);
 
 	private final CompletableFuture<Void> end = new CompletableFuture<>();
 
