@@ -113,11 +113,10 @@
 		<test.effort>normal</test.effort>
 		<!-- Class path file of another broker: see the profile "broker" -->
 		<test.broker />
-		<test.excluded>slow</test.excluded>
-		<test.reuse-jvm>true</test.reuse-jvm>
-		<!-- Most tests wait for a broker, so more JVMs than cores; each is short-lived, so the quick compiler alone -->
-		<test.jvms>5</test.jvms>
-		<test.jvm-options>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jvm-options>
+		<test.excluded>broker,slow,lincheck</test.excluded>
+		<test.jvms>2</test.jvms>
+		<!-- Most code runs a few times only, so the quick compiler alone. That would shrink the code cache to 48 MB -->
+		<test.jvm-options>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xmn256m</test.jvm-options>
 	</properties>
 
 	<dependencyManagement>
@@ -271,6 +270,11 @@
 				<artifactId>kafka_2.13</artifactId>
 				<version>${kafka.version}</version>
 			</dependency>
+			<dependency>
+				<groupId>org.springframework.boot</groupId>
+				<artifactId>spring-boot-loader-tools</artifactId>
+				<version>${spring-boot.version}</version>
+			</dependency>
 			<!-- Not managed by Spring Boot before 4.1 -->
 			<dependency>
 				<groupId>io.grpc</groupId>
@@ -418,6 +422,19 @@
 						<parameters>true</parameters>
 						<showWarnings>true</showWarnings>
 					</configuration>
+					<executions>
+						<execution>
+							<id>default-testCompile</id>
+							<configuration>
+								<proc>none</proc>
+							</configuration>
+						</execution>
+					</executions>
+				</plugin>
+				<plugin>
+					<groupId>io.spring.javaformat</groupId>
+					<artifactId>spring-javaformat-maven-plugin</artifactId>
+					<version>${spring-javaformat.version}</version>
 				</plugin>
 				<plugin>
 					<groupId>org.apache.maven.plugins</groupId>
@@ -428,14 +445,15 @@
 							newer ones know is offered, not demanded -->
 						<argLine>${test.jvm-options} -XX:+IgnoreUnrecognizedVMOptions -XX:+EnableDynamicAgentLoading -Dfile.encoding=UTF-8 -Duser.timezone=UTC -Duser.language=en</argLine>
 						<forkCount>${test.jvms}</forkCount>
-						<reuseForks>${test.reuse-jvm}</reuseForks>
 						<excludedGroups>${test.excluded}</excludedGroups>
-						<runOrder>alphabetical</runOrder>
+						<!-- The longest classes first -->
+						<runOrder>reversealphabetical</runOrder>
 						<trimStackTrace>false</trimStackTrace>
 						<redirectTestOutputToFile>true</redirectTestOutputToFile>
 						<systemPropertyVariables>
 							<test.effort>${test.effort}</test.effort>
 							<test.broker>${test.broker}</test.broker>
+							<test.excluded>${test.excluded}</test.excluded>
 						</systemPropertyVariables>
 						<includes>
 							<include>**/*Tests.java</include>
@@ -470,7 +488,7 @@
 	</build>
 
 	<profiles>
-		<!-- The checks of the code. -Dmaven.test.skip leaves them out, as it does the tests' dependencies in each module -->
+		<!-- -Dmaven.test.skip leaves this out, as it does the tests' dependencies in each module -->
 		<profile>
 			<id>contributor</id>
 			<activation>
@@ -479,6 +497,44 @@
 				</property>
 			</activation>
 			<build>
+				<plugins>
+					<plugin>
+						<groupId>org.apache.maven.plugins</groupId>
+						<artifactId>maven-enforcer-plugin</artifactId>
+						<version>${maven-enforcer-plugin.version}</version>
+						<executions>
+							<execution>
+								<id>enforce</id>
+								<goals>
+									<goal>enforce</goal>
+								</goals>
+								<configuration>
+									<rules>
+										<requireJavaVersion>
+											<version>[17,)</version>
+										</requireJavaVersion>
+										<requireMavenVersion>
+											<version>[3.8.6,)</version>
+										</requireMavenVersion>
+										<banDuplicatePomDependencyVersions />
+									</rules>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+				</plugins>
+			</build>
+		</profile>
+		<!-- The static checks of the Java code, which .ci/check runs -->
+		<profile>
+			<id>checks</id>
+			<properties>
+				<skipTests>true</skipTests>
+				<spring-boot.repackage.skip>true</spring-boot.repackage.skip>
+			</properties>
+			<build>
+				<!-- Error Prone would not see classes that another build has compiled -->
+				<directory>${project.basedir}/target/checks</directory>
 				<pluginManagement>
 					<plugins>
 						<plugin>
@@ -518,39 +574,12 @@
 				</pluginManagement>
 				<plugins>
 					<plugin>
-						<groupId>org.apache.maven.plugins</groupId>
-						<artifactId>maven-enforcer-plugin</artifactId>
-						<version>${maven-enforcer-plugin.version}</version>
-						<executions>
-							<execution>
-								<id>enforce</id>
-								<goals>
-									<goal>enforce</goal>
-								</goals>
-								<configuration>
-									<rules>
-										<requireJavaVersion>
-											<version>[17,)</version>
-										</requireJavaVersion>
-										<requireMavenVersion>
-											<version>[3.8.6,)</version>
-										</requireMavenVersion>
-										<banDuplicatePomDependencyVersions />
-									</rules>
-								</configuration>
-							</execution>
-						</executions>
-					</plugin>
-					<!-- Format and style run after compilation and before the tests: early enough to
-						fail fast, late enough not to delay spring-boot:run -->
-					<plugin>
 						<groupId>io.spring.javaformat</groupId>
 						<artifactId>spring-javaformat-maven-plugin</artifactId>
-						<version>${spring-javaformat.version}</version>
 						<executions>
 							<execution>
 								<id>format</id>
-								<phase>process-test-classes</phase>
+								<phase>validate</phase>
 								<goals>
 									<goal>validate</goal>
 								</goals>
@@ -583,7 +612,7 @@
 						<executions>
 							<execution>
 								<id>style</id>
-								<phase>process-test-classes</phase>
+								<phase>validate</phase>
 								<goals>
 									<goal>check</goal>
 								</goals>
@@ -682,7 +711,7 @@
 				<kotlin.version>2.3.21</kotlin.version>
 			</properties>
 		</profile>
-		<!-- Tests run against another version of the broker: mvn -Dbroker=3.9.2 verify -->
+		<!-- Tests run against another version of the broker: mvn -Dbroker=3.9.2 -Pslow verify -->
 		<profile>
 			<id>broker</id>
 			<activation>
@@ -697,14 +726,35 @@
 				<test.broker>${root.directory}/src/broker/target/classpath</test.broker>
 			</properties>
 		</profile>
-		<!-- Only the tests tagged "slow", each class in a JVM of its own: mvn -Pslow verify
-			Lincheck rewrites loaded classes, and their parameter names are lost for later tests. -->
+		<!-- A test that is named runs, whatever its tags: -Dtest=LaneTests -->
+		<profile>
+			<id>named-tests</id>
+			<activation>
+				<property>
+					<name>test</name>
+				</property>
+			</activation>
+			<properties>
+				<test.excluded />
+			</properties>
+		</profile>
+		<!-- The tests tagged "broker" or "slow": mvn -Pslow verify
+			Most of them wait, so more JVMs than cores. The classes of a JVM share its brokers. -->
 		<profile>
 			<id>slow</id>
 			<properties>
-				<groups>slow</groups>
+				<groups>broker,slow</groups>
 				<test.excluded />
-				<test.reuse-jvm>false</test.reuse-jvm>
+				<test.jvms>5</test.jvms>
+			</properties>
+		</profile>
+		<!-- Lincheck rewrites loaded classes, so its tests share their JVM with no others: mvn -Plincheck verify -->
+		<profile>
+			<id>lincheck</id>
+			<properties>
+				<groups>lincheck</groups>
+				<test.excluded />
+				<test.jvms>1</test.jvms>
 			</properties>
 		</profile>
 		<!-- What Maven Central asks for: sources, Javadoc, signatures; and a bill of materials.

@@ -365,6 +365,11 @@
 				</dependency>
 				<dependency>
 					<groupId>org.springframework.boot</groupId>
+					<artifactId>spring-boot-loader-tools</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.springframework.boot</groupId>
 					<artifactId>spring-boot-micrometer-metrics</artifactId>
 					<scope>test</scope>
 				</dependency>
@@ -422,6 +427,32 @@
 			</dependencies>
 			<build>
 				<plugins>
+					<!-- Compiles src/test/kotlin ahead of the Java tests, which use it -->
+					<plugin>
+						<groupId>org.jetbrains.kotlin</groupId>
+						<artifactId>kotlin-maven-plugin</artifactId>
+						<executions>
+							<execution>
+								<id>kotlin-tests</id>
+								<phase>process-test-resources</phase>
+								<goals>
+									<goal>test-compile</goal>
+								</goals>
+								<configuration>
+									<sourceDirs>
+										<sourceDir>${project.basedir}/src/test/kotlin</sourceDir>
+									</sourceDirs>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+				</plugins>
+			</build>
+		</profile>
+		<profile>
+			<id>checks</id>
+			<build>
+				<plugins>
 					<!-- Compares what applications import with the latest release, once there is one -->
 					<plugin>
 						<groupId>com.github.siom79.japicmp</groupId>
@@ -447,28 +478,20 @@
 							</execution>
 						</executions>
 					</plugin>
-					<!-- Compiles src/test/kotlin ahead of the Java tests, so that each side sees the other -->
-					<plugin>
-						<groupId>org.jetbrains.kotlin</groupId>
-						<artifactId>kotlin-maven-plugin</artifactId>
-						<executions>
-							<execution>
-								<id>kotlin-tests</id>
-								<phase>process-test-resources</phase>
-								<goals>
-									<goal>test-compile</goal>
-								</goals>
-								<configuration>
-									<sourceDirs>
-										<sourceDir>${project.basedir}/src/test/kotlin</sourceDir>
-										<sourceDir>${project.basedir}/src/test/java</sourceDir>
-									</sourceDirs>
-								</configuration>
-							</execution>
-						</executions>
-					</plugin>
 				</plugins>
 			</build>
+		</profile>
+		<!-- For a run of another module's tests, which needs this one in the reactor -->
+		<profile>
+			<id>without-main-tests</id>
+			<activation>
+				<property>
+					<name>main-tests.skip</name>
+				</property>
+			</activation>
+			<properties>
+				<skipTests>true</skipTests>
+			</properties>
 		</profile>
 		<!-- A MariaDB server for one test; large, so only where that runs -->
 		<profile>

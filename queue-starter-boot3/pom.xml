@@ -18,7 +18,9 @@
 		<mdep.analyze.skip>true</mdep.analyze.skip>
 		<spring-boot.version>3.5.16</spring-boot.version>
 		<kafka.version>3.9.2</kafka.version>
-		<boot3.tests>CompanyClusterTests,CompanySettingsTests,CompanyUpgradeTests,DeprecatedKeysTests,ExactJobTests#services*+broker*,FailureTests,FreshFirstBrokerTests#inbox*,GroupTests#stuck*,HandlerContextTests,HandlerResultTests,HttpPushTests#recordArrives*,InboxTests,InboxTransactionTests,LaneTests,ListenerParityTests,OldHandlerTests,PayloadTests,PoisonRecordTests#header*,QueueDlqEndpointTests,QueueObservationTests,QueueSimulatorTests,QueueTemplateTests,ReleasedApiTests#nothingIsRemoved,ReleasedDataTests,RequestPathTests#servlet*,TombstoneTests,TypedRecordTests,TypedSettingsTests</boot3.tests>
+		<!-- The smoke test of mvn -Pslow verify: the main job, and the JSON and health of this module -->
+		<boot3.tests>ExecutableJarTests,NeighbourTests#topicsStay*,PayloadTests,ReleasedApiTests#nothingIsRemoved,TypedRecordTests</boot3.tests>
+		<skipTests>true</skipTests>
 	</properties>
 
 	<dependencies>
@@ -145,6 +147,11 @@
 				</dependency>
 				<dependency>
 					<groupId>org.springframework.boot</groupId>
+					<artifactId>spring-boot-loader-tools</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.springframework.boot</groupId>
 					<artifactId>spring-boot-starter-actuator</artifactId>
 					<scope>test</scope>
 				</dependency>
@@ -192,11 +199,22 @@
 				</dependency>
 			</dependencies>
 		</profile>
-		<!-- All everyday tests, but for those of the engine that use test classes of Kafka 4, and those whose
-			application has classes of Spring Boot 4: mvn -Pboot-3.5 verify -->
+		<profile>
+			<id>slow</id>
+			<properties>
+				<skipTests>false</skipTests>
+				<groups />
+				<test.jvms>2</test.jvms>
+			</properties>
+		</profile>
+		<!-- All tests that are not slow, but for those of the engine that use test classes of Kafka 4, and those whose
+			application has classes of Spring Boot 4: .ci/full boot-3.5 -->
 		<profile>
 			<id>boot-3.5</id>
 			<properties>
+				<skipTests>false</skipTests>
+				<test.excluded>slow,lincheck</test.excluded>
+				<test.jvms>4</test.jvms>
 				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommitMetadataTests,!ConsumerGateTests,!DocumentationTests,!FailureMatrixTests,!GroupPageTests,!GuideExamplesTests,!InboxTableTests,!IntakeTests,!JpaInboxTests,!MariaDbInboxTests,!OnDemandMessageConverterTests,!OverflowTests,!PayloadAccessTests,!ReleasedApiTests#additionsAreListed,!QueueUiTests,!RequestPathTests#reactive*,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SurroundingsTests</boot3.tests>
 			</properties>
 			<dependencies>

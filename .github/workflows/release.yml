@@ -9,7 +9,11 @@ permissions:
   contents: read
 
 jobs:
+  # .ci/run and .ci/full
+  full:
+    uses: ./.github/workflows/nightly.yml
   release:
+    needs: full
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: maven-central

@@ -52,6 +52,7 @@ import static org.assertj.core.api.Assertions.tuple;
  * commits the offset behind all.
  */
 @Tag("threads")
+@Tag("broker")
 class BatchHandlerTests {
 
 	@Test

@@ -78,7 +78,7 @@ class DatabaseOutageTests {
 	}
 
 	private QueueApp.Builder app(String url, Class<?> handler) {
-		return QueueApp.ofDefaults(Database.Beans.class, handler).with("topic", this.topic).with("url", url);
+		return QueueApp.of(Database.Beans.class, handler).with("topic", this.topic).with("url", url);
 	}
 
 	record Single(JdbcTemplate jdbc) {

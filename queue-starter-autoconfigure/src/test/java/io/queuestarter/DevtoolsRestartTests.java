@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 import ch.qos.logback.classic.Level;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.testkit.Broker;
@@ -23,6 +24,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Spring Boot's developer tools restart an application in the same process, and load its
  * own classes anew. The starter stays loaded.
  */
+@Tag("broker")
 class DevtoolsRestartTests {
 
 	@Test

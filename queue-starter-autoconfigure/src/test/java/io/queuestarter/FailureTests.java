@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.queue.QueueState;
@@ -17,6 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * What becomes of records that fail, with no settings at all.
  */
+@Tag("broker")
 class FailureTests {
 
 	@Test
@@ -105,7 +107,7 @@ class FailureTests {
 	}
 
 	private static QueueApp.Builder app(String topic) {
-		return QueueApp.ofDefaults(Charges.class).with("topic", topic);
+		return QueueApp.of(Charges.class).with("topic", topic);
 	}
 
 	static class Charges {

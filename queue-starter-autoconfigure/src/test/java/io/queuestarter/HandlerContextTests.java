@@ -47,6 +47,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * that all of them meet on one thread, unless a test says otherwise.
  */
 @Tag("threads")
+@Tag("broker")
 class HandlerContextTests {
 
 	private static final String TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";

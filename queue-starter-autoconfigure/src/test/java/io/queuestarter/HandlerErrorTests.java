@@ -29,6 +29,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * nothing is concluded: the queue stops, and the next application gets the record.
  */
 @Tag("threads")
+@Tag("broker")
 class HandlerErrorTests {
 
 	@Test

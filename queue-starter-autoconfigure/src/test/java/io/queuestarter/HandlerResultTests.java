@@ -39,6 +39,7 @@ import static org.assertj.core.api.Assertions.tuple;
  * after three of them a dead letter with the cause itself, not its wrappers.
  */
 @Tag("threads")
+@Tag("broker")
 class HandlerResultTests {
 
 	@ParameterizedTest

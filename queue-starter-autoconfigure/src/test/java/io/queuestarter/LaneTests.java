@@ -34,6 +34,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
  * serve never reaches its handler.
  */
 @Tag("threads")
+@Tag("broker")
 class LaneTests {
 
 	@Test

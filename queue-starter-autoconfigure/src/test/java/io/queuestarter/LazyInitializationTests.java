@@ -1,5 +1,6 @@
 package io.queuestarter;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Lazy;
@@ -10,6 +11,7 @@ import io.queuestarter.testkit.QueueApp;
 /**
  * Nobody asks for a bean that only has a queue, so a lazy one would never run.
  */
+@Tag("broker")
 class LazyInitializationTests {
 
 	@ParameterizedTest

@@ -18,6 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * However many records fail, the log says so in a handful of lines.
  */
 @Tag("threads")
+@Tag("broker")
 class LogVolumeTests {
 
 	@Test
@@ -33,8 +34,9 @@ class LogVolumeTests {
 			assertThat(lines.textsFrom(Level.WARN)).hasSizeBetween(1, 2)
 				.allSatisfy((line) -> assertThat(line).contains("Queue 'failing': " + topic + "-0@",
 						" attempt 1 failed with java.lang.IllegalStateException at ", "; next attempt in "));
-			assertThat(lines.textsFrom(Level.INFO)).filteredOn((line) -> line.contains(" io.queuestarter."))
-				.hasSizeLessThan(5);
+			assertThat(lines.textsFrom(Level.INFO))
+				.filteredOn((line) -> line.contains(" io.queuestarter.") && !line.contains("Created topic"))
+				.hasSizeLessThan(4);
 		}
 	}
 
@@ -62,9 +64,9 @@ class LogVolumeTests {
 		Broker.send(topic, null, "1");
 		List<LogLines> opened = new ArrayList<>();
 
-		try (QueueApp app = QueueApp.ofDefaults(Quiet.class)
+		try (QueueApp app = QueueApp.of(Quiet.class)
 			.with("topic", topic)
-			.prepare((context) -> opened.add(LogLines.of("ROOT", Level.INFO)))
+			.prepare((context) -> opened.add(LogLines.of("org.apache.kafka", Level.INFO)))
 			.start(); LogLines lines = opened.get(0)) {
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 1);
 			Broker.awaitLeaders(topic + "-dlq", 1);

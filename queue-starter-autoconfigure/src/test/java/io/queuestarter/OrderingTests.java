@@ -29,6 +29,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * the order of their offsets; with {@code partition} those of a partition do.
  */
 @Tag("threads")
+@Tag("broker")
 class OrderingTests {
 
 	@Test

@@ -99,7 +99,7 @@ class OutageTests {
 	}
 
 	private static QueueApp.Builder app(String topic) {
-		return QueueApp.ofDefaults(Services.class).with("topic", topic);
+		return QueueApp.of(Services.class).with("topic", topic);
 	}
 
 	static class Services {

@@ -28,6 +28,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Handlers that run on although their attempt was cancelled.
  */
 @Tag("threads")
+@Tag("broker")
 class OverstayTests {
 
 	@Test
@@ -94,7 +95,7 @@ class OverstayTests {
 		String topic = Broker.newTopic("batches", 1);
 		Broker.sendNumbers(topic, 1, 20);
 
-		try (QueueApp app = Checkout.exposed(QueueApp.ofDefaults(StubbornBatches.class))
+		try (QueueApp app = Checkout.exposed(QueueApp.of(StubbornBatches.class))
 			.with("topic", topic)
 			.with("kafka-queue.defaults.timeout", "200ms")
 			.with("kafka-queue.defaults.dispatch.grace", "100ms")

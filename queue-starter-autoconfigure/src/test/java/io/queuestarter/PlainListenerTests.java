@@ -6,6 +6,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
@@ -30,6 +31,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Queues live in applications that have listeners already. Neither side may change what
  * the other one does.
  */
+@Tag("broker")
 class PlainListenerTests {
 
 	@Test

@@ -51,6 +51,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * partition is committed to its end.
  */
 @Tag("threads")
+@Tag("broker")
 class PoisonRecordTests {
 
 	private static final byte[] BAD = { (byte) 0xff, 0, (byte) 0xfe, 1, 2 };

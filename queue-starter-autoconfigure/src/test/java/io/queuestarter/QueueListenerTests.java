@@ -3,6 +3,7 @@ package io.queuestarter;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.testkit.Broker;
@@ -10,6 +11,7 @@ import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+@Tag("broker")
 class QueueListenerTests {
 
 	@Test

@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Value;
 
@@ -22,6 +23,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * delay that the handler asked for, with the next number, until it succeeds or its
  * attempts are used up. Meanwhile it stands in nobody's way.
  */
+@Tag("broker")
 class RetryTests {
 
 	@Test

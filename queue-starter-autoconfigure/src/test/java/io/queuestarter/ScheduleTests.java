@@ -44,6 +44,7 @@ import static org.assertj.core.api.Assertions.within;
 /**
  * Records that name the time at which they are processed.
  */
+@Tag("broker")
 class ScheduleTests {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ScheduleTests.class);
@@ -126,7 +127,6 @@ class ScheduleTests {
 		try (QueueApp app = QueueApp.of(Batches.class)
 			.with("topics", topic + "," + other)
 			.with("group", topic)
-			.with("kafka-queue.defaults.retry.side-topic", "{topic}-{id}-retry")
 			.with(prefix + "lanes.header", "tenancy")
 			.with(prefix + "lanes.named.test.values", "test")
 			.with(prefix + "priority.topics." + topic, 1)
@@ -265,10 +265,7 @@ class ScheduleTests {
 	}
 
 	private static QueueApp.Builder app(String topic) {
-		return QueueApp.of(Handler.class)
-			.with("topic", topic)
-			.with("group", topic)
-			.with("kafka-queue.defaults.retry.side-topic", "{topic}-{id}-retry");
+		return QueueApp.of(Handler.class).with("topic", topic).with("group", topic);
 	}
 
 	static class Batches {

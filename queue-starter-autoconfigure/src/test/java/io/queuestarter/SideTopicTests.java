@@ -36,6 +36,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 @Tag("threads")
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("broker")
 class SideTopicTests {
 
 	@ParameterizedTest
@@ -211,7 +212,6 @@ class SideTopicTests {
 	/** A window that is soon full, and retries that take longer than a look at it. */
 	private static QueueApp.Builder settings(QueueApp.Builder builder, String topic) {
 		return builder.with("topic", topic)
-			.with("kafka-queue.listeners.side.retry.side-topic", "{topic}-{id}-retry")
 			.with("kafka-queue.listeners.side.retry.initial-interval", "2s")
 			.with("kafka-queue.listeners.side.ledger.capacity", "100")
 			.with("kafka-queue.listeners.side.dispatch.max-in-flight", "4")

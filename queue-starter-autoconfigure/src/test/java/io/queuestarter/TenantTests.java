@@ -5,6 +5,7 @@ import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.messaging.handler.annotation.Header;
 
@@ -16,6 +17,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tenants share a queue. One of them has sent much more than the other.
  */
+@Tag("broker")
 class TenantTests {
 
 	private static final int BACKLOG = 20_000;
@@ -26,7 +28,6 @@ class TenantTests {
 		Broker.sendAll(IntStream.range(0, BACKLOG).mapToObj((number) -> record(topic, "large")));
 		try (QueueApp app = QueueApp.of(Handler.class)
 			.with("topic", topic)
-			.with("kafka-queue.defaults.retry.side-topic", "{topic}-{id}-retry")
 			.with("kafka-queue.defaults.dispatch.max-in-flight", "20")
 			.with("kafka-queue.defaults.dispatch.tenant-header", "tenant")
 			.start()) {

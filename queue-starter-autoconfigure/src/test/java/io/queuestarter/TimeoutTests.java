@@ -32,6 +32,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * letter that tells of the timeout. Nothing else of the queue notices.
  */
 @Tag("threads")
+@Tag("broker")
 class TimeoutTests {
 
 	@Test

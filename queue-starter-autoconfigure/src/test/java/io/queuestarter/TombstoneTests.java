@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.Payload;
@@ -20,6 +21,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Records without a value.
  */
+@Tag("broker")
 class TombstoneTests {
 
 	@Test
@@ -28,7 +30,7 @@ class TombstoneTests {
 		Broker.sendAll(IntStream.range(0, 320)
 			.mapToObj((number) -> new ProducerRecord<>(topic, Broker.bytes((number < 300) ? null : "{\"cents\":5}"))));
 
-		try (QueueApp app = QueueApp.ofDefaults(Trips.class, NullableHandler.class).with("topic", topic).start()) {
+		try (QueueApp app = QueueApp.of(Trips.class, NullableHandler.class).with("topic", topic).start()) {
 			QueueApp.eventually()
 				.until(() -> Stream.of("-strict", "-nullable", "-payload", "-kotlin")
 					.allMatch((queue) -> Broker.committedOffset(topic + queue, topic, 0) == 320));

@@ -39,6 +39,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * booking, so the record must run again. After the commit it must not.
  */
 @Tag("threads")
+@Tag("broker")
 class TransactionTests {
 
 	@ParameterizedTest

@@ -42,6 +42,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * breakers. No record is lost, settled by it, or stuck.
  */
 @Tag("threads")
+@Tag("broker")
 class UserCodeFaultTests {
 
 	/*

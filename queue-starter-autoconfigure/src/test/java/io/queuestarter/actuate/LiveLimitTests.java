@@ -98,8 +98,7 @@ class LiveLimitTests {
 
 	private QueueApp.Builder app() {
 		return Checkout.app(this.topic)
-			.with("kafka-queue.defaults.reports.topic", "none")
-			.with("kafka-queue.defaults.retry.side-topic", "none")
+			// A failing record must keep using the limit.
 			.with("kafka-queue.defaults.retry.max-attempts", 1000)
 			.with("kafka-queue.defaults.retry.initial-interval", "10ms");
 	}

@@ -60,7 +60,7 @@ class OperatorBenchmark extends BrowserVisits {
 
 	private static Map<String, Long> requestsOf(Class<?> listener, String topic, Map<String, Long> broker)
 			throws Exception {
-		try (QueueApp app = QueueApp.ofDefaults(listener)
+		try (QueueApp app = QueueApp.of(listener)
 			.with("topic", topic)
 			.with("spring.kafka.consumer.fetch-max-wait", "500ms")
 			.start()) {
@@ -131,7 +131,7 @@ class OperatorBenchmark extends BrowserVisits {
 	}
 
 	private static QueueApp instance(List<String> topics) {
-		return Checkout.exposed(QueueApp.ofDefaults())
+		return Checkout.exposed(QueueApp.of())
 			.with("spring.kafka.consumer.fetch-max-wait", "500ms")
 			.with("spring.kafka.consumer.heartbeat-interval", "3s")
 			.prepare((context) -> topics

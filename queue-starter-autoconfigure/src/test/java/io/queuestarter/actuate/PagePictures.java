@@ -107,7 +107,7 @@ class PagePictures extends BrowserVisits {
 	}
 
 	private static QueueApp instance(String name) {
-		return Checkout.exposed(QueueApp.ofDefaults(Billing.class))
+		return Checkout.exposed(QueueApp.of(Billing.class))
 			.prepare((context) -> context.registerBean(DeadLetterJobs.class,
 					() -> new DeadLetterJobs(KafkaCluster::newConsumer, name, new MergeRules(3, Duration.ofDays(1)),
 							List.of())))

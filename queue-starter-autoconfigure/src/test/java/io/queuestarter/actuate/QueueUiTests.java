@@ -99,7 +99,7 @@ class QueueUiTests extends BrowserVisits {
 
 				link(page, "Setup").click();
 				PlaywrightAssertions.assertThat(page.getByText("Merge and purge dead letters")).isVisible();
-				PlaywrightAssertions.assertThat(page.locator("td .good")).hasCount(6);
+				PlaywrightAssertions.assertThat(page.locator("td .good")).hasCount(7);
 				look(page, "setup");
 			});
 			handler.hold.release();
@@ -243,7 +243,9 @@ class QueueUiTests extends BrowserVisits {
 	@Test
 	void refusedSearchNamesItsCauseAndMissingReportsAreExplained() {
 		this.refusals = "403";
-		try (QueueApp app = app(Broker.newTopic("ui", 1)).web().start()) {
+		try (QueueApp app = app(Broker.newTopic("ui", 1)).with("kafka-queue.defaults.reports.topic", "none")
+			.web()
+			.start()) {
 			visit(app, "", null, (page) -> {
 				page.getByText("Other instances may be missing here").click();
 				PlaywrightAssertions.assertThat(page.getByText("'reports.topic' is 'none'")).isVisible();

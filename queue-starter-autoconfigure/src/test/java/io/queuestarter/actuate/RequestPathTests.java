@@ -18,6 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Access rules see the path, so nothing else may choose the queue or job.
  */
+@Tag("broker")
 class RequestPathTests {
 
 	@Test
@@ -46,7 +47,7 @@ class RequestPathTests {
 
 	private static void refusesAnotherId(Map<String, String> properties) {
 		QueueApp.Builder builder = Checkout.app(Broker.newTopic("path", 1))
-			.with("kafka-queue.defaults.reports.topic", "none")
+
 			.with("kafka-queue.dlq.show-payloads", "never");
 		properties.forEach(builder::with);
 		try (QueueApp app = builder.start()) {

@@ -25,6 +25,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,6 +46,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * What a browser finds in dead-letter topics of a broker. Each test writes records to a
  * topic of its own, as a queue or somebody else would have dead-lettered them.
  */
+@Tag("broker")
 class DeadLetterBrowserTests {
 
 	private static final SearchSettings SETTINGS = new SearchSettings(10_000, Duration.ofSeconds(10), 20);

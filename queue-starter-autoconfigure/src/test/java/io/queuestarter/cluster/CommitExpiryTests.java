@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +28,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 class CommitExpiryTests {
 
 	private final CompanyRig rig = CompanyRig.expiring();
+
+	@AfterAll
+	static void stopBrokers() {
+		CompanyRig.expiring().close();
+	}
 
 	@Test
 	void offsetsPausesAndResolvedDeadLettersOutliveTheRetention() {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
+import ch.qos.logback.classic.Level;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -32,6 +33,7 @@ import io.queuestarter.queue.QueueState;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.DeadLetter;
+import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Relay;
 
@@ -192,7 +194,7 @@ class CompanySettingsTests {
 			relay.refuse();
 			try (QueueApp app = app().with("spring.kafka.bootstrap-servers", relay.bootstrap())
 				.with("kafka-queue.doctor.interval", "1h")
-				.start()) {
+				.start(); LogLines kafka = LogLines.of("org.apache.kafka", Level.INFO)) {
 				Charges.awaitFinding(app, "STATE_UNKNOWN", "no new record starts");
 				Charges.awaitFinding(app, "STATE_UNKNOWN", "topics could not be checked");
 
@@ -231,7 +233,7 @@ class CompanySettingsTests {
 	}
 
 	private QueueApp.Builder app() {
-		return QueueApp.ofDefaults(Charges.class).with("topic", this.topic);
+		return QueueApp.of(Charges.class).with("topic", this.topic);
 	}
 
 	private static KafkaProducer<String, String> producer(Map<String, Object> settings) {

@@ -13,6 +13,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -38,6 +39,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 class ReplicatedClusterTests {
 
 	private final CompanyRig rig = CompanyRig.replicated();
+
+	@AfterAll
+	static void stopBrokers() {
+		CompanyRig.replicated().close();
+	}
 
 	@Test
 	void copiesSurviveTheLossOfABroker() {

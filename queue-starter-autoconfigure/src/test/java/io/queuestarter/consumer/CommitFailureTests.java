@@ -36,6 +36,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * again for it.
  */
 @Tag("threads")
+@Tag("broker")
 class CommitFailureTests {
 
 	@ParameterizedTest

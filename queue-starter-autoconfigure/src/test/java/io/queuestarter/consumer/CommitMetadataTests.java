@@ -28,6 +28,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 @Tag("threads")
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("broker")
 class CommitMetadataTests {
 
 	/*

@@ -19,6 +19,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * The group coordinator does not answer when partitions are assigned.
  */
 @Tag("threads")
+@Tag("broker")
 class CommittedOffsetsTests {
 
 	private static final String DRAIN_NOTHING = "kafka-queue.defaults.shutdown.drain-timeout=0";

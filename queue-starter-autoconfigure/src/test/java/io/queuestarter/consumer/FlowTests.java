@@ -31,6 +31,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * goes on when there is room.
  */
 @Tag("threads")
+@Tag("broker")
 class FlowTests {
 
 	@Test

@@ -31,6 +31,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * must remember so much also if it dies before it has polled.
  */
 @Tag("threads")
+@Tag("broker")
 class HeldRecordTests {
 
 	@Test

@@ -7,6 +7,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,6 +24,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * A pattern that matches the queue's own dead-letter topic would consume its dead
  * letters, whose dead-letter topic it would match again, and so on.
  */
+@Tag("broker")
 class PatternTests {
 
 	@ParameterizedTest
@@ -36,7 +38,7 @@ class PatternTests {
 			""")
 	void patternMatchesNoTopicThatTheQueueWritesTo(String pattern, @Nullable String forward, String source,
 			String written) {
-		QueueApp.Builder builder = QueueApp.ofDefaults(Greedy.class).with("pattern", pattern).with("started", "false");
+		QueueApp.Builder builder = QueueApp.of(Greedy.class).with("pattern", pattern).with("started", "false");
 		if (forward != null) {
 			builder.with("kafka-queue.listeners.greedy.lanes.header", "tenancy")
 				.with("kafka-queue.listeners.greedy.lanes.on-foreign", "forward")

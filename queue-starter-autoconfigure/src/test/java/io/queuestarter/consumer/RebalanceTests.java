@@ -35,6 +35,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * stay or come back go on.
  */
 @Tag("threads")
+@Tag("broker")
 class RebalanceTests {
 
 	private static final String DRAIN = "kafka-queue.listeners.trial.shutdown.drain-timeout=";

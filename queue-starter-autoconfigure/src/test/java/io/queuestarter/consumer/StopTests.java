@@ -50,6 +50,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 @Tag("threads")
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("broker")
 class StopTests {
 
 	private static final String CLASSIC = "spring.kafka.consumer.properties.group.protocol=classic";

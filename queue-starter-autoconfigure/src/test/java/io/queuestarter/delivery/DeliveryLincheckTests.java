@@ -19,7 +19,7 @@ import io.queuestarter.testkit.Trust;
  * Start, answer, back-off and loss of one record meet: each takes effect as if alone, and
  * what is held for the record is given back once.
  */
-@Tag("slow")
+@Tag("lincheck")
 class DeliveryLincheckTests {
 
 	@Test

@@ -23,7 +23,7 @@ import io.queuestarter.testkit.Interleavings;
  * comes back, all at one time: whatever the schedule, none runs beside another or before
  * one that was submitted earlier and is not over, and none is forgotten.
  */
-@Tag("slow")
+@Tag("lincheck")
 class KeyTurnsLincheckTests {
 
 	@Test

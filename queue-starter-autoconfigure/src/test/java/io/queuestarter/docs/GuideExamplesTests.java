@@ -113,7 +113,7 @@ class GuideExamplesTests {
 
 	private static void runBeans(Example example, Class<?>[] types) {
 		QueueApp.Builder builder = QueueApp
-			.ofDefaults(Stream.concat(Stream.of(types), Stream.of(Surroundings.class)).toArray(Class<?>[]::new))
+			.of(Stream.concat(Stream.of(types), Stream.of(Surroundings.class)).toArray(Class<?>[]::new))
 			.with("spring.kafka.consumer.group-id", "billing-svc");
 		if (example.code().contains("@QueueLaneListener")) {
 			builder.with("kafka-queue.defaults.lanes.header", "tenancy")

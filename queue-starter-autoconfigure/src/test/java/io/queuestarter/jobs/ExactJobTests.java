@@ -252,7 +252,7 @@ class ExactJobTests {
 	}
 
 	private QueueApp.Builder app() {
-		return QueueApp.ofDefaults(Charges.class).with("topic", this.topic);
+		return QueueApp.of(Charges.class).with("topic", this.topic);
 	}
 
 	private void write(int partitions, int count) {

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.MemberAssignment;
 import org.apache.kafka.clients.admin.MemberDescription;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.QueueListener;
@@ -22,6 +23,7 @@ import io.queuestarter.testkit.Trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+@Tag("broker")
 class BrokerLoadCheckTests {
 
 	private static final Instant NOW = Instant.parse("2026-01-01T12:00:00Z");

@@ -2,6 +2,7 @@ package io.queuestarter.observe;
 
 import java.util.Objects;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 
@@ -11,6 +12,7 @@ import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+@Tag("broker")
 class FailedQueueHealthTests {
 
 	@Test

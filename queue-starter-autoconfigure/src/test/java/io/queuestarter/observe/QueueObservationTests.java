@@ -27,6 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * record holds the watermark; when it is released, that nothing does any more.
  */
 @Tag("threads")
+@Tag("broker")
 class QueueObservationTests {
 
 	@Test

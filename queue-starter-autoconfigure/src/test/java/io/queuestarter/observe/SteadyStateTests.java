@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.MessageListenerContainer;
@@ -24,6 +25,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * What months of work must not do to a process: fill it with meters, or have it killed by
  * a health check.
  */
+@Tag("broker")
 class SteadyStateTests {
 
 	@Test

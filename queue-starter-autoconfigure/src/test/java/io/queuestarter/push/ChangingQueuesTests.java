@@ -135,6 +135,7 @@ class ChangingQueuesTests {
 	void smallQueuesSpreadAndAFourthInstanceTakesItsPart() {
 		int count = Effort.of(24, 60);
 		IntStream.range(0, count).forEach((number) -> add("small" + number, Broker.newTopic("small", 1)));
+		// Each queue would create three more topics, which do not affect its place.
 		this.file.put("kafka-queue.defaults.reports.topic", "none");
 		this.file.put("kafka-queue.defaults.retry.side-topic", "none");
 		this.file.put("kafka-queue.defaults.dlq.enabled", false);
@@ -217,7 +218,7 @@ class ChangingQueuesTests {
 	}
 
 	private QueueApp.Builder app() {
-		QueueApp.Builder app = QueueApp.ofDefaults(HttpPushTests.Nothing.class)
+		QueueApp.Builder app = QueueApp.of(HttpPushTests.Nothing.class)
 			.web()
 			.with("spring.kafka.consumer.fetch-max-wait", "500ms")
 			.with("spring.kafka.consumer.heartbeat-interval", "1s");

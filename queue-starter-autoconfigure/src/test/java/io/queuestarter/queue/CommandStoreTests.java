@@ -6,6 +6,7 @@ import java.util.Map;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,6 +22,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * Instances change and renew the same commit.
  */
+@Tag("broker")
 class CommandStoreTests {
 
 	private static final Command PAUSE = new Command(Command.Action.PAUSE, "", Instant.EPOCH, null, "ops", "INC-7");

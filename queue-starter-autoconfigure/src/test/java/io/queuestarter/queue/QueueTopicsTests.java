@@ -2,6 +2,7 @@ package io.queuestarter.queue;
 
 import java.util.regex.Pattern;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.deadletter.TargetTopic;
@@ -11,6 +12,7 @@ import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+@Tag("broker")
 class QueueTopicsTests {
 
 	@Test

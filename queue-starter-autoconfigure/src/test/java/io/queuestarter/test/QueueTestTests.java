@@ -4,9 +4,11 @@ import java.time.Instant;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.test.annotation.DirtiesContext;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
@@ -20,6 +22,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 @QueueTest(classes = QueueTestTests.Application.class,
 		properties = "spring.autoconfigure.exclude=org.springframework.boot.security.autoconfigure.UserDetailsServiceAutoConfiguration")
+@Tag("broker")
+@DirtiesContext
 class QueueTestTests {
 
 	@Autowired

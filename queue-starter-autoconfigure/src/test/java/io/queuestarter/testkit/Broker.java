@@ -43,6 +43,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.test.EmbeddedKafkaKraftBroker;
+import org.springframework.util.Assert;
 import org.springframework.util.FileSystemUtils;
 
 import io.queuestarter.cluster.Clusters;
@@ -59,18 +60,6 @@ public final class Broker {
 	/** On a busy machine, a thousand partitions take minutes to create or delete. */
 	private static final Duration PATIENCE = Duration.ofMinutes(5);
 
-	private static final String BOOTSTRAP = start();
-
-	private static final Admin ADMIN = Admin.create(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap(),
-			AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) PATIENCE.toMillis()));
-
-	private static final Clusters CLUSTERS = new Clusters(
-			() -> Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap()), Map::of);
-
-	private static final KafkaProducer<byte[], byte[]> PRODUCER = new KafkaProducer<>(
-			Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap(), ProducerConfig.LINGER_MS_CONFIG, 0),
-			new ByteArraySerializer(), new ByteArraySerializer());
-
 	private Broker() {
 	}
 
@@ -86,6 +75,7 @@ public final class Broker {
 		properties.put("transaction.state.log.min.isr", "1");
 		properties.put("transaction.abort.timed.out.transaction.cleanup.interval.ms", "500");
 		properties.put("log.cleaner.backoff.ms", "200");
+		properties.put("log.cleaner.dedupe.buffer.size", "2000000");
 		properties.put("group.consumer.heartbeat.interval.ms", "200");
 		properties.put("group.consumer.min.heartbeat.interval.ms", "100");
 		// Lets groups choose; what they get without a choice stays as it is.
@@ -127,22 +117,24 @@ public final class Broker {
 
 	/** Address of the broker. */
 	public static String bootstrap() {
-		return BOOTSTRAP;
+		requireTag();
+		return Running.BOOTSTRAP;
 	}
 
 	/** Whether groups may choose the consumer protocol, as from Kafka 4.0 on. */
 	public static boolean hasConsumerProtocol() {
-		return await(ADMIN.describeFeatures().featureMetadata()).finalizedFeatures().containsKey("group.version");
+		return await(Running.ADMIN.describeFeatures().featureMetadata()).finalizedFeatures()
+			.containsKey("group.version");
 	}
 
 	/** Client of an administrator. */
 	public static Admin admin() {
-		return ADMIN;
+		return Running.ADMIN;
 	}
 
 	/** The broker as a queue with these listener properties connects to it. */
 	public static KafkaCluster cluster(Map<String, String> properties) {
-		return CLUSTERS.of(properties);
+		return Running.CLUSTERS.of(properties);
 	}
 
 	/** Creates a topic of a name not used before. */
@@ -159,7 +151,8 @@ public final class Broker {
 
 	/** Creates a topic. */
 	public static void createTopic(String topic, int partitions, Map<String, String> config) {
-		await(ADMIN.createTopics(List.of(new NewTopic(topic, partitions, (short) 1).configs(config))).all());
+		requireTag();
+		await(Running.ADMIN.createTopics(List.of(new NewTopic(topic, partitions, (short) 1).configs(config))).all());
 		awaitLeaders(topic, partitions);
 	}
 
@@ -185,25 +178,26 @@ public final class Broker {
 		QueueApp.eventually()
 			.atMost(PATIENCE)
 			.ignoreExceptions()
-			.until(() -> await(ADMIN.listOffsets(ends).all()).size() == partitions);
+			.until(() -> await(Running.ADMIN.listOffsets(ends).all()).size() == partitions);
 	}
 
 	/** Adds partitions to a topic. */
 	public static void growTopic(String topic, int partitions) {
-		await(ADMIN.createPartitions(Map.of(topic, NewPartitions.increaseTo(partitions))).all());
+		await(Running.ADMIN.createPartitions(Map.of(topic, NewPartitions.increaseTo(partitions))).all());
 		awaitLeaders(topic, partitions);
 	}
 
 	/** Deletes a topic and waits until the broker no longer knows it. */
 	public static void deleteTopic(String topic) {
-		await(ADMIN.deleteTopics(List.of(topic)).all());
+		await(Running.ADMIN.deleteTopics(List.of(topic)).all());
 		QueueApp.eventually().atMost(PATIENCE).until(() -> partitionsOf(topic) == 0);
 	}
 
 	/** Number of partitions of a topic, or 0 if it does not exist. */
 	public static int partitionsOf(String topic) {
 		try {
-			return await(ADMIN.describeTopics(List.of(topic)).topicNameValues().values().iterator().next()).partitions()
+			return await(Running.ADMIN.describeTopics(List.of(topic)).topicNameValues().values().iterator().next())
+				.partitions()
 				.size();
 		}
 		catch (IllegalStateException ex) {
@@ -221,7 +215,7 @@ public final class Broker {
 
 	/** Sends one record and waits for the broker. */
 	public static RecordMetadata send(ProducerRecord<byte[], byte[]> record) {
-		return await(PRODUCER.send(record));
+		return await(Running.PRODUCER.send(record));
 	}
 
 	/**
@@ -235,8 +229,8 @@ public final class Broker {
 	/** Sends many records and waits for the broker. */
 	public static void sendAll(Stream<ProducerRecord<byte[], byte[]>> records) {
 		List<Future<RecordMetadata>> sends = new ArrayList<>();
-		records.forEach((record) -> sends.add(PRODUCER.send(record)));
-		PRODUCER.flush();
+		records.forEach((record) -> sends.add(Running.PRODUCER.send(record)));
+		Running.PRODUCER.flush();
 		sends.forEach(Broker::await);
 	}
 
@@ -247,7 +241,7 @@ public final class Broker {
 
 	/** What a group has committed for a partition, or null. */
 	public static @Nullable OffsetAndMetadata committed(String group, String topic, int partition) {
-		return await(ADMIN.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
+		return await(Running.ADMIN.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
 			.get(new TopicPartition(topic, partition));
 	}
 
@@ -259,7 +253,7 @@ public final class Broker {
 
 	/** Sum of the offsets that a group has committed for all partitions of a topic. */
 	public static long committedSum(String group, String topic) {
-		return await(ADMIN.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata()).entrySet()
+		return await(Running.ADMIN.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata()).entrySet()
 			.stream()
 			.filter((entry) -> entry.getKey().topic().equals(topic))
 			.mapToLong((entry) -> entry.getValue().offset())
@@ -269,7 +263,7 @@ public final class Broker {
 	/** Ids of the groups that begin so. */
 	@SuppressWarnings("deprecation")
 	public static List<String> groups(String prefix) {
-		return await(ADMIN.listConsumerGroups().all()).stream()
+		return await(Running.ADMIN.listConsumerGroups().all()).stream()
 			.map(ConsumerGroupListing::groupId)
 			.filter((group) -> group.startsWith(prefix))
 			.sorted()
@@ -278,13 +272,16 @@ public final class Broker {
 
 	/** End of the log of a partition. */
 	public static long end(TopicPartition partition) {
-		return await(ADMIN.listOffsets(Map.of(partition, OffsetSpec.latest())).partitionResult(partition)).offset();
+		return await(Running.ADMIN.listOffsets(Map.of(partition, OffsetSpec.latest())).partitionResult(partition))
+			.offset();
 	}
 
 	/** All records of a topic, up to its end at the time of the call. */
 	public static List<ConsumerRecord<byte[], byte[]>> records(String topic) {
 		Map<String, Object> config = new HashMap<>();
 		config.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap());
+		// A consumer that closes waits for its last fetch.
+		config.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 10);
 		try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(),
 				new ByteArrayDeserializer())) {
 			Collection<TopicPartition> partitions = consumer.partitionsFor(topic)
@@ -310,6 +307,31 @@ public final class Broker {
 		catch (InterruptedException | ExecutionException | TimeoutException ex) {
 			throw new IllegalStateException(ex);
 		}
+	}
+
+	/** Keeps {@code mvn verify} short. */
+	private static void requireTag() {
+		Assert.state(
+				!System.getProperty("test.excluded", "").contains("broker") || StackWalker.getInstance()
+					.walk((frames) -> frames.anyMatch((frame) -> frame.getClassName().contains(".mainjob."))),
+				"A test with a broker needs @Tag(\"broker\") or @Tag(\"slow\")");
+	}
+
+	/** Started on first use. */
+	private static final class Running {
+
+		static final String BOOTSTRAP = start();
+
+		static final Admin ADMIN = Admin.create(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, BOOTSTRAP,
+				AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) PATIENCE.toMillis()));
+
+		static final Clusters CLUSTERS = new Clusters(
+				() -> Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, BOOTSTRAP), Map::of);
+
+		static final KafkaProducer<byte[], byte[]> PRODUCER = new KafkaProducer<>(
+				Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, BOOTSTRAP, ProducerConfig.LINGER_MS_CONFIG, 0),
+				new ByteArraySerializer(), new ByteArraySerializer());
+
 	}
 
 }

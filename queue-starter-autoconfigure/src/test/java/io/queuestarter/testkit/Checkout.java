@@ -39,7 +39,7 @@ public class Checkout {
 	/** Runs an instance with a web server in its own process. */
 	public static void main(String[] args) {
 		ChildJvm.endWithParent();
-		QueueApp.Builder app = exposed(QueueApp.ofDefaults(Checkout.class));
+		QueueApp.Builder app = exposed(QueueApp.of(Checkout.class));
 		Stream.of(args)
 			.map((argument) -> argument.split("=", 2))
 			.forEach((property) -> app.with(property[0], property[1]));
@@ -48,8 +48,7 @@ public class Checkout {
 
 	/** An instance on the shared broker. */
 	public static QueueApp.Builder app(String topic) {
-		return exposed(QueueApp.ofDefaults(Checkout.class)).with("topic", topic)
-			.with("kafka-queue.defaults.ledger.commit-interval", "100ms");
+		return exposed(QueueApp.of(Checkout.class)).with("topic", topic);
 	}
 
 	public static QueueApp.Builder exposed(QueueApp.Builder app) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * A JVM beside that of the tests, with their class path. It ends with its
@@ -40,10 +41,17 @@ public final class ChildJvm implements AutoCloseable {
 
 	/** The same with another class path. */
 	public static ChildJvm start(String classPath, Class<?> main, Path output, List<String> arguments) {
+		return start(Stream.of(ClassArchive.options(classPath), List.of(main.getName()), arguments)
+			.flatMap(List::stream)
+			.toList(), output);
+	}
+
+	/** Starts {@code java} with arguments. */
+	public static ChildJvm start(List<String> arguments, Path output) {
 		List<String> command = new ArrayList<>();
 		command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-		command.addAll(
-				List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classPath, main.getName()));
+		command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:MetaspaceSize=128m",
+				"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
 		command.addAll(arguments);
 		try {
 			Process process = new ProcessBuilder(command).redirectErrorStream(true)

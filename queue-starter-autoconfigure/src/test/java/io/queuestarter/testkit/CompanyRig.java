@@ -38,7 +38,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * the tests. A rig starts on first use and serves all tests of this JVM; each test has
  * its own {@link RigService}. <em>Thread-safe.</em>
  */
-public final class CompanyRig {
+public final class CompanyRig implements AutoCloseable {
 
 	static final String STORE_PASSWORD = "changeit";
 
@@ -64,10 +64,7 @@ public final class CompanyRig {
 
 	private CompanyRig(int count, Map<String, String> config) throws IOException, InterruptedException {
 		this.folder = Files.createTempDirectory("rig");
-		Runtime.getRuntime().addShutdownHook(new Thread(() -> {
-			this.brokers.forEach(BrokerProcess::close);
-			FileSystemUtils.deleteRecursively(this.folder.toFile());
-		}));
+		Runtime.getRuntime().addShutdownHook(new Thread(this::stopBrokers));
 		createKeyStore();
 		Files.writeString(this.folder.resolve("logback-test.xml"), LOGGING);
 		String classPath = this.folder + File.pathSeparator + System.getProperty("java.class.path");
@@ -106,12 +103,12 @@ public final class CompanyRig {
 		return shared("standard", 1, Map.of());
 	}
 
-	/** Three brokers. By default, a topic has one replica. */
+	/** Three brokers; close them. By default, a topic has one replica. */
 	public static CompanyRig replicated() {
 		return shared("replicated", 3, Map.of());
 	}
 
-	/** One broker on which committed offsets expire after a minute. */
+	/** One broker on which committed offsets expire after a minute; close it. */
 	public static CompanyRig expiring() {
 		return shared("expiring", 1,
 				Map.of("offsets.retention.minutes", "1", "offsets.retention.check.interval.ms", "500"));
@@ -227,6 +224,19 @@ public final class CompanyRig {
 	/** Brokers in the order of their ids, from 1. The first is also the controller. */
 	public List<BrokerProcess> brokers() {
 		return this.brokers;
+	}
+
+	/** Frees the processors for the later tests of this JVM. */
+	@Override
+	public void close() {
+		RIGS.values().remove(this);
+		this.admin.close(Duration.ZERO);
+		stopBrokers();
+	}
+
+	private void stopBrokers() {
+		this.brokers.forEach(BrokerProcess::close);
+		FileSystemUtils.deleteRecursively(this.folder.toFile());
 	}
 
 }

@@ -9,12 +9,15 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+
+import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Talks to an application of a test. <em>Thread-safe.</em>
@@ -58,6 +61,20 @@ public final class Http {
 		return send(HttpRequest.newBuilder()
 			.header("Content-Type", "application/json")
 			.POST(HttpRequest.BodyPublishers.ofString(JsonMapper.shared().writeValueAsString(body))), path);
+	}
+
+	/** Runs a job on dead letters to its end, and returns the number that it moved. */
+	public int runJob(String queue, Map<String, String> parameters) {
+		Map<String, String> request = new HashMap<>(parameters);
+		request.put("dryRun", "false");
+		// The last job may still be leaving its group.
+		Answer started = RigService.patiently()
+			.until(() -> post("queuedlq/" + queue, request), (answer) -> answer.status() != 409);
+		assertThat(started.status()).as(started.body()).isEqualTo(202);
+		Answer job = RigService.patiently()
+			.until(() -> get("queuejobs/" + started.at("/job/id")), (answer) -> !answer.at("/ended").isEmpty());
+		assertThat(job.at("/status")).as(job.body()).isEqualTo("COMPLETED");
+		return Integer.parseInt(job.at("/moved"));
 	}
 
 	/** Deletes what is at a path. */

@@ -33,16 +33,9 @@ public final class QueueApp implements AutoCloseable {
 		this.context = context;
 	}
 
-	/** Begins an application of the given beans or configurations. */
+	/** Begins an application of the given beans. Its queues have their defaults. */
 	public static Builder of(Class<?>... beans) {
 		return new Builder(List.of(beans));
-	}
-
-	/** Begins an application that sets nothing of its queues. */
-	public static Builder ofDefaults(Class<?>... beans) {
-		Builder builder = new Builder(List.of(beans));
-		builder.properties.keySet().removeIf((name) -> name.startsWith("kafka-queue."));
-		return builder;
 	}
 
 	/** A bean. */
@@ -104,11 +97,6 @@ public final class QueueApp implements AutoCloseable {
 			this.beans = new ArrayList<>(beans);
 			// A consumer that closes waits for its last fetch.
 			with("spring.kafka.consumer.fetch-max-wait", "50ms");
-			with("kafka-queue.defaults.ledger.commit-interval", "50ms");
-			with("kafka-queue.defaults.retry.initial-interval", "20ms");
-			// To create them costs time, and few tests need them.
-			with("kafka-queue.defaults.retry.side-topic", "none");
-			with("kafka-queue.defaults.reports.topic", "none");
 			with("spring.main.banner-mode", "off");
 		}
 

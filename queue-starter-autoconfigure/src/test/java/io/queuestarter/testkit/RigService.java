@@ -112,7 +112,7 @@ public record RigService(CompanyRig rig, String name) {
 
 	/** The same with another handler. */
 	public QueueApp.Builder app(Class<?> handler) {
-		QueueApp.Builder app = QueueApp.ofDefaults(handler);
+		QueueApp.Builder app = QueueApp.of(handler);
 		properties().forEach(app::with);
 		return app;
 	}

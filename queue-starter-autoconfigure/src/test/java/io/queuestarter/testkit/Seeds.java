@@ -1,14 +1,13 @@
 package io.queuestarter.testkit;
 
 import java.util.SplittableRandom;
-import java.util.concurrent.ThreadLocalRandom;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Randomness of tests. Each test prints its seed; {@code -Dqueue.seed=<seed>} repeats a
- * run.
+ * Randomness of tests. The seed is fixed, unless {@code -Dqueue.seed=<seed>} names
+ * another.
  */
 public final class Seeds {
 
@@ -18,7 +17,7 @@ public final class Seeds {
 	}
 
 	public static SplittableRandom random(String test) {
-		long seed = Long.getLong("queue.seed", ThreadLocalRandom.current().nextLong());
+		long seed = Long.getLong("queue.seed", 1);
 		LOGGER.info("{} runs with -Dqueue.seed={}", test, seed);
 		return new SplittableRandom(seed);
 	}

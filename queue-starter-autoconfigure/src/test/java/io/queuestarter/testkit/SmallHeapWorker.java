@@ -36,7 +36,7 @@ public final class SmallHeapWorker {
 		int count = Integer.parseInt(args[2]);
 		Handler handler = new Handler();
 		handler.rejects = Boolean.parseBoolean(args[3]);
-		try (QueueApp app = QueueApp.ofDefaults()
+		try (QueueApp app = QueueApp.of()
 			.with("spring.kafka.bootstrap-servers", args[0])
 			.with("topic", args[1])
 			.prepare((context) -> context.registerBean(Handler.class, () -> handler))

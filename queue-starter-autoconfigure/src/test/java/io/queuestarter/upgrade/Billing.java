@@ -56,9 +56,9 @@ class Billing {
 	}
 
 	static QueueApp.Builder app(String topic) {
-		return QueueApp.ofDefaults(Billing.class)
+		return QueueApp.of(Billing.class)
 			.with("topic", topic)
-			.with("kafka-queue.defaults.ledger.commit-interval", "50ms")
+			// Stuck records would delay each stop.
 			.with("kafka-queue.defaults.shutdown.drain-timeout", "0s");
 	}
 

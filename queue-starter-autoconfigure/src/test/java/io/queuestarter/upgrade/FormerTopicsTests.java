@@ -111,9 +111,7 @@ class FormerTopicsTests {
 		Billing.send(this.topic + "-billing-retry-scheduled", "not-due", 1, QueueSchedule.HEADER,
 				Instant.now().plusSeconds(25).toString());
 
-		try (QueueApp app = QueueApp.ofDefaults(Charges.class, OnAnotherCluster.class)
-			.with("topic", this.topic)
-			.start()) {
+		try (QueueApp app = QueueApp.of(Charges.class, OnAnotherCluster.class).with("topic", this.topic).start()) {
 			Charges.awaitHandled(3 + 10 + 1, app);
 			Charges.repair(app);
 

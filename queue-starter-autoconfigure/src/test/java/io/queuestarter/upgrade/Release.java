@@ -28,6 +28,8 @@ record Release(String name) {
 
 	static final Release SECOND = new Release("3c26c42");
 
+	static final Release THIRD = new Release("3520198");
+
 	/** Also valid from the module for Spring Boot 3. */
 	static final Path FOLDER = Path.of("../queue-starter-autoconfigure/src/test/releases");
 
@@ -37,8 +39,13 @@ record Release(String name) {
 			.sorted()
 			.map(Release::new)
 			.toList();
-		assertThat(all).contains(FIRST, SECOND);
+		assertThat(all).contains(FIRST, SECOND, THIRD);
 		return all;
+	}
+
+	/** Those with reports, live limits, notes, gaps and crash marks. */
+	static List<Release> fromThird() {
+		return all().stream().filter((release) -> !List.of(FIRST, SECOND).contains(release)).toList();
 	}
 
 	Path file(String file) {

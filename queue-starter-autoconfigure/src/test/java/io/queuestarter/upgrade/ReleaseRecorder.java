@@ -8,9 +8,18 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
+import io.queuestarter.browse.LogSpan;
+import io.queuestarter.browse.Resolved;
+import io.queuestarter.browse.ResolvedCommit;
+import io.queuestarter.browse.ResolvedNotes;
+import io.queuestarter.ledger.AckedSetCodec;
+import io.queuestarter.ledger.OffsetRanges;
+import io.queuestarter.ledger.PartitionStamp;
+import io.queuestarter.report.ReportSamples;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Http;
@@ -31,8 +40,6 @@ class ReleaseRecorder {
 
 	private final String topic = this.release.topic();
 
-	private final boolean hasRetryTopics = this.release.equals(Release.FIRST);
-
 	@Test
 	void recordsApiAndStoredData() throws IOException {
 		Files.createDirectory(this.release.file(""));
@@ -42,11 +49,15 @@ class ReleaseRecorder {
 
 		Broker.createTopic(this.topic, 1, Map.of());
 		resolveSomeDeadLetters();
-		if (this.hasRetryTopics) {
-			fillTopicWithOwnName();
-		}
+
 		leaveRecordsWaiting();
+		moveResolvedOffsetsToANote();
 		StoredData.save(this.release);
+		Files.write(this.release.file("report-constants.txt"), ReportSamples.constantNames());
+		Files.write(this.release.file("commit-texts.txt"),
+				ReleasedFormatsTests.COMMITS.stream()
+					.map((text) -> new AckedSetCodec().encode(10, text.set(), text.stamp(), text.mark()).text())
+					.toList());
 		Files.write(this.release.file("unfinished.txt"), finish());
 	}
 
@@ -60,46 +71,40 @@ class ReleaseRecorder {
 		}
 	}
 
-	private void fillTopicWithOwnName() {
-		try (QueueApp app = blocked().with(KEYS + "retry.topics[0].topic", "{topic}.later").start()) {
-			Billing.send(this.topic, "failing-later", 10);
-			DeadLetter.awaitIn(this.topic + ".later", 10);
-			block("stuck-cancelled", 1);
-		}
+	/** A job would need thousands of letters for that. */
+	private void moveResolvedOffsetsToANote() {
+		TopicPartition letters = new TopicPartition(this.topic + "-dlq", 0);
+		String group = Resolved.group(this.topic);
+		ResolvedCommit before = ResolvedCommit.read(Broker.committed(group, letters.topic(), 0)).orElseThrow();
+		long note = Broker.send(ResolvedNotes.of(this.topic, letters, before.listed()).get(0)).offset();
+		OffsetAndMetadata after = new ResolvedCommit(before.watermark(), OffsetRanges.EMPTY,
+				new LogSpan(note, note + 1), PartitionStamp.NONE)
+			.write(new AckedSetCodec(), AckedSetCodec.MAX_LENGTH)
+			.orElseThrow();
+		Broker.await(Broker.admin().alterConsumerGroupOffsets(group, Map.of(letters, after)).all());
 	}
 
 	private void leaveRecordsWaiting() {
-		try (QueueApp app = (this.hasRetryTopics ? blocked().with(KEYS + "blocking.action", "park") : blocked())
+		try (QueueApp app = Billing.web(this.topic)
+			.with("timeout", "20s")
+			.with(KEYS + "ledger.capacity", 30)
+			.with(KEYS + "retry.initial-interval", "40s")
 			.start()) {
-			if (this.hasRetryTopics) {
-				Billing.send(this.topic, "failing", 10);
-			}
-			else {
-				Billing.send(this.topic, "scheduled", 10, "kafka_queue-deliver-at",
-						Instant.now().plusSeconds(50).toString());
-			}
+			Billing.send(this.topic, "scheduled", 10, "kafka_queue-deliver-at",
+					Instant.now().plusSeconds(50).toString());
+			Billing.send(this.topic, "failing", 2);
 			block("stuck-aside", 3);
 			Billing.send(this.topic, "stuck-head", 1);
 			Billing.send(this.topic, "settled", 9);
 			QueueApp.eventually()
 				.until(() -> Billing.values(app).stream().filter((value) -> value.startsWith("settled")).count() == 9);
-			if (!this.hasRetryTopics) {
-				Http.actuator(app).post("queues/billing", Map.of("action", "pause", "reason", "INC-7: call & wait"));
-				Http.actuator(app)
-					.post("queuedlq/billing",
-							Map.of("action", "merge", "target", "source", "offsets", "0@8", "dryRun", "false"));
-				QueueApp.eventually()
-					.until(() -> !Http.actuator(app).get("queuejobs").body().contains("\"ended\":null"));
-			}
+			Http.actuator(app).post("queues/billing/max-in-flight", Map.of("value", 77, "reason", "INC-7"));
+			Http.actuator(app).post("queues/billing", Map.of("action", "pause", "reason", "INC-7: call & wait"));
+			Http.actuator(app)
+				.post("queuedlq/billing",
+						Map.of("action", "merge", "target", "source", "offsets", "0@8", "dryRun", "false"));
+			QueueApp.eventually().until(() -> !Http.actuator(app).get("queuejobs").body().contains("\"ended\":null"));
 		}
-	}
-
-	private QueueApp.Builder blocked() {
-		QueueApp.Builder app = Billing.web(this.topic).with("timeout", "20s").with(KEYS + "ledger.capacity", 30);
-		return this.hasRetryTopics ? app.with(KEYS + "retry.topics[0].delay", "1h")
-			.with(KEYS + "dlq.budget.free", 100)
-			.with(KEYS + "dlq.budget.patience", "0s")
-			.with(KEYS + "circuit-breaker.enabled", false) : app;
 	}
 
 	/** Fills the ledger behind stuck records, until the queue has moved them. */
@@ -114,17 +119,10 @@ class ReleaseRecorder {
 	/** The values and ids that the release itself processes when it opens its data. */
 	private List<String> finish() {
 		QueueApp.Builder builder = Billing.web(this.topic).with("repaired", true);
-		if (this.hasRetryTopics) {
-			builder.with(KEYS + "blocking.action", "park")
-				.with(KEYS + "retry.topics[0].delay", "0s")
-				.with(KEYS + "retry.topics[1].delay", "0s")
-				.with(KEYS + "retry.topics[1].topic", "{topic}.later");
-		}
 		try (QueueApp app = builder.start()) {
 			Http.actuator(app).post("queues/billing", Map.of("action", "resume"));
 			Billing.runJob(app, "merge", "0@0-99");
-			RigService.patiently()
-				.untilAsserted(() -> assertThat(Billing.values(app)).hasSize(this.hasRetryTopics ? 29 : 18));
+			RigService.patiently().untilAsserted(() -> assertThat(Billing.values(app)).hasSize(20));
 			return app.bean(Billing.class).processed.stream()
 				.map((record) -> (record.getKey() + " " + record.getValue()).trim())
 				.sorted()

@@ -8,14 +8,17 @@ import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.browse.ResolvedNotes;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.delivery.Schedule;
 import io.queuestarter.inbox.JdbcInbox;
@@ -29,6 +32,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * What a release stored opens whole, with default settings.
  */
 class ReleasedDataTests {
+
+	@Tag("broker")
 
 	@ParameterizedTest
 	@MethodSource("io.queuestarter.upgrade.Release#all")
@@ -46,6 +51,8 @@ class ReleasedDataTests {
 				QueueApp.eventually().until(() -> app.queue(Billing.ID).buffered() > 0);
 				assertThat(http.get("queues/billing").at("/pauses/0/reason")).isEqualTo("INC-7: call & wait");
 				assertThat(Billing.values(app)).isEmpty();
+				assertThat(http.get("queues/billing").at("/limits/0/value"))
+					.isEqualTo(Release.fromThird().contains(release) ? "77" : "250");
 				http.post("queues/billing", Map.of("action", "resume"));
 			}
 			Billing.runJob(app, "merge", "0@0-99");
@@ -60,7 +67,9 @@ class ReleasedDataTests {
 	@ParameterizedTest
 	@MethodSource("io.queuestarter.upgrade.Release#all")
 	void mergedCopiesHaveNoHeadersOfTheQueue(Release release) {
-		assertThat(StoredData.of(release, "trips").only((topic) -> !topic.equals("trips")).records()).isNotEmpty()
+		assertThat(StoredData.of(release, "trips").only((topic) -> !topic.equals("trips")).records())
+			.filteredOn((stored) -> !stored.key().startsWith(ResolvedNotes.HEADER))
+			.isNotEmpty()
 			.allSatisfy((stored) -> {
 				ConsumerRecord<byte[], byte[]> copy = new ConsumerRecord<>(stored.topic(), 0, 0, null, null);
 				stored.toSend().headers().forEach(copy.headers()::add);
@@ -75,11 +84,12 @@ class ReleasedDataTests {
 			.containsExactly(0L, 10L, 40L, 160L, 640L, 2_560L, 10_240L, 40_960L, 0L);
 	}
 
-	@Test
-	void inboxOfTheSecondReleaseKnowsItsRecords() {
+	@ParameterizedTest
+	@ValueSource(strings = { "3c26c42", "3520198" })
+	void inboxKnowsItsRecords(String release) {
 		EmbeddedDatabase database = new EmbeddedDatabaseBuilder().setType(EmbeddedDatabaseType.H2)
 			.generateUniqueName(true)
-			.addScript(Release.SECOND.file("inbox.sql").toUri().toString())
+			.addScript(new Release(release).file("inbox.sql").toUri().toString())
 			.build();
 		try {
 			JdbcInbox inbox = new JdbcInbox(database);

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,12 +27,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import io.queuestarter.QueueSchedule;
-import io.queuestarter.ledger.AckedSet;
 import io.queuestarter.ledger.AckedSetCodec;
-import io.queuestarter.ledger.OffsetRanges;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.DeadLetter;
@@ -42,11 +42,12 @@ import io.queuestarter.testkit.RigService;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * An instance of the last release and one of this version share a group under traffic.
+ * An instance of a release and one of this version share a group under traffic.
  * <p>
  * One record of each partition fails until the end, so every handover depends on the
  * commit metadata. Each version ends a pause and continues a job of the other. The
- * upgrade is then rolled back, and repeated with a kill.
+ * upgrade is then rolled back, and repeated with a kill. From 3520198 on, a push queue
+ * has an open gap meanwhile.
  */
 @Tag("slow")
 class RollingUpgradeTests {
@@ -66,6 +67,10 @@ class RollingUpgradeTests {
 
 	private final ScheduledExecutorService traffic = Executors.newSingleThreadScheduledExecutor();
 
+	private final PushedBacklog backlog = new PushedBacklog();
+
+	private List<String> pushQueue = List.of();
+
 	@TempDir
 	private Path folder;
 
@@ -73,6 +78,7 @@ class RollingUpgradeTests {
 	void stop() {
 		this.traffic.shutdownNow();
 		this.workers.forEach(ChildJvm::close);
+		this.backlog.close();
 		this.workers.forEach((worker) -> worker.output()
 			.lines()
 			.filter(PROCESSED.asPredicate().negate())
@@ -80,21 +86,30 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@MethodSource("protocols")
-	void nothingIsLostOrEarly(String protocol) throws Exception {
-		String released = Release.SECOND.build(this.folder);
+	@MethodSource("cases")
+	void nothingIsLostOrEarly(Release release, String protocol) throws Exception {
+		String released = release.build(this.folder);
 		String current = System.getProperty("java.class.path");
-		requireGapsAreRead(released);
+		boolean hasGaps = !release.equals(Release.SECOND);
+		Optional<PushedBacklog> pushed = Optional.of(this.backlog).filter((any) -> hasGaps);
+		pushed.ifPresent((queue) -> this.pushQueue = queue.create());
+		if (!hasGaps) {
+			requireGapsAreRead(released);
+		}
 		send("down", PARTITIONS);
 		ChildJvm old = start(released, protocol);
 		Future<?> sending = this.traffic.scheduleWithFixedDelay(this::sendSome, 0, Effort.of(500, 50),
 				TimeUnit.MILLISECONDS);
 		awaitWork(old);
+		pushed.ifPresent(PushedBacklog::requireOpenGap);
 		ChildJvm upgraded = start(current, protocol);
 		awaitWork(upgraded);
+		if (hasGaps) {
+			Stream.of(old, upgraded).forEach(RollingUpgradeTests::awaitReportsOfAll);
+		}
 
 		assertThat(http(upgraded).post("queues/billing/max-in-flight", Map.of("value", 77, "reason", "INC-7"))
-			.at("/command/carriedOut")).as("the old instance does not report").isEqualTo("false");
+			.at("/command/carriedOut")).as("3c26c42 does not report").isEqualTo(Boolean.toString(hasGaps));
 		pause(old, upgraded);
 		pause(upgraded, old);
 		assertThat(http(upgraded).get("queues/billing").at("/limits/0/value")).as("after commands of the old instance")
@@ -107,9 +122,13 @@ class RollingUpgradeTests {
 		upgraded.terminate();
 		upgraded.awaitEnd();
 		awaitWork(old);
-		awaitWork(start(current, protocol));
+		ChildJvm last = start(current, protocol);
+		awaitWork(last);
+		pushed.ifPresent(PushedBacklog::requireOpenGap);
 		assertThat(runs().map(Map.Entry::getKey)).as("before the kill").doesNotHaveDuplicates();
 		old.kill();
+		pushed.ifPresent(PushedBacklog::requireOpenGap);
+		pushed.ifPresent((queue) -> queue.finish(http(last)));
 		assertThat(sending).isNotDone();
 		this.traffic.shutdown();
 		assertThat(this.traffic.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
@@ -128,10 +147,7 @@ class RollingUpgradeTests {
 
 	/** The release must know what is finished beyond a gap of fresh-first. */
 	private static void requireGapsAreRead(String released) throws Exception {
-		OffsetRanges.Builder settled = new OffsetRanges.Builder();
-		settled.add(12, 14);
-		settled.add(1_000_000, 1_000_500);
-		String text = new AckedSetCodec().encode(10, new AckedSet(settled.build(), 16, List.of(1_000_000L))).text();
+		String text = new AckedSetCodec().encode(10, ReleasedFormatsTests.withGap()).text();
 		List<URL> places = new ArrayList<>();
 		for (String place : released.split(File.pathSeparator)) {
 			places.add(Path.of(place).toUri().toURL());
@@ -144,8 +160,17 @@ class RollingUpgradeTests {
 		}
 	}
 
-	static List<String> protocols() {
-		return Effort.IS_LONG ? List.of("classic", "consumer") : List.of("classic");
+	static Stream<Arguments> cases() {
+		return Stream.of("classic", "consumer")
+			.limit(Effort.of(1, 2))
+			.flatMap((protocol) -> Stream.of(Release.THIRD, Release.SECOND)
+				.map((release) -> Arguments.of(release, protocol)));
+	}
+
+	private static void awaitReportsOfAll(ChildJvm worker) {
+		RigService.patiently()
+			.untilAsserted(
+					() -> assertThat(http(worker).get("queues/billing").at("/summary/all/instances")).isEqualTo("2"));
 	}
 
 	private ChildJvm start(String classPath, String protocol) {
@@ -155,6 +180,7 @@ class RollingUpgradeTests {
 				"kafka-queue.defaults.retry.max-interval=2s",
 				"management.endpoints.web.exposure.include=queues,queuedlq,queuejobs",
 				"management.endpoints.access.default=unrestricted"));
+		properties.addAll(this.pushQueue);
 		if (protocol.equals("classic")) {
 			properties.add("spring.kafka.consumer.properties.session.timeout.ms=20000");
 		}
@@ -215,18 +241,8 @@ class RollingUpgradeTests {
 
 	/** Returns the number of merged dead letters. */
 	private int merge(ChildJvm worker, int most) {
-		Http http = http(worker);
-		// The last job may still be leaving its group.
-		String id = RigService.patiently()
-			.until(() -> http.post("queuedlq/billing",
-					Map.of("action", "merge", "max", Integer.toString(most), "dryRun", "false", "confirm",
-							this.topic + "-dlq")),
-					(answer) -> answer.status() == 202)
-			.at("/job/id");
-		Http.Answer job = RigService.patiently()
-			.until(() -> http.get("queuejobs/" + id), (answer) -> !answer.at("/ended").isEmpty());
-		assertThat(job.at("/status")).as(job.body()).isEqualTo("COMPLETED");
-		return Integer.parseInt(job.at("/moved"));
+		return http(worker).runJob("billing",
+				Map.of("action", "merge", "max", Integer.toString(most), "confirm", this.topic + "-dlq"));
 	}
 
 	private Stream<Map.Entry<String, Long>> runs() {

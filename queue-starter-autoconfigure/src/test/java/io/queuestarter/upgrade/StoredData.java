@@ -8,6 +8,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -35,6 +37,8 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 
 	private static final String RECORDS = "records.jsonl";
 
+	private static final String REPORTS = "reports.jsonl";
+
 	private static final String COMMITS = "commits.jsonl";
 
 	/** Writes all that the broker holds under the name of a release's topic. */
@@ -47,6 +51,17 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 					.flatMap((topic) -> Broker.records(topic).stream())
 					.map(StoredRecord::of));
 		write(release.file(COMMITS), Broker.groups(release.topic()).stream().sorted().flatMap(StoredCommit::allOf));
+		Map<String, StoredRecord> longest = Broker.records("queue-reports-" + release.topic())
+			.stream()
+			.filter((report) -> report.value() != null)
+			.map(StoredRecord::of)
+			.collect(Collectors.toMap(StoredRecord::key, Function.identity(),
+					BinaryOperator.maxBy(Comparator.comparingInt((report) -> report.value().length())), TreeMap::new));
+		write(release.file(REPORTS), longest.values().stream());
+	}
+
+	static List<StoredRecord> reports(Release release) {
+		return read(release, REPORTS, release.topic(), StoredRecord.class);
 	}
 
 	private static void write(Path file, Stream<?> lines) throws IOException {

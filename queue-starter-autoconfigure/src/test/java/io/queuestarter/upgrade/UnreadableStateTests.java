@@ -24,6 +24,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * State of a later version, damaged state, and state of another topic is neither used nor
  * overwritten.
  */
+@Tag("broker")
 class UnreadableStateTests {
 
 	private final String topic = "unreadable" + UUID.randomUUID();

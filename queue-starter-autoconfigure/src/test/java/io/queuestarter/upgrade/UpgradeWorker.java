@@ -33,7 +33,7 @@ public final class UpgradeWorker {
 	/** The arguments are properties. */
 	public static void main(String[] arguments) {
 		ChildJvm.endWithParent();
-		QueueApp.Builder app = QueueApp.ofDefaults(UpgradeWorker.class).web();
+		QueueApp.Builder app = QueueApp.of(UpgradeWorker.class).web();
 		Stream.of(arguments).map((argument) -> argument.split("=", 2)).forEach((pair) -> app.with(pair[0], pair[1]));
 		System.out.println("PORT " + app.start().context().getEnvironment().getProperty("local.server.port"));
 	}

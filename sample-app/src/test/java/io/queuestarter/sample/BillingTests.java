@@ -2,6 +2,7 @@ package io.queuestarter.sample;
 
 import java.time.Instant;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
@@ -17,6 +18,7 @@ import static org.mockito.BDDMockito.willThrow;
  * Starts the service with an embedded broker.
  */
 @QueueTest
+@Tag("broker")
 class BillingTests {
 
 	private final Trip trip = new Trip(1, "visa", 12_50, Instant.EPOCH);

@@ -1,0 +1,66 @@
+# The stages of .ci/full, side by side. A release waits for them, too.
+name: Nightly
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+env:
+  TZ: UTC
+
+jobs:
+  full:
+    name: ${{ matrix.run }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        run:
+          - .ci/run
+          - JAVA_HOME=$NEWEST_JDK .ci/run verify slow
+          - .ci/full seeds
+          - .ci/full long-models
+          - .ci/full long-lincheck
+          - .ci/full long-brokers
+          - .ci/full oldest-broker
+          - .ci/full newest-jdk
+          - .ci/full boot-3.5
+          - .ci/full boot-4.1
+          - .ci/full quick-start
+          - .ci/full races
+          - .ci/full benchmarks
+          - BROKER=3.9.2 .ci/full oldest-broker
+          - BROKER=4.0.2 .ci/full oldest-broker
+          - BROKER=4.1.2 .ci/full oldest-broker
+          - BROKER=4.2.2 .ci/full oldest-broker
+          - BROKER=4.3.2 .ci/full oldest-broker
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with:
+          persist-credentials: false
+          # The test of rolling upgrades builds the releases
+          fetch-depth: 0
+      - uses: actions/setup-java@c5195efecf7bdfc987ee8bae7a71cb8b11521c00 # v4.7.1
+        with:
+          distribution: temurin
+          # The last one is the default
+          java-version: |
+            25
+            17
+          cache: maven
+      - run: |
+          export NEWEST_JDK=$JAVA_HOME_25_X64
+          ${{ matrix.run }}
+      - name: Keep test reports
+        if: failure()
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        with:
+          name: surefire-reports-${{ strategy.job-index }}
+          path: '**/target/surefire-reports/'
+          retention-days: 7

@@ -1,0 +1,66 @@
+package io.queuestarter.upgrade;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.util.List;
+import java.util.Properties;
+import java.util.stream.Stream;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import io.queuestarter.ledger.AckedSet;
+import io.queuestarter.ledger.AckedSetText;
+import io.queuestarter.ledger.CrashMark;
+import io.queuestarter.ledger.OffsetRanges;
+import io.queuestarter.ledger.PartitionStamp;
+import io.queuestarter.report.ReportSamples;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Stored formats that the run of {@link ReleasedDataTests} does not read.
+ */
+class ReleasedFormatsTests {
+
+	/** What the lines of {@code commit-texts.txt} mean: a gap, with each crash mark. */
+	static final List<AckedSetText> COMMITS = Stream
+		.of(CrashMark.NONE, CrashMark.START, new CrashMark(CrashMark.Step.REPEAT, 2),
+				new CrashMark(CrashMark.Step.SINGLE, 3, 11), new CrashMark(CrashMark.Step.ALONE, 4, 11))
+		.map((mark) -> new AckedSetText(withGap(), PartitionStamp.of("topic-id", 3), mark))
+		.toList();
+
+	private static final String RELEASES = "io.queuestarter.upgrade.Release#fromThird";
+
+	static AckedSet withGap() {
+		OffsetRanges.Builder settled = new OffsetRanges.Builder();
+		settled.add(12, 14);
+		settled.add(1_000_000, 1_000_500);
+		return new AckedSet(settled.build(), 16, List.of(1_000_000L));
+	}
+
+	@ParameterizedTest
+	@MethodSource(RELEASES)
+	void gapsStampsAndCrashMarksAreRead(Release release) {
+		assertThat(release.lines("commit-texts.txt")).map((text) -> AckedSetText.read(10, text).orElseThrow())
+			.isEqualTo(COMMITS);
+	}
+
+	@ParameterizedTest
+	@MethodSource(RELEASES)
+	void reportsAreReadAndWrittenWithAllTheirProperties(Release release) {
+		List<StoredData.StoredRecord> reports = StoredData.reports(release);
+
+		assertThat(reports).map((report) -> report.key().split(" ")[1]).containsOnly("STATUS", "SAMPLE", "JOB");
+		assertThat(reports).map(StoredData.StoredRecord::toSend)
+			.allSatisfy((report) -> assertThat(properties(ReportSamples.rewritten(report.key(), report.value())))
+				.containsAllEntriesOf(properties(report.value())));
+	}
+
+	private static Properties properties(byte[] report) throws IOException {
+		Properties properties = new Properties();
+		properties.load(new ByteArrayInputStream(report));
+		return properties;
+	}
+
+}
