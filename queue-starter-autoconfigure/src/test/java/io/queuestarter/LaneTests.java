@@ -17,6 +17,7 @@ import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.deadletter.Destination;
+import io.queuestarter.deadletter.WriterLabel;
 import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.Provenance;
 import io.queuestarter.ledger.AckedSet;
@@ -203,7 +204,8 @@ class LaneTests {
 					new RecordHeader(KafkaHeaders.ORIGINAL_TIMESTAMP,
 							ByteBuffer.allocate(Long.BYTES).putLong(monthAgo).array()),
 					new RecordHeader(Origin.HEADER, Broker.bytes(topic + "/0/0/" + monthAgo)),
-					new RecordHeader(Provenance.SEAL, Broker.bytes(topic + "-test/" + forwarded.timestamp() + "/0")));
+					new RecordHeader(Provenance.SEAL, Broker.bytes(topic + "-test/" + forwarded.timestamp() + "/0")),
+					new RecordHeader(WriterLabel.HEADER, Broker.bytes(topic + "-test/" + topic + "/" + topic)));
 			assertThat(forwarded.timestamp()).as("a topic deletes records by their age").isGreaterThan(monthAgo + 1000);
 			assertThat(app.bean(Handler.class).handled).containsExactly("order");
 		}

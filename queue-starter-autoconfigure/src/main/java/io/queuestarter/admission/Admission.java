@@ -54,6 +54,7 @@ public final class Admission {
 		QueueProperties settings = policy.settings();
 		boolean isOrdered = settings.isOrdered();
 		// @formatter:off
+		add(policy.neighbours(),                                                 Kind.SOURCE);
 		add(new OtherGroupRule(policy.group()),                                  Kind.SIDE, Kind.SCHEDULED);
 		add(new UnreadableRule(),                                                Kind.SIDE, Kind.SCHEDULED);
 		add(new ForeignRule(policy.group(), settings.lanes(), policy.foreignRoutes(), new LogLimit(time::nanoTime)), Kind.values());

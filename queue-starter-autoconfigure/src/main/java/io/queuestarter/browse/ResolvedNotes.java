@@ -20,6 +20,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.QueueException;
 import io.queuestarter.cluster.TopicAdmin;
 import io.queuestarter.cluster.UnreadableException;
+import io.queuestarter.deadletter.WriterLabel;
 import io.queuestarter.ledger.AckedSet;
 import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.OffsetRanges;
@@ -89,7 +90,7 @@ public final class ResolvedNotes {
 				note.headers()
 					.add(HEADER, bytes(Long.toString(base)))
 					.add(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, bytes(Resolved.group(group)));
-				notes.add(note);
+				notes.add(WriterLabel.internal(group).addTo(note));
 			}
 		}
 		return notes;

@@ -20,6 +20,7 @@ import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ListConsumerGroupsOptions;
+import org.apache.kafka.clients.admin.ListConsumerGroupsResult;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaFuture;
@@ -135,18 +136,31 @@ public final class GroupAdmin {
 				() -> this.requests.find(verb + " group '" + group + "'", this.requests.send(request)));
 	}
 
-	/** Uses the deprecated request, because its successor requires Kafka 4. */
+	/**
+	 * Groups that the application may describe. Uses the deprecated request, because its
+	 * successor requires Kafka 4.
+	 * @return their ids
+	 */
+	@SuppressWarnings({ "deprecation", "removal" })
+	public Set<String> names() {
+		return names(ListConsumerGroupsResult::all);
+	}
+
+	@SuppressWarnings({ "deprecation", "removal" })
+	private Set<String> names(Function<ListConsumerGroupsResult, KafkaFuture<Collection<ConsumerGroupListing>>> part) {
+		return this.requests
+			.ask("list the groups",
+					(admin) -> part.apply(admin
+						.listConsumerGroups(new ListConsumerGroupsOptions().timeoutMs(this.requests.millis()))))
+			.stream()
+			.map(ConsumerGroupListing::groupId)
+			.collect(Collectors.toSet());
+	}
+
 	@SuppressWarnings({ "deprecation", "removal" })
 	private Set<String> visible() {
 		try {
-			return this.requests
-				.ask("list the groups",
-						(admin) -> admin
-							.listConsumerGroups(new ListConsumerGroupsOptions().timeoutMs(this.requests.millis()))
-							.valid())
-				.stream()
-				.map(ConsumerGroupListing::groupId)
-				.collect(Collectors.toSet());
+			return names(ListConsumerGroupsResult::valid);
 		}
 		catch (ClusterException ex) {
 			LOGGER.debug("Denied groups stay denied until they are requested again", ex);

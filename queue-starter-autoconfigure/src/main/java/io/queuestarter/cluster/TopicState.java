@@ -139,4 +139,13 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 		return new TopicState(this.name, writer.description, false, both);
 	}
 
+	/**
+	 * Makes a text fit for the name of a topic.
+	 * @param text the text
+	 * @return the text with '_' for each character that Kafka does not allow
+	 */
+	public static String legal(String text) {
+		return text.replaceAll("[^a-zA-Z0-9._-]", "_");
+	}
+
 }

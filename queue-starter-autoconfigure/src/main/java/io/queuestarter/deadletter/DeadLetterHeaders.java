@@ -74,7 +74,7 @@ public final class DeadLetterHeaders {
 			KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, MERGES, LISTENER,
 			REASON, ATTEMPTS, KafkaHeaders.DLT_EXCEPTION_FQCN, KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN,
 			KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.DLT_EXCEPTION_STACKTRACE, DROPPED_BYTES, RETRIES, TIMEOUTS,
-			RetryState.HEADER, RetryState.RETRIES, CopyFormat.HEADER);
+			RetryState.HEADER, RetryState.RETRIES, CopyFormat.HEADER, WriterLabel.HEADER);
 
 	private static final byte[] NOTHING = {};
 

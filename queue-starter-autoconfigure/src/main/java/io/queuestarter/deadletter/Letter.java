@@ -115,6 +115,13 @@ record Letter(Delivery delivery, Failure failure, Destination destination, LogCo
 	 */
 	ProducerRecord<byte[], byte[]> write(ConsumerRecord<byte[], byte[]> record, Form form, DeadLetterSettings settings,
 			IntSupplier partitions, long nowNanos) {
+		WriterLabel label = this.destination.kind().isRead ? WriterLabel.internal(settings.group())
+				: new WriterLabel(settings.group(), this.delivery.source().topic());
+		return label.addTo(copy(record, form, settings, partitions, nowNanos));
+	}
+
+	private ProducerRecord<byte[], byte[]> copy(ConsumerRecord<byte[], byte[]> record, Form form,
+			DeadLetterSettings settings, IntSupplier partitions, long nowNanos) {
 		Passage passage = new Passage(record, this.delivery.assignment().stage().marks() != Stage.Marks.NONE,
 				this.failure, this.delivery.history().mergesOf(record));
 		if (this.destination.kind() == Destination.Kind.FORWARD) {

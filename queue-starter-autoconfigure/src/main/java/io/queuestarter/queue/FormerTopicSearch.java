@@ -10,7 +10,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -18,6 +17,7 @@ import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.cluster.TopicState;
+import io.queuestarter.deadletter.WriterLabel;
 import io.queuestarter.delivery.Stage;
 
 /**
@@ -25,12 +25,6 @@ import io.queuestarter.delivery.Stage;
  * decide. <em>Not thread-safe.</em>
  */
 final class FormerTopicSearch {
-
-	/**
-	 * What follows the source's name in the default names of all versions, with any queue
-	 * id.
-	 */
-	private static final Pattern USUAL = Pattern.compile("-(.+)-(retry|retry-scheduled|retry-[0-9]+|park)");
 
 	private final Queue queue;
 
@@ -78,6 +72,7 @@ final class FormerTopicSearch {
 		this.named.addAll(this.retired.keySet());
 		candidates.addAll(this.named);
 		candidates.removeIf(this.catalog.usedBy(this.cluster, this.queue.group()));
+		candidates.removeIf((name) -> isCurrent(name, names));
 		if (!this.named.containsAll(candidates)) {
 			// Another listener of the group must keep its topic, whatever that holds.
 			this.cluster.groups()
@@ -91,8 +86,14 @@ final class FormerTopicSearch {
 		return candidates;
 	}
 
+	/** A queue with a pattern knows its targets only after its first assignment. */
+	private boolean isCurrent(String topic, Set<String> existing) {
+		String source = this.queue.topics().stage(topic).source();
+		return existing.contains(source) && this.queue.topics().sideTopics().allFor(source).anyMatch(topic::equals);
+	}
+
 	private void note(String source, String name) {
-		Matcher usual = USUAL.matcher(name.substring(source.length()));
+		Matcher usual = WriterLabel.SIDE_SUFFIX.matcher(name.substring(source.length()));
 		if (usual.matches()) {
 			this.named.add(name);
 			if (usual.group(1).equals(QueueSettings.topicName("{id}", this.queue.id()))

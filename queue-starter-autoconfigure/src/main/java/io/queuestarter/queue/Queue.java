@@ -13,6 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
+import io.queuestarter.admission.NeighbourRule;
 import io.queuestarter.browse.LetterSource;
 import io.queuestarter.cluster.ClusterLink;
 import io.queuestarter.cluster.KafkaCluster;
@@ -87,9 +88,10 @@ public final class Queue extends QueueFigures {
 		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
 		DeadLetterPublisher publisher = runtime.deadLetters(settings, group,
 				(delivery) -> admission().deadLetterOf(delivery), sideTopics::read, this.cluster, this::ensure);
-		this.lanes = new QueueLanes(settings, group, sideTopics, runtime, publisher, this::raise, this::share,
-				this.life::fail);
-		this.topics = new QueueTopics(settings, sources, sideTopics, this.lanes, this.life::fail);
+		NeighbourRule neighbours = new NeighbourRule(group, this::firstRecordOf);
+		this.lanes = new QueueLanes(settings, group, sideTopics, neighbours, runtime, publisher, this::raise,
+				this::share, this.life::fail);
+		this.topics = new QueueTopics(settings, sources, sideTopics, neighbours, this.lanes, this.life::fail);
 		this.commands = new Commands(this, this.lanes, this.topics);
 		this.upkeep = new Upkeep(this, this.topics, runtime);
 		this.consumers = new Consumers(this, this.lanes, this.topics, runtime, this.upkeep);
@@ -102,6 +104,10 @@ public final class Queue extends QueueFigures {
 
 	private void ensure(String source, String topic, Destination.Kind kind) {
 		this.topics.ensure(source, topic, kind, cluster());
+	}
+
+	private void firstRecordOf(String source) {
+		this.upkeep.firstRecordOf(source);
 	}
 
 	private void raise() {

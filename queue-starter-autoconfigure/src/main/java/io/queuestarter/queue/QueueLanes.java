@@ -10,6 +10,7 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 import io.queuestarter.admission.Admission;
+import io.queuestarter.admission.NeighbourRule;
 import io.queuestarter.admission.Policy;
 import io.queuestarter.admission.Relief;
 import io.queuestarter.consumer.IntakeCounts;
@@ -51,8 +52,9 @@ final class QueueLanes {
 
 	private final Admission admission;
 
-	QueueLanes(QueueSettings settings, String group, SideTopics sideTopics, QueueRuntime runtime,
-			DeadLetterPublisher deadLetters, Runnable roomListener, DoubleSupplier share, Consumer<Throwable> fatal) {
+	QueueLanes(QueueSettings settings, String group, SideTopics sideTopics, NeighbourRule neighbours,
+			QueueRuntime runtime, DeadLetterPublisher deadLetters, Runnable roomListener, DoubleSupplier share,
+			Consumer<Throwable> fatal) {
 		this.settings = settings;
 		this.rates = new Rates(share, runtime.time());
 		this.bytes = new ByteBudget(settings.limits().bytes(), runtime.shares().bytes(settings), roomListener);
@@ -62,9 +64,9 @@ final class QueueLanes {
 			this.engines.add(new QueueEngine(lane.getKey(), lane.getValue(), group, own, this.deadLetters, runtime,
 					roomListener, this.rates, fatal));
 		}
-		this.admission = new Admission(this.engines.stream().map(QueueEngine::parts).toList(),
-				new Policy(group, settings.properties(), routes(settings, sideTopics), this.rates::hasNoShare),
-				deadLetters, runtime.time());
+		this.admission = new Admission(this.engines.stream().map(QueueEngine::parts).toList(), new Policy(group,
+				settings.properties(), routes(settings, sideTopics), this.rates::hasNoShare, neighbours), deadLetters,
+				runtime.time());
 		this.outcomes = new Outcomes(this.engines.stream().map(QueueEngine::outcomes).toList());
 	}
 

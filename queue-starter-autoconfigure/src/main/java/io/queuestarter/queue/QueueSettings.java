@@ -6,6 +6,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
+import io.queuestarter.cluster.TopicState;
 import io.queuestarter.consumer.IntakeLimits;
 import io.queuestarter.outage.OutageSettings;
 import io.queuestarter.setting.QueueProperties;
@@ -112,7 +113,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	 * @return the name, with '_' for characters of the id that Kafka does not allow
 	 */
 	public static String topicName(String name, String id) {
-		return name.replace("{id}", id.replaceAll("[^a-zA-Z0-9._-]", "_"));
+		return name.replace("{id}", TopicState.legal(id));
 	}
 
 	/**

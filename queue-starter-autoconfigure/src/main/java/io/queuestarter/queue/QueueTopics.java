@@ -15,17 +15,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.admission.NeighbourRule;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.cluster.TopicState;
 import io.queuestarter.cluster.WrittenTopics;
 import io.queuestarter.deadletter.Destination;
 import io.queuestarter.deadletter.TargetTopic;
+import io.queuestarter.deadletter.WriterLabel;
 import io.queuestarter.delivery.Stage;
 import io.queuestarter.waiting.SideTopics;
 
@@ -41,11 +44,15 @@ public final class QueueTopics {
 
 	private static final Pattern NAMED_GROUP = Pattern.compile("\\(\\?<[a-zA-Z][a-zA-Z0-9]*>");
 
+	private static final Pattern SIDE_NAME = Pattern.compile(".+" + WriterLabel.SIDE_SUFFIX);
+
 	private final QueueSettings settings;
 
 	private final List<String> sources;
 
 	private final SideTopics sideTopics;
+
+	private final NeighbourRule neighbours;
 
 	private final QueueLanes lanes;
 
@@ -66,14 +73,16 @@ public final class QueueTopics {
 	 * Creates the topics of a queue.
 	 * @param sources topics it subscribes to, or one pattern
 	 * @param sideTopics side topics of the queue
+	 * @param neighbours skips the copies of other groups
 	 * @param lanes lanes that write to the topics
 	 * @param fatal called if the queue would consume a topic it writes to
 	 */
-	QueueTopics(QueueSettings settings, List<String> sources, SideTopics sideTopics, QueueLanes lanes,
-			Consumer<Throwable> fatal) {
+	QueueTopics(QueueSettings settings, List<String> sources, SideTopics sideTopics, NeighbourRule neighbours,
+			QueueLanes lanes, Consumer<Throwable> fatal) {
 		this.settings = settings;
 		this.sources = List.copyOf(sources);
 		this.sideTopics = sideTopics;
+		this.neighbours = neighbours;
 		this.lanes = lanes;
 		this.fatal = fatal;
 	}
@@ -87,12 +96,13 @@ public final class QueueTopics {
 	}
 
 	/**
-	 * Excludes from a topic pattern the topics that the queue writes to, since it would
-	 * consume its own records in a loop.
+	 * Notes the topic pattern. Excludes from it the topics that the queue writes to,
+	 * since it would consume its own records in a loop.
 	 * @param topics pattern of the subscription
 	 * @return pattern of the source topics
 	 */
 	public Pattern sourcesOf(Pattern topics) {
+		this.neighbours.pattern(topics);
 		// A name must be unique in the whole pattern, and more text follows an anchor.
 		String source = "(?:" + ANCHOR.matcher(NAMED_GROUP.matcher(topics.pattern()).replaceAll("(")).replaceAll("")
 				+ ")";
@@ -213,11 +223,47 @@ public final class QueueTopics {
 	 * deletes later is created by the next record.
 	 */
 	boolean isAwaited(TargetTopic target) {
-		return !this.prepared.contains(target.name()) && switch (target.kind()) {
-			case DEAD_LETTER -> !isSecondOfItsKind(target.sources().get(0), target.name());
-			case SIDE -> true;
-			case SCHEDULED, FORWARD -> false;
-		};
+		return !this.prepared.contains(target.name()) && !target.sources().stream().allMatch(this::mayBeOfNeighbour)
+				&& switch (target.kind()) {
+					case DEAD_LETTER -> !isSecondOfItsKind(target.sources().get(0), target.name());
+					case SIDE -> true;
+					case SCHEDULED, FORWARD -> false;
+				};
+	}
+
+	/**
+	 * Whether a queue of another service may have created a source. Its targets then wait
+	 * for its first record, or two services would create topics for each other's topics
+	 * without end. The name of a side topic always contains that of its source.
+	 */
+	boolean mayBeOfNeighbour(String source) {
+		return isUnproven(source) && (isLikelyOfNeighbour(source)
+				|| this.seen.stream().anyMatch((other) -> other.length() < source.length() && source.contains(other)));
+	}
+
+	/** Whether a source also has the default name of a side topic. */
+	boolean isLikelyOfNeighbour(String source) {
+		return isUnproven(source) && SIDE_NAME.matcher(source).matches();
+	}
+
+	/** Whether the side and dead-letter topics of a source have been seen. */
+	boolean isPrepared(String source) {
+		return Stream.of(Destination.Kind.SIDE, Destination.Kind.DEAD_LETTER)
+			.flatMap((kind) -> names(kind, source))
+			.allMatch(this.prepared::contains);
+	}
+
+	private boolean isUnproven(String source) {
+		return hasPattern() && !this.neighbours.hasPassed(source);
+	}
+
+	/**
+	 * Whether a queue of another group wrote a record for its own purposes.
+	 * @param record a record of a source topic
+	 * @return {@code true} if the queue skips it
+	 */
+	public boolean isOfNeighbour(ConsumerRecord<?, ?> record) {
+		return this.neighbours.skips(record);
 	}
 
 	/** Uses a target as far as its permissions allow. */

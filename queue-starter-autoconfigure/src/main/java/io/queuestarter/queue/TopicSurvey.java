@@ -61,7 +61,7 @@ final class TopicSurvey {
 		this.topics = topics;
 		this.former = former;
 		this.group = group;
-		this.targets = topics.targets();
+		this.targets = new ArrayList<>(topics.targets());
 	}
 
 	/**
@@ -77,6 +77,7 @@ final class TopicSurvey {
 		this.states.putAll(this.cluster.writtenTopics()
 			.quietly()
 			.states(Stream.concat(sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
+		this.targets.removeIf(this::isUnneeded);
 		this.targets.forEach(this::prepare);
 		prepared.run();
 		this.targets.forEach(this::checkPermissions);
@@ -105,6 +106,12 @@ final class TopicSurvey {
 
 	private TopicState state(String topic) {
 		return Objects.requireNonNull(this.states.get(topic));
+	}
+
+	/** Nobody should be asked to create or grant a topic for a neighbour's side topic. */
+	private boolean isUnneeded(TargetTopic target) {
+		return state(target.name()).description() == null && !this.topics.sideTopics().isRead(target.name())
+				&& target.sources().stream().allMatch(this.topics::isLikelyOfNeighbour);
 	}
 
 	private boolean hasDeadLetters() {

@@ -43,6 +43,11 @@ final class Upkeep {
 	/** Wakes the placement. */
 	private final Runnable place;
 
+	/** Wakes the survey. */
+	private final Runnable wakeSurvey;
+
+	private final NestedTopics nested;
+
 	/** Empty in a simulation. */
 	private final List<Runnable> chores;
 
@@ -56,17 +61,20 @@ final class Upkeep {
 		this.queue = queue;
 		this.topics = topics;
 		this.former = new FormerTopics(queue, topics, runtime.catalog());
+		this.nested = new NestedTopics(queue, runtime.catalog());
 		this.placement = new SidePlacement(queue, topics.sideTopics());
 		if (!runtime.hasBroker()) {
 			this.chores = List.of();
 			this.place = () -> {
 			};
+			this.wakeSurvey = this.place;
 			return;
 		}
 		Runnable commands = runtime.chores("commands").add(queue, this::readCommands);
 		this.place = runtime.chores("placement").add(queue, this.placement::look);
-		this.chores = List.of(commands, runtime.chores("pauses").add(queue, () -> endPauses(commands)),
-				runtime.chores("survey").add(queue, this::survey), this.place);
+		this.wakeSurvey = runtime.chores("survey").add(queue, this::survey);
+		this.chores = List.of(commands, runtime.chores("pauses").add(queue, () -> endPauses(commands)), this.wakeSurvey,
+				this.place);
 		topics.sideTopics().onChange(() -> {
 			this.place.run();
 			commands.run();
@@ -81,6 +89,14 @@ final class Upkeep {
 	/** Does all work now, because there may be new topics. Never blocks. */
 	void assigned(Collection<TopicPartition> partitions) {
 		wake((commands) -> commands.assigned(partitions));
+	}
+
+	/** Creates the topics of a source that has had its first record. Never blocks. */
+	void firstRecordOf(String source) {
+		if (!this.topics.isPrepared(source)) {
+			this.queue.rest().end();
+			this.wakeSurvey.run();
+		}
 	}
 
 	private void wake(Consumer<Commands> first) {
@@ -124,6 +140,7 @@ final class Upkeep {
 		}
 		this.hasFailed = false;
 		List<Trouble> found = new ArrayList<>(survey.troubles());
+		this.nested.look().ifPresent(found::add);
 		String missing = survey.grants().text(cluster.scripts());
 		if (survey.grants().isSerious()) {
 			found.add(new Trouble(Trouble.Kind.PERMISSION_MISSING, null, missing));

@@ -26,6 +26,7 @@ import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.Compression;
 import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.deadletter.WriterLabel;
 import io.queuestarter.jobs.JobView;
 import io.queuestarter.report.ReportKey.Kind;
 
@@ -133,7 +134,8 @@ final class ReportChannel {
 		unanswered(topic).incrementAndGet();
 		try {
 			Future<?> unused = this.producers.of(topic.name(), Compression.GZIP)
-				.send(new ProducerRecord<>(topic.name(), key.kind().partition, key.bytes(), value),
+				.send(WriterLabel.internal(key.group())
+					.addTo(new ProducerRecord<>(topic.name(), key.kind().partition, key.bytes(), value)),
 						(written, error) -> answered(reporter, topic, sent, (error != null) ? null : written, error));
 		}
 		catch (KafkaException | QueueException | IllegalStateException ex) {

@@ -207,7 +207,7 @@ public final class RecordSearch {
 
 	private void visit(DeadLetter record) {
 		Stage stage = this.queue.topics().stage(record.partition().topic());
-		if (!this.query.matches(record, stage, this.queue)) {
+		if (!this.query.matches(record, stage, this.queue) || this.queue.topics().isOfNeighbour(record.record())) {
 			return;
 		}
 		Fate fate = this.fates.of(record.partition(), record.record());
