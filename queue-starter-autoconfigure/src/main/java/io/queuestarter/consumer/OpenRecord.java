@@ -62,7 +62,7 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 		return this.waitsFor == null || switch (this.waitsFor) {
 			case SLOT, RATE, KEY, FETCH -> this.error != null;
 			case OUTAGE, PAUSE, RETRY_AFTER, SCHEDULE, ZONE -> false;
-			case RETRY, MOVE, DEAD_LETTER, FOREIGN_LANE, SUSPECT, UNREADABLE -> true;
+			case RETRY, MOVE, DEAD_LETTER, FOREIGN_LANE, SUSPECT, UNREADABLE, UNKNOWN -> true;
 		};
 	}
 

@@ -50,7 +50,10 @@ public enum WaitReason {
 	SUSPECT("its turn to run alone after a crash", false),
 
 	/** A later version has written it. */
-	UNREADABLE("a version that can read it", false);
+	UNREADABLE("a version that can read it", false),
+
+	/** An instance of a later version reports a reason that this one lacks. */
+	UNKNOWN("something that only a later version knows", false);
 
 	private final String text;
 

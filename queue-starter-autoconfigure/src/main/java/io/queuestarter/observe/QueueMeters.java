@@ -1,6 +1,7 @@
 package io.queuestarter.observe;
 
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.Locale;
 
 import io.micrometer.core.instrument.FunctionCounter;
@@ -137,7 +138,7 @@ public final class QueueMeters implements MeterBinder {
 				.register(registry);
 		}
 		WaitingCounts waiting = new WaitingCounts();
-		for (WaitReason reason : WaitReason.values()) {
+		for (WaitReason reason : EnumSet.complementOf(EnumSet.of(WaitReason.UNKNOWN))) {
 			Gauge.builder(WAITING, queue, (current) -> waiting.of(current, reason))
 				.tags("queue", queue.id(), "reason", reason.name().toLowerCase(Locale.ROOT))
 				.register(registry);

@@ -104,8 +104,11 @@ final class ReportText {
 			}
 			put(path, list.isEmpty() ? null : list.size());
 		}
+		else if (value instanceof Enum<?> constant) {
+			ReportedConstants.write(this.properties, path, constant);
+		}
 		else if (value != null) {
-			this.properties.setProperty(path, (value instanceof Enum<?> constant) ? constant.name() : value.toString());
+			this.properties.setProperty(path, value.toString());
 		}
 	}
 
@@ -132,7 +135,7 @@ final class ReportText {
 				.mapToObj((index) -> path + "." + index);
 			return (generic.getRawType() == List.class) ? paths.map((each) -> get(each, parts[0])).toList()
 					: paths.collect(Collectors.toMap((each) -> get(each + ".key", parts[0]),
-							(each) -> get(each + ".value", parts[1]), (first, second) -> first, LinkedHashMap::new));
+							(each) -> get(each + ".value", parts[1]), ReportText::sum, LinkedHashMap::new));
 		}
 		Class<?> plain = (Class<?>) type;
 		if (plain.isRecord()) {
@@ -142,16 +145,15 @@ final class ReportText {
 		if (text == null) {
 			throw new IllegalArgumentException("'" + path + "' is missing");
 		}
-		return parse(text, plain);
+		return plain.isEnum() ? ReportedConstants.read(this.properties, path, plain) : parse(text, plain);
+	}
+
+	/** Several constants of a later version may be read as the same key. */
+	private static Object sum(Object first, Object second) {
+		return (first instanceof Integer one && second instanceof Integer other) ? one + other : first;
 	}
 
 	private static Object parse(String text, Class<?> type) {
-		if (type.isEnum()) {
-			return Stream.of(type.getEnumConstants())
-				.filter((constant) -> ((Enum<?>) constant).name().equals(text))
-				.findAny()
-				.orElseThrow(() -> new IllegalArgumentException("Unknown " + type.getSimpleName()));
-		}
 		if (type == Instant.class) {
 			return Instant.parse(text);
 		}

@@ -1,10 +1,14 @@
 package io.queuestarter.report;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,6 +82,54 @@ class ReportTextTests {
 
 		assertThatIllegalArgumentException().isThrownBy(() -> ReportText.read(bytes, Sample.class));
 		assertThatIllegalArgumentException().isThrownBy(() -> ReportKey.of(bytes));
+	}
+
+	@Test
+	void unknownFindingsAndReasonsCostNoOtherPartOfAReport() {
+		Status status = ReportText.read("""
+				instance=7@billing
+				state=RUNNING
+				load.backlog=12
+				limitReason=QUOTA
+				deadLettersAge=PT0S
+				waiting=3
+				waiting.0.key=MOON
+				waiting.0.value=3
+				waiting.1.key=SUN
+				waiting.1.value=4
+				waiting.2.key=RATE
+				waiting.2.key.exact=RATE_OF_STARS
+				waiting.2.value=5
+				findings=1
+				findings.0.kind=ECLIPSE
+				findings.0.since=1970-01-01T00:00:00Z
+				findings.0.text=it is dark
+				""".getBytes(StandardCharsets.UTF_8), Status.class);
+
+		assertThat(status.load().backlog()).isEqualTo(12);
+		assertThat(status.waiting()).containsOnly(entry(WaitReason.UNKNOWN, 7), entry(WaitReason.RATE, 5));
+		assertThat(status.findings())
+			.containsExactly(new Finding(Finding.Kind.STATE_UNREADABLE, null, null, null, Instant.EPOCH, "it is dark"));
+	}
+
+	@Test
+	void everyConstantIsWrittenUnderANameThatEachReleaseKnows() throws IOException {
+		List<String> released = Files
+			.readAllLines(Path.of("../queue-starter-autoconfigure/src/test/releases/3520198/report-constants.txt"));
+
+		assertThat(ReportSamples.constants()).contains(WaitReason.UNKNOWN, Finding.Kind.BROKER)
+			.allSatisfy((constant) -> {
+				Class<?> type = constant.getDeclaringClass();
+				Properties report = new Properties();
+				ReportedConstants.write(report, "it", constant);
+				assertThat(ReportedConstants.read(report, "it", type)).isEqualTo(constant);
+				// A release ignores components that it lacks, and so their types.
+				if (released.stream().anyMatch((line) -> line.startsWith(type.getSimpleName() + " "))) {
+					assertThat(released).as("%s needs a substitute in ReportedConstants", constant)
+						.contains(type.getSimpleName() + " " + report.getProperty("it"));
+				}
+			});
+		assertThat(ReportSamples.constantNames()).containsAll(released);
 	}
 
 }
