@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -217,8 +218,10 @@ final class OwnedPartition {
 		return commits;
 	}
 
+	/** The commit's own hash code is the same for leader epoch 0 and for none. */
 	static long fingerprintOf(OffsetAndMetadata commit) {
-		return commit.offset() ^ ((long) commit.hashCode() << Integer.SIZE);
+		return commit.offset() ^ ((long) Objects.hash(commit.offset(), commit.metadata(),
+				commit.leaderEpoch().orElse(-1)) << Integer.SIZE);
 	}
 
 	int life() {

@@ -34,11 +34,14 @@ import io.queuestarter.delivery.WaitReason;
  * @param held whether an operator has paused it
  * @param excused time of the last snapshot in which no fault held the watermark
  * @param old its old records, while new ones go first
+ * @param settledAhead number of offsets from {@code next} on that an earlier owner has
+ * settled
  */
 public record PartitionView(TopicPartition partition, boolean scheduled, int scheduledInMemory, boolean paused,
 		Commit commit, long watermark, Instant unmovedSince, long next, LogBounds log, int window, int tracked,
 		int settled, int outstanding, List<Integer> outstandingByLane, @Nullable OpenRecord head,
-		@Nullable Instant waitsSince, @Nullable Instant delayedUntil, boolean held, Instant excused, Backlog old) {
+		@Nullable Instant waitsSince, @Nullable Instant delayedUntil, boolean held, Instant excused, Backlog old,
+		long settledAhead) {
 
 	/**
 	 * Last committed offset.
@@ -87,7 +90,8 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	 */
 	public long unfinished() {
 		long read = Math.max(this.next, Math.max(committed(), this.log.start()));
-		return this.outstanding + this.old.unread().count() + Math.max(0, end() - Math.max(0, read));
+		return this.outstanding + this.old.unread().count()
+				+ Math.max(0, end() - Math.max(0, read) - this.settledAhead);
 	}
 
 	/**

@@ -129,7 +129,7 @@ final class PartitionViews {
 				(int) stretches.sum((stretch) -> stretch.ledger().settled()),
 				(int) stretches.sum(Assignment::outstanding), outstandingByLane(stretches), head, waitsSince,
 				delayedUntil(reading, delay), isHeld, this.excused.getOrDefault(partition, Instant.EPOCH),
-				this.freshFirst.view(partition, waitsSince));
+				this.freshFirst.view(partition, waitsSince), reading.ledger().restoredAhead(log.start(), log.end()));
 	}
 
 	private boolean isPaused(OwnedPartition partition) {

@@ -291,6 +291,17 @@ public final class PartitionLedger<E> {
 	}
 
 	/**
+	 * Number of restored offsets that the consumer has not reached yet.
+	 * @param start first offset of the log
+	 * @param end end of the log
+	 * @return the number of those that are in the log
+	 */
+	public long restoredAhead(long start, long end) {
+		long from = Math.max(start, this.next);
+		return (from < end) ? this.restored.between(from, end).count() : 0;
+	}
+
+	/**
 	 * Number of restored ranges that the consumer has not reached yet.
 	 * @return the number of ranges
 	 */

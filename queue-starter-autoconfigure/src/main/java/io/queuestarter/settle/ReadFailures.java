@@ -43,7 +43,10 @@ final class ReadFailures {
 
 	/** The same in a handler, where a file or stream may end, too. */
 	static boolean isOfDecoder(Throwable error) {
-		return isOfBytes(error) && DECODERS.matcher(error.getStackTrace()[0].getClassName()).find();
+		return error instanceof IOException && Stream.of(error.getStackTrace())
+			.limit(1)
+			.map(StackTraceElement::getClassName)
+			.anyMatch(DECODERS.asPredicate()) && isOfBytes(error);
 	}
 
 	/** Whether a schema registry has failed or refused, whatever the record is. */

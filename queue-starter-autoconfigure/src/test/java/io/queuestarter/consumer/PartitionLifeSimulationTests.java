@@ -2,15 +2,21 @@ package io.queuestarter.consumer;
 
 import java.util.SplittableRandom;
 
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.logging.LogLevel;
 import org.springframework.boot.logging.LoggingSystem;
 
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Seeds;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 /**
  * Many lives of partitions that a seed makes up: rebalances, crashes, failed commits,
@@ -39,9 +45,22 @@ class PartitionLifeSimulationTests {
 		SplittableRandom random = Seeds.random("PartitionLifeSimulationTests");
 		Long life = Long.getLong("queue.life");
 		int lives = (life != null) ? 1 : Effort.of(25, 5_000);
+		SoftAssertions softly = new SoftAssertions();
 		for (int i = 0; i < lives; i++) {
-			new Simulation((life != null) ? life : random.nextLong()).run(STEPS);
+			long seed = (life != null) ? life : random.nextLong();
+			LoggerFactory.getLogger("simulation").info("Life {} of {}: -Dqueue.life={}", i + 1, lives, seed);
+			softly.check(() -> new Simulation(seed).run(STEPS));
 		}
+		softly.assertAll();
+	}
+
+	@ParameterizedTest
+	@CsvSource(textBlock = """
+			# Another owner's commit differs from the own last one only in its leader epoch.
+			-8629893034752826559
+			""")
+	void theSameHoldsInLivesThatOnceFailed(long seed) {
+		assertThatCode(() -> new Simulation(seed).run(STEPS)).doesNotThrowAnyException();
 	}
 
 }

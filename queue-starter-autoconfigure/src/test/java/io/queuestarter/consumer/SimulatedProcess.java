@@ -19,7 +19,6 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 import org.mockito.Mockito;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
-import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.delivery.Assignment;
@@ -40,9 +39,9 @@ import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.test.ManualTimer;
+import io.queuestarter.testkit.RunningContainer;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.mockito.BDDMockito.given;
 
 /**
  * One process of the simulation: a real queue whose workers run and whose handlers answer
@@ -50,7 +49,7 @@ import static org.mockito.BDDMockito.given;
  */
 final class SimulatedProcess {
 
-	private static final MessageListenerContainer CONTAINER = container();
+	private static final MessageListenerContainer CONTAINER = RunningContainer.of("orders");
 
 	private static final Consumer<?, ?> CONSUMER = Mockito.mock();
 
@@ -117,14 +116,6 @@ final class SimulatedProcess {
 		return this.queue;
 	}
 
-	private static MessageListenerContainer container() {
-		// It would remember every call of a long run.
-		MessageListenerContainer container = Mockito.mock(Mockito.withSettings().stubOnly());
-		given(container.getContainerProperties()).willReturn(new ContainerProperties("orders"));
-		given(container.isInExpectedState()).willReturn(true);
-		return container;
-	}
-
 	private void startWorker(Runnable worker) {
 		if (this.simulation.fails(1)) {
 			throw new RejectedExecutionException("No thread");
@@ -153,7 +144,10 @@ final class SimulatedProcess {
 		this.timer.runDue();
 	}
 
-	/** Without a dead-letter topic, a record that seems deadly waits for an operator. */
+	/**
+	 * Without a dead-letter topic, a record that seems deadly waits for an operator:
+	 * failures.md, "Records that kill the process".
+	 */
 	void retryConvicted() {
 		for (SimulatedMember member : this.members) {
 			member.convicted().forEach((delivery) -> QueueControls.retry(this.queue, delivery));

@@ -331,6 +331,7 @@ class FreshFirstTests {
 		int count = gone.size();
 		gone.forEach((record) -> shop.world.tripOf(record.value()).processed = 0);
 		gone.clear();
+		shop.world.rules.accounts.truncated(offset);
 		shop.world.kafka.epoch++;
 		shop.world.send(count + more, Shop.taking(100));
 		shop.isTruncated = true;

@@ -49,7 +49,11 @@ final class Handler {
 		}
 		long millis = runs.stream().mapToLong((run) -> run.trip().millis).max().orElseThrow();
 		boolean hangs = runs.stream().anyMatch((run) -> run.trip().hangs);
-		runs.forEach((run) -> run.trip().hangs = false);
+		for (Run run : runs) {
+			Trip trip = run.trip();
+			trip.hasFailed |= trip.hangs || trip.isDeadly || trip.millis >= run.attempt().remaining().toMillis();
+			trip.hangs = false;
+		}
 		if (millis == 0 && !hangs) {
 			answer(runs, call);
 			return;
@@ -62,6 +66,8 @@ final class Handler {
 
 	private void callService(SmallService service, List<Run> runs, HandlerCall call) {
 		long millis = service.call(this.world.millis());
+		runs.forEach((run) -> run.trip().hasFailed |= millis >= Math.min(service.clientTimeout,
+				run.attempt().remaining().toMillis()));
 		call.awaitAnswer();
 		this.instance.timer.schedule(() -> {
 			if (millis > service.clientTimeout) {
@@ -85,12 +91,14 @@ final class Handler {
 			}
 			Exception error = failure(run.trip());
 			if (error != null) {
+				run.trip().hasFailed |= !(error instanceof IOException);
 				run.trip().failed = (error instanceof QueueRetryException && !run.isOver()) ? this.world.millis()
 						: Trip.NEVER;
 				call.failed((call instanceof Attempt) ? error
 						: new BatchListenerFailedException("Fails", error, run.record()));
 				return;
 			}
+			this.world.rules.accounts.processed(run);
 			run.trip().processed = Math.min(run.trip().processed, this.world.millis());
 		}
 		call.handled();
@@ -104,6 +112,7 @@ final class Handler {
 			return new MessageConversionException("Not a trip");
 		}
 		if (this.world.down.contains(trip.tenant)) {
+			trip.unreachable = Math.min(trip.unreachable, this.world.millis());
 			return new IOException("Service is down");
 		}
 		if (trip.retryAfter > 0 && trip.retries > 0) {

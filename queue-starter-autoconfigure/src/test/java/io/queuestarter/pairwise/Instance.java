@@ -1,6 +1,5 @@
 package io.queuestarter.pairwise;
 
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -15,7 +14,6 @@ import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.listener.ConsumerAwareRebalanceListener;
-import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.consumer.ConsumerGate;
@@ -34,6 +32,7 @@ import io.queuestarter.queue.QueueControls;
 import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.test.ManualTimer;
+import io.queuestarter.testkit.RunningContainer;
 import io.queuestarter.waiting.SideTopics;
 
 /**
@@ -42,7 +41,7 @@ import io.queuestarter.waiting.SideTopics;
  */
 final class Instance {
 
-	private static final MessageListenerContainer CONTAINER = container();
+	private static final MessageListenerContainer CONTAINER = RunningContainer.of(World.TOPIC);
 
 	private static final int MOST_POLLS = 20;
 
@@ -69,7 +68,8 @@ final class Instance {
 		this.timer = new ManualTimer(world.clock);
 		this.handler = new Handler(world, this);
 		this.member = new FakeConsumer(world.kafka);
-		Producer<byte[], byte[]> producer = world.kafka.producer();
+		Producer<byte[], byte[]> producer = world.kafka
+			.producer((copy) -> world.rules.accounts.settled(world.tripOf(copy), this));
 		QueueRuntime runtime = ManualRuntime.of(world, this.timer, this.workers::add,
 				new DefaultKafkaProducerFactory<>(Map.of()) {
 
@@ -92,17 +92,6 @@ final class Instance {
 		survey();
 		this.consumer.subscribe(world.sources, new ConsumerAwareRebalanceListener() {
 		});
-	}
-
-	private static MessageListenerContainer container() {
-		ContainerProperties properties = new ContainerProperties(World.TOPIC);
-		return (MessageListenerContainer) Proxy.newProxyInstance(Instance.class.getClassLoader(),
-				new Class<?>[] { MessageListenerContainer.class }, (proxy, method, args) -> switch (method.getName()) {
-					case "getContainerProperties" -> properties;
-					case "isInExpectedState", "isRunning" -> true;
-					case "isPauseRequested" -> false;
-					default -> null;
-				});
 	}
 
 	private void bind(QueueEngine engine) {

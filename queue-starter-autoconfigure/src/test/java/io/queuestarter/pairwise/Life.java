@@ -19,6 +19,8 @@ final class Life {
 
 	private final long seed;
 
+	private final Feature last;
+
 	private final SplittableRandom random;
 
 	private final Setup setup = new Setup();
@@ -27,10 +29,14 @@ final class Life {
 
 	private World world;
 
-	Life(long seed) {
+	/**
+	 * A further feature changes what a seed draws, so a life names the last one to draw.
+	 */
+	Life(long seed, Feature last) {
+		this.last = last;
 		this.seed = seed;
 		this.random = new SplittableRandom(seed);
-		for (Feature feature : Feature.values()) {
+		for (Feature feature : EnumSet.range(Feature.values()[0], last)) {
 			if (happens(40) && this.features.stream().noneMatch(feature::excludes)) {
 				this.features.add(feature);
 			}
@@ -63,8 +69,8 @@ final class Life {
 			}
 		}
 		catch (RuntimeException | AssertionError ex) {
-			throw new AssertionError("%s%n-Dqueue.life=%d has %s%n%s%n%s".formatted(ex, this.seed, this.features,
-					this.setup, String.join("\n", this.story)), ex);
+			throw new AssertionError("%s%n-Dqueue.life=%d -Dqueue.last-feature=%s has %s%n%s%n%s".formatted(ex,
+					this.seed, this.last, this.features, this.setup, String.join("\n", this.story)), ex);
 		}
 	}
 

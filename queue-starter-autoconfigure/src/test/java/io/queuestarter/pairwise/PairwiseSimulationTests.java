@@ -7,20 +7,26 @@ import java.util.stream.LongStream;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 /**
  * Runs the real engine with every pair of features, on one to three instances.
- * {@code -Dqueue.life=<seed>} repeats one life, with its log.
+ * {@code -Dqueue.life=<seed>} repeats one life, with its log. {@code -Dqueue.seed=<seed>}
+ * sets the first of all.
  */
 @ExtendWith(Quiet.class)
 class PairwiseSimulationTests {
 
 	private static final int LIVES = Integer.getInteger("queue.lives", Effort.of(150, 10_000));
+
+	private static final Feature NEWEST = Feature.values()[Feature.values().length - 1];
 
 	private static final int MOST_REPORTED = 10;
 
@@ -31,7 +37,7 @@ class PairwiseSimulationTests {
 
 		for (long seed : (only != null) ? new long[] { only } : seeds().toArray()) {
 			try {
-				new Life(seed).run();
+				new Life(seed, Feature.valueOf(System.getProperty("queue.last-feature", NEWEST.name()))).run();
 			}
 			catch (AssertionError ex) {
 				LoggerFactory.getLogger("simulation").error("Life {} failed", seed, ex);
@@ -42,9 +48,31 @@ class PairwiseSimulationTests {
 		assertThat(failures.stream().limit(MOST_REPORTED)).as("%d lives failed", failures.size()).isEmpty();
 	}
 
+	@ParameterizedTest
+	@CsvSource(textBlock = """
+			# Records of a paused lane that wait for a slot must leave a full side window.
+			2495, SMALL_BUFFER
+			# They stay if they are most of it.
+			2609, SMALL_BUFFER
+			# The first records of a side or schedule topic are counted late.
+			295, FRESH_FIRST
+			483, FRESH_FIRST
+			492, FRESH_FIRST
+			# Records that the last owner has settled are finished before they are polled.
+			2045, FRESH_FIRST
+			4096, FRESH_FIRST
+			5950, FRESH_FIRST
+			8814, FRESH_FIRST
+			# Failed copies fill the memory of a side partition.
+			5546, FRESH_FIRST
+			""")
+	void rulesHoldInLivesThatOnceFailed(long seed, Feature last) {
+		assertThatCode(new Life(seed, last)::run).doesNotThrowAnyException();
+	}
+
 	@Test
 	void everyPairOfFeaturesMeets() {
-		List<Set<Feature>> drawn = seeds().mapToObj((seed) -> new Life(seed).features).toList();
+		List<Set<Feature>> drawn = seeds().mapToObj((seed) -> new Life(seed, NEWEST).features).toList();
 
 		for (Feature one : Feature.values()) {
 			for (Feature other : Feature.values()) {
@@ -56,7 +84,7 @@ class PairwiseSimulationTests {
 	}
 
 	private static LongStream seeds() {
-		return LongStream.rangeClosed(1, LIVES);
+		return LongStream.iterate(Long.getLong("queue.seed", 1), (seed) -> seed + 1).limit(LIVES);
 	}
 
 }

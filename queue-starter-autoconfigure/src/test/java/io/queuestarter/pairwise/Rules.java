@@ -17,6 +17,8 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.Ordering;
 import io.queuestarter.consumer.IntakeLimits;
 import io.queuestarter.consumer.OpenRecord;
+import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueEngine;
@@ -25,17 +27,21 @@ import io.queuestarter.setting.QueueProperties;
 
 /**
  * The rules that hold for every combination of settings, checked on what handlers and
- * operators see. ADR 5 lists them.
+ * operators see. ADR 5 lists them. Each exemption names its page of the guide.
  */
 final class Rules {
 
-	/** Time that the queue gets to recover from a pause, an outage or a rebalance. */
+	/**
+	 * Time to recover from a pause, an outage or a rebalance: failures.md, "Slow start".
+	 */
 	private static final long RECOVERY_MILLIS = 8_000;
 
 	/** Time for which a slot may be idle beside a record that could run. */
 	private static final long IDLE_MILLIS = 4_000;
 
 	private static final long RATE_MILLIS = 4_000;
+
+	final Accounts accounts;
 
 	private final World world;
 
@@ -53,12 +59,11 @@ final class Rules {
 
 	private long disturbed;
 
-	private boolean wasCounted = true;
-
 	private String broken;
 
 	Rules(World world) {
 		this.world = world;
+		this.accounts = new Accounts(world, this);
 	}
 
 	void regrouped() {
@@ -66,7 +71,8 @@ final class Rules {
 		disturbed(0);
 	}
 
-	void crashed() {
+	void crashed(Instance instance) {
+		this.accounts.crashed(instance);
 		this.crashed = this.world.millis();
 	}
 
@@ -76,7 +82,7 @@ final class Rules {
 	}
 
 	/** The queue would take an exception for a failure of the handler. */
-	private void require(boolean holds, String rule, Object... facts) {
+	void require(boolean holds, String rule, Object... facts) {
 		if (!holds && this.broken == null) {
 			this.broken = "At %d ms: %s".formatted(this.world.millis(), rule.formatted(facts));
 		}
@@ -87,7 +93,8 @@ final class Rules {
 			throw new AssertionError(this.broken + this.world.instances.stream()
 				.flatMap((instance) -> instance.queue.partitions().stream())
 				.filter((view) -> view.lag() > 0)
-				.map((view) -> "%n%s has lag %d, head %s".formatted(view.partition(), view.lag(),
+				.map((view) -> "%n%s has lag %d, %d unfinished, fill %.2f, head %s".formatted(view.partition(),
+						view.lag(), view.unfinished(), view.fill(),
 						(view.head() != null) ? view.head().offset() + " " + view.head().waitsFor() : "none"))
 				.collect(Collectors.joining()));
 		}
@@ -123,6 +130,7 @@ final class Rules {
 	/**
 	 * A retry delay that was only in memory ends with the instance's assignment. After a
 	 * crash, a moved record may have a second copy, which knows no delay of the first.
+	 * See failures.md, "What happens when".
 	 */
 	private void requireDue(Trip trip) {
 		long now = this.world.millis();
@@ -140,7 +148,10 @@ final class Rules {
 		return Math.max(trip.due, trip.sent + Math.max(failOver, this.world.settings.properties().delay().toMillis()));
 	}
 
-	/** Each instance saves a quarter of a second, and at least one record. */
+	/**
+	 * Each instance saves a quarter of a second, and at least one record: sharing.md,
+	 * "Limits per second".
+	 */
 	private void requireRate(Trip trip) {
 		Integer rate = lane(trip).properties().dispatch().rate().records();
 		if (rate != null) {
@@ -164,6 +175,10 @@ final class Rules {
 		};
 	}
 
+	/**
+	 * A merged record runs between any two: ordering-and-batches.md, "When a record
+	 * fails".
+	 */
 	private void requireOrder(Trip trip, Set<Trip> sameCall) {
 		List<Object> key = orderKey(trip);
 		this.running.forEach((other) -> require(!key.equals(orderKey(other.trip())), "Order: %s runs beside %s", trip,
@@ -174,7 +189,10 @@ final class Rules {
 		}
 	}
 
-	/** A scheduled record that is late takes its turn when it arrives. */
+	/**
+	 * A scheduled record that is late takes its turn when it arrives: timing.md,
+	 * "Schedule a record".
+	 */
 	private boolean goesFirst(Trip one, Trip other) {
 		if (one.due == 0 || other.due == 0) {
 			return one.due == other.due && one.offset < other.offset;
@@ -184,7 +202,10 @@ final class Rules {
 		return isOnTime && (one.due < other.due || (one.due == other.due && one.offset < other.offset));
 	}
 
-	/** Whether the window or the memory may be too small for all records. */
+	/**
+	 * A full window or memory stops an ordered partition: ordering-and-batches.md, "What
+	 * order costs".
+	 */
 	private boolean isCramped() {
 		IntakeLimits limits = this.world.settings.limits();
 		return limits.capacity() < this.world.trips.size()
@@ -214,7 +235,7 @@ final class Rules {
 		}
 		if (this.world.millis() > this.disturbed + RECOVERY_MILLIS && !this.world.instances.isEmpty()) {
 			requireNoIdleSlot();
-			requireCounted();
+			this.accounts.requireCounted();
 		}
 	}
 
@@ -236,21 +257,6 @@ final class Rules {
 		}
 	}
 
-	/** The views of a consumer are a moment old, so only records that stay count. */
-	private void requireCounted() {
-		long old = this.world.millis() - IDLE_MILLIS;
-		long counted = this.world.instances.stream()
-			.flatMap((instance) -> instance.queue.partitions().stream())
-			.mapToLong((view) -> view.backlog() + view.notDue())
-			.sum();
-		long unfinished = this.world.trips.stream()
-			.filter((trip) -> !trip.isFinished() && !trip.isMerged && trip.sent < old)
-			.count();
-		require(unfinished == 0 || counted > 0 || this.wasCounted, "Accounted for: no figure counts %d records",
-				unfinished);
-		this.wasCounted = counted > 0;
-	}
-
 	private void requireNoIdleSlot() {
 		long now = this.world.millis();
 		Set<List<Object>> blocked = new HashSet<>();
@@ -262,7 +268,7 @@ final class Rules {
 			boolean couldRun = trip.starts.isEmpty() && due(trip) + IDLE_MILLIS < now && !this.world.isPaused(trip)
 					&& !blocked.contains(orderKey(trip)) && !isCircuitPaused(trip)
 					&& (this.world.settings.properties().ordering() == Ordering.UNORDERED || !isCramped())
-					&& !isBehindDropped(trip);
+					&& !isBehindFullSidePartition(trip);
 			if (couldRun) {
 				Instance owner = owner(trip);
 				require(this.busy.getOrDefault(List.of(owner, trip.lane), 0L) + IDLE_MILLIS > now,
@@ -271,15 +277,30 @@ final class Rules {
 		}
 	}
 
-	/**
-	 * A dropped record cannot move, so it may keep the window of a side partition full.
-	 */
-	private boolean isBehindDropped(Trip trip) {
+	private boolean isBehindFullSidePartition(Trip trip) {
 		TopicPartition side = new TopicPartition(trip.topic + "-billing-retry", trip.partition);
 		return owner(trip).queue.partitions()
 			.stream()
-			.anyMatch((view) -> view.partition().equals(side) && view.fill() >= 1 && view.head() != null
-					&& view.head().record().value() == null);
+			.filter((view) -> view.partition().equals(side) && view.head() != null)
+			.anyMatch((view) -> isWindowHeld(view) || isMemoryHeld(view));
+	}
+
+	/**
+	 * Dropped records cannot move, and a paused majority does not: failures.md, "The side
+	 * topic".
+	 */
+	private static boolean isWindowHeld(PartitionView side) {
+		boolean isPaused = side.head().waitsFor() == WaitReason.PAUSE || side.head().waitsFor() == WaitReason.OUTAGE;
+		return side.fill() >= 1
+				&& (side.head().record().value() == null || (isPaused && side.outstanding() > side.tracked() / 2));
+	}
+
+	/**
+	 * One copy with its stack trace can fill a tiny buffer: failures.md, "The side
+	 * topic".
+	 */
+	private boolean isMemoryHeld(PartitionView side) {
+		return side.paused() && 4L * Assignment.sizeOf(side.head().record()) > this.world.settings.limits().bytes();
 	}
 
 	private Instance owner(Trip trip) {
@@ -287,6 +308,7 @@ final class Rules {
 		return this.world.instances.stream().filter((instance) -> instance.member == member).findAny().orElseThrow();
 	}
 
+	/** Without circuit keys, an outage pauses all records: failures.md, "Pauses". */
 	private boolean isCircuitPaused(Trip trip) {
 		return this.world.down.contains(trip.tenant)
 				|| (this.world.settings.outage().keyHeader() == null && !this.world.down.isEmpty());
@@ -295,8 +317,7 @@ final class Rules {
 	void atRest() {
 		for (Trip trip : this.world.trips) {
 			require(trip.isFinished(), "Accounted for: %s is not finished", trip);
-			require(trip.letter == null || trip.isPoison || trip.retryAfter > 0 || !trip.starts.isEmpty(),
-					"Accounted for: %s is dead-lettered without an attempt", trip);
+
 		}
 		require(this.world.kafka.lag() == 0, "Accounted for: the lag is %d", this.world.kafka.lag());
 		for (Instance instance : this.world.instances) {

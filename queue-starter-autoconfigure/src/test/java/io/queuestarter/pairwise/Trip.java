@@ -6,6 +6,8 @@ import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.queue.Command;
+
 /**
  * A record of the simulation, what its handler does with it, and what became of it. Times
  * are milliseconds since the start.
@@ -80,6 +82,26 @@ final class Trip {
 
 	/** Result of {@code QueueContext.id()}. */
 	String id;
+
+	/** Whether an attempt has failed, or was too slow, through the record itself. */
+	boolean hasFailed;
+
+	/** Time at which it first found its service down. */
+	long unreachable = NEVER;
+
+	/** Successes that came in time. */
+	int successes;
+
+	/** Events after which it may run once more. */
+	int causesToRepeat;
+
+	/** The last command of an operator for it, or null. */
+	Command.Action command;
+
+	/** After a crash, both a record and its copy may be unsettled. */
+	int mostOpenCopies() {
+		return Math.max(0, 1 + this.causesToRepeat - this.successes - ((this.letter != null) ? 1 : 0));
+	}
 
 	boolean isFinished() {
 		return this.processed != NEVER || this.letter != null;

@@ -177,6 +177,7 @@ final class World implements TimeSource {
 		if (this.isWatched) {
 			this.rules.started(runs);
 		}
+		runs.forEach((run) -> this.rules.accounts.started(run.trip()));
 		runs.forEach((run) -> run.trip().starts.add(millis()));
 		runs.forEach((run) -> this.started.add(run.trip()));
 	}
@@ -204,7 +205,7 @@ final class World implements TimeSource {
 		this.crashes++;
 		instance.member.isDead = true;
 		remove(instance);
-		this.rules.crashed();
+		this.rules.crashed(instance);
 		later(SESSION_MILLIS, () -> this.kafka.remove(instance.member));
 	}
 
@@ -233,6 +234,7 @@ final class World implements TimeSource {
 
 	/** Acts on a record that is still in its source partition. */
 	void command(Command.Action action, Trip trip) {
+		trip.command = action;
 		Command command = new Command(action, trip.source() + "@" + trip.offset, now(), null, "operator", "test");
 		this.instances.forEach((instance) -> QueueControls.follow(instance.queue,
 				Stream.concat(this.pauses.stream(), Stream.of(command)).toList()));
@@ -287,6 +289,7 @@ final class World implements TimeSource {
 			work();
 			this.events.runDue();
 			List.copyOf(this.instances).forEach(Instance::poll);
+			this.rules.accounts.polled();
 			noteLetters();
 			if (millis() - this.looked >= 1_000) {
 				this.looked = millis();
@@ -310,11 +313,16 @@ final class World implements TimeSource {
 		for (String source : this.sources) {
 			for (TopicPartition partition : this.kafka.partitions(source + "-dlq")) {
 				List<ConsumerRecord<byte[], byte[]>> log = this.kafka.log(partition);
-				log.subList(this.lettersSeen.getOrDefault(partition, 0), log.size())
-					.forEach((letter) -> tripOf(letter.value()).letter = letter);
+				log.subList(this.lettersSeen.getOrDefault(partition, 0), log.size()).forEach(this::noteLetter);
 				this.lettersSeen.put(partition, log.size());
 			}
 		}
+	}
+
+	private void noteLetter(ConsumerRecord<byte[], byte[]> letter) {
+		Trip trip = tripOf(letter.value());
+		trip.letter = letter;
+		this.rules.accounts.deadLettered(trip);
 	}
 
 }

@@ -53,7 +53,7 @@ class TopicTurnsTests {
 	private static PartitionView view(String topic, @Nullable Instant waitsSince) {
 		return new PartitionView(new TopicPartition(topic, 0), false, 0, false,
 				new PartitionView.Commit(0, 0, false, null), 0, NOW, 1, LogBounds.UNKNOWN, 0, 1, 0, 1, List.of(1), null,
-				waitsSince, null, false, Instant.EPOCH, Backlog.NONE);
+				waitsSince, null, false, Instant.EPOCH, Backlog.NONE, 0);
 	}
 
 }

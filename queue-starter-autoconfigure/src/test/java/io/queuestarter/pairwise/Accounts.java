@@ -1,0 +1,156 @@
+package io.queuestarter.pairwise;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.deadletter.DeadLetterHeaders;
+import io.queuestarter.queue.Command;
+
+/**
+ * The {@link Rules} about what becomes of records: which are dead-lettered, which run
+ * again, and how many are unfinished. Each exemption names its page of the guide.
+ */
+final class Accounts {
+
+	/**
+	 * Crashes after which failures.md, "Records that kill the process", blames a record.
+	 */
+	private static final int CRASHES_UNTIL_BLAME = 5;
+
+	/** Age of a snapshot of a partition, at most. */
+	private static final long SNAPSHOT_MILLIS = 200;
+
+	/**
+	 * Time in which the other instances learn that a side or schedule topic is in use.
+	 */
+	private static final long DISCOVERY_MILLIS = 2_000;
+
+	private final World world;
+
+	private final Rules rules;
+
+	/** The latest records that were processed or copied, the oldest first. */
+	private final Deque<Settled> recent = new ArrayDeque<>();
+
+	/** Number of records that had been sent at each of the latest polls. */
+	private final Deque<Integer> sent = new ArrayDeque<>();
+
+	/**
+	 * Consumers commit and take snapshots only when they poll, so polls are their clock.
+	 */
+	private long polls;
+
+	private long truncatedAt = Long.MAX_VALUE;
+
+	Accounts(World world, Rules rules) {
+		this.world = world;
+		this.rules = rules;
+	}
+
+	void polled() {
+		this.polls++;
+		long uncommitted = pollsIn(this.world.settings.properties().ledger().commitInterval().toMillis());
+		while (!this.recent.isEmpty() && this.recent.peek().poll() < this.polls - uncommitted) {
+			this.recent.remove();
+		}
+		this.sent.add(this.world.trips.size());
+		while (this.sent.size() > pollsIn(SNAPSHOT_MILLIS)) {
+			this.sent.remove();
+		}
+	}
+
+	/** A write takes one more poll until it is answered, and one until that is seen. */
+	private long pollsIn(long millis) {
+		return millis / this.world.step + 2;
+	}
+
+	/** The causes are the rows of duplicates.md, "When records run again". */
+	void started(Trip trip) {
+		this.rules.require(trip.successes <= trip.causesToRepeat + ((trip.offset >= this.truncatedAt) ? 1 : 0),
+				"Finished work stays finished: %s runs again", trip);
+	}
+
+	void processed(Handler.Run run) {
+		// Rows "timed out", "rebalance or shutdown" and "full window": the result is too
+		// late.
+		if (!run.isOver()) {
+			run.trip().successes++;
+			settled(run.trip(), run.instance());
+		}
+	}
+
+	void settled(Trip trip, Instance instance) {
+		this.recent.add(new Settled(trip, instance, this.polls));
+	}
+
+	/** Row "an instance crashed": records settled within the commit interval. */
+	void crashed(Instance instance) {
+		this.recent.stream()
+			.filter((settled) -> settled.instance() == instance)
+			.forEach((settled) -> settled.trip().causesToRepeat++);
+	}
+
+	/** Row "an unclean leader election". */
+	void truncated(long offset) {
+		this.truncatedAt = offset;
+	}
+
+	void deadLettered(Trip trip) {
+		String reason = new String(trip.letter.headers().lastHeader(DeadLetterHeaders.REASON).value(),
+				StandardCharsets.UTF_8);
+		// failures.md, rule 3: an outage of an hour, while other records succeed.
+		boolean isGivenUp = trip.unreachable != Trip.NEVER && this.world.millis()
+				- trip.unreachable >= this.world.settings.properties().retry().giveUpAfter().toMillis();
+		boolean isBlamed = reason.equals("crash") && this.world.crashes >= CRASHES_UNTIL_BLAME;
+		// troubleshooting.md, "Act on one record".
+		boolean isCommanded = trip.command == Command.Action.DEAD_LETTER;
+		this.rules.require(trip.hasFailed || isGivenUp || isBlamed || isCommanded, "Healthy: %s is dead-lettered as %s",
+				trip, reason);
+	}
+
+	/**
+	 * The figure must be exact, except for records that have just been sent, settled or
+	 * moved: monitoring.md, "Meters", gives the age of the figures.
+	 */
+	void requireCounted() {
+		List<PartitionView> views = this.world.instances.stream()
+			.flatMap((instance) -> instance.queue.partitions().stream())
+			.toList();
+		long counted = views.stream().mapToLong(PartitionView::unfinished).sum();
+		List<Trip> changed = this.recent.stream()
+			.filter((settled) -> settled.poll() >= this.polls - pollsIn(SNAPSHOT_MILLIS))
+			.map(Settled::trip)
+			.toList();
+		Set<Trip> moving = new HashSet<>(changed);
+		undiscovered(views).forEach(moving::add);
+		// dead-letters.md, "Jobs": the job counts the letters that it merges.
+		long least = this.world.trips.stream()
+			.limit(this.sent.element())
+			.filter((trip) -> !trip.isFinished() && !trip.isMerged && !moving.contains(trip))
+			.count();
+		long most = changed.size() + this.world.trips.stream().mapToLong(Trip::mostOpenCopies).sum();
+		this.rules.require(least <= counted && counted <= most,
+				"Accounted for: %d records count as unfinished, but %d to %d are", counted, least, most);
+	}
+
+	private Stream<Trip> undiscovered(List<PartitionView> views) {
+		long lately = this.world.clock.now().toEpochMilli() - DISCOVERY_MILLIS;
+		return this.world.sources.stream()
+			.flatMap((source) -> Stream.of(source + "-billing-retry", source + "-billing-retry-scheduled"))
+			.flatMap((topic) -> this.world.kafka.partitions(topic).stream())
+			.filter((partition) -> views.stream().noneMatch((view) -> view.partition().equals(partition)))
+			.flatMap((partition) -> this.world.kafka.log(partition).stream())
+			.filter((copy) -> copy.timestamp() > lately)
+			.map((copy) -> this.world.tripOf(copy.value()));
+	}
+
+	private record Settled(Trip trip, Instance instance, long poll) {
+	}
+
+}
