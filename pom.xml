@@ -76,7 +76,7 @@
 		<!-- Build tools; newer JDKs replace some of them, see the profiles -->
 		<checkstyle.version>12.3.1</checkstyle.version>
 		<error-prone.version>2.42.0</error-prone.version>
-		<error-prone.args>-XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</error-prone.args>
+		<error-prone.args>-XepExcludedPaths:.*/target/checks/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</error-prone.args>
 		<nullaway.version>0.14.3</nullaway.version>
 		<nullaway.jspecify.args />
 		<concurrency-limits.version>0.5.4</concurrency-limits.version>

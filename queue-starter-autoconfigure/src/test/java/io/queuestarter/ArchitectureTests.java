@@ -74,7 +74,7 @@ class ArchitectureTests {
 		Map.entry("setting", Set.of("", "context")),
 		Map.entry("outage", Set.of("context", "lock", "log")),
 		Map.entry("delivery", Set.of("", "context", "ledger", "dispatch", "outage", "log")),
-		Map.entry("handler", Set.of("", "context", "delivery", "dispatch", "outage", "log")),
+		Map.entry("handler", Set.of("", "thread", "context", "delivery", "dispatch", "outage", "log")),
 		Map.entry("inbox", Set.of("", "thread", "delivery", "log")),
 		Map.entry("push", Set.of("", "thread", "setting", "delivery", "log")),
 			Map.entry("spread", Set.of()),
@@ -212,7 +212,10 @@ class ArchitectureTests {
 		boolean creates = access.getName().equals("<init>")
 				&& Stream.of(Thread.class, Timer.class, ThreadPoolExecutor.class, CustomizableThreadCreator.class)
 					.anyMatch(owner::isAssignableTo);
-		if (creates || owner.isEquivalentTo(Executors.class) || owner.isAssignableTo(ForkJoinPool.class)) {
+		if (owner.isAssignableTo(ForkJoinPool.class)) {
+			return !access.getName().matches("commonPool|awaitQuiescence");
+		}
+		if (creates || owner.isEquivalentTo(Executors.class)) {
 			return !signature.contains(ThreadFactory.class.getName());
 		}
 		return owner.isAssignableTo(CompletionStage.class) && access.getName().matches(".*Async|delayedExecutor")

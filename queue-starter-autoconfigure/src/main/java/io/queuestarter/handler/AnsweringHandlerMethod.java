@@ -1,7 +1,6 @@
 package io.queuestarter.handler;
 
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 
 import org.jspecify.annotations.Nullable;
@@ -13,6 +12,7 @@ import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
 import io.queuestarter.delivery.HandlerCall;
 import io.queuestarter.delivery.RolledBackException;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Calls a handler method and settles the record when its result is complete, for example
@@ -103,9 +103,10 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 	private void await(HandlerCall call, CompletionStage<?> stage, boolean isRolledBack) {
 		call.awaitAnswer();
 		if (stage instanceof Future<?> future) {
+			QueueThreads threads = QueueThreads.likeCurrent();
 			// Cancelling may run user code, which must not block the timer or consumer
 			// thread.
-			call.onCancel(() -> ForkJoinPool.commonPool().execute(() -> future.cancel(true)));
+			call.onCancel(() -> threads.runInCommonPool(() -> future.cancel(true)));
 		}
 		// Runs on a user thread; call.run() restores its log context afterwards.
 		stage.whenComplete((value, error) -> call.run(() -> {

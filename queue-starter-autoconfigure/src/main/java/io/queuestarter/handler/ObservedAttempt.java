@@ -1,6 +1,5 @@
 package io.queuestarter.handler;
 
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
@@ -8,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.AttemptOutcome;
 import io.queuestarter.handler.AttemptObserver.Observed;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Ends the observation of an attempt once its handler has returned and its outcome is
@@ -18,6 +18,8 @@ import io.queuestarter.handler.AttemptObserver.Observed;
  * both flags, and removing the observation atomically ensures that it ends only once.
  */
 final class ObservedAttempt {
+
+	private final QueueThreads threads = QueueThreads.likeCurrent();
 
 	private final AtomicReference<@Nullable Observed> observed;
 
@@ -66,7 +68,7 @@ final class ObservedAttempt {
 			return;
 		}
 		if (outcome.isCutOff()) {
-			ForkJoinPool.commonPool().execute(this::endIfOver);
+			this.threads.runInCommonPool(this::endIfOver);
 		}
 		else {
 			endIfOver();

@@ -1,7 +1,6 @@
 package io.queuestarter.listener;
 
 import java.time.Duration;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.locks.LockSupport;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -12,6 +11,7 @@ import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.queue.Queue;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Handles errors of the container's own thread; failures of handlers never get here.
@@ -49,7 +49,7 @@ final class QueueErrorHandler implements CommonErrorHandler {
 		LOGGER.error("Queue '{}' stops because it could not accept {} polled records; they will be polled again",
 				this.queue.id(), records.count(), error);
 		// On another thread, since the stop may wait for this one.
-		ForkJoinPool.commonPool().execute(() -> container.stopAbnormally(() -> {
+		QueueThreads.likeCurrent().runInCommonPool(() -> container.stopAbnormally(() -> {
 		}));
 	}
 

@@ -84,7 +84,7 @@ public final class Queue extends QueueFigures {
 		this.runtime = runtime;
 		this.cluster = new ClusterLink(() -> runtime.clusters().of(properties));
 		this.troubles = new Troubles(settings.id());
-		this.life = new QueueLife(settings.id(), group, this::stopWorkers);
+		this.life = new QueueLife(settings.id(), group, this::stopWorkers, runtime.threads());
 		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
 		DeadLetterPublisher publisher = runtime.deadLetters(settings, group,
 				(delivery) -> admission().deadLetterOf(delivery), sideTopics::read, this.cluster, this::ensure);

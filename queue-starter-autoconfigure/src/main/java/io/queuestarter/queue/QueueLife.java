@@ -1,7 +1,5 @@
 package io.queuestarter.queue;
 
-import java.util.concurrent.ForkJoinPool;
-
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -10,6 +8,7 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 import io.queuestarter.QueueException;
 import io.queuestarter.consumer.StaticMembers;
 import io.queuestarter.handler.Failures;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * Lifecycle of a queue: its container, its state and its failure. <em>Thread-safe.</em>
@@ -21,6 +20,8 @@ final class QueueLife {
 	private final String queue;
 
 	private final Runnable stop;
+
+	private final QueueThreads threads;
 
 	private final StaticMembers staticMembers;
 
@@ -35,7 +36,8 @@ final class QueueLife {
 	/** Set by any thread on a fatal error; reset at startup. */
 	private volatile @Nullable Throwable failure;
 
-	QueueLife(String queue, String group, Runnable stop) {
+	QueueLife(String queue, String group, Runnable stop, QueueThreads threads) {
+		this.threads = threads;
 		this.queue = queue;
 		this.stop = stop;
 		this.staticMembers = new StaticMembers(queue, group, this::fail);
@@ -91,7 +93,7 @@ final class QueueLife {
 		MessageListenerContainer current = this.container;
 		if (current != null) {
 			// On another thread, because stopping may wait for workers.
-			ForkJoinPool.commonPool().execute(() -> current.stopAbnormally(() -> {
+			this.threads.runInCommonPool(() -> current.stopAbnormally(() -> {
 			}));
 		}
 		// Logged last, because it may fail with an OutOfMemoryError.

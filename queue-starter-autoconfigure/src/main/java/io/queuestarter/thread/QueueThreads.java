@@ -1,6 +1,7 @@
 package io.queuestarter.thread;
 
 import java.util.Objects;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -32,6 +33,26 @@ public final class QueueThreads {
 	 */
 	public QueueThreads(@Nullable ClassLoader loader) {
 		this.loader = (loader != null) ? loader : QueueThreads.class.getClassLoader();
+	}
+
+	/**
+	 * For code that runs on a worker or consumer thread.
+	 * @return threads with the class loader of the current one
+	 */
+	public static QueueThreads likeCurrent() {
+		return new QueueThreads(Thread.currentThread().getContextClassLoader());
+	}
+
+	/**
+	 * Runs a task in the JDK's common pool, with the application's class loader. That
+	 * pool also takes tasks after a queue has stopped.
+	 * @param task the task
+	 */
+	public void runInCommonPool(Runnable task) {
+		ForkJoinPool.commonPool().execute(() -> withClassLoader(() -> {
+			task.run();
+			return task;
+		}));
 	}
 
 	/**
