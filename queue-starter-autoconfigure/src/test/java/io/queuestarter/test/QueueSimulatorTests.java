@@ -112,6 +112,18 @@ class QueueSimulatorTests {
 		}
 	}
 
+	@Test
+	void inboxSkipsAKeyThatWasProcessed() {
+		Bookings handler = new Bookings();
+		try (QueueSimulator queue = QueueSimulator.of(handler)) {
+			queue.send("bookings", "4711", "first").awaitProcessed();
+			queue.send("bookings", "4711", "again");
+			queue.send("bookings", "4712", "next").awaitProcessed();
+
+			assertThat(handler.booked).containsExactly("first", "next");
+		}
+	}
+
 	/** Spring Kafka takes the first parameter for the payload. */
 	@Test
 	void textIsNotReadAsJsonForAHandlerThatTakesTheHeadersFirst() {
@@ -140,6 +152,17 @@ class QueueSimulatorTests {
 				throw new IllegalStateException(text);
 			}
 			this.sent.add(text);
+		}
+
+	}
+
+	static class Bookings {
+
+		final List<String> booked = new ArrayList<>();
+
+		@QueueListener(id = "bookings", topics = "bookings", groupId = "bookings", inbox = "key")
+		void book(String text) {
+			this.booked.add(text);
 		}
 
 	}

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -63,7 +64,10 @@ public final class Http {
 			.POST(HttpRequest.BodyPublishers.ofString(JsonMapper.shared().writeValueAsString(body))), path);
 	}
 
-	/** Runs a job on dead letters to its end, and returns the number that it moved. */
+	/**
+	 * Runs a job on dead letters to its end, and returns the number that it moved. None
+	 * may fail.
+	 */
 	public int runJob(String queue, Map<String, String> parameters) {
 		Map<String, String> request = new HashMap<>(parameters);
 		request.put("dryRun", "false");
@@ -74,6 +78,7 @@ public final class Http {
 		Answer job = RigService.patiently()
 			.until(() -> get("queuejobs/" + started.at("/job/id")), (answer) -> !answer.at("/ended").isEmpty());
 		assertThat(job.at("/status")).as(job.body()).isEqualTo("COMPLETED");
+		assertThat(List.of(job.at("/failed"), job.at("/failedAgain"))).as(job.body()).containsOnly("0");
 		return Integer.parseInt(job.at("/moved"));
 	}
 

@@ -1,0 +1,31 @@
+package io.queuestarter.pairwise;
+
+import java.util.List;
+
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+@ExtendWith(Quiet.class)
+class ForeignLaneTests {
+
+	@ParameterizedTest
+	@CsvSource({ "hold, 1", "skip, 3" })
+	void recordOfAnotherLaneNeverRunsAndIsCommittedOnlyIfSkipped(String onForeign, long committed) {
+		World world = new Setup().withLanes()
+			.with("lanes.serve", "default")
+			.with("lanes.on-foreign", onForeign)
+			.start();
+		// The rules expect every record to run.
+		world.isWatched = false;
+
+		List<Trip> trips = world.send(3, (trip, number) -> trip.lane = (number == 1) ? "test" : "default");
+		world.run(5_000);
+
+		assertThat(world.started).containsExactly(trips.get(0), trips.get(2));
+		assertThat(world.kafka.commits.get(trips.get(1).source()).offset()).isEqualTo(committed);
+	}
+
+}
