@@ -26,7 +26,7 @@ class LogVolumeTests {
 		String topic = Broker.newTopic("log-retries", 1);
 
 		try (QueueApp app = QueueApp.of(Failing.class).with("topic", topic).with("attempts", "1").start();
-				LogLines lines = LogLines.of("ROOT", Level.INFO)) {
+				LogLines lines = LogLines.of("io.queuestarter", Level.INFO)) {
 			Broker.sendNumbers(topic, 1, 2000);
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 2000);
 
@@ -45,7 +45,7 @@ class LogVolumeTests {
 		String topic = Broker.newTopic("log-letters", 1);
 
 		try (QueueApp app = QueueApp.of(Failing.class).with("topic", topic).with("attempts", "3").start();
-				LogLines lines = LogLines.of("ROOT", Level.INFO)) {
+				LogLines lines = LogLines.of("io.queuestarter", Level.INFO)) {
 			Broker.sendNumbers(topic, 1, 2000);
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 2000);
 

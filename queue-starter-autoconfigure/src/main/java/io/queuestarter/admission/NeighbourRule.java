@@ -3,7 +3,7 @@ package io.queuestarter.admission;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
+import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -35,10 +35,10 @@ public final class NeighbourRule implements Rule {
 	private final Set<String> skipped = ConcurrentHashMap.newKeySet();
 
 	/** Volatile; set before the start. Null if the queue names its topics. */
-	private volatile @Nullable Pattern pattern;
+	private volatile @Nullable Predicate<String> reads;
 
 	/**
-	 * Creates a rule that lets all records pass until it has a pattern.
+	 * Creates a rule that lets all records pass until it is enabled.
 	 * @param group consumer group of the queue
 	 * @param onFirstRecord called when the first record of a topic passes; must not block
 	 */
@@ -48,11 +48,11 @@ public final class NeighbourRule implements Rule {
 	}
 
 	/**
-	 * Sets the topic pattern.
-	 * @param topics the pattern as the application has written it
+	 * Applies the rule, because the queue has a pattern.
+	 * @param topics whether the group gets the records of a topic
 	 */
-	public void pattern(Pattern topics) {
-		this.pattern = topics;
+	public void enable(Predicate<String> topics) {
+		this.reads = topics;
 	}
 
 	@Override
@@ -65,7 +65,7 @@ public final class NeighbourRule implements Rule {
 			}
 			return new Verdict.Skip();
 		}
-		if (this.pattern != null && !hasPassed(record.topic()) && this.passed.add(record.topic())) {
+		if (this.reads != null && !hasPassed(record.topic()) && this.passed.add(record.topic())) {
 			this.onFirstRecord.accept(record.topic());
 		}
 		return null;
@@ -79,13 +79,13 @@ public final class NeighbourRule implements Rule {
 	 * only ones
 	 */
 	public boolean skips(ConsumerRecord<?, ?> record) {
-		Pattern topics = this.pattern;
+		Predicate<String> topics = this.reads;
 		if (topics == null) {
 			return false;
 		}
 		WriterLabel label = WriterLabel.of(record.topic(), record.headers());
 		return label != null && !label.group().equals(this.group)
-				&& (label.source().isEmpty() || topics.matcher(label.source()).matches());
+				&& (label.source().isEmpty() || topics.test(label.source()));
 	}
 
 	/**

@@ -12,7 +12,7 @@ import io.queuestarter.waiting.Routes;
  * @param settings its settings
  * @param foreignRoutes dead-letter topic of the records of lanes that are not served
  * @param hasNoRate whether this instance has no share of the group's rate now
- * @param neighbours knows its topic pattern
+ * @param neighbours the rule for its topic pattern
  */
 public record Policy(String group, QueueProperties settings, Routes foreignRoutes, BooleanSupplier hasNoRate,
 		NeighbourRule neighbours) {

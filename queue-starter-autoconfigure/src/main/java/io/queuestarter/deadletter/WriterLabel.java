@@ -21,8 +21,8 @@ import io.queuestarter.cluster.TopicState;
  * needs no header: its origin and that name imply the label, in all versions.
  *
  * @param group consumer group of the queue
- * @param source for a dead letter or a forwarded record, the topic of its original; empty
- * for a record that only the group reads
+ * @param source topic of the original, if others may want the copy, such as a dead
+ * letter; empty for a record that only the group reads
  */
 public record WriterLabel(String group, String source) {
 
@@ -70,11 +70,12 @@ public record WriterLabel(String group, String source) {
 		if (!side.matches()) {
 			return (suffix.equals("-dlq") && !queue.isEmpty()) ? new WriterLabel(group, source) : null;
 		}
-		// A copy names its queue once it has failed. Spring Kafka's have only an
-		// exception.
-		boolean waits = queue.isEmpty() ? text(headers, KafkaHeaders.DLT_EXCEPTION_FQCN).isEmpty()
-				: side.group(1).equals(TopicState.legal(queue));
-		return waits ? internal(group) : null;
+		if (!queue.isEmpty()) {
+			return side.group(1).equals(TopicState.legal(queue)) ? internal(group) : null;
+		}
+		// Spring Kafka's copies have an exception. Without a queue's id the name proves
+		// little, so only a reader of the source may skip the record.
+		return text(headers, KafkaHeaders.DLT_EXCEPTION_FQCN).isEmpty() ? new WriterLabel(group, source) : null;
 	}
 
 	private static String text(Headers headers, String name) {
@@ -89,7 +90,9 @@ public record WriterLabel(String group, String source) {
 	 */
 	public ProducerRecord<byte[], byte[]> addTo(ProducerRecord<byte[], byte[]> record) {
 		Headers headers = record.headers().remove(HEADER);
-		if (!equals(implied(record.topic(), headers))) {
+		WriterLabel implied = implied(record.topic(), headers);
+		// Small records are moved by the million, so any implied label suffices for them.
+		if (implied == null || !(this.source.isEmpty() || equals(implied))) {
 			headers.add(HEADER,
 					String.join("/", record.topic(), this.source, this.group).getBytes(StandardCharsets.UTF_8));
 		}

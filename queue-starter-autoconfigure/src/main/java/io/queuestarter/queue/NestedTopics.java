@@ -1,6 +1,5 @@
 package io.queuestarter.queue;
 
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -9,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,13 +52,12 @@ final class NestedTopics {
 			return Optional.empty();
 		}
 		try {
-			List<String> drained = drained(candidates());
-			return drained.isEmpty() ? Optional.empty()
-					: Optional.of(new Trouble(Trouble.Kind.TOPIC_DRAINED, null,
-							"these topics were created for topics of other queues, and no record waits in them: "
-									+ String.join(", ", drained)
-									+ ". Delete them once all services whose pattern matches them have this version:\n"
-									+ this.queue.cluster().scripts().delete(String.join("|", drained))));
+			List<String> drained = drained();
+			return drained.isEmpty() ? Optional.empty() : Optional.of(new Trouble(Trouble.Kind.TOPIC_DRAINED, null,
+					"these topics belong to sources that look like topics of other queues, and no record waits in them: "
+							+ String.join(", ", drained)
+							+ ". Delete them once all services whose pattern matches them have this version:\n"
+							+ this.queue.cluster().scripts().delete(String.join("|", drained))));
 		}
 		catch (QueueException ex) {
 			LOGGER.debug("Queue '{}' does not know which nested topics are drained, and lists none", this.queue.id(),
@@ -68,27 +67,36 @@ final class NestedTopics {
 	}
 
 	/** The neighbour's topic may be deleted already, so the own names show it, too. */
-	private List<String> candidates() {
+	private List<String> drained() {
 		QueueTopics topics = this.queue.topics();
 		Set<String> names = this.catalog.names(this.queue.cluster());
-		// A dead-letter topic with a fixed name serves all sources.
-		List<String> shared = this.queue.lanes().deadLetterTopics("").toList();
-		List<String> candidates = new ArrayList<>();
-		names.stream()
+		Supplier<Map<String, Map<TopicPartition, OffsetAndMetadata>>> commits = SingletonSupplier
+			.of(this::commitsByGroup)::obtain;
+		return names.stream()
 			.map((name) -> topics.stage(name).source())
 			.distinct()
 			.filter(topics::consumes)
 			.filter(topics::mayBeOfNeighbour)
-			.forEach((source) -> {
-				List<String> own = Stream
-					.concat(topics.sideTopics().allFor(source), this.queue.lanes().deadLetterTopics(source))
-					.filter((name) -> names.contains(name) && !shared.contains(name))
-					.toList();
-				if (!own.isEmpty() && isOfNeighbour(source)) {
-					candidates.addAll(own);
-				}
-			});
-		return candidates;
+			.flatMap((source) -> drainedOf(source, names, (name) -> isDrained(name, commits)))
+			.limit(MOST_LISTED)
+			.sorted()
+			.toList();
+	}
+
+	/**
+	 * A record that still waits in one topic of a source may reach each of the others.
+	 */
+	private Stream<String> drainedOf(String source, Set<String> names, Predicate<String> isDrained) {
+		// A dead-letter topic with a fixed name serves all sources.
+		List<String> shared = this.queue.lanes().deadLetterTopics("").toList();
+		List<String> dead = this.queue.lanes()
+			.deadLetterTopics(source)
+			.filter((name) -> names.contains(name) && !shared.contains(name))
+			.toList();
+		List<String> waiting = this.queue.topics().sideTopics().allFor(source).filter(names::contains).toList();
+		boolean isFinished = !(dead.isEmpty() && waiting.isEmpty()) && isOfNeighbour(source)
+				&& waiting.stream().allMatch(isDrained);
+		return isFinished ? Stream.concat(waiting.stream(), dead.stream().filter(isDrained)) : Stream.empty();
 	}
 
 	/**
@@ -101,8 +109,7 @@ final class NestedTopics {
 			return false;
 		}
 		return (topic.exists() ? sample(topic) : Optional.<TopicSample>empty())
-			.map((sample) -> !sample.hasOthers()
-					&& sample.copies().stream().noneMatch((copy) -> copy.group().equals(this.queue.group())))
+			.map((sample) -> !sample.hasOthers() && sample.copies().stream().allMatch(this::isSkipped))
 			.orElseGet(() -> this.queue.topics().isLikelyOfNeighbour(source));
 	}
 
@@ -110,27 +117,19 @@ final class NestedTopics {
 		return this.catalog.sample(this.queue.cluster(), topic);
 	}
 
-	private List<String> drained(List<String> candidates) {
-		Supplier<Map<String, Map<TopicPartition, OffsetAndMetadata>>> commits = SingletonSupplier
-			.of(this::commitsByGroup)::obtain;
-		return this.queue.cluster()
-			.topics()
-			.quietly()
-			.states(candidates)
-			.values()
-			.stream()
-			.filter((topic) -> topic.allows(AclOperation.READ) && isDrained(topic, commits))
-			.map(TopicState::name)
-			.sorted()
-			.limit(MOST_LISTED)
-			.toList();
+	private boolean isSkipped(TopicSample.Copy copy) {
+		return !copy.group().equals(this.queue.group()) && this.queue.topics().isSubscribed(copy.source());
 	}
 
 	/**
 	 * Each group that has written to the topic or reads it must have committed its end.
 	 * Writers commit nothing in a dead-letter topic, so that must be empty.
 	 */
-	private boolean isDrained(TopicState topic, Supplier<Map<String, Map<TopicPartition, OffsetAndMetadata>>> commits) {
+	private boolean isDrained(String name, Supplier<Map<String, Map<TopicPartition, OffsetAndMetadata>>> commits) {
+		TopicState topic = this.queue.cluster().topics().quietly().state(name);
+		if (!topic.allows(AclOperation.READ)) {
+			return false;
+		}
 		Map<TopicPartition, Long> ends = TopicCatalog.ends(this.queue.cluster(), topic);
 		if (ends.isEmpty()) {
 			return true;

@@ -96,13 +96,13 @@ public final class QueueTopics {
 	}
 
 	/**
-	 * Notes the topic pattern. Excludes from it the topics that the queue writes to,
-	 * since it would consume its own records in a loop.
+	 * Excludes from a topic pattern the topics that the queue writes to, since it would
+	 * consume its own records in a loop.
 	 * @param topics pattern of the subscription
 	 * @return pattern of the source topics
 	 */
 	public Pattern sourcesOf(Pattern topics) {
-		this.neighbours.pattern(topics);
+
 		// A name must be unique in the whole pattern, and more text follows an anchor.
 		String source = "(?:" + ANCHOR.matcher(NAMED_GROUP.matcher(topics.pattern()).replaceAll("(")).replaceAll("")
 				+ ")";
@@ -128,6 +128,17 @@ public final class QueueTopics {
 	/** Sets the topic pattern of the container, if it has one. */
 	void bind(@Nullable Pattern topicPattern) {
 		this.pattern = topicPattern;
+		if (topicPattern != null) {
+			this.neighbours.enable(this::isSubscribed);
+		}
+	}
+
+	/**
+	 * Whether the group gets the records of a topic. One that matches may be hidden or
+	 * deleted.
+	 */
+	boolean isSubscribed(String topic) {
+		return this.current.contains(stage(topic).source());
 	}
 
 	/** Forgets known topics, because they may have changed since the last run. */

@@ -46,7 +46,7 @@ class NeighbourTests {
 	@Test
 	void topicsStayFixedAndEachServiceHandlesEachRecordOnce() {
 		try (QueueApp one = service("a").start(); QueueApp other = service("b").start()) {
-			sendEachKind(this.topic);
+			sendEachKind(this.topic, "a", "b");
 
 			awaitHandledOnce(one, other);
 			awaitRead("a", this.topic + "-b-retry");
@@ -64,7 +64,7 @@ class NeighbourTests {
 					.with(KEYS + "dlq.topic", "{topic}.dead")
 					.with(KEYS + "reports.topic", this.topic + ".reports")
 					.start()) {
-			sendEachKind(this.topic);
+			sendEachKind(this.topic, "a", "b");
 
 			awaitHandledOnce(one, other);
 			Stream.of(".wait", ".wait-scheduled", ".dead", ".reports")
@@ -97,7 +97,7 @@ class NeighbourTests {
 		Broker.createTopic(own, 1, Map.of());
 		try (QueueApp app = service("a").start()) {
 			QueueApp.eventually().until(() -> topics().contains("eu-a-retry"));
-			sendEachKind(own);
+			sendEachKind(own, "a");
 
 			awaitHandledOnce(app);
 			QueueApp.eventually()
@@ -110,6 +110,7 @@ class NeighbourTests {
 		String neighbours = this.topic + "-b-retry";
 		String nested = neighbours + "-a-retry";
 		String orphan = this.topic + "-gone-retry-a-retry";
+		Broker.createTopic(nested + "-scheduled", 8, Map.of());
 		Stream.of(neighbours, nested, orphan, neighbours + "-dlq")
 			.forEach((name) -> Broker.createTopic(name, 1, Map.of()));
 		send(nested, "waiting", Map.of(KafkaHeaders.DLT_ORIGINAL_TOPIC, neighbours,
@@ -130,7 +131,7 @@ class NeighbourTests {
 					.filteredOn((finding) -> finding.kind() == Finding.Kind.TOPIC_DRAINED)
 					.singleElement()
 					.asString()
-					.contains(": " + nested + ", " + orphan + ". Delete"));
+					.contains(": " + nested + ", " + nested + "-scheduled, " + orphan + ". Delete"));
 		}
 	}
 
@@ -143,14 +144,10 @@ class NeighbourTests {
 			.with("spring.kafka.consumer.properties.metadata.max.age.ms", 500);
 	}
 
-	private void sendEachKind(String source) {
+	private void sendEachKind(String source, String... ids) {
 		send(source, "good", Map.of());
 		send(source, "bad", Map.of());
-		QueueApp.eventually()
-			.until(() -> Broker.groups(this.prefix)
-				.stream()
-				.filter((group) -> group.length() == this.prefix.length() + 1)
-				.allMatch((group) -> Broker.committedSum(group, source) == 2));
+		Stream.of(ids).forEach((id) -> awaitRead(id, source));
 		send(source, "later", Map.of(QueueSchedule.HEADER, Instant.now().plusSeconds(12).toString()));
 	}
 

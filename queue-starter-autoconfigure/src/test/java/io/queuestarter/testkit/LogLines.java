@@ -20,6 +20,9 @@ public final class LogLines implements AutoCloseable {
 
 	private final List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
 
+	/** Kafka's clients are quiet in tests, unless somebody listens to all loggers. */
+	private final Logger clients = (Logger) LoggerFactory.getLogger("org.apache.kafka.clients");
+
 	private final Logger logger;
 
 	private final @Nullable Level levelBefore;
@@ -42,6 +45,9 @@ public final class LogLines implements AutoCloseable {
 		this.logger = logger;
 		this.levelBefore = logger.getLevel();
 		logger.setLevel(level);
+		if (logger.getName().equals(Logger.ROOT_LOGGER_NAME)) {
+			this.clients.setLevel(level);
+		}
 		this.appender.setContext(logger.getLoggerContext());
 		this.appender.start();
 		logger.addAppender(this.appender);
@@ -98,6 +104,7 @@ public final class LogLines implements AutoCloseable {
 	public void close() {
 		this.logger.detachAppender(this.appender);
 		this.logger.setLevel(this.levelBefore);
+		this.clients.setLevel(null);
 	}
 
 }
