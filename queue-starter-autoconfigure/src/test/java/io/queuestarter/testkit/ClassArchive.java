@@ -18,7 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * hundred JVMs, which would otherwise spend much of their time on loading classes. They
  * use the archive once {@code .ci/run class-archive} has written it.
  */
-class ClassArchive {
+public class ClassArchive {
 
 	private static final List<String> ENTRIES = List
 		.of(System.getProperty("java.class.path").split(File.pathSeparator));

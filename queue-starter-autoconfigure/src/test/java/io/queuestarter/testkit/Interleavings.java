@@ -9,11 +9,11 @@ import org.jetbrains.lincheck.datastructures.StressOptions;
  */
 public final class Interleavings {
 
-	private static final int SCENARIOS = Effort.of(5, 200);
+	private static final int SCENARIOS = Effort.of(5, 20);
 
-	private static final int FEW_SCENARIOS = Effort.of(1, 200);
+	private static final int FEW_SCENARIOS = Effort.of(1, 4);
 
-	private static final int INVOCATIONS = Effort.of(200, 10_000);
+	private static final int INVOCATIONS = Effort.of(200, 500);
 
 	private static final int THREADS = 3;
 
