@@ -46,9 +46,12 @@ public final class Load implements AutoCloseable {
 	private volatile boolean stopped;
 
 	private Load(String bootstrap, String topic, int partitions, int perSecond, boolean poisoned) {
+		// A new leader may refuse the first batch and accept the second. The first would
+		// then never fit.
 		this.producer = new KafkaProducer<>(
 				Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap, ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG,
-						600_000, ProducerConfig.MAX_BLOCK_MS_CONFIG, 600_000),
+						600_000, ProducerConfig.MAX_BLOCK_MS_CONFIG, 600_000,
+						ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1),
 				new ByteArraySerializer(), new ByteArraySerializer());
 		this.topic = topic;
 		this.partitions = partitions;
