@@ -73,10 +73,12 @@ class OutageTests {
 
 		try (QueueApp app = app(topic).start()) {
 			Services services = app.bean(Services.class);
+			QueueApp.eventually().until(() -> app.queue("charges").inFlight() == 60);
 			int sent = send(topic, MINUTE.plusSeconds(35), (number) -> "visa " + number);
 
 			QueueApp.eventually().until(() -> services.handled.size() == sent);
-			assertThat(services.longestWaitMillis).hasValueLessThan(5_000);
+			// Half of a timeout. FailureMatrixTests checks the wait in simulated time.
+			assertThat(services.longestWaitMillis).hasValueLessThan(15_000);
 			assertThat(DeadLetter.await(topic, 60)).hasSize(60)
 				.allSatisfy((letter) -> assertThat(letter.value()).startsWith("hangs"));
 		}
