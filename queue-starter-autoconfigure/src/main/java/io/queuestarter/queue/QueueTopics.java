@@ -5,7 +5,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,12 +36,6 @@ import io.queuestarter.waiting.SideTopics;
  * <em>Thread-safe.</em>
  */
 public final class QueueTopics {
-
-	private static final String SOURCE = "{topic}";
-
-	private static final Pattern ANCHOR = Pattern.compile("(?<!\\\\)\\$|(?<![\\\\\\[])\\^|\\\\[AzZ]");
-
-	private static final Pattern NAMED_GROUP = Pattern.compile("\\(\\?<[a-zA-Z][a-zA-Z0-9]*>");
 
 	private static final Pattern SIDE_NAME = Pattern.compile(".+" + WriterLabel.SIDE_SUFFIX);
 
@@ -102,27 +95,12 @@ public final class QueueTopics {
 	 * @return pattern of the source topics
 	 */
 	public Pattern sourcesOf(Pattern topics) {
-
-		// A name must be unique in the whole pattern, and more text follows an anchor.
-		String source = "(?:" + ANCHOR.matcher(NAMED_GROUP.matcher(topics.pattern()).replaceAll("(")).replaceAll("")
-				+ ")";
-		String written = Stream
-			.of(this.lanes.deadLetterTopics(SOURCE), this.settings.lanes().forwardTopics(SOURCE).stream(),
-					this.sideTopics.allFor(SOURCE))
-			.flatMap(Function.identity())
-			.map((topic) -> Pattern.quote(topic).replace(SOURCE, "\\E" + source + "\\Q"))
-			.map((topic) -> topic + "|")
-			.collect(Collectors.joining());
-		// Also those of an earlier id, whose records must keep their origin.
-		String schedules = source + "-.+-retry" + SideTopics.SCHEDULED;
-		// And the reports of any group, unless their name could be that of any topic.
-		String reports = Stream.of("queue-reports-{group}", Objects.toString(this.settings.reportTopic(), "{group}"))
-			.distinct()
-			.filter((name) -> !name.equals("{group}"))
-			.map((name) -> Pattern.quote(name).replace("{group}", "\\E.+\\Q") + "|")
-			.collect(Collectors.joining());
-		return Pattern.compile("(?=(?:" + topics + ")$)(?!(?:" + written + reports + schedules + ")$).+",
-				topics.flags());
+		String source = SourcePattern.SOURCE;
+		Stream<String> written = Stream
+			.of(this.lanes.deadLetterTopics(source), this.settings.lanes().forwardTopics(source).stream(),
+					this.sideTopics.allFor(source))
+			.flatMap(Function.identity());
+		return SourcePattern.of(topics, written.toList(), this.settings.reportTopic());
 	}
 
 	/** Sets the topic pattern of the container, if it has one. */

@@ -51,7 +51,9 @@ class QueueCommandsTests {
 			assertThat(finished.at("/detail")).contains(topic + "-0@0");
 			assertThat(handler.audited).isEmpty();
 
-			Answer records = http.get("queues/billing/" + topic + "-0");
+			Answer records = QueueApp.eventually()
+				.until(() -> http.get("queues/billing/" + topic + "-0"),
+						(answer) -> answer.at("/committed").equals("1"));
 			assertThat(records.body()).contains("\"cells\":[\"RUNNING\"]");
 			assertThat(records.at("/records/0/detail/offset")).isEqualTo("1");
 			assertThat(http.get("queues/billing?group=true").at("/group/0/reader")).contains(" at ");
