@@ -61,7 +61,7 @@ public final class QueueApp implements AutoCloseable {
 	/** Awaits with the limit that all broker tests use. */
 	public static ConditionFactory eventually() {
 		return Awaitility.await()
-			.atMost(java.time.Duration.ofSeconds(30))
+			.atMost(java.time.Duration.ofSeconds(Effort.of(30, 150)))
 			.pollInterval(java.time.Duration.ofMillis(20));
 	}
 

@@ -53,7 +53,7 @@ public record RigService(CompanyRig rig, String name) {
 
 	/** Awaits as long as several JVMs on a busy machine may need. */
 	public static ConditionFactory patiently() {
-		return Awaitility.await().atMost(Duration.ofMinutes(2)).pollInterval(Duration.ofMillis(200));
+		return Awaitility.await().atMost(Duration.ofMinutes(Effort.of(2, 10))).pollInterval(Duration.ofMillis(200));
 	}
 
 	/** Creates a user or changes its password. Returns its {@code sasl.jaas.config}. */
