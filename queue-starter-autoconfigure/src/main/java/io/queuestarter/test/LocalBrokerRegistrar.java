@@ -1,17 +1,13 @@
 package io.queuestarter.test;
 
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.security.CodeSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.regex.Pattern;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.logging.LogLevel;
@@ -24,7 +20,6 @@ import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.kafka.test.EmbeddedKafkaBroker;
 import org.springframework.kafka.test.EmbeddedKafkaKraftBroker;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueConfigurationException;
 
@@ -103,30 +98,11 @@ final class LocalBrokerRegistrar implements ImportBeanDefinitionRegistrar {
 				.brokerProperties(Map.of("group.initial.rebalance.delay.ms", "0", "offsets.topic.num.partitions", "1",
 						"transaction.state.log.num.partitions", "1", "transaction.state.log.replication.factor", "1",
 						"transaction.state.log.min.isr", "1"));
-			withoutShutdownHooks(broker::afterPropertiesSet);
+			KafkaShutdownHooks.postpone();
+			broker.afterPropertiesSet();
 			beans.registerSingleton(NAME, broker);
 			beans.registerDisposableBean(NAME, broker);
 			return broker.getBrokersAsString();
-		}
-
-		/**
-		 * Kafka's hook would delete the broker's files while the queues drain. The broker
-		 * deletes them itself when it stops. Kafka 4.4 has moved the class.
-		 */
-		private static void withoutShutdownHooks(Runnable start) {
-			String moved = "org.apache.kafka.common.utils.internals.Exit";
-			Class<?> exit = ClassUtils.resolveClassName(
-					ClassUtils.isPresent(moved, null) ? moved : "org.apache.kafka.common.utils.Exit", null);
-			Method setter = Objects
-				.requireNonNull(BeanUtils.findMethodWithMinimalParameters(exit, "setShutdownHookAdder"));
-			ReflectionUtils.invokeMethod(setter, null, Proxy.newProxyInstance(exit.getClassLoader(),
-					setter.getParameterTypes(), (proxy, method, args) -> null));
-			try {
-				start.run();
-			}
-			finally {
-				ReflectionUtils.invokeMethod(ClassUtils.getMethod(exit, "resetShutdownHookAdder"), null);
-			}
 		}
 
 	}

@@ -11,6 +11,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.annotation.AliasFor;
 import org.springframework.kafka.test.context.EmbeddedKafka;
+import org.springframework.test.context.ContextCustomizerFactories;
 import org.springframework.test.context.TestPropertySource;
 
 /**
@@ -31,7 +32,10 @@ import org.springframework.test.context.TestPropertySource;
 		brokerProperties = { "group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=1" })
 @TestPropertySource(properties = { "spring.kafka.consumer.auto-offset-reset=earliest",
 		"spring.kafka.consumer.fetch-max-wait=50ms", "spring.kafka.consumer.properties.metadata.max.age.ms=1000",
-		"kafka-queue.defaults.ledger.commit-interval=50ms", "kafka-queue.defaults.retry.initial-interval=10ms" })
+		"kafka-queue.defaults.ledger.commit-interval=50ms", "kafka-queue.defaults.retry.initial-interval=10ms",
+		"logging.group.queue-test-broker=kafka,state.change.logger,org.apache.kafka,org.apache.zookeeper",
+		"logging.level.queue-test-broker=warn" })
+@ContextCustomizerFactories(KafkaShutdownHooks.class)
 @Import(QueueTester.Configuration.class)
 public @interface QueueTest {
 

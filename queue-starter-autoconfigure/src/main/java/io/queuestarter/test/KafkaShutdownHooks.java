@@ -1,0 +1,44 @@
+package io.queuestarter.test;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.Objects;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
+import org.springframework.boot.SpringApplication;
+import org.springframework.test.context.ContextConfigurationAttributes;
+import org.springframework.test.context.ContextCustomizer;
+import org.springframework.test.context.ContextCustomizerFactory;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Runs Kafka's shutdown hooks after Spring has closed its contexts. One of them would
+ * delete the files of an embedded broker while the queues drain.
+ */
+final class KafkaShutdownHooks implements ContextCustomizerFactory {
+
+	/** A customizer would be too late, because another one starts the broker. */
+	@Override
+	public @Nullable ContextCustomizer createContextCustomizer(Class<?> test,
+			List<ContextConfigurationAttributes> attributes) {
+		postpone();
+		return null;
+	}
+
+	/** Applies to the hooks that are added from now on. Kafka 4.4 has moved the class. */
+	static void postpone() {
+		String moved = "org.apache.kafka.common.utils.internals.Exit";
+		Class<?> exit = ClassUtils
+			.resolveClassName(ClassUtils.isPresent(moved, null) ? moved : "org.apache.kafka.common.utils.Exit", null);
+		Method setter = Objects.requireNonNull(BeanUtils.findMethodWithMinimalParameters(exit, "setShutdownHookAdder"));
+		ReflectionUtils.invokeMethod(setter, null, Proxy.newProxyInstance(exit.getClassLoader(),
+				setter.getParameterTypes(), (proxy, method, nameAndHook) -> {
+					SpringApplication.getShutdownHandlers().add((Runnable) nameAndHook[1]);
+					return null;
+				}));
+	}
+
+}
