@@ -6,6 +6,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
+import org.springframework.core.annotation.AliasFor;
 import org.springframework.kafka.annotation.KafkaListener;
 
 /**
@@ -34,5 +35,12 @@ public @interface QueueLaneListener {
 	 * @return a key of {@code lanes.named}
 	 */
 	String lane();
+
+	/**
+	 * The same as {@link QueueListener#batch()}.
+	 * @return {@code true}, {@code false} or empty
+	 */
+	@AliasFor(annotation = KafkaListener.class, attribute = "batch")
+	String batch() default "";
 
 }

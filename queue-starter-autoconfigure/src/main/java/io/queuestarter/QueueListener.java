@@ -20,8 +20,8 @@ import org.springframework.kafka.annotation.KafkaListener;
  * startup.
  * <p>
  * <b>Result.</b> A {@code void} method settles the record when it returns. If the method
- * returns a {@code CompletionStage} or a {@code Mono}, or is a Kotlin {@code suspend}
- * function, the record is settled when the result completes. With an
+ * returns a {@code CompletionStage}, a {@code Mono} or a Kotlin {@code Job}, or is a
+ * {@code suspend} function, the record is settled when the result completes. With an
  * {@code Acknowledgment} parameter, only {@code acknowledge()} settles the record. Other
  * asynchronous types, such as {@code Flux} or a plain {@code Future}, fail startup.
  * <p>
@@ -122,6 +122,14 @@ public @interface QueueListener {
 	 * @return a number from 1, 250 by default
 	 */
 	String maxInFlight() default "";
+
+	/**
+	 * Whether a {@code List} parameter is a batch of records, which is the default. With
+	 * {@code false}, it is the JSON array of one record.
+	 * @return {@code true}, {@code false} or empty
+	 */
+	@AliasFor(annotation = KafkaListener.class, attribute = "batch")
+	String batch() default "";
 
 	/**
 	 * Maximum batch size of a method with a {@code List} parameter. Property:

@@ -164,10 +164,9 @@ class HandlerResultTests {
 		}
 	}
 
-	@ParameterizedTest
-	@ValueSource(classes = { DeferredHandler.class, FlowHandler.class })
-	void resultThatNobodyWouldAwaitFailsStartUp(Class<?> handler) {
-		QueueApp.Builder app = QueueApp.of(handler).with("topic", "unused");
+	@Test
+	void resultThatNobodyWouldAwaitFailsStartUp() {
+		QueueApp.Builder app = QueueApp.of(FlowHandler.class).with("topic", "unused");
 
 		assertThatThrownBy(app::start).hasStackTraceContaining("which a queue cannot await");
 	}

@@ -1,6 +1,7 @@
 package io.queuestarter;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -44,6 +45,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
+import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -176,6 +178,67 @@ class ListenerParityTests {
 					"acks 0", "acks 1", "acks 2", "database 0", "database 1", "database 2", "early 0", "early 1",
 					"early 2", "elsewhere 0", "elsewhere 1", "elsewhere 2", "silent 0", "silent 1", "silent 2", "end");
 		}
+	}
+
+	@Test
+	void compatibilitySettingsLetSendsStandAndInterceptorsSeeBytes() {
+		String topic = Broker.newTopic("earlier", 1);
+		Broker.createTopic(topic + "-out", 1, Map.of());
+		Stream.of("[slow]", "[rejected]").forEach((value) -> Broker.send(topic, null, value));
+		try (QueueApp app = app(topic, Earlier.class).with("spring.kafka.producer.transaction-id-prefix", topic + "-")
+			.with("spring.kafka.consumer.isolation-level", "read_committed")
+			.with("kafka-queue.compatibility.send-transaction", false)
+			.with("kafka-queue.compatibility.interceptors-see-bytes", true)
+			.start()) {
+			awaitCommits(topic, 2, "-queue");
+
+			QueueApp.eventually()
+				.untilAsserted(
+						() -> assertThat(app.bean(Earlier.class).sent).containsExactlyInAnyOrder("slow", "rejected"));
+			app.bean(Earlier.class).hold.release();
+		}
+	}
+
+	static class Earlier {
+
+		final List<String> sent = new CopyOnWriteArrayList<>();
+
+		final Hold hold = new Hold();
+
+		private final KafkaTemplate<String, String> kafka;
+
+		Earlier(KafkaTemplate<String, String> kafka) {
+			this.kafka = kafka;
+			kafka.setAllowNonTransactional(true);
+		}
+
+		@QueueListener(topics = "${topic}", groupId = "${topic}-queue",
+				properties = "interceptor.classes=io.queuestarter.ListenerParityTests$Unwrapping")
+		void queue(ConsumerRecord<String, String> record, Acknowledgment acknowledgment) throws InterruptedException {
+			this.kafka.send(record.topic() + "-out", record.value()).join();
+			if (record.value().equals("rejected")) {
+				throw new QueueRejectException("Declined");
+			}
+			acknowledgment.acknowledge();
+			this.hold.await();
+		}
+
+		@KafkaListener(topics = "${topic}-out", groupId = "${topic}-out")
+		void read(String value) {
+			this.sent.add(value);
+		}
+
+	}
+
+	public static class Unwrapping extends Rebuilding<Object, Object> {
+
+		@Override
+		Stream<ConsumerRecord<Object, Object>> change(ConsumerRecord<Object, Object> record) {
+			return Stream
+				.of((record.value() instanceof byte[] bytes) ? new ConsumerRecord<>(record.topic(), record.partition(),
+						record.offset(), record.key(), Arrays.copyOfRange(bytes, 1, bytes.length - 1)) : record);
+		}
+
 	}
 
 	static class Both {

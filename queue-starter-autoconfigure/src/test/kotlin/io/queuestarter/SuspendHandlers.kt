@@ -1,7 +1,6 @@
 package io.queuestarter
 
 import kotlinx.coroutines.CompletableDeferred
-import kotlinx.coroutines.Deferred
 import kotlinx.coroutines.flow.Flow
 import kotlinx.coroutines.flow.flowOf
 import java.util.concurrent.CopyOnWriteArrayList
@@ -24,14 +23,6 @@ open class SuspendHandler {
 			throw IllegalArgumentException("failed after suspension")
 		}
 	}
-
-}
-
-/** Returns a result that nobody would wait for. */
-open class DeferredHandler {
-
-	@QueueListener(id = "deferred", topics = ["\${topic}"], groupId = "results-refused")
-	open fun handle(value: String): Deferred<String> = CompletableDeferred(value)
 
 }
 

@@ -33,6 +33,9 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 
 	static final Set<String> ENDPOINTS = Set.of("queues", "queuedlq", "queuejobs", "queuesearch");
 
+	/** An empty variable in a script must not mean the whole queue, or no end. */
+	private static final Set<String> NARROWING = Set.of("target", "duration");
+
 	@Override
 	public OperationInvoker apply(EndpointId endpoint, OperationType type, OperationParameters parameters,
 			OperationInvoker invoker) {
@@ -68,7 +71,7 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 		public @Nullable Object invoke(InvocationContext context) {
 			boolean web = context.canResolve(WebServerNamespace.class);
 			Problem problem = web ? examinePath(context.getArguments()) : null;
-			problem = (problem != null) ? problem : examine(context.getArguments());
+			problem = (problem != null) ? problem : examine(context.getArguments(), web);
 			Object result = (problem != null) ? problem.response() : answer(context);
 			return (!web && result instanceof WebEndpointResponse<?> response) ? response.getBody() : result;
 		}
@@ -109,8 +112,11 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 			return null;
 		}
 
-		/** JMX passes all parameters of an operation, with null for missing ones. */
-		private @Nullable Problem examine(Map<String, ? extends @Nullable Object> arguments) {
+		/**
+		 * JMX passes all parameters of an operation, with null or no text for missing
+		 * ones.
+		 */
+		private @Nullable Problem examine(Map<String, ? extends @Nullable Object> arguments, boolean web) {
 			for (Map.Entry<String, ? extends @Nullable Object> argument : arguments.entrySet()) {
 				if (argument.getValue() == null || argument.getKey().equals(RequestPath.PARAMETER)) {
 					continue;
@@ -120,6 +126,11 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 				}
 				if (argument.getValue() instanceof Collection<?> values) {
 					return Problem.invalidParameter(argument.getKey(), values.toString(), List.of("one value"));
+				}
+				if (web && NARROWING.contains(argument.getKey()) && argument.getValue() instanceof String text
+						&& text.trim().isBlank()) {
+					return Problem.invalidParameter(argument.getKey(), text,
+							List.of("a value; omit the parameter if it does not apply"));
 				}
 			}
 			return null;

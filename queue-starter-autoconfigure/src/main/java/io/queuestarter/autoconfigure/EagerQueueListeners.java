@@ -34,7 +34,7 @@ final class EagerQueueListeners implements BeanFactoryPostProcessor {
 		}
 	}
 
-	private static boolean hasQueue(@Nullable Class<?> type) {
+	static boolean hasQueue(@Nullable Class<?> type) {
 		if (type == null
 				|| !AnnotationUtils.isCandidateClass(type, List.of(QueueListener.class, QueueLaneListener.class))) {
 			return false;

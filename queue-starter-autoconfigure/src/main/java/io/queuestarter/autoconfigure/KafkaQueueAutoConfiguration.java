@@ -1,7 +1,6 @@
 package io.queuestarter.autoconfigure;
 
 import java.lang.management.ManagementFactory;
-import java.util.Map;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -14,26 +13,17 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProp
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.Ordered;
-import org.springframework.core.convert.ConversionService;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
-import org.springframework.format.support.FormattingConversionService;
 import org.springframework.kafka.annotation.EnableKafka;
-import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
-import org.springframework.kafka.core.ConsumerFactory;
-import org.springframework.kafka.core.ProducerFactory;
-import org.springframework.kafka.support.converter.RecordMessageConverter;
-import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueCircuitKey;
-import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueMonitor;
 import io.queuestarter.browse.DeadLetterBrowser;
@@ -45,11 +35,7 @@ import io.queuestarter.compat.DeprecatedKeys;
 import io.queuestarter.compat.DeprecatedSettings;
 import io.queuestarter.compat.Deprecations;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.handler.AttemptObserver;
-import io.queuestarter.handler.JsonPayloads;
-import io.queuestarter.handler.OnDemandMessageConverter;
 import io.queuestarter.handler.TransactionGuard;
-import io.queuestarter.inbox.Inbox;
 import io.queuestarter.jobs.CommitRenewal;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.JobListener;
@@ -71,6 +57,8 @@ import io.queuestarter.thread.QueueThreads;
 
 /**
  * Auto-configuration of queues, which are methods annotated with {@link QueueListener}.
+ * Bean names begin with {@code queueStarter}, so that they replace none of an
+ * application.
  *
  * @since 0.1.0
  */
@@ -87,69 +75,69 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	static Expressions queueExpressions(ConfigurableListableBeanFactory beanFactory) {
+	static Expressions queueStarterExpressions(ConfigurableListableBeanFactory beanFactory) {
 		return new Expressions(beanFactory);
 	}
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 	@ConditionalOnMissingBean
-	static QueueDefinitions queueDefinitions(Expressions expressions, Deprecations deprecations) {
+	static QueueDefinitions queueStarterDefinitions(Expressions expressions, Deprecations deprecations) {
 		return new QueueDefinitions(expressions, new DeprecatedAttributes(deprecations)::laneOf);
 	}
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	static Deprecations queueDeprecations() {
+	static Deprecations queueStarterDeprecations() {
 		return new Deprecations();
 	}
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	static EnvironmentVariables queueEnvironmentVariables(ConfigurableEnvironment environment) {
+	static EnvironmentVariables queueStarterEnvironmentVariables(ConfigurableEnvironment environment) {
 		return new EnvironmentVariables(environment);
 	}
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	static TypedValues queueTypedValues() {
+	static TypedValues queueStarterTypedValues() {
 		return new TypedValues();
 	}
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	@DependsOn("queueEnvironmentVariables")
-	static DeprecatedKeys queueDeprecatedKeys(ConfigurableEnvironment environment, Deprecations deprecations) {
+	@DependsOn("queueStarterEnvironmentVariables")
+	static DeprecatedKeys queueStarterDeprecatedKeys(ConfigurableEnvironment environment, Deprecations deprecations) {
 		return new DeprecatedKeys(environment, deprecations);
 	}
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	static TransactionGuard queueTransactionGuard() {
+	static TransactionGuard queueStarterTransactionGuard() {
 		return new TransactionGuard();
 	}
 
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-	static EagerQueueListeners queueEagerListeners() {
+	static EagerQueueListeners queueStarterEagerListeners() {
 		return new EagerQueueListeners();
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
-	Queues queueRegistry() {
+	Queues queueStarterRegistry() {
 		return new Queues();
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
-	QueueMonitor queueMonitor(Queues queues) {
+	QueueMonitor queueStarterMonitor(Queues queues) {
 		return new QueueSnapshots(queues);
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
-	QueueSettingsSource queueSettingsSource(KafkaQueueProperties properties, Environment environment,
+	QueueSettingsSource queueStarterSettingsSource(KafkaQueueProperties properties, Environment environment,
 			ConfigurableListableBeanFactory beanFactory, ObjectProvider<ConnectionPool> pools,
 			DeprecatedKeys deprecated, QueueDefinitions definitions, Expressions expressions) {
 		return new DeprecatedSettings(
@@ -159,47 +147,35 @@ public final class KafkaQueueAutoConfiguration {
 	}
 
 	@Bean
-	@ConditionalOnMissingBean
-	QueueRuntime queueRuntime(ObjectProvider<ConsumerFactory<?, ?>> consumerFactories,
-			ObjectProvider<ProducerFactory<?, ?>> producerFactories, ObjectProvider<CircuitBreakerRegistry> breakers,
-			ObjectProvider<QueueCircuitKey> circuitKeys, ConfigurableListableBeanFactory beanFactory) {
-		QueueThreads threads = new QueueThreads(beanFactory.getBeanClassLoader());
-		ConsumerFactory<?, ?> consumers = unique(consumerFactories);
-		ProducerFactory<?, ?> producers = producerFactories.getIfUnique();
-		return new QueueRuntime(TimeSource.SYSTEM, threads,
-				new Clusters(consumers::getConfigurationProperties,
-						(producers != null) ? producers::getConfigurationProperties : Map::of, threads),
-				breakers.getIfUnique(CircuitBreakerRegistry::ofDefaults), circuitKeys.getIfUnique());
-	}
-
-	@Bean(QueueListener.CONTAINER_FACTORY)
-	@ConditionalOnMissingBean(name = QueueListener.CONTAINER_FACTORY)
-	QueueListenerContainerFactory queueListenerContainerFactory(ObjectProvider<ConsumerFactory<?, ?>> consumerFactories,
-			QueueDefinitions definitions, QueueSettingsSource settings, QueueRuntime runtime, Queues queues,
-			KafkaListenerAnnotationBeanPostProcessor<?, ?> listeners, ObjectProvider<RecordMessageConverter> converters,
-			ObjectProvider<JsonPayloads> json, KafkaQueueProperties properties,
-			ObjectProvider<AttemptObserver> observers, ObjectProvider<Inbox> inboxes, Environment environment,
-			ListableBeanFactory beans) {
-		QueueListenerContainerFactory factory = new QueueListenerContainerFactory(unique(consumerFactories),
-				definitions, settings, runtime, queues, listeners.getMessageHandlerMethodFactory());
-		factory.setRecordMessageConverter(converters.getIfUnique(() -> new OnDemandMessageConverter(json.getIfUnique(),
-				SingletonSupplier.of(() -> converters(beans))::obtain)));
-		factory
-			.setIsolationLevel(QueueIsolation.of(unique(consumerFactories).getConfigurationProperties(), environment));
-		factory.setMdc(properties.mdc().enabled());
-		observers.ifUnique(factory::setAttemptObserver);
-		factory.setInbox(inboxes::getIfAvailable);
-		factory.setTransactions(() -> {
-			KafkaAwareTransactionManager<?, ?> manager = beans.getBeanProvider(KafkaAwareTransactionManager.class)
-				.getIfUnique();
-			return (manager != null) ? manager.getProducerFactory() : null;
-		});
-		return factory;
+	ApplicationLookup queueStarterApplicationLookup(ListableBeanFactory beans) {
+		return new ApplicationLookup(beans);
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
-	DeadLetterJobs queueDeadLetterJobs(KafkaQueueProperties properties, ObjectProvider<JobListener> listeners) {
+	QueueRuntime queueStarterRuntime(ApplicationLookup application, ObjectProvider<CircuitBreakerRegistry> breakers,
+			ObjectProvider<QueueCircuitKey> circuitKeys, ConfigurableListableBeanFactory beanFactory) {
+		QueueThreads threads = new QueueThreads(beanFactory.getBeanClassLoader());
+		return new QueueRuntime(TimeSource.SYSTEM, threads,
+				new Clusters(application::consumerProperties, application::producerProperties, threads),
+				SingletonSupplier.of(() -> breakers.getIfUnique(CircuitBreakerRegistry::ofDefaults))::obtain,
+				circuitKeys::getIfUnique);
+	}
+
+	/** An application that asks for a container factory means its own. */
+	@Bean(name = QueueListener.CONTAINER_FACTORY, defaultCandidate = false)
+	@Lazy
+	@ConditionalOnMissingBean(name = QueueListener.CONTAINER_FACTORY)
+	QueueListenerContainerFactory queueListenerContainerFactory(ApplicationLookup application,
+			QueueDefinitions definitions, QueueSettingsSource settings, QueueRuntime runtime, Queues queues,
+			KafkaQueueProperties properties, Environment environment) {
+		return new QueueListenerContainerFactory(() -> application.forHandlers(properties, environment), definitions,
+				settings, runtime, queues);
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
+	DeadLetterJobs queueStarterDeadLetterJobs(KafkaQueueProperties properties, ObjectProvider<JobListener> listeners) {
 		return new DeadLetterJobs(KafkaCluster::newConsumer, ManagementFactory.getRuntimeMXBean().getName(),
 				properties.dlq().rules(), listeners.orderedStream().toList());
 	}
@@ -208,28 +184,28 @@ public final class KafkaQueueAutoConfiguration {
 	@Lazy(false)
 	@ConditionalOnMissingBean
 	// With the runtime as a parameter, the checks end before their clients close.
-	Doctor queueDoctor(Queues queues, QueueRuntime runtime, KafkaQueueProperties properties) {
+	Doctor queueStarterDoctor(Queues queues, QueueRuntime runtime, KafkaQueueProperties properties) {
 		return new Doctor(queues, new SourceCheck(), new BrokerLoadCheck(), new LogWatch(),
 				properties.doctor().settings(), runtime.threads());
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
-	QueuesHealth queueHealth(Queues queues, Doctor doctor) {
+	QueuesHealth queueStarterHealth(Queues queues, Doctor doctor) {
 		return new QueuesHealth(queues, doctor);
 	}
 
 	@Bean(initMethod = "start")
 	@Lazy(false)
 	@ConditionalOnMissingBean
-	Reports queueReports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
+	Reports queueStarterReports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
 			QueueRuntime runtime) {
 		return new Reports(queues, doctor, deadLetters, jobs, runtime);
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
-	DeadLetterBrowser queueDeadLetterBrowser(QueueRuntime runtime, KafkaQueueProperties properties) {
+	DeadLetterBrowser queueStarterDeadLetterBrowser(QueueRuntime runtime, KafkaQueueProperties properties) {
 		return new DeadLetterBrowser((cluster) -> LetterScanner.open(cluster, runtime.time()::nanoTime),
 				properties.dlq().search().settings(), runtime.time()::nanoTime);
 	}
@@ -237,8 +213,8 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean(initMethod = "start")
 	@Lazy(false)
 	@ConditionalOnMissingBean
-	DeadLetterWatch queueDeadLetterWatch(Queues queues, DeadLetterBrowser browser, KafkaQueueProperties properties,
-			QueueRuntime runtime) {
+	DeadLetterWatch queueStarterDeadLetterWatch(Queues queues, DeadLetterBrowser browser,
+			KafkaQueueProperties properties, QueueRuntime runtime) {
 		return new DeadLetterWatch(queues, browser, properties.metrics().validDlqDepthInterval(),
 				properties.inbox().retention(), runtime.threads());
 	}
@@ -246,7 +222,7 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	@Lazy(false)
 	@ConditionalOnMissingBean
-	CommitRenewal queueCommitRenewal(Queues queues, QueueRuntime runtime) {
+	CommitRenewal queueStarterCommitRenewal(Queues queues, QueueRuntime runtime) {
 		CommitRenewal renewal = new CommitRenewal(ManagementFactory.getRuntimeMXBean().getName());
 		if (runtime.hasBroker()) {
 			queues.forEach((queue) -> renewal.add(queue, runtime.chores("renewal")));
@@ -256,26 +232,15 @@ public final class KafkaQueueAutoConfiguration {
 	}
 
 	@Bean
-	QueuePropertiesCheck queuePropertiesCheck(QueueDefinitions definitions, KafkaQueueProperties properties,
+	QueuePropertiesCheck queueStarterPropertiesCheck(QueueDefinitions definitions, KafkaQueueProperties properties,
 			Environment environment, ListableBeanFactory beans, EnvironmentVariables variables) {
 		return new QueuePropertiesCheck(definitions, properties, environment, beans, variables);
 	}
 
-	/** The application's own converters, which Spring Kafka applies to payloads. */
-	private static ConversionService converters(ListableBeanFactory beans) {
-		FormattingConversionService converters = new FormattingConversionService();
-		ApplicationConversionService.addBeans(converters, beans);
-		return converters;
-	}
-
-	private static ConsumerFactory<?, ?> unique(ObjectProvider<ConsumerFactory<?, ?>> factories) {
-		ConsumerFactory<?, ?> factory = factories.getIfUnique();
-		if (factory == null) {
-			throw new QueueConfigurationException(
-					"Queues need a ConsumerFactory bean. There is none, or there are several and none is @Primary.",
-					"Define a ConsumerFactory bean, or mark one as @Primary.");
-		}
-		return factory;
+	@Bean
+	StartupWarnings queueStarterStartupWarnings(QueueDefinitions definitions, KafkaQueueProperties properties,
+			ConfigurableEnvironment environment, ListableBeanFactory beans) {
+		return new StartupWarnings(definitions, properties.compatibility(), environment, beans);
 	}
 
 }

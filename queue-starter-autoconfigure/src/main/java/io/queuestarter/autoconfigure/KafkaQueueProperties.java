@@ -14,6 +14,7 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.browse.SearchSettings;
 import io.queuestarter.jobs.MergeRules;
 import io.queuestarter.observe.DoctorSettings;
+import io.queuestarter.setting.Compatibility;
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -31,13 +32,14 @@ import io.queuestarter.setting.QueueProperties;
  * @param metrics Sampling and names of meters.
  * @param mdc Logging context of handlers.
  * @param propagation Headers of records sent by handlers.
+ * @param compatibility Choices where releases behave differently.
  */
 @ConfigurationProperties(prefix = "kafka-queue", ignoreUnknownFields = false)
 public record KafkaQueueProperties(@DefaultValue("true") boolean enabled,
 		@NestedConfigurationProperty @Nullable QueueProperties defaults,
 		@Nullable Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
 		@DefaultValue Inbox inbox, @DefaultValue Metrics metrics, @DefaultValue Mdc mdc,
-		@DefaultValue Propagation propagation) {
+		@DefaultValue Propagation propagation, @NestedConfigurationProperty @DefaultValue Compatibility compatibility) {
 
 	@Nullable QueueProperties listener(String id) {
 		return (this.listeners != null) ? this.listeners.get(id) : null;

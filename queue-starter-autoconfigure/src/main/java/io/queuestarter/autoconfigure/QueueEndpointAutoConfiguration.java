@@ -56,7 +56,7 @@ public final class QueueEndpointAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
-	QueuesEndpoint queuesEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
+	QueuesEndpoint queueStarterEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
 			PayloadAccess access, Reports reports) {
 		return new QueuesEndpoint(queues, doctor, deadLetters, audit, access, reports);
 	}
@@ -64,7 +64,7 @@ public final class QueueEndpointAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
-	QueueSearchEndpoint queueSearchEndpoint(Queues queues, Reports reports, DeadLetterBrowser browser,
+	QueueSearchEndpoint queueStarterSearchEndpoint(Queues queues, Reports reports, DeadLetterBrowser browser,
 			PayloadAccess access) {
 		return new QueueSearchEndpoint(queues, reports, browser, access);
 	}
@@ -72,7 +72,7 @@ public final class QueueEndpointAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
-	QueueDlqEndpoint queueDlqEndpoint(Queues queues, DeadLetterBrowser browser, KafkaQueueProperties properties,
+	QueueDlqEndpoint queueStarterDlqEndpoint(Queues queues, DeadLetterBrowser browser, KafkaQueueProperties properties,
 			PayloadAccess access, DeadLetterJobs jobs, QueueAudit audit, Reports reports) {
 		Planner planner = new Planner(browser, jobs.rules());
 		return new QueueDlqEndpoint(queues, browser, access,
@@ -81,7 +81,7 @@ public final class QueueEndpointAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
-	PayloadAccess queuePayloadAccess(KafkaQueueProperties properties, ObjectProvider<QueuePayloadMask> masks) {
+	PayloadAccess queueStarterPayloadAccess(KafkaQueueProperties properties, ObjectProvider<QueuePayloadMask> masks) {
 		KafkaQueueProperties.Dlq settings = properties.dlq();
 		return new PayloadAccess(Show.valueOf(settings.showPayloads().name()), settings.roles(),
 				masks.orderedStream().toList());
@@ -89,34 +89,34 @@ public final class QueueEndpointAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
-	QueueAudit queueAudit(ApplicationEventPublisher publisher) {
+	QueueAudit queueStarterAudit(ApplicationEventPublisher publisher) {
 		return new QueueAudit(publisher);
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
-	QueueJobsEndpoint queueJobsEndpoint(DeadLetterJobs jobs, Queues queues, Reports reports) {
+	QueueJobsEndpoint queueStarterJobsEndpoint(DeadLetterJobs jobs, Queues queues, Reports reports) {
 		return new QueueJobsEndpoint(jobs, queues, reports);
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
-	QueueUiEndpoint queueUiEndpoint() {
+	QueueUiEndpoint queueStarterUiEndpoint() {
 		return new QueueUiEndpoint();
 	}
 
 	// Applied after Spring Boot's caching advisor, so that problems are not cached.
 	@Bean
 	@ConditionalOnMissingBean
-	OperationGuard queueOperationGuard() {
+	OperationGuard queueStarterOperationGuard() {
 		return new OperationGuard();
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
-	HealthDetails queueHealthDetails(ObjectProvider<QueuesHealth> health) {
+	HealthDetails queueStarterHealthDetails(ObjectProvider<QueuesHealth> health) {
 		return new HealthDetails(() -> health.getObject().components());
 	}
 
@@ -125,7 +125,7 @@ public final class QueueEndpointAutoConfiguration {
 	static class ReactiveConfiguration {
 
 		@Bean
-		RequestPathFilter queueRequestPathFilter(ObjectProvider<PathMappedEndpoints> endpoints) {
+		RequestPathFilter queueStarterRequestPathFilter(ObjectProvider<PathMappedEndpoints> endpoints) {
 			return new RequestPathFilter(
 					(id) -> Optional.ofNullable(endpoints.getIfAvailable()).map((all) -> all.getPath(id)).orElse(null));
 		}

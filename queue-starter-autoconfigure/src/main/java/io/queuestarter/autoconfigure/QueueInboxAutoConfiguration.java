@@ -56,9 +56,10 @@ public final class QueueInboxAutoConfiguration {
 	@Bean
 	@Lazy
 	@ConditionalOnBean(QueueInbox.class)
-	Inbox queueInboxTransactions(QueueInbox store, KafkaQueueProperties properties,
+	Inbox queueStarterInboxTransactions(QueueInbox store, KafkaQueueProperties properties,
 			ObjectProvider<DataSource> databases, ObjectProvider<PlatformTransactionManager> managers,
-			QueueRuntime runtime) {
+			QueueRuntime runtime, IsolationGuard isolation) {
+		isolation.enable();
 		DataSource database = (store instanceof JdbcInbox) ? databases.getIfUnique() : null;
 		return new Inbox(store, managerOf(database, managers), properties.inbox().validRetention(), runtime.threads());
 	}
@@ -66,7 +67,7 @@ public final class QueueInboxAutoConfiguration {
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 	@ConditionalOnBean(QueueInbox.class)
-	static IsolationGuard queueIsolationGuard(BeanFactory beans) {
+	static IsolationGuard queueStarterIsolationGuard(BeanFactory beans) {
 		return new IsolationGuard(beans);
 	}
 
@@ -122,7 +123,7 @@ public final class QueueInboxAutoConfiguration {
 		@Bean
 		@Lazy
 		@ConditionalOnMissingBean(QueueInbox.class)
-		JdbcInbox queueInbox(ObjectProvider<DataSource> databases, KafkaQueueProperties properties) {
+		JdbcInbox queueStarterInbox(ObjectProvider<DataSource> databases, KafkaQueueProperties properties) {
 			DataSource database = databases.getIfUnique();
 			if (database == null) {
 				throw new QueueConfigurationException("An inbox needs one DataSource, but there are several.",
@@ -138,7 +139,7 @@ public final class QueueInboxAutoConfiguration {
 		}
 
 		@Bean
-		ConnectionPool queueConnectionPool(ObjectProvider<DataSource> databases,
+		ConnectionPool queueStarterConnectionPool(ObjectProvider<DataSource> databases,
 				ObjectProvider<DataSourcePoolMetadataProvider> providers) {
 			return () -> {
 				DataSource database = databases.getIfUnique();

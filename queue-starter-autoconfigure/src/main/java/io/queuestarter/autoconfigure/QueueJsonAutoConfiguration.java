@@ -7,13 +7,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.exc.InputCoercionException;
 import tools.jackson.core.exc.StreamReadException;
@@ -39,9 +42,18 @@ public final class QueueJsonAutoConfiguration {
 	}
 
 	@Bean
+	@Lazy
 	@ConditionalOnMissingBean
-	JsonPayloads queueJsonPayloads(JsonMapper mapper) {
-		ObjectReader strict = mapper.reader().without(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
+	JsonPayloads queueStarterJsonPayloads(ObjectProvider<JsonMapper> mapper, Environment environment) {
+		JsonMapper chosen = JacksonSettings.mapper(mapper);
+		ObjectReader strict = chosen.reader();
+		if (!JacksonSettings.isSet(DeserializationFeature.ACCEPT_FLOAT_AS_INT, environment)) {
+			strict = strict.without(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
+		}
+		return payloads(chosen, strict);
+	}
+
+	private static JsonPayloads payloads(JsonMapper mapper, ObjectReader strict) {
 		Map<Type, ObjectReader> readers = new ConcurrentHashMap<>();
 		Function<Type, ObjectReader> readerFor = (type) -> strict.forType(mapper.constructType(type));
 		return new JsonPayloads() {

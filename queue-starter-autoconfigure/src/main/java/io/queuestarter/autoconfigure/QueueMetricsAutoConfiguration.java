@@ -36,19 +36,19 @@ public final class QueueMetricsAutoConfiguration {
 	@Bean
 	@Order(0)
 	@ConditionalOnMissingBean
-	QueueMeters queueMeters(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs) {
+	QueueMeters queueStarterMeters(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs) {
 		return new QueueMeters(queues, doctor, deadLetters, jobs);
 	}
 
 	@Bean
 	@Order(1)
-	DeprecatedMeters queueDeprecatedMeters(Queues queues, KafkaQueueProperties properties) {
+	DeprecatedMeters queueStarterDeprecatedMeters(Queues queues, KafkaQueueProperties properties) {
 		return new DeprecatedMeters(queues, properties.metrics().legacyNames());
 	}
 
 	@Bean
 	@ConditionalOnBooleanProperty("kafka-queue.metrics.legacy-names")
-	MeterFilter queueDeprecatedTags() {
+	MeterFilter queueStarterDeprecatedTags() {
 		return DeprecatedMeters.oldTags();
 	}
 

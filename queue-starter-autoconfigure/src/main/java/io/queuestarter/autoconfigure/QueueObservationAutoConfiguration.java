@@ -8,6 +8,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
 
 import io.queuestarter.handler.AttemptObserver;
@@ -32,9 +33,12 @@ public final class QueueObservationAutoConfiguration {
 	}
 
 	@Bean
+	@Lazy
 	@ConditionalOnMissingBean(AttemptObserver.class)
-	QueueObserver queueObserver(ObservationRegistry registry, ObjectProvider<QueueObservationConvention> conventions) {
-		return new QueueObserver(registry, conventions.getIfUnique());
+	QueueObserver queueStarterObserver(ObjectProvider<ObservationRegistry> registry,
+			ObjectProvider<QueueObservationConvention> conventions) {
+		return new QueueObserver(ApplicationLookup.required(registry, "Queues need one ObservationRegistry bean"),
+				conventions.getIfUnique());
 	}
 
 }

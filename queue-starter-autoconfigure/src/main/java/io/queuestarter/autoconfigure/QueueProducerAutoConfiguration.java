@@ -38,7 +38,7 @@ public final class QueueProducerAutoConfiguration {
 	}
 
 	@Bean
-	static BeanPostProcessor queueContextProducerFactories(ObjectProvider<KafkaQueueProperties> properties) {
+	static BeanPostProcessor queueStarterContextProducerFactories(ObjectProvider<KafkaQueueProperties> properties) {
 		return new BeanPostProcessor() {
 
 			@Override

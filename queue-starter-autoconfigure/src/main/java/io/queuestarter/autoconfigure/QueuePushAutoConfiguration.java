@@ -37,8 +37,8 @@ public final class QueuePushAutoConfiguration {
 	}
 
 	@Bean
-	PushQueues queuePushQueues(KafkaQueueProperties properties, Environment environment, QueueDefinitions definitions,
-			ConfigurableListableBeanFactory beans) {
+	PushQueues queueStarterPushQueues(KafkaQueueProperties properties, Environment environment,
+			QueueDefinitions definitions, ConfigurableListableBeanFactory beans) {
 		return new PushQueues(new PushConfiguration(properties, environment), definitions, beans);
 	}
 
@@ -47,7 +47,7 @@ public final class QueuePushAutoConfiguration {
 	static class Tracing {
 
 		@Bean
-		PushExtension queuePushTracing(ObjectProvider<ObservationRegistry> registries) {
+		PushExtension queueStarterPushTracing(ObjectProvider<ObservationRegistry> registries) {
 			return (queue, registration) -> {
 				ObservationRegistry registry = registries.getIfUnique(() -> ObservationRegistry.NOOP);
 				return registry.isNoop() ? null : new PushTracing(queue, registry);
@@ -61,7 +61,7 @@ public final class QueuePushAutoConfiguration {
 	static class Tokens {
 
 		@Bean
-		PushExtension queuePushTokens(ObjectProvider<ClientRegistrationRepository> repositories) {
+		PushExtension queueStarterPushTokens(ObjectProvider<ClientRegistrationRepository> repositories) {
 			Map<String, OAuth2Token> tokens = new ConcurrentHashMap<>();
 			return (queue, registration) -> {
 				if (registration == null) {

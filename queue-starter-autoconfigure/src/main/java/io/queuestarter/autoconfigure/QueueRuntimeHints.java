@@ -13,6 +13,7 @@ import org.springframework.aot.hint.TypeReference;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.kafka.listener.adapter.AbstractFilteringMessageListener;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.actuate.PartitionRecords;
@@ -53,6 +54,10 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 		field(hints, DefaultKafkaConsumerFactory.class, "configureDeserializers");
 		field(hints, DefaultKafkaConsumerFactory.class, "bootstrapServersSupplier");
 		field(hints, AbstractFilteringMessageListener.class, "recordFilterStrategy");
+		field(hints, InvocableHandlerMethod.class, "resolvers");
+		Stream.of("kotlinx.coroutines.Job", "kotlinx.coroutines.future.FutureKt")
+			.forEach((type) -> hints.reflection()
+				.registerTypeIfPresent(classLoader, type, MemberCategory.INVOKE_PUBLIC_METHODS));
 	}
 
 	private static void field(RuntimeHints hints, Class<?> type, String name) {

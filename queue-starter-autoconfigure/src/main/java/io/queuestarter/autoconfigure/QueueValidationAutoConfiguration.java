@@ -1,5 +1,6 @@
 package io.queuestarter.autoconfigure;
 
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -9,9 +10,11 @@ import org.springframework.core.Ordered;
 import org.springframework.kafka.annotation.KafkaListenerConfigurer;
 import org.springframework.validation.Validator;
 
+import io.queuestarter.handler.PayloadValidation;
+import io.queuestarter.queue.Queues;
+
 /**
- * Auto-configuration of {@code @Valid} payloads. It passes the application's validator to
- * Spring Kafka, unless one is set. This also applies to {@code @KafkaListener} methods.
+ * Auto-configuration of {@code @Valid} payloads of queues.
  *
  * @since 0.1.0
  */
@@ -20,19 +23,15 @@ import org.springframework.validation.Validator;
 		afterName = { "org.springframework.boot.validation.autoconfigure.ValidationAutoConfiguration",
 				"org.springframework.boot.autoconfigure.validation.ValidationAutoConfiguration" })
 @ConditionalOnClass({ KafkaListenerConfigurer.class, Validator.class })
-@ConditionalOnBean(Validator.class)
+@ConditionalOnBean({ Validator.class, Queues.class })
 public final class QueueValidationAutoConfiguration {
 
 	QueueValidationAutoConfiguration() {
 	}
 
 	@Bean
-	KafkaListenerConfigurer queueValidationConfigurer(Validator validator) {
-		return (registrar) -> {
-			if (registrar.getValidator() == null) {
-				registrar.setValidator(validator);
-			}
-		};
+	PayloadValidation queueStarterPayloadValidation(ObjectProvider<Validator> validator) {
+		return new PayloadValidation(validator);
 	}
 
 }

@@ -131,6 +131,14 @@ public interface ConsumerHost {
 	}
 
 	/**
+	 * The container has paused or resumed partitions.
+	 * @param consumer their owner
+	 * @param partitions all of its partitions that are paused so
+	 */
+	default void pausedByContainer(QueueConsumer consumer, Set<TopicPartition> partitions) {
+	}
+
+	/**
 	 * Whether the pauses of operators were read.
 	 * @return {@code false} while no polled record may be dispatched or moved
 	 */

@@ -2,7 +2,9 @@ package io.queuestarter.consumer;
 
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
@@ -24,6 +26,8 @@ final class Pauses {
 
 	private final Set<TopicPartition> byContainer = new HashSet<>();
 
+	private Set<TopicPartition> told = Set.of();
+
 	Pauses(String queue, Consumer<?, ?> consumer) {
 		this.queue = queue;
 		this.consumer = consumer;
@@ -39,6 +43,24 @@ final class Pauses {
 
 	Set<TopicPartition> byContainer() {
 		return Set.copyOf(this.byContainer);
+	}
+
+	/**
+	 * Passes on the container's pauses with their side partitions, if they have changed.
+	 */
+	void ifChanged(Function<Set<TopicPartition>, List<TopicPartition>> sidePartitions,
+			java.util.function.Consumer<Set<TopicPartition>> listener) {
+		if (this.byContainer.isEmpty() && this.told.isEmpty()) {
+			return;
+		}
+		Set<TopicPartition> all = new HashSet<>(this.byContainer);
+		if (!all.isEmpty()) {
+			all.addAll(sidePartitions.apply(this.byContainer));
+		}
+		if (!all.equals(this.told)) {
+			this.told = all;
+			listener.accept(all);
+		}
 	}
 
 	/**

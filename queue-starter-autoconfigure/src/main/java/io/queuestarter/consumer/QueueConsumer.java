@@ -180,7 +180,7 @@ public final class QueueConsumer {
 		setBackDropped();
 		proceed();
 		awaitRoom();
-		this.pauses.apply(paused());
+		applyPauses();
 		long slice = pollNanos(timeout.toNanos());
 		boolean waits = this.feed.isAllPaused();
 		ConsumerRecords<byte[], byte[]> records = this.handover
@@ -315,16 +315,26 @@ public final class QueueConsumer {
 		return paused;
 	}
 
+	private void applyPauses() {
+		this.pauses.apply(paused());
+		tellContainerPauses();
+	}
+
+	/** Records that were polled already must wait, too. */
+	private void tellContainerPauses() {
+		this.pauses.ifChanged(this.side::pausedWith, (all) -> this.queue.pausedByContainer(this, all));
+	}
+
 	/** Pauses partitions for the container; at once, since it may check. */
 	void pause(Collection<TopicPartition> partitions) {
 		this.pauses.add(partitions);
-		this.pauses.apply(paused());
+		applyPauses();
 	}
 
 	/** Resumes partitions for the container. */
 	void resume(Collection<TopicPartition> partitions) {
 		this.pauses.remove(partitions);
-		this.pauses.apply(paused());
+		applyPauses();
 	}
 
 	/** Partitions paused by the container. */
@@ -472,10 +482,13 @@ public final class QueueConsumer {
 		this.side.ended(partitions);
 		this.takeover.forget(partitions);
 		this.pauses.remove(partitions);
+		tellContainerPauses();
 		regrouped();
 	}
 
 	void closed() {
+		this.pauses.remove(this.pauses.byContainer());
+		tellContainerPauses();
 		this.queue.closed(this);
 	}
 

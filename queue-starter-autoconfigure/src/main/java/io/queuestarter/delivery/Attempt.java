@@ -58,6 +58,9 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/** Volatile; set by the worker before the handler runs. */
 	private volatile @Nullable OpenSends sends;
 
+	/** Volatile; set once the method and its result have ended. */
+	private volatile boolean unacknowledged;
+
 	Attempt(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number, Answers answers, int slot,
 			TimeSource time, long timeoutNanos, Circuit circuit) {
 		super(delivery, record, number, time, timeoutNanos);
@@ -130,6 +133,19 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 */
 	public boolean isAwaited() {
 		return this.awaited;
+	}
+
+	/** The handler has ended, and only {@link #acknowledge()} settles the record. */
+	public void awaitAcknowledgment() {
+		this.unacknowledged = true;
+	}
+
+	/**
+	 * Whether the handler has ended and left the record to {@link #acknowledge()}.
+	 * @return {@code false} while it runs
+	 */
+	public boolean awaitsAcknowledgment() {
+		return this.unacknowledged;
 	}
 
 	@Override

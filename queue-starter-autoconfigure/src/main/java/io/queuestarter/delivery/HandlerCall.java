@@ -9,7 +9,7 @@ import java.util.List;
 public interface HandlerCall {
 
 	/**
-	 * Attempts whose records are passed to the handler. Worker thread only.
+	 * Attempts whose records are passed to the handler.
 	 * @return the attempts, in the order of the records
 	 */
 	List<Attempt> attempts();

@@ -25,8 +25,8 @@ public enum WaitReason {
 	/** Its circuit breaker is open. */
 	OUTAGE("the end of an outage", false),
 
-	/** An operator has paused its queue, lane or partition. */
-	PAUSE("the end of an operator's pause", true),
+	/** An operator or the application has paused its queue, lane or partition. */
+	PAUSE("the end of a pause by an operator or the application", true),
 
 	/** The sender has set a time. */
 	SCHEDULE("its scheduled time", true),

@@ -107,6 +107,27 @@ public final class Pace {
 	}
 
 	/**
+	 * A bounded resource of this process has refused a task, which takes its slot with
+	 * it. Such a refusal takes no time, so one slot too many would try the whole backlog.
+	 * @return {@code false} if the limit was at its lowest already
+	 */
+	public boolean refused() {
+		this.lock.lock();
+		try {
+			int before = this.limit;
+			want(Math.max(1, before - 1), LimitReason.REFUSALS);
+			if (this.search != null) {
+				this.search.lower(this.wanted);
+			}
+			apply();
+			return before > 1;
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
 	 * A task has timed out. Call it before its slot is released.
 	 * @param startedNanos its start
 	 * @param nowNanos current time

@@ -10,6 +10,7 @@ import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.annotation.support.MethodArgumentNotValidException;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
+import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.HandlerCall;
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.thread.QueueThreads;
@@ -29,10 +30,14 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 
 	private final @Nullable SendTransactions transactions;
 
-	AnsweringHandlerMethod(InvocableHandlerMethod delegate, ResultKind kind, @Nullable SendTransactions transactions) {
+	private final @Nullable TypedRecords records;
+
+	AnsweringHandlerMethod(InvocableHandlerMethod delegate, ResultKind kind, @Nullable SendTransactions transactions,
+			@Nullable TypedRecords records) {
 		super(delegate.getBean(), delegate.getMethod());
 		this.delegate = delegate;
 		this.kind = kind;
+		this.records = records;
 		this.transactions = transactions;
 		this.acknowledging = ResultKind.takesAcknowledgment(delegate.getMethod());
 	}
@@ -40,6 +45,9 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 	@Override
 	public @Nullable Object invoke(Message<?> message, @Nullable Object... providedArgs) throws Exception {
 		HandlerCall call = callAmong(providedArgs);
+		if (this.records != null) {
+			this.records.convert(providedArgs, message);
+		}
 		Object result = (this.transactions != null)
 				? new SendTransaction(this.transactions, call).run(() -> invoke(call, message, providedArgs))
 				: invoke(call, message, providedArgs);
@@ -52,12 +60,17 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 					throw rolledBack();
 				}
 			}
-			case ACKNOWLEDGMENT -> call.awaitAnswer();
-			case STAGE, MONO -> {
+			case ACKNOWLEDGMENT -> {
+				call.awaitAnswer();
+				call.attempts().forEach(Attempt::awaitAcknowledgment);
+			}
+			case STAGE, MONO, JOB -> {
 				if (result == null) {
-					throw new NullPointerException(getMethod() + " returned null instead of a CompletionStage or Mono");
+					throw new NullPointerException(
+							getMethod() + " returned null instead of a CompletionStage, Mono or Job");
 				}
-				await(call, given.toStage(result), isRolledBack);
+				call.awaitAnswer();
+				await(call, given.toStage(result), isRolledBack, QueueThreads.likeCurrent());
 			}
 		}
 		return null;
@@ -100,10 +113,8 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		return false;
 	}
 
-	private void await(HandlerCall call, CompletionStage<?> stage, boolean isRolledBack) {
-		call.awaitAnswer();
+	private void await(HandlerCall call, CompletionStage<?> stage, boolean isRolledBack, QueueThreads threads) {
 		if (stage instanceof Future<?> future) {
-			QueueThreads threads = QueueThreads.likeCurrent();
 			// Cancelling may run user code, which must not block the timer or consumer
 			// thread.
 			call.onCancel(() -> threads.runInCommonPool(() -> future.cancel(true)));
@@ -116,10 +127,29 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 			else if (isRolledBack) {
 				call.failed(rolledBack());
 			}
-			else if (!this.acknowledging) {
-				call.handled();
+			else if (this.acknowledging) {
+				call.attempts().forEach(Attempt::awaitAcknowledgment);
+			}
+			else {
+				completed(call, value, threads);
 			}
 		}));
+	}
+
+	/** The value may be unfinished work again, as with {@code suspend fun … = launch}. */
+	private void completed(HandlerCall call, @Nullable Object value, QueueThreads threads) {
+		try {
+			ResultKind inner = ResultKind.RETURN.given(value);
+			if (value == null || inner == ResultKind.RETURN) {
+				call.handled();
+			}
+			else {
+				await(call, inner.toStage(value), false, threads);
+			}
+		}
+		catch (RuntimeException ex) {
+			call.failed(ex);
+		}
 	}
 
 	private static RolledBackException rolledBack() {

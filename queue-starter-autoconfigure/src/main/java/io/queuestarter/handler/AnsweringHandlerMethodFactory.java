@@ -2,6 +2,7 @@ package io.queuestarter.handler;
 
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
@@ -16,13 +17,17 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 
 	private final @Nullable SendTransactions transactions;
 
+	private final Function<Method, @Nullable TypedRecords> records;
+
 	/**
 	 * Creates a factory.
 	 * @param delegate creates the methods that resolve arguments
 	 * @param transactions the application's Kafka transactions, or {@code null}
+	 * @param records converts the records that a method takes
 	 */
-	public AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate,
-			@Nullable SendTransactions transactions) {
+	public AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate, @Nullable SendTransactions transactions,
+			Function<Method, @Nullable TypedRecords> records) {
+		this.records = records;
 		this.transactions = transactions;
 		this.delegate = delegate;
 	}
@@ -34,7 +39,7 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 				: bean;
 		return new AnsweringHandlerMethod(
 				NullablePayloads.allow(this.delegate.createInvocableHandlerMethod(target, method)), kind,
-				this.transactions);
+				this.transactions, this.records.apply(method));
 	}
 
 	/**

@@ -2,6 +2,7 @@ package io.queuestarter.handler;
 
 import java.lang.reflect.Type;
 import java.math.BigDecimal;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.regex.MatchResult;
@@ -50,10 +51,18 @@ record JsonReader(JsonPayloads json) {
 	}
 
 	/** What is wrong with a value, without its data. */
-	String problem(Exception error, Type type) {
+	String problem(Exception error, Type type, Object value) {
+		if (error instanceof CharacterCodingException) {
+			return "The value is not valid UTF-8. Send JSON in UTF-8, or set the consumer property value.deserializer.encoding, such as to ISO-8859-1";
+		}
 		List<Object> field = this.json.fieldOf(error);
 		if (field == null) {
 			return "The value is not valid JSON for " + type.getTypeName();
+		}
+		String text = (value instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8) : value.toString();
+		if (field.isEmpty() && text.stripLeading().startsWith("[")) {
+			return "The value is a JSON array, but one " + type.getTypeName()
+					+ " is expected. To read the array, take a List and set batch = \"false\"";
 		}
 		StringBuilder path = new StringBuilder();
 		field.forEach((step) -> path

@@ -2,6 +2,7 @@ package io.queuestarter.handler;
 
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
@@ -158,11 +159,11 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 			if (this.converters.get().canConvert(value.getClass(), ResolvableType.forType(type).toClass())) {
 				return value;
 			}
-			throw new ConversionException(reader.problem(ex, type), record, ex);
+			throw new ConversionException(reader.problem(ex, type, value), record, ex);
 		}
 	}
 
-	private static byte[] bytesOf(Object value, ConsumerRecord<?, ?> record) {
+	private static byte[] bytesOf(Object value, ConsumerRecord<?, ?> record) throws CharacterCodingException {
 		if (record instanceof TextRecord text) {
 			return text.utf8();
 		}

@@ -3,13 +3,16 @@ package io.queuestarter.handler;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
+import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.util.ClassUtils;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
@@ -29,7 +32,14 @@ enum ResultKind {
 	/**
 	 * Completion of the {@code Mono} returned, or of a Kotlin {@code suspend} function.
 	 */
-	MONO;
+	MONO,
+
+	/** Completion of the Kotlin {@code Job} returned. */
+	JOB;
+
+	/** Work that is still running, and whose failure nobody can learn. */
+	private static final Pattern DETACHED = Pattern
+		.compile("java\\.lang\\.Thread|(reactor\\.core|io\\.reactivex\\..*)\\.Disposable");
 
 	private static final boolean REACTOR = ClassUtils.isPresent("reactor.core.publisher.Mono",
 			ResultKind.class.getClassLoader());
@@ -42,12 +52,21 @@ enum ResultKind {
 		if (CompletionStage.class.isAssignableFrom(type)) {
 			return STAGE;
 		}
-		if (Future.class.isAssignableFrom(type)
-				|| ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null) {
+		if (Coroutines.canAwait(type)) {
+			return JOB;
+		}
+		boolean isDetached = DETACHED.matcher(type.getName()).matches() || Coroutines.isJob(type);
+		if (Future.class.isAssignableFrom(type) || isStream(type) || (isDetached && !takesAcknowledgment(method))) {
 			throw new IllegalArgumentException("returns " + type.getName()
 					+ ", which a queue cannot await; return void, a CompletionStage or a Mono");
 		}
 		return takesAcknowledgment(method) ? ACKNOWLEDGMENT : RETURN;
+	}
+
+	/** Spring knows the last two only if Reactor is present. */
+	private static boolean isStream(Class<?> type) {
+		return ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null
+				|| Flow.Publisher.class.isAssignableFrom(type) || type.getName().equals("kotlinx.coroutines.flow.Flow");
 	}
 
 	static boolean takesAcknowledgment(Method method) {
@@ -65,11 +84,22 @@ enum ResultKind {
 		if (isMono(result.getClass())) {
 			return MONO;
 		}
+		if (Coroutines.canAwait(result.getClass())) {
+			return JOB;
+		}
+		if (REACTOR && Reactor.isFlux(result)) {
+			throw new IllegalStateException(
+					"The handler returned a Flux, which a queue does not run; return flux.then()");
+		}
 		return (result instanceof CompletionStage) ? STAGE : RETURN;
 	}
 
 	CompletionStage<?> toStage(Object result) {
-		return (this == MONO) ? Reactor.toFuture(result) : (CompletionStage<?>) result;
+		return switch (this) {
+			case MONO -> Reactor.toFuture(result);
+			case JOB -> Coroutines.toStage(result);
+			default -> (CompletionStage<?>) result;
+		};
 	}
 
 	private static boolean isMono(Class<?> type) {
@@ -81,6 +111,10 @@ enum ResultKind {
 
 		static boolean isMono(Class<?> type) {
 			return Mono.class.isAssignableFrom(type);
+		}
+
+		static boolean isFlux(Object result) {
+			return result instanceof Flux;
 		}
 
 		static CompletionStage<?> toFuture(Object result) {

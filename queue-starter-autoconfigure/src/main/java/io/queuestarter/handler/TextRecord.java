@@ -1,5 +1,7 @@
 package io.queuestarter.handler;
 
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -24,10 +26,12 @@ final class TextRecord extends ConsumerRecord<Object, Object> {
 	}
 
 	/** The text in UTF-8. Do not change the bytes: a dead letter may contain them. */
-	byte[] utf8() {
-		String text = (String) value();
-		// Jackson would accept some malformed bytes that the text has replaced.
-		return (text.indexOf(REPLACEMENT) < 0) ? this.polled : text.getBytes(StandardCharsets.UTF_8);
+	byte[] utf8() throws CharacterCodingException {
+		// The producer may have sent that character itself.
+		if (((String) value()).indexOf(REPLACEMENT) >= 0) {
+			StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(this.polled));
+		}
+		return this.polled;
 	}
 
 }

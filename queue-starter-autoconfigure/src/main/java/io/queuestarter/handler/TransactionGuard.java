@@ -1,6 +1,7 @@
 package io.queuestarter.handler;
 
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.concurrent.CancellationException;
 
 import org.jspecify.annotations.Nullable;
@@ -57,6 +58,8 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	@Override
 	public Object postProcessAfterInitialization(Object bean, String beanName) {
 		if (bean instanceof ConfigurableTransactionManager manager) {
+			// The application's list may be immutable.
+			manager.setTransactionExecutionListeners(new ArrayList<>(manager.getTransactionExecutionListeners()));
 			manager.addListener(this);
 			needed = true;
 		}

@@ -1,8 +1,12 @@
 package io.queuestarter.inbox;
 
+import java.lang.ref.WeakReference;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +45,13 @@ public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered 
 
 	private final BeanFactory beans;
 
+	/** Beans stay as they are until a queue has an inbox. */
+	@GuardedBy("this")
+	private final List<Candidate> candidates = new ArrayList<>();
+
+	@GuardedBy("this")
+	private boolean isEnabled;
+
 	/**
 	 * Creates the guard.
 	 * @param beans has the transaction managers
@@ -75,7 +86,30 @@ public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered 
 		return bean;
 	}
 
+	/** Starts to watch, because a queue has an inbox. */
+	public synchronized void enable() {
+		this.isEnabled = true;
+		this.candidates.forEach((candidate) -> wrap(candidate.object().get(), candidate.bean()));
+		this.candidates.clear();
+	}
+
 	private void watch(@Nullable Object candidate, String bean) {
+		if (candidate instanceof TransactionInterceptor || candidate instanceof TransactionTemplate) {
+			add(candidate, bean);
+		}
+	}
+
+	private synchronized void add(Object candidate, String bean) {
+		this.candidates.removeIf((other) -> other.object().get() == null);
+		if (this.isEnabled) {
+			wrap(candidate, bean);
+		}
+		else if (this.candidates.stream().noneMatch((other) -> other.object().refersTo(candidate))) {
+			this.candidates.add(new Candidate(new WeakReference<>(candidate), bean));
+		}
+	}
+
+	private void wrap(@Nullable Object candidate, String bean) {
 		if (candidate instanceof TransactionInterceptor interceptor) {
 			TransactionAttributeSource source = interceptor.getTransactionAttributeSource();
 			if (source != null && !(source instanceof WatchedMethods)) {
@@ -142,6 +176,10 @@ public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered 
 			this.manager.rollback(status);
 		}
 
+	}
+
+	/** The reference is weak, because beans of other scopes come and go. */
+	private record Candidate(WeakReference<Object> object, String bean) {
 	}
 
 }

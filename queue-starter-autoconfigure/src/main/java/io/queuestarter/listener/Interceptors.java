@@ -28,6 +28,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.handler.Screening;
 import io.queuestarter.log.Errors;
 import io.queuestarter.log.LogLimit;
+import io.queuestarter.queue.Queue;
 
 /**
  * The application's {@link ConsumerInterceptor}s for one queue. They expect decoded
@@ -53,11 +54,12 @@ final class Interceptors implements Screening.Interception, AutoCloseable {
 	private final LogLimit failures = new LogLimit(System::nanoTime);
 
 	@SuppressWarnings("unchecked")
-	Interceptors(ConsumerSettings settings, String queue) {
+	Interceptors(ConsumerSettings settings, Queue queue, @Nullable Boolean seeBytes) {
 		for (Object name : listOf(settings.get(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG))) {
-			Class<?> type = classOf(name, queue);
+			Class<?> type = classOf(name, queue.id());
 			ResolvableType declared = ResolvableType.forClass(type).as(ConsumerInterceptor.class);
-			if (declared.resolveGeneric(0) == byte[].class && declared.resolveGeneric(1) == byte[].class) {
+			if (Boolean.TRUE.equals(seeBytes)
+					|| (declared.resolveGeneric(0) == byte[].class && declared.resolveGeneric(1) == byte[].class)) {
 				this.ofBytes.add(type);
 			}
 			else {
@@ -65,7 +67,21 @@ final class Interceptors implements Screening.Interception, AutoCloseable {
 					.newInstance(type);
 				interceptor.configure(settings.all());
 				this.ofValues.add(interceptor);
+				if (seeBytes == null) {
+					warnIfForBytes(declared, type, queue);
+				}
 			}
+		}
+	}
+
+	/** The types do not tell whether it unwraps bytes, or sets the header of a lane. */
+	private static void warnIfForBytes(ResolvableType declared, Class<?> type, Queue queue) {
+		if (declared.getGeneric(1).toClass().isAssignableFrom(byte[].class) || !queue.servedLanes().isEmpty()) {
+			LOGGER
+				.warn("Interceptor {} of queue '{}' gets decoded records, after the queue has read their keys and headers. "
+						+ "If it unwraps bytes or sets a lane, declare it as ConsumerInterceptor<byte[], byte[]>, "
+						+ "or set kafka-queue.compatibility.interceptors-see-bytes to true. With false, this warning ends",
+						type.getName(), queue.id());
 		}
 	}
 

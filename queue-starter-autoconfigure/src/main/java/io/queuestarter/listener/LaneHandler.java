@@ -8,8 +8,9 @@ import java.lang.reflect.Method;
  * @param queue resolved id of the queue
  * @param lane resolved name of the lane
  * @param method the method of the bean's own class
+ * @param takesBatch whether the method takes several records
  */
-record LaneHandler(String queue, String lane, Method method) {
+record LaneHandler(String queue, String lane, Method method, boolean takesBatch) {
 
 	/** Id of the listener in Spring Kafka; never equal to the id of a queue. */
 	String id() {

@@ -5,11 +5,15 @@ import java.lang.reflect.Parameter;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.MethodIntrospector;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.kafka.annotation.DltHandler;
@@ -18,10 +22,13 @@ import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.annotation.RetryableTopic;
 import org.springframework.kafka.listener.ConsumerSeekAware;
 import org.springframework.kafka.support.KafkaHeaders;
+import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.SendTo;
 import org.springframework.messaging.handler.annotation.ValueConstants;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.util.ReflectionUtils.MethodFilter;
 
 import io.queuestarter.QueueConfigurationException;
@@ -29,6 +36,9 @@ import io.queuestarter.QueueContext;
 import io.queuestarter.QueueLaneListener;
 import io.queuestarter.QueueListener;
 import io.queuestarter.handler.AnsweringHandlerMethodFactory;
+import io.queuestarter.handler.Coroutines;
+import io.queuestarter.queue.QueueSettings;
+import io.queuestarter.queue.QueueSettings.Origin;
 
 /**
  * Rejects handler methods that a queue cannot call, or whose annotations it would ignore.
@@ -37,11 +47,14 @@ final class MethodChecks {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(QueueDefinitions.class);
 
+	private static final Set<Integer> JOINING = Set.of(TransactionDefinition.PROPAGATION_REQUIRED,
+			TransactionDefinition.PROPAGATION_SUPPORTS, TransactionDefinition.PROPAGATION_MANDATORY);
+
 	private MethodChecks() {
 	}
 
 	/** Returns the {@code @KafkaHandler} methods of a class. */
-	static List<Method> handlersOf(Class<?> type) {
+	static List<Method> handlersOf(Class<?> type, String batch) {
 		List<Method> methods = List.copyOf(MethodIntrospector.selectMethods(type,
 				(MethodFilter) (method) -> AnnotationUtils.findAnnotation(method, KafkaHandler.class) != null));
 		if (methods.isEmpty()) {
@@ -55,11 +68,16 @@ final class MethodChecks {
 					"Class " + type.getSimpleName() + " has @QueueListener, and @KafkaListener or @RetryableTopic.",
 					"Keep only @QueueListener. It has 'maxAttempts' and 'dlq'.");
 		}
-		methods.forEach((method) -> check(method, false));
+		methods.forEach((method) -> check(method, batch, false));
 		return methods;
 	}
 
-	static void check(Method method, boolean takesBatch) {
+	/** Checks a method with the value of its attribute {@code batch}. */
+	static void check(Method method, String batch) {
+		check(method, batch, QueueDefinition.takesBatch(method, batch));
+	}
+
+	private static void check(Method method, String batch, boolean takesBatch) {
 		String name = QueueDefinition.nameOf(method);
 		if (method.isAnnotationPresent(KafkaListener.class)) {
 			throw new QueueConfigurationException(name + " has @QueueListener and @KafkaListener.", "Remove one.");
@@ -72,10 +90,7 @@ final class MethodChecks {
 					"Remove @RetryableTopic and use 'maxAttempts' and 'dlq' of @QueueListener.");
 		}
 		reportUnsupported(name, method);
-		if (!takesBatch && Arrays.stream(method.getParameterTypes()).anyMatch(MethodChecks::isMany)) {
-			throw new QueueConfigurationException("Queue method " + name + " takes a batch that is not a List.",
-					"Take a List of payloads, Messages or ConsumerRecords, or a single record.");
-		}
+		checkBatch(method, batch, takesBatch);
 		if (takesBatch && Arrays.asList(method.getParameterTypes()).contains(QueueContext.class)) {
 			throw new QueueConfigurationException(
 					"Queue method " + name
@@ -91,12 +106,80 @@ final class MethodChecks {
 					"Remove the parameter, since handlers run outside the consumer thread. To settle the record, take a "
 							+ "QueueContext or an Acknowledgment.");
 		}
+		List<String> missing = Coroutines.missingFor(method);
+		if (!missing.isEmpty()) {
+			throw new QueueConfigurationException(
+					"Queue method " + name + " is a suspend function, but the application lacks a library to call it.",
+					"Add the dependency " + String.join(" and ", missing) + ".");
+		}
 		try {
 			AnsweringHandlerMethodFactory.check(method);
 		}
 		catch (IllegalArgumentException ex) {
 			throw new QueueConfigurationException("Queue method " + name + " " + ex.getMessage() + ".",
 					"Change its return type.");
+		}
+	}
+
+	private static void checkBatch(Method method, String batch, boolean takesBatch) {
+		String name = QueueDefinition.nameOf(method);
+		if (!batch.isEmpty() && !batch.equalsIgnoreCase(Boolean.toString(takesBatch))) {
+			throw new QueueConfigurationException("'batch' of queue method " + name + " is '" + batch + "'.",
+					"Use true for a method that takes a List of records, or false. Without it, a List is a batch.");
+		}
+		if (!takesBatch && Stream.of(method.getParameters())
+			.anyMatch((parameter) -> isMany(parameter.getType()) && !parameter.isAnnotationPresent(Header.class)
+					&& (batch.isEmpty() || holdsRecords(parameter)))) {
+			throw new QueueConfigurationException(
+					"Queue method " + name
+							+ (batch.isEmpty() ? " takes a batch that is not a List."
+									: " takes several records, but 'batch' is false."),
+					"Take a List of payloads, Messages or ConsumerRecords, or a single record. Set batch = \"false\" only if each record is a JSON array.");
+		}
+	}
+
+	private static boolean holdsRecords(Parameter parameter) {
+		Class<?> element = ResolvableType.forType(parameter.getParameterizedType())
+			.as(Iterable.class)
+			.getGeneric(0)
+			.toClass();
+		return element == ConsumerRecord.class || element == Message.class;
+	}
+
+	/** Checks a method against the settings of its queue. */
+	static void check(Method method, QueueSettings settings) {
+		inbox(settings, method);
+		Origin limit = settings.origins().get("dispatch.max-in-flight");
+		boolean isChosen = limit != null
+				&& (limit.source().startsWith("kafka-queue.listeners") || limit.source().contains("'maxInFlight'"));
+		if (isAsync(method) && method.getReturnType() == void.class && !isChosen) {
+			LOGGER.warn("Queue method {} has @Async, but runs on the threads of queue '{}', up to {} at once. "
+					+ "To keep the limit of its executor, set maxInFlight to that number of threads. To keep the executor, return a CompletableFuture",
+					QueueDefinition.nameOf(method), settings.id(), settings.properties().dispatch().maxInFlight());
+		}
+	}
+
+	/** The inbox commits when the method returns, in the thread that called it. */
+	private static void inbox(QueueSettings settings, Method method) {
+		if (settings.inbox() == null) {
+			return;
+		}
+		String name = QueueDefinition.nameOf(method);
+		if (!AnsweringHandlerMethodFactory.isDoneOnReturn(method)) {
+			throw new QueueConfigurationException(
+					"Queue method " + name + " has an inbox, but its record may be settled after it has returned.",
+					"Return void and take no Acknowledgment, or set 'inbox' to none.");
+		}
+		if (isAsync(method)) {
+			throw new QueueConfigurationException(
+					"Queue method " + name + " has an inbox, but @Async asks for a thread outside its transaction.",
+					"Remove @Async. The queue already runs records in parallel.");
+		}
+		TransactionAttribute transaction = QueueDefinition.transactionOf(method);
+		if (transaction != null && !JOINING.contains(transaction.getPropagationBehavior())) {
+			throw new QueueConfigurationException("Queue method " + name
+					+ " has an inbox, but the propagation of its @Transactional keeps its work out of the "
+					+ "inbox's transaction.", "Remove 'propagation'.");
 		}
 	}
 

@@ -20,7 +20,7 @@ sealed interface PayloadTypes permits HandlerMethod, HandlerClass {
 	/** Whether a payload is an array of bytes or a Protobuf message. */
 	boolean areBinary();
 
-	/** Fails with a {@code ConversionException} if no method takes the message. */
+	/** Returns the message for a method, or fails with a {@code ConversionException}. */
 	default Message<?> check(Message<?> message, ConsumerRecord<?, ?> record) {
 		return message;
 	}

@@ -2,7 +2,6 @@ package io.queuestarter.listener;
 
 import java.lang.reflect.Proxy;
 import java.util.List;
-import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -31,12 +30,17 @@ final class QueueBinding implements AutoCloseable {
 
 	private final Screening screening;
 
-	private final Options options;
+	private final ApplicationBeans application;
+
+	/** Whether the application has no converter that may expect text. */
+	private final boolean isOwnConverter;
 
 	/** Binds all lanes to the queue's own handler, whose filter stays with all. */
-	QueueBinding(QueueConsumerFactory consumers, Handler handler, Options options) {
+	QueueBinding(QueueConsumerFactory consumers, Handler handler, ApplicationBeans application,
+			boolean isOwnConverter) {
 		this.consumers = consumers;
-		this.options = options;
+		this.application = application;
+		this.isOwnConverter = isOwnConverter;
 		this.screening = new Screening(consumers.interceptors().isEmpty() ? null : consumers.interceptors(),
 				handler.filter(), readBefore(queue().settings().inbox()));
 		queue().engines().forEach((engine) -> bind(engine, handler));
@@ -64,9 +68,9 @@ final class QueueBinding implements AutoCloseable {
 		Queue queue = queue();
 		Object adapter = handler.adapter();
 		RecordDecoder decoder = this.consumers.decoders()
-			.of(engine.lane(), handler.types().areBinary() && this.options.isOwnConverter());
+			.of(engine.lane(), handler.types().areBinary() && this.isOwnConverter);
 		String id = queue.id();
-		AttemptObserver observer = this.options.observer();
+		AttemptObserver observer = this.application.observer();
 		if (observer != null) {
 			observer.prepare(adapter);
 		}
@@ -74,7 +78,7 @@ final class QueueBinding implements AutoCloseable {
 		IdentityRule identities = queue.identities(engine.lane());
 		int isolation = QueueDefinition.isolationOf(handler.methods());
 		Inbox own = (part != null) ? inbox(id) : null;
-		Surroundings surroundings = new Surroundings(id, identities, this.options.hasMdc(), observer);
+		Surroundings surroundings = new Surroundings(id, identities, this.application.hasMdc(), observer);
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
 			var batches = (BatchAcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
 			engine.runners()
@@ -92,7 +96,7 @@ final class QueueBinding implements AutoCloseable {
 	}
 
 	private Inbox inbox(String queue) {
-		Inbox created = this.options.inbox().get();
+		Inbox created = this.application.inbox().get();
 		if (created == null) {
 			throw new QueueConfigurationException(
 					"Queue '" + queue + "' has an inbox, but the application has no database.",
@@ -121,18 +125,6 @@ final class QueueBinding implements AutoCloseable {
 	public void close() {
 		this.consumers.decoders().close();
 		this.consumers.interceptors().close();
-	}
-
-	/**
-	 * What the application has set for all queues.
-	 *
-	 * @param isOwnConverter whether payloads are converted by the starter
-	 * @param hasMdc whether the MDC identifies the record
-	 * @param observer observes attempts, or {@code null}
-	 * @param inbox returns the inbox, or {@code null} without a database
-	 */
-	record Options(boolean isOwnConverter, boolean hasMdc, @Nullable AttemptObserver observer,
-			Supplier<@Nullable Inbox> inbox) {
 	}
 
 }

@@ -1,6 +1,5 @@
 package io.queuestarter.listener;
 
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -17,17 +16,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.config.KafkaListenerEndpoint;
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.context.Foreign;
 import io.queuestarter.deadletter.TargetTopic;
-import io.queuestarter.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.queue.QueueSettings.Origin;
+import io.queuestarter.setting.Compatibility;
 
 /**
  * Validates the consumer configuration of a queue before any queue starts.
@@ -35,9 +32,6 @@ import io.queuestarter.queue.QueueSettings.Origin;
 final class QueueChecks {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(QueueChecks.class);
-
-	private static final Set<Integer> JOINING = Set.of(TransactionDefinition.PROPAGATION_REQUIRED,
-			TransactionDefinition.PROPAGATION_SUPPORTS, TransactionDefinition.PROPAGATION_MANDATORY);
 
 	private static final int MAX_CONCURRENCY = 1000;
 
@@ -61,7 +55,7 @@ final class QueueChecks {
 	/**
 	 * Consumer group, from the queue's property, the annotation or the application.
 	 */
-	String group(QueueSettings settings) {
+	String group(QueueSettings settings, Compatibility compatibility) {
 		Origin origin = settings.origins().get("group");
 		// Only the prefix is compared, since an id with dots is written in brackets.
 		boolean isOwn = origin != null && origin.source().startsWith("kafka-queue.listeners");
@@ -71,12 +65,17 @@ final class QueueChecks {
 		if (origin != null && group != null && !group.equals(settings.properties().group())) {
 			settings.origins().put("group", new Origin(group, "'groupId' of @QueueListener on " + method()));
 		}
+		String source = (group == null) ? null : (origin != null && group.equals(settings.properties().group()))
+				? origin.source() : "'groupId' of @QueueListener on " + method();
 		group = (group != null) ? group : property(ConsumerConfig.GROUP_ID_CONFIG);
 		if (!StringUtils.hasText(group)) {
 			throw new QueueConfigurationException(
 					"Queue '" + id() + "' (method " + method() + ") has no consumer group.",
 					"Set 'groupId' on @QueueListener, kafka-queue.listeners." + id()
 							+ ".group or spring.kafka.consumer.group-id.");
+		}
+		if (!compatibility.spacesInGroup()) {
+			GroupNames.check(group, source, id());
 		}
 		return group;
 	}
@@ -137,30 +136,6 @@ final class QueueChecks {
 			throw new QueueConfigurationException(
 					"Queue '" + id() + "' has a priority for " + unknown + ", but consumes " + subscription() + ".",
 					"Correct priority.topics. A topic with a dot needs brackets: \"[web.events]\".");
-		}
-	}
-
-	/** The inbox commits when the method returns, in the thread that called it. */
-	static void inbox(QueueSettings settings, Method method) {
-		if (settings.inbox() == null) {
-			return;
-		}
-		String name = QueueDefinition.nameOf(method);
-		if (!AnsweringHandlerMethodFactory.isDoneOnReturn(method)) {
-			throw new QueueConfigurationException(
-					"Queue method " + name + " has an inbox, but its record may be settled after it has returned.",
-					"Return void and take no Acknowledgment, or set 'inbox' to none.");
-		}
-		if (MethodChecks.isAsync(method)) {
-			throw new QueueConfigurationException(
-					"Queue method " + name + " has an inbox, but @Async asks for a thread outside its transaction.",
-					"Remove @Async. The queue already runs records in parallel.");
-		}
-		TransactionAttribute transaction = QueueDefinition.transactionOf(method);
-		if (transaction != null && !JOINING.contains(transaction.getPropagationBehavior())) {
-			throw new QueueConfigurationException("Queue method " + name
-					+ " has an inbox, but the propagation of its @Transactional keeps its work out of the "
-					+ "inbox's transaction.", "Remove 'propagation'.");
 		}
 	}
 
@@ -257,14 +232,13 @@ final class QueueChecks {
 		return other.group().equals(queue.group()) && other.cluster().address().equals(queue.cluster().address());
 	}
 
+	/** What the application sets for its other consumers is switched off. */
 	private void refuseAutoCommit() {
 		String name = ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG;
-		if (Boolean.parseBoolean(property(name))) {
-			String origin = (own(name) != null) ? "'properties' of @QueueListener on " + method()
-					: "The consumer factory (spring.kafka.consumer.enable-auto-commit)";
+		if (Boolean.parseBoolean(own(name))) {
 			throw new QueueConfigurationException(
-					origin + " sets " + name + " to true, which would commit unprocessed records of queue '" + id()
-							+ "'.",
+					"'properties' of @QueueListener on " + method() + " sets " + name
+							+ " to true, which would commit unprocessed records of queue '" + id() + "'.",
 					"Remove it. The queue commits by itself every kafka-queue.defaults.ledger.commit-interval.");
 		}
 	}

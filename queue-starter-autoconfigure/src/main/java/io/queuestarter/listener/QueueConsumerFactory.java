@@ -51,18 +51,17 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	private final Interceptors interceptors;
 
-	QueueConsumerFactory(ConsumerFactory<?, ?> application, Queue queue, QueueRuntime runtime, String isolationLevel,
-			@Nullable Properties listener) {
+	QueueConsumerFactory(ApplicationBeans beans, Queue queue, QueueRuntime runtime, @Nullable Properties listener) {
 		this.runtime = runtime;
-		this.isolationLevel = isolationLevel;
-		this.application = application;
+		this.isolationLevel = beans.isolationLevel();
+		this.application = beans.consumers();
 		this.queue = queue;
-		Map<String, Object> properties = new HashMap<>(application.getConfigurationProperties());
+		Map<String, Object> properties = new HashMap<>(this.application.getConfigurationProperties());
 		properties.put(ConsumerConfig.GROUP_ID_CONFIG, queue.group());
 		properties.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, "consumer-" + queue.group() + "-" + legal(queue.id()));
 		this.annotated = new ConsumerSettings(properties, (listener != null) ? listener : new Properties());
-		this.decoders = new Decoders(application, this.annotated);
-		this.interceptors = new Interceptors(this.annotated, queue.id());
+		this.decoders = new Decoders(this.application, this.annotated);
+		this.interceptors = new Interceptors(this.annotated, queue, beans.compatibility().interceptorsSeeBytes());
 	}
 
 	Queue queue() {

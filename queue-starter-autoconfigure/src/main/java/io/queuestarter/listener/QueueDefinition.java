@@ -39,15 +39,15 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 
 	/**
 	 * Whether the method takes batches: it has a parameter of type {@link List} that is
-	 * not a header.
+	 * not a header, and {@code batch} is not {@code false}.
 	 * @return {@code false} if it takes single records
 	 */
 	public boolean takesBatch() {
-		return this.type == null && takesBatch(this.methods.get(0));
+		return this.type == null && takesBatch(this.methods.get(0), this.annotation.batch());
 	}
 
-	static boolean takesBatch(Method method) {
-		return Arrays.stream(method.getParameters())
+	static boolean takesBatch(Method method, String batch) {
+		return !batch.equalsIgnoreCase("false") && Arrays.stream(method.getParameters())
 			.anyMatch((parameter) -> List.class.equals(parameter.getType())
 					&& !parameter.isAnnotationPresent(Header.class));
 	}

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor.AnnotationEnhancer;
@@ -52,7 +53,9 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 	}
 
 	@Override
-	public Map<String, Object> apply(Map<String, Object> attributes, AnnotatedElement element) {
+	public Map<String, Object> apply(Map<String, Object> attributes, AnnotatedElement found) {
+		// Spring Kafka also asks about the bridge method of a generic interface.
+		AnnotatedElement element = (found instanceof Method any) ? BridgeMethodResolver.findBridgedMethod(any) : found;
 		QueueLaneListener lane = AnnotatedElementUtils.findMergedAnnotation(element, QueueLaneListener.class);
 		if (lane != null && element instanceof Method method) {
 			attributes.put("id", addLaneHandler(lane, method));
@@ -74,6 +77,7 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		Map<String, Object> attributes = new HashMap<>(AnnotationUtils.getAnnotationAttributes(annotation));
 		attributes.replaceAll((name, value) -> (value instanceof String text && text.contains(Expressions.LISTENER))
 				? this.resolver.apply(text) : value);
+		attributes.put("batch", this.resolver.apply(annotation.batch()).strip());
 		return AnnotationUtils.synthesizeAnnotation(attributes, QueueListener.class, null);
 	}
 
@@ -81,7 +85,7 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		String id = this.resolver.apply(annotation.id());
 		QueueDefinition definition;
 		if (element instanceof Method method) {
-			MethodChecks.check(method, QueueDefinition.takesBatch(method));
+			MethodChecks.check(method, annotation.batch());
 			definition = new QueueDefinition(id.isBlank()
 					? ClassUtils.getShortNameAsProperty(method.getDeclaringClass()) + "-" + method.getName() : id,
 					annotation, method);
@@ -89,7 +93,7 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		else {
 			Class<?> type = ClassUtils.getUserClass((Class<?>) element);
 			definition = new QueueDefinition(id.isBlank() ? ClassUtils.getShortNameAsProperty(type) : id, annotation,
-					MethodChecks.handlersOf(type), type);
+					MethodChecks.handlersOf(type, annotation.batch()), type);
 		}
 		add(definition);
 		refuseSecondHeir(definition);
@@ -129,9 +133,10 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 	}
 
 	private String addLaneHandler(QueueLaneListener annotation, Method method) {
+		String batch = this.resolver.apply(annotation.batch()).strip();
 		LaneHandler handler = new LaneHandler(this.resolver.apply(annotation.queue()),
-				this.resolver.apply(annotation.lane()), method);
-		MethodChecks.check(method, QueueDefinition.takesBatch(method));
+				this.resolver.apply(annotation.lane()), method, QueueDefinition.takesBatch(method, batch));
+		MethodChecks.check(method, batch);
 		LaneHandler other = this.laneHandlers.putIfAbsent(handler.id(), handler);
 		if (other != null && !other.method().equals(method)) {
 			throw new QueueConfigurationException("Lane '" + handler.lane() + "' of queue '" + handler.queue()
@@ -165,6 +170,14 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 
 	@Nullable QueueDefinition find(@Nullable String id) {
 		return (id != null) ? this.definitions.get(id) : null;
+	}
+
+	/**
+	 * All queues.
+	 * @return their definitions
+	 */
+	public List<QueueDefinition> all() {
+		return List.copyOf(this.definitions.values());
 	}
 
 	/**

@@ -6,37 +6,34 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
 
-import org.apache.kafka.common.IsolationLevel;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerEndpoint;
 import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
 import org.springframework.kafka.config.MultiMethodKafkaListenerEndpoint;
-import org.springframework.kafka.core.ConsumerFactory;
-import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.listener.BatchInterceptor;
 import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
-import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
 import io.queuestarter.browse.Spelling;
 import io.queuestarter.handler.AnsweringHandlerMethodFactory;
-import io.queuestarter.handler.AttemptObserver;
 import io.queuestarter.handler.OnDemandMessageConverter;
-import io.queuestarter.handler.SendTransactions;
-import io.queuestarter.inbox.Inbox;
+import io.queuestarter.handler.Signature;
+import io.queuestarter.handler.TypedRecords;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.QueueSettings;
@@ -50,7 +47,9 @@ import io.queuestarter.queue.Queues;
 public final class QueueListenerContainerFactory extends ConcurrentKafkaListenerContainerFactory<byte[], byte[]>
 		implements DisposableBean {
 
-	private final ConsumerFactory<?, ?> consumerFactory;
+	private static final Logger LOGGER = LoggerFactory.getLogger(QueueListenerContainerFactory.class);
+
+	private final SingletonSupplier<ApplicationBeans> application;
 
 	private final QueueDefinitions definitions;
 
@@ -60,19 +59,11 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	private final Queues queues;
 
-	private final MessageHandlerMethodFactory handlerMethods;
+	/** Replaces the converter of the application. */
+	private @Nullable RecordMessageConverter converter;
 
-	private RecordMessageConverter converter = new OnDemandMessageConverter(null);
-
-	private boolean mdc = true;
-
-	private String isolationLevel = IsolationLevel.READ_COMMITTED.toString();
-
-	private @Nullable AttemptObserver observer;
-
-	private Supplier<@Nullable Inbox> inbox = () -> null;
-
-	private Supplier<@Nullable SendTransactions> transactions = () -> null;
+	/** What was set here in vain, and is not logged yet. */
+	private final Set<String> ignored = new ConcurrentSkipListSet<>();
 
 	/** The queue whose container is being created; Spring Kafka creates one at a time. */
 	private @Nullable QueueConsumerFactory current;
@@ -86,23 +77,19 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	/**
 	 * Creates a factory.
-	 * @param consumerFactory the application's consumer factory
+	 * @param application looks up the beans of the application
 	 * @param definitions annotated methods
 	 * @param settings resolves the settings of a queue
 	 * @param runtime resources shared by all queues
 	 * @param queues registry to which new queues are added
-	 * @param handlerMethods creates methods that resolve their arguments as Spring Kafka
-	 * does
 	 */
-	public QueueListenerContainerFactory(ConsumerFactory<?, ?> consumerFactory, QueueDefinitions definitions,
-			QueueSettingsSource settings, QueueRuntime runtime, Queues queues,
-			MessageHandlerMethodFactory handlerMethods) {
-		this.consumerFactory = consumerFactory;
+	public QueueListenerContainerFactory(Supplier<ApplicationBeans> application, QueueDefinitions definitions,
+			QueueSettingsSource settings, QueueRuntime runtime, Queues queues) {
+		this.application = SingletonSupplier.of(application);
 		this.definitions = definitions;
 		this.settings = settings;
 		this.runtime = runtime;
 		this.queues = queues;
-		this.handlerMethods = handlerMethods;
 	}
 
 	@Override
@@ -110,47 +97,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		this.converter = recordMessageConverter;
 	}
 
-	/**
-	 * Whether the MDC identifies the record being processed.
-	 * @param enabled {@code false} to leave the MDC unchanged; default {@code true}
-	 */
-	public void setMdc(boolean enabled) {
-		this.mdc = enabled;
-	}
-
-	/**
-	 * Sets the {@code isolation.level} of queues whose annotation has none.
-	 * @param level the level; default {@code read_committed}
-	 */
-	public void setIsolationLevel(String level) {
-		this.isolationLevel = level;
-	}
-
-	/**
-	 * Sets the observer of attempts.
-	 * @param attemptObserver the observer
-	 */
-	public void setAttemptObserver(AttemptObserver attemptObserver) {
-		this.observer = attemptObserver;
-	}
-
-	/**
-	 * Sets the inbox.
-	 * @param supplier creates the inbox; called only for queues that have one
-	 */
-	public void setInbox(Supplier<@Nullable Inbox> supplier) {
-		this.inbox = supplier;
-	}
-
-	/**
-	 * Lets handlers send in Kafka transactions.
-	 * @param supplier returns the producers of the application's transaction manager for
-	 * Kafka, or {@code null} if it has none
-	 */
-	public void setTransactions(Supplier<@Nullable ProducerFactory<?, ?>> supplier) {
-		SingletonSupplier<Optional<SendTransactions>> once = SingletonSupplier
-			.of(() -> Optional.ofNullable(supplier.get()).map(SendTransactions::new));
-		this.transactions = () -> once.obtain().orElse(null);
+	private RecordMessageConverter converter() {
+		return (this.converter != null) ? this.converter : this.application.obtain().converter();
 	}
 
 	@Override
@@ -165,25 +113,25 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 			throw new QueueConfigurationException(
 					"Listener '" + endpoint.getId() + "' uses container factory '" + QueueListener.CONTAINER_FACTORY
 							+ "' but is not a @QueueListener.",
-					"Annotate the method with @QueueListener, or use another container factory.");
+					"Annotate the method with @QueueListener, or use another container factory. "
+							+ "If a RetryTopicConfiguration has added this listener, exclude the topics of queues from it.");
 		}
 		Queue queue = (endpoint instanceof DraftEndpoint draft) ? draft.queue()
 				: newQueue(definition, methodEndpoint, this.settings.settingsOf(definition), List.of());
 		QueueChecks checks = checksOf(definition, endpoint);
 		checks.sharing(queue, this.queues.all());
 		checks.tellSharing(queue, this.queues.all());
+		warnOfIgnored();
 		methodEndpoint.setGroupId(queue.group());
 		methodEndpoint.setBatchListener(queue.settings().properties().batch() != null);
-		PayloadTypes types = prepare(methodEndpoint, definition.methods());
-		QueueConsumerFactory consumers = new QueueConsumerFactory(this.consumerFactory, queue, this.runtime,
-				this.isolationLevel, endpoint.getConsumerProperties());
+		PayloadTypes types = prepare(methodEndpoint, definition.methods(), definition.takesBatch());
+		QueueConsumerFactory consumers = new QueueConsumerFactory(this.application.obtain(), queue, this.runtime,
+				endpoint.getConsumerProperties());
 		this.current = consumers;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
-			this.bound.put(queue.id(),
-					new QueueBinding(consumers, Handler.of(container, definition.methods(), types),
-							new QueueBinding.Options(this.converter instanceof OnDemandMessageConverter, this.mdc,
-									this.observer, this.inbox)));
+			this.bound.put(queue.id(), new QueueBinding(consumers, Handler.of(container, definition.methods(), types),
+					this.application.obtain(), converter() instanceof OnDemandMessageConverter));
 			queue.bind(container, consumers.fetchMinBytes());
 			this.queues.add(queue);
 			this.laneAdapters.forEach(this::bindLane);
@@ -200,11 +148,12 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 			endpoint.setTopics(TopicNames.of(endpoint.getTopics(), definition));
 		}
 		QueueChecks checks = checksOf(definition, endpoint);
-		String group = checks.group(queueSettings) + queueSettings.lanes().groupSuffix();
+		String group = checks.group(queueSettings, this.application.obtain().compatibility())
+				+ queueSettings.lanes().groupSuffix();
 		checks.consumer(queueSettings);
 		Queue queue = new Queue(queueSettings, group, checks.subscription(), checks.listenerProperties(), this.runtime);
 		try {
-			definition.methods().forEach((method) -> QueueChecks.inbox(queueSettings, method));
+			definition.methods().forEach((method) -> MethodChecks.check(method, queueSettings));
 			checks.priorities(queueSettings);
 			checks.deadLetters(queueSettings, queue.topics().subscription());
 			checks.sideTopics(queueSettings, queue.topics().subscription());
@@ -219,7 +168,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	}
 
 	private QueueChecks checksOf(QueueDefinition definition, KafkaListenerEndpoint endpoint) {
-		return new QueueChecks(definition, endpoint, this.consumerFactory.getConfigurationProperties());
+		return new QueueChecks(definition, endpoint,
+				this.application.obtain().consumers().getConfigurationProperties());
 	}
 
 	/**
@@ -249,8 +199,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 			MethodKafkaListenerEndpoint<?, ?> endpoint) {
 		refuseLate(handler);
 		endpoint.setGroupId(handler.id());
-		endpoint.setBatchListener(QueueDefinition.takesBatch(handler.method()));
-		PayloadTypes types = prepare(endpoint, List.of(handler.method()));
+		endpoint.setBatchListener(handler.takesBatch());
+		PayloadTypes types = prepare(endpoint, List.of(handler.method()), handler.takesBatch());
 		this.currentLane = handler;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
@@ -275,15 +225,18 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		}
 	}
 
-	private PayloadTypes prepare(MethodKafkaListenerEndpoint<?, ?> endpoint, List<Method> methods) {
+	private PayloadTypes prepare(MethodKafkaListenerEndpoint<?, ?> endpoint, List<Method> methods, boolean takesBatch) {
+		ApplicationBeans beans = this.application.obtain();
 		Class<?> bean = AopProxyUtils.ultimateTargetClass(endpoint.getBean());
 		PayloadTypes types = (endpoint instanceof MultiMethodKafkaListenerEndpoint) ? new HandlerClass(methods, bean)
-				: new HandlerMethod(methods.get(0), bean);
-		endpoint.setMessageHandlerMethodFactory(
-				new AnsweringHandlerMethodFactory(this.handlerMethods, this.transactions.get()));
-		RecordMessageConverter records = PayloadConverter.of(this.converter, types);
+				: new HandlerMethod(new Signature(methods.get(0), bean, takesBatch),
+						converter() instanceof OnDemandMessageConverter, beans.values());
+		endpoint.setMessageHandlerMethodFactory(new AnsweringHandlerMethodFactory(beans.handlerMethods(),
+				beans.transactions(),
+				(method) -> TypedRecords.of(new Signature(method, bean, takesBatch), converter(), beans.values())));
+		RecordMessageConverter records = PayloadConverter.of(converter(), types);
 		super.setRecordMessageConverter(records);
-		setBatchMessageConverter(new StrictBatchConverter(records));
+		setBatchMessageConverter(new StrictBatchConverter(records, converter() instanceof OnDemandMessageConverter));
 		return types;
 	}
 
@@ -314,10 +267,12 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 							+ ((lanes.size() == 1) ? " and set lanes.header." : ".")
 							+ Spelling.suggestion(handler.lane(), lanes));
 		}
-		QueueChecks.inbox(queue.settings(), handler.method());
-		if (QueueDefinition.takesBatch(handler.method()) != (queue.settings().properties().batch() != null)) {
-			throw new QueueConfigurationException(handler.methodName() + " and the method of queue '" + handler.queue()
-					+ "' must both take a List, or both take one record.", "Change one of them.");
+		MethodChecks.check(handler.method(), queue.settings());
+		if (handler.takesBatch() != (queue.settings().properties().batch() != null)) {
+			throw new QueueConfigurationException(
+					handler.methodName() + " and the method of queue '" + handler.queue()
+							+ "' must both take a List, or both take one record.",
+					"Change one of them, or give both the same 'batch'.");
 		}
 	}
 
@@ -346,23 +301,26 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	@Override
 	public void setRecordInterceptor(RecordInterceptor<byte[], byte[]> recordInterceptor) {
-		throw refused("a RecordInterceptor");
+		this.ignored.add("RecordInterceptor");
 	}
 
 	@Override
 	public void setBatchInterceptor(BatchInterceptor<byte[], byte[]> batchInterceptor) {
-		throw refused("a BatchInterceptor");
+		this.ignored.add("BatchInterceptor");
 	}
 
 	@Override
 	public void setCommonErrorHandler(CommonErrorHandler commonErrorHandler) {
-		throw refused("a CommonErrorHandler");
+		this.ignored.add("CommonErrorHandler");
 	}
 
-	private static QueueConfigurationException refused(String what) {
-		return new QueueConfigurationException(
-				"'" + QueueListener.CONTAINER_FACTORY + "' has " + what + ", which queues do not support.",
-				"Remove it; kafka-queue.*.retry and kafka-queue.*.dlq configure what happens to failed records.");
+	/** Libraries for tracing set these on every container factory. */
+	private void warnOfIgnored() {
+		if (!this.ignored.isEmpty()) {
+			LOGGER.warn("Queues ignore the {} of '{}'. Use an aspect around the method, or the settings retry and dlq",
+					String.join(" and ", this.ignored), QueueListener.CONTAINER_FACTORY);
+			this.ignored.clear();
+		}
 	}
 
 }

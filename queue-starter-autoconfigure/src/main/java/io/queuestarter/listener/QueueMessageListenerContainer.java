@@ -54,6 +54,33 @@ final class QueueMessageListenerContainer extends ConcurrentMessageListenerConta
 		});
 	}
 
+	@Override
+	public void pause() {
+		whileLocked(() -> {
+			this.queue.commands().container().pauseAll(true);
+			super.pause();
+		});
+	}
+
+	@Override
+	public void resume() {
+		whileLocked(() -> {
+			super.resume();
+			this.queue.commands().container().pauseAll(false);
+		});
+	}
+
+	/** Container and queue must agree if a pause and a resume race. */
+	private void whileLocked(Runnable change) {
+		this.lifecycleLock.lock();
+		try {
+			change.run();
+		}
+		finally {
+			this.lifecycleLock.unlock();
+		}
+	}
+
 	/**
 	 * Named as Spring Kafka names it. It keeps an application without a web server alive.
 	 */

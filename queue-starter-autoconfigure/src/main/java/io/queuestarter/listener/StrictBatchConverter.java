@@ -9,14 +9,27 @@ import org.springframework.kafka.support.converter.BatchMessagingMessageConverte
 import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 
+import io.queuestarter.handler.PortableConverter;
+
 /**
  * Fails if any record of a batch cannot be converted, so that each record is retried
  * alone. Spring Kafka would pass {@code null} for it instead.
  */
 final class StrictBatchConverter extends BatchMessagingMessageConverter {
 
-	StrictBatchConverter(RecordMessageConverter recordConverter) {
+	/** Null unless it knows the type of the elements by itself. */
+	private final @Nullable RecordMessageConverter typed;
+
+	StrictBatchConverter(RecordMessageConverter recordConverter, boolean knowsType) {
 		super(recordConverter);
+		this.typed = knowsType ? recordConverter : null;
+	}
+
+	/** Called if Spring Kafka has inferred no type, as for a {@code @Valid} list. */
+	@Override
+	protected Object extractAndConvertValue(ConsumerRecord<?, ?> record, Type type) {
+		return (this.typed != null) ? PortableConverter.call(this.typed, record, null, null, null).getPayload()
+				: super.extractAndConvertValue(record, type);
 	}
 
 	@Override

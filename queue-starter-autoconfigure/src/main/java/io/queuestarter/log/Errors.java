@@ -18,7 +18,8 @@ public final class Errors {
 	/** Frames of these packages are skipped, to find the application's own code. */
 	private static final List<String> LIBRARIES = List.of("java.", "javax.", "jdk.", "sun.", "com.sun.", "kotlin.",
 			"kotlinx.", "org.springframework.", "org.apache.kafka.", "reactor.", "io.micrometer.",
-			"io.queuestarter.settle.", "io.queuestarter.delivery.", "io.queuestarter.handler.", "io.queuestarter.push.",
+			"io.github.resilience4j.", "io.queuestarter.settle.", "io.queuestarter.delivery.",
+			"io.queuestarter.handler.", "io.queuestarter.push.", "io.queuestarter.listener.",
 			"io.queuestarter.dispatch.", "io.queuestarter.queue.QueueEngine");
 
 	/**
@@ -30,6 +31,7 @@ public final class Errors {
 				+ "|Request could not be sent|Missing header '[^']{1,100}'|Header '[^']{1,100}' must be [^,]{1,100}"
 				+ "|(POST [^ ]{1,200}|[\\w./-]{1,300} on [^ ]{1,100}) (failed|answered \\w{1,30})"
 				+ "|The value (is not valid \\w+ for|does not fit) [\\w.$<>,? \\[\\]]{1,200}('[\\w.\\[\\]-]{1,100}')?"
+				+ "|The value (is not valid UTF-8|is a JSON array)[^\\n]{1,400}"
 				+ "|Lane '[^']{1,100}' is not served here(: header '[^']{1,100}')?"
 				+ "|The record is a tombstone[^.]{1,200}|No @KafkaHandler method of [^,]{1,200}|An interceptor changed [^.]{1,200}");
 

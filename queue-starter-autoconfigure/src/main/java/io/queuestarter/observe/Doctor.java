@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -199,6 +200,13 @@ public final class Doctor implements AutoCloseable {
 		}
 		for (Command pause : queue.commands().pauses()) {
 			findings.add(new Finding(Kind.PAUSED, null, null, null, pause.since(), pause.toString()));
+		}
+		Set<String> paused = queue.commands().container().targets();
+		if (!paused.isEmpty()) {
+			findings.add(new Finding(Kind.PAUSED, null, null, null, queue.commands().container().since(),
+					"the application has paused "
+							+ (paused.contains("") ? "the queue" : paused.size() + " of the partitions")
+							+ " on one instance. Only the application can resume its listener container"));
 		}
 		findings.addAll(CrashCheck.findings(queue));
 		findings.addAll(unloggedFindings(queue));

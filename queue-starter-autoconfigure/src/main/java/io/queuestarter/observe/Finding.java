@@ -56,8 +56,8 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		CONSUMERS_RESTARTING,
 
 		/**
-		 * A circuit breaker is open, or an operator has paused the queue, a lane or a
-		 * partition.
+		 * A circuit breaker is open, or an operator or the application has paused the
+		 * queue, a lane or a partition.
 		 */
 		PAUSED,
 

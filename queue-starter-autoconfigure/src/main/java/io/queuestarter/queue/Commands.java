@@ -76,6 +76,8 @@ public final class Commands {
 
 	private final Errands errands;
 
+	private final ContainerPauses container;
+
 	/** Volatile; called after other commands were found. */
 	private volatile Runnable listener = () -> {
 	};
@@ -87,6 +89,7 @@ public final class Commands {
 		this.topic = topics::any;
 		this.announcements = new Announcements(topics);
 		this.troubles = queue.troubles();
+		this.container = new ContainerPauses(this::apply, queue.time());
 		this.errands = new Errands(queue, lanes);
 		this.store = new CommandStore(queue.group(), queue::cluster,
 				new CommandStore.Owner(queue.id(), topics::reads, this::place));
@@ -158,6 +161,14 @@ public final class Commands {
 	}
 
 	/**
+	 * Pauses by the application.
+	 * @return those of this instance
+	 */
+	public ContainerPauses container() {
+		return this.container;
+	}
+
+	/**
 	 * Sets who is told that this instance has followed new commands.
 	 * @param changed must not block
 	 */
@@ -166,11 +177,11 @@ public final class Commands {
 	}
 
 	/**
-	 * Whether an operator has paused a lane or partition, or with an empty target the
-	 * whole queue. Never blocks.
+	 * Whether an operator or the application has paused a lane or partition, or with an
+	 * empty target the whole queue. Never blocks.
 	 */
 	boolean isPaused(String target) {
-		return (target.isEmpty() && this.mayHidePause)
+		return (target.isEmpty() && this.mayHidePause) || this.container.isPaused(target)
 				|| pauses().stream().anyMatch((command) -> command.target().equals(target));
 	}
 
@@ -309,7 +320,8 @@ public final class Commands {
 		List<Command> pauses = pauses();
 		List<Command> limits = limits();
 		List<Command> now = Stream.concat(pauses.stream(), limits.stream()).toList();
-		Set<String> targets = pauses.stream().map(Command::target).collect(Collectors.toUnmodifiableSet());
+		Set<String> targets = Stream.concat(pauses.stream().map(Command::target), this.container.targets().stream())
+			.collect(Collectors.toUnmodifiableSet());
 		for (QueueEngine engine : this.lanes.engines()) {
 			engine.limit(Limits.of(engine, limits));
 			engine.room().pause(targets);

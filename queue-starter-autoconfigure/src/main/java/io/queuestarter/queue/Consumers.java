@@ -305,6 +305,11 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
+	public void pausedByContainer(QueueConsumer consumer, Set<TopicPartition> partitions) {
+		this.commands.container().pause(consumer, partitions);
+	}
+
+	@Override
 	public boolean arePausesKnown() {
 		return this.commands.areKnown();
 	}

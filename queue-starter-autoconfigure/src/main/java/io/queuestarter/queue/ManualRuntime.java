@@ -30,11 +30,12 @@ public final class ManualRuntime {
 	 */
 	public static QueueRuntime of(TimeSource time, ScheduledExecutorService timer, Executor workers,
 			DefaultKafkaProducerFactory<byte[], byte[]> producers) {
+		CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
 		return new QueueRuntime(time, QueueThreads.SHARED, timer,
 				(settings, blocks) -> new WorkerThreads(workers, timer, (nanos) -> {
 				}, () -> {
-				}), new Clusters(Map::of, Map::of), (topic, compression) -> producers.createProducer(),
-				CircuitBreakerRegistry.ofDefaults(), null);
+				}), new Clusters(Map::of, Map::of), (topic, compression) -> producers.createProducer(), () -> breakers,
+				() -> null);
 	}
 
 }

@@ -9,6 +9,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.jspecify.annotations.Nullable;
@@ -64,9 +65,9 @@ public final class QueueRuntime implements AutoCloseable {
 
 	private final Spread spread = new Spread(UUID.randomUUID().toString());
 
-	private final CircuitBreakerRegistry breakers;
+	private final Supplier<CircuitBreakerRegistry> breakers;
 
-	private final @Nullable QueueCircuitKey circuitKey;
+	private final Supplier<@Nullable QueueCircuitKey> circuitKey;
 
 	/**
 	 * Creates a runtime.
@@ -77,15 +78,16 @@ public final class QueueRuntime implements AutoCloseable {
 	 * @param circuitKey chooses the circuit breaker of a record, or {@code null} to use
 	 * the settings
 	 */
-	public QueueRuntime(TimeSource time, QueueThreads threads, Clusters clusters, CircuitBreakerRegistry breakers,
-			@Nullable QueueCircuitKey circuitKey) {
+	public QueueRuntime(TimeSource time, QueueThreads threads, Clusters clusters,
+			Supplier<CircuitBreakerRegistry> breakers, Supplier<@Nullable QueueCircuitKey> circuitKey) {
 		this(time, threads, newTimer(threads), (settings, blocks) -> WorkerThreads.of(settings, blocks, threads),
 				clusters, null, breakers, circuitKey);
 	}
 
 	QueueRuntime(TimeSource time, QueueThreads threads, ScheduledExecutorService timer,
 			BiFunction<QueueSettings, Boolean, WorkerThreads> workers, Clusters clusters,
-			@Nullable CopyProducers simulated, CircuitBreakerRegistry breakers, @Nullable QueueCircuitKey circuitKey) {
+			@Nullable CopyProducers simulated, Supplier<CircuitBreakerRegistry> breakers,
+			Supplier<@Nullable QueueCircuitKey> circuitKey) {
 		this.time = time;
 		this.threads = threads;
 		this.timer = timer;
@@ -178,8 +180,8 @@ public final class QueueRuntime implements AutoCloseable {
 	}
 
 	Circuits circuits(QueueSettings settings) {
-		QueueCircuitKey key = this.circuitKey;
-		return new Circuits(settings.outage(), this.breakers,
+		QueueCircuitKey key = this.circuitKey.get();
+		return new Circuits(settings.outage(), this.breakers.get(),
 				(key != null) ? (record) -> key.keyOf(settings.id(), record) : null, this.time::nanoTime);
 	}
 

@@ -37,6 +37,7 @@ public final class ExceptionTypes {
 		"io.grpc.StatusException",
 		"io.grpc.StatusRuntimeException",
 		"io.queuestarter.QueueBusyException",
+			"kotlinx.coroutines.TimeoutCancellationException",
 		"org.apache.kafka.common.errors.RetriableException",
 		"org.springframework.dao.DataAccessResourceFailureException",
 		"org.springframework.dao.RecoverableDataAccessException",

@@ -36,6 +36,9 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		if (error instanceof QueueRetryException) {
 			return DeadLetterReason.RETRIES_EXHAUSTED;
 		}
+		if (isRefusal(error)) {
+			return DeadLetterReason.OUTAGE;
+		}
 		boolean isUndecodable = Failures.isUndecodable(error);
 		if (!isUndecodable && (isCalled || !Failures.isUnprocessable(error))) {
 			return this.exceptions.limited(this.exceptions.reasonInHandler(error), error);
@@ -44,6 +47,12 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 			return DeadLetterReason.OUTAGE;
 		}
 		return isUndecodable ? DeadLetterReason.UNDECODABLE : DeadLetterReason.UNPROCESSABLE;
+	}
+
+	/** Whether a resource was busy, and the application has not decided otherwise. */
+	boolean isRefusal(Throwable error) {
+		return !Retries.isWish(error) && BusyResources.isAmongCauses(error)
+				&& this.exceptions.limited(this.exceptions.reasonOf(error), error) != DeadLetterReason.NOT_RETRYABLE;
 	}
 
 	/**

@@ -29,6 +29,8 @@ final class Retries {
 
 	private static final Duration LEAST_BUSY = Duration.ofMillis(100);
 
+	private static final Duration LONGEST_AFTER_REFUSAL = Duration.ofSeconds(10);
+
 	private final Backoff backoff;
 
 	private final WaitingRoom room;
@@ -59,17 +61,30 @@ final class Retries {
 		retry(attempt, what, cause);
 	}
 
-	/** A busy service says nothing about the record. */
-	void retryBusy(Attempt attempt, QueueBusyException busy, long now) {
+	/** A busy service or resource says nothing about the record. */
+	void retryBusy(Attempt attempt, Throwable cause, long now) {
 		FailedAttempts failures = attempt.delivery().failed();
-		this.pace.busy(now);
-		if (failures.isEmpty()) {
-			// The queue pauses if the service refuses one record after the other.
-			attempt.circuit().failed(attempt.startedNanos(), now, busy, true);
+		if (cause instanceof QueueBusyException busy) {
+			this.pace.busy(now);
+			noteBusy(attempt, cause, true, now);
+			retry(attempt, "found its service busy: " + Errors.describe(busy), busy, limited(busy.getDelay()));
 		}
-		failures.add(busy, attempt.circuit().workingNanos(now));
+		else {
+			// A full executor refuses hundreds of records before the first one succeeds.
+			noteBusy(attempt, cause, !this.pace.refused(), now);
+			retry(attempt, "found a resource busy: " + BusyResources.describe(cause), cause, limited(Duration
+				.ofNanos(Math.min(failures.startOrReadBusyNanos(now) / 2, LONGEST_AFTER_REFUSAL.toNanos()))));
+		}
+	}
+
+	private static void noteBusy(Attempt attempt, Throwable cause, boolean mayPause, long now) {
+		FailedAttempts failures = attempt.delivery().failed();
+		if (mayPause && failures.isEmpty()) {
+			// The queue pauses if one record after the other is refused.
+			attempt.circuit().failed(attempt.startedNanos(), now, cause, true);
+		}
+		failures.add(cause, attempt.circuit().workingNanos(now));
 		failures.countNothing();
-		retry(attempt, "found its service busy: " + Errors.describe(busy), busy, limited(busy.getDelay()));
 	}
 
 	private static Duration limited(Duration asked) {

@@ -185,6 +185,10 @@ public final class Settler implements Answers {
 	@Override
 	public void failedTogether(Attempt attempt, Throwable error) {
 		Throwable cause = Failures.unwrap(error);
+		if (this.rule.isRefusal(cause)) {
+			answer(attempt, cause);
+			return;
+		}
 		this.decisions.answer(attempt, () -> {
 			this.slowdown.after(attempt, cause);
 			this.retries.retryAlone(attempt, "failed in a batch with " + Errors.describe(cause), cause);
@@ -216,9 +220,9 @@ public final class Settler implements Answers {
 	private boolean answer(Attempt attempt, Throwable cause) {
 		return this.decisions.answer(attempt, () -> {
 			long now = this.time.nanoTime();
-			if (cause instanceof QueueBusyException busy
+			if ((cause instanceof QueueBusyException || this.rule.isRefusal(cause))
 					&& attempt.delivery().failed().startOrReadBusyNanos(now) < Retries.MOST_BUSY.toNanos()) {
-				this.retries.retryBusy(attempt, busy, now);
+				this.retries.retryBusy(attempt, cause, now);
 			}
 			else {
 				fail(attempt, this.rule.reasonOf(cause, attempt.isCalled()), cause);
@@ -265,8 +269,9 @@ public final class Settler implements Answers {
 			if (attempt != null && attempt.isOverdue(nowNanos)) {
 				RequestState request = attempt.request();
 				String obstacle = (request != null) ? request.obstacle() : null;
-				TimeoutException cause = new TimeoutException("Not processed before " + attempt.deadline()
-						+ ((obstacle != null) ? "; the request was still waiting for " + obstacle : ""));
+				TimeoutException cause = new TimeoutException(
+						"Not processed before " + attempt.deadline() + missingCall(attempt)
+								+ ((obstacle != null) ? "; the request was still waiting for " + obstacle : ""));
 				// Logs and dead letters then tell where the handler hangs.
 				List<StackTraceElement> stack = attempt.stack();
 				cause.setStackTrace(stack.toArray(StackTraceElement[]::new));
@@ -275,7 +280,7 @@ public final class Settler implements Answers {
 					attempt.concluded(AttemptOutcome.TIMED_OUT, cause);
 					if (attempt.isShared()) {
 						this.slowdown.after(attempt, cause);
-						this.retries.retryAlone(attempt, "timed out", cause);
+						this.retries.retryAlone(attempt, "timed out" + missingCall(attempt), cause);
 					}
 					else {
 						fail(attempt, (obstacle != null) ? DeadLetterReason.OUTAGE : FailureRule.reasonOfTimeout(stack),
@@ -289,6 +294,10 @@ public final class Settler implements Answers {
 		});
 		this.overstays.look(nowNanos);
 		this.room.look();
+	}
+
+	private static String missingCall(Attempt attempt) {
+		return attempt.awaitsAcknowledgment() ? ": the method returned, but acknowledge() was not called" : "";
 	}
 
 	/**
@@ -343,7 +352,8 @@ public final class Settler implements Answers {
 		else if (reason == DeadLetterReason.TIMEOUT && !paused && !merged) {
 			givenUp = this.blame.ofTimeout(attempt, givenUp, cause, now);
 		}
-		String what = (reason == DeadLetterReason.TIMEOUT) ? "timed out" : "failed with " + failures.lastError();
+		String what = (reason == DeadLetterReason.TIMEOUT) ? "timed out" + missingCall(attempt)
+				: "failed with " + failures.lastError();
 		Destination destination = givenUp ? this.routes.deadLetter(delivery) : null;
 		if (destination == null) {
 			this.retries.retry(attempt, givenUp ? what + " and has no dead-letter topic" : what, cause);

@@ -114,7 +114,7 @@ public final class QueueSimulator implements AutoCloseable {
 				() -> ManualRuntime.of(this.clock, this.timer, this.workers::add, new MockProducers()));
 		created.registerBean(BeanPostProcessor.class, WithoutBroker::new);
 		// The settings of the application's other queues are no mistake here.
-		created.addBeanFactoryPostProcessor((factory) -> created.removeBeanDefinition("queuePropertiesCheck"));
+		created.addBeanFactoryPostProcessor((factory) -> created.removeBeanDefinition("queueStarterPropertiesCheck"));
 		created.registerBean(Inbox.class, () -> {
 			SimulatedInbox inbox = new SimulatedInbox();
 			return new Inbox(inbox, inbox, PATIENCE, QueueThreads.SHARED);

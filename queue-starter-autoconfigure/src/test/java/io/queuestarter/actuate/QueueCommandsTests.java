@@ -43,6 +43,9 @@ class QueueCommandsTests {
 			refuse(http, Map.of("action", "pause"), "a text of up to 300 characters");
 			refuse(http, Map.of("action", "pause", "reason", "x", "target", "other-0"), topic + "-0");
 			refuse(http, Map.of("action", "pause", "reason", "x", "duration", "15"), "a duration such as 15m");
+			refuse(http, Map.of("action", "pause", "reason", "x", "target", ""), "omit the parameter");
+			refuse(http, Map.of("action", "pause", "reason", "x", "duration", ""), "omit the parameter");
+			refuse(http, Map.of("action", "resume", "target", " "), "omit the parameter");
 			refuse(http, Map.of("action", "skip", "reason", "x"), "a record, such as trips-0@1042");
 			refuse(http, Map.of("action", "skip", "reason", "x", "target", topic + "-0"), "a record, such as");
 			Answer finished = http.post("queues/billing",

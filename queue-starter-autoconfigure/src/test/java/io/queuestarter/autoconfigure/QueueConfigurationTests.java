@@ -226,10 +226,6 @@ class QueueConfigurationTests {
 
 	@Test
 	void autoCommitIsRefused() {
-		this.billing.withPropertyValues("spring.kafka.consumer.enable-auto-commit=true")
-			.run((context) -> refused(context.getStartupFailure())
-				.hasMessageContaining("spring.kafka.consumer.enable-auto-commit")
-				.hasMessageContaining("Remove it"));
 		this.runner.withBean(AutoCommitting.class)
 			.run((context) -> refused(context.getStartupFailure()).hasMessageContaining("AutoCommitting.handle")
 				.hasMessageContaining("enable.auto.commit"));

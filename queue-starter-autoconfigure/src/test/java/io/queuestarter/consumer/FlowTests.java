@@ -155,16 +155,11 @@ class FlowTests {
 			Trial.container(app).pause();
 			QueueApp.eventually().until(() -> Trial.container(app).isContainerPaused());
 			hold.release();
-			// What was polled before still runs; nothing is fetched any more.
-			QueueApp.eventually().until(() -> Trial.queue(app).inFlight() == 0 && Trial.queue(app).buffered() == 0);
-			int before = trial.journal().started().size();
 			trial.send(2, 40);
+			trial.awaitCommitted(30);
 			Awaitility.await()
 				.during(Duration.ofMillis(500))
-				.atMost(Duration.ofSeconds(5))
-				.untilAsserted(() -> assertThat(trial.journal().finished().size()).isLessThanOrEqualTo(60));
-			assertThat(before).isLessThanOrEqualTo(60);
-			trial.awaitCommitted(trial.journal().finished().size());
+				.untilAsserted(() -> assertThat(trial.journal().started()).hasSize(30));
 
 			Trial.container(app).resume();
 			trial.awaitAll(100);

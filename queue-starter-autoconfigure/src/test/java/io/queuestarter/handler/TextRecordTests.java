@@ -1,6 +1,8 @@
 package io.queuestarter.handler;
 
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Random;
 
@@ -12,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
  * Tests for {@link TextRecord}.
@@ -21,18 +24,23 @@ class TextRecordTests {
 	private final Random random = new Random(1);
 
 	@Test
-	void bytesAreThoseOfTheTextAlsoIfThePolledOnesAreMalformed() {
+	void onlyMalformedBytesAreRefused() throws Exception {
 		for (int round = 0; round < 10_000; round++) {
 			byte[] polled = new byte[this.random.nextInt(5)];
 			this.random.nextBytes(polled);
 			String text = new String(polled, StandardCharsets.UTF_8);
 
-			assertThat(record(polled, text).utf8()).isEqualTo(text.getBytes(StandardCharsets.UTF_8));
+			if (Arrays.equals(polled, text.getBytes(StandardCharsets.UTF_8))) {
+				assertThat(record(polled, text).utf8()).isEqualTo(polled);
+			}
+			else {
+				assertThatExceptionOfType(CharacterCodingException.class).isThrownBy(record(polled, text)::utf8);
+			}
 		}
 	}
 
 	@Test
-	void wellFormedTextIsNotEncodedAgain() {
+	void wellFormedTextIsNotEncodedAgain() throws Exception {
 		byte[] polled = "5 €".getBytes(StandardCharsets.UTF_8);
 
 		assertThat(record(polled, "5 €").utf8()).isSameAs(polled);

@@ -133,7 +133,8 @@ class ProxyJarTests {
 				good.replace("bundle: ratings", "bundle: other"), "no such bundle", "", "missing or empty",
 				good.replace("\n  listeners:", "\nlisteners:"), "is not below kafka-queue.listeners",
 				good.replace("    group: ", "    group: ${UNSET}"), "without a value", good + "loop: &loop [*loop]\n",
-				"StackOverflowError");
+				"StackOverflowError", good.replace("  ", Character.toString(0xA0).repeat(2)),
+				"U+00A0 (no-break space)");
 		for (Map.Entry<String, String> fault : faults.entrySet()) {
 			ProxyJar.write(this.folder, fault.getKey());
 			assertThat(proxy.awaitLine(fault.getValue())).contains("ERROR", "last good one stays", "proxy.yml")

@@ -9,12 +9,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.google.protobuf.Timestamp;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.junit.jupiter.api.AfterAll;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.kafka.annotation.KafkaHandler;
+import org.springframework.kafka.support.Acknowledgment;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
@@ -93,15 +96,54 @@ class PayloadTests {
 	}
 
 	@Test
-	void malformedUtf8InJsonIsReplacedAsInAnyText() {
+	void malformedUtf8InJsonIsDeadLettered() {
 		String json = "{\"cents\":1,\"note\":\"café\"}";
 
 		QUEUES.send("fares", json.getBytes(StandardCharsets.UTF_8)).awaitProcessed();
-		QUEUES.send("fares", json.getBytes(StandardCharsets.ISO_8859_1)).awaitProcessed();
+		QUEUES.send("fares", json.replace("é", "�")).awaitProcessed();
+		TestRecord latin = QUEUES.send("fares", json.getBytes(StandardCharsets.ISO_8859_1)).awaitDeadLettered();
 		// These two bytes are an overlong form of '<'.
-		QUEUES.send("fares", json.replace("é", "À¼").getBytes(StandardCharsets.ISO_8859_1)).awaitProcessed();
+		QUEUES.send("fares", json.replace("é", "À¼").getBytes(StandardCharsets.ISO_8859_1)).awaitDeadLettered();
 
-		assertThat(RECEIVED).extracting("note").containsExactly("café", "caf�", "caf��");
+		assertThat(RECEIVED).extracting("note").containsExactly("café", "caf�");
+		assertThat(latin.exceptionMessage()).contains("not valid UTF-8", "value.deserializer.encoding");
+	}
+
+	@Test
+	void arrayInOneRecordNeedsBatchFalse() {
+		String array = " [{\"cents\":1},{\"cents\":2}]";
+		TestRecord refused = QUEUES.send("heir-refunds-batches", array).awaitDeadLettered();
+		QUEUES.send("arrays", array).awaitProcessed();
+
+		assertThat(refused.exceptionMessage()).contains("JSON array", "batch = \"false\"");
+		assertThat(RECEIVED).containsExactly(List.of(new Refund(1), new Refund(2)));
+	}
+
+	@Test
+	void elementsThatAreNoJsonAreConverted() {
+		QUEUES.send("numbers", "17");
+		QUEUES.send("byte-records", new byte[] { (byte) 0xff }).awaitProcessed();
+
+		assertThat(QUEUES.send("numbers", "many").awaitDeadLettered().reason()).isEqualTo("unprocessable");
+		assertThat(RECEIVED).containsExactly(List.of(17L), "[-1]");
+	}
+
+	@Test
+	void methodMayImplementAGenericInterface() {
+		QUEUES.send("bridged", new Trip("visa")).awaitProcessed();
+
+		assertThat(RECEIVED).containsExactly(new Trip("visa"));
+	}
+
+	@Test
+	void missingAcknowledgmentIsNamed() {
+		try (LogLines lines = LogLines.of("io.queuestarter.failures", Level.WARN)) {
+			TestRecord forgotten = QUEUES.send("forgetful", "visa").awaitDeadLettered();
+
+			assertThat(forgotten.reason()).isEqualTo("timeout");
+			assertThat(forgotten.exceptionMessage()).contains("acknowledge() was not called");
+			assertThat(lines.texts(Level.WARN)).anyMatch((line) -> line.contains("acknowledge() was not called"));
+		}
 	}
 
 	@Test
@@ -203,7 +245,33 @@ class PayloadTests {
 	record Closed(int hour) implements Event {
 	}
 
-	static class Handlers {
+	static class Handlers implements Consumer<Trip> {
+
+		@Override
+		@QueueListener(id = "bridged", topics = "bridged", groupId = "bridged")
+		public void accept(Trip trip) {
+			RECEIVED.add(trip);
+		}
+
+		@QueueListener(id = "arrays", topics = "arrays", groupId = "arrays", batch = "${batches:false}")
+		void array(List<Refund> refunds, QueueContext context) {
+			RECEIVED.add(refunds);
+		}
+
+		@QueueListener(id = "numbers", topics = "numbers", groupId = "numbers", batchSize = "1")
+		void numbers(List<Long> numbers) {
+			RECEIVED.add(numbers);
+		}
+
+		@QueueListener(id = "byte-records", topics = "byte-records", groupId = "byte-records")
+		void record(ConsumerRecord<String, byte[]> record) {
+			RECEIVED.add(Arrays.toString(record.value()));
+		}
+
+		@QueueListener(id = "forgetful", topics = "forgetful", groupId = "forgetful", timeout = "1s")
+		void forget(String card, Acknowledgment acknowledgment) {
+			RECEIVED.add(card);
+		}
 
 		@QueueListener(id = "bytes", topics = "bytes", groupId = "bytes")
 		void bytes(byte[] value) {

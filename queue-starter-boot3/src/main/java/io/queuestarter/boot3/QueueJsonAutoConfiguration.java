@@ -13,14 +13,18 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
 
+import io.queuestarter.autoconfigure.JacksonSettings;
 import io.queuestarter.autoconfigure.KafkaQueueAutoConfiguration;
 import io.queuestarter.handler.JsonPayloads;
 
@@ -40,11 +44,21 @@ public final class QueueJsonAutoConfiguration {
 	}
 
 	@Bean
+	@Lazy
 	@ConditionalOnMissingBean
-	JsonPayloads queueJsonPayloads(ObjectMapper mapper) {
-		ObjectReader strict = mapper.reader()
-			.without(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
-			.with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+	JsonPayloads queueStarterJsonPayloads(ObjectProvider<ObjectMapper> mapper, Environment environment) {
+		ObjectMapper chosen = JacksonSettings.mapper(mapper);
+		ObjectReader strict = chosen.reader();
+		if (!JacksonSettings.isSet(DeserializationFeature.ACCEPT_FLOAT_AS_INT, environment)) {
+			strict = strict.without(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
+		}
+		if (!JacksonSettings.isSet(DeserializationFeature.FAIL_ON_TRAILING_TOKENS, environment)) {
+			strict = strict.with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+		}
+		return payloads(chosen, strict);
+	}
+
+	private static JsonPayloads payloads(ObjectMapper mapper, ObjectReader strict) {
 		Map<Type, ObjectReader> readers = new ConcurrentHashMap<>();
 		Function<Type, ObjectReader> readerFor = (type) -> strict.forType(mapper.constructType(type));
 		return new JsonPayloads() {

@@ -18,6 +18,7 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.StandardEnvironment;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.autoconfigure.InvisibleCharacters;
 import io.queuestarter.autoconfigure.Places;
 
 /**
@@ -91,6 +92,9 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 	 * again under another group.
 	 */
 	void refuseSlips() {
+		InvisibleCharacters.inKeys(this.environment).ifPresent((problem) -> {
+			throw new QueueConfigurationException(problem, InvisibleCharacters.FIX);
+		});
 		keys().sorted().forEach((key) -> {
 			if (STRAY.matcher(key).matches()) {
 				throw new QueueConfigurationException(

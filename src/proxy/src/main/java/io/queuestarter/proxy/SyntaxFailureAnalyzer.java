@@ -6,6 +6,8 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 
+import io.queuestarter.autoconfigure.InvisibleCharacters;
+
 /**
  * Describes an error in YAML without quoting its line, which may have a password.
  */
@@ -17,8 +19,15 @@ final class SyntaxFailureAnalyzer extends AbstractFailureAnalyzer<MarkedYAMLExce
 		Mark start = cause.getContextMark();
 		return (mark != null) ? new FailureAnalysis("Wrong YAML in line " + (mark.getLine() + 1) + ", column "
 				+ (mark.getColumn() + 1) + ": " + cause.getProblem()
-				+ ((start != null) ? " (" + cause.getContext() + " in line " + (start.getLine() + 1) + ")" : "") + ".",
-				"Correct the configuration file.", cause) : null;
+				+ ((start != null) ? " (" + cause.getContext() + " in line " + (start.getLine() + 1) + ")" : "") + "."
+				+ invisibleNear(mark), "Correct the configuration file.", cause) : null;
+	}
+
+	private static String invisibleNear(Mark mark) {
+		int[] text = mark.getBuffer();
+		return InvisibleCharacters.inIndentation(new String(text, 0, text.length))
+			.map((character) -> " The file has the invisible character " + character + ". " + InvisibleCharacters.FIX)
+			.orElse("");
 	}
 
 }

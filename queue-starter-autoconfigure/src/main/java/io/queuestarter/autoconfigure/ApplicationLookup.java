@@ -1,0 +1,106 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.Map;
+import java.util.function.Supplier;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.convert.ApplicationConversionService;
+import org.springframework.core.convert.ConversionService;
+import org.springframework.core.env.Environment;
+import org.springframework.format.support.FormattingConversionService;
+import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
+import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
+import org.springframework.util.function.SingletonSupplier;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.handler.AttemptObserver;
+import io.queuestarter.handler.ElementConverter;
+import io.queuestarter.handler.JsonPayloads;
+import io.queuestarter.handler.OnDemandMessageConverter;
+import io.queuestarter.handler.PayloadValidation;
+import io.queuestarter.handler.SendTransactions;
+import io.queuestarter.inbox.Inbox;
+import io.queuestarter.listener.ApplicationBeans;
+import io.queuestarter.setting.Compatibility;
+
+/**
+ * Looks up the beans of the application once a queue needs them. So an application
+ * without queues may have any number of each, and a listener's class may define them.
+ * <em>Thread-safe.</em>
+ */
+final class ApplicationLookup {
+
+	private final ListableBeanFactory beans;
+
+	private final SingletonSupplier<Factories> factories;
+
+	ApplicationLookup(ListableBeanFactory beans) {
+		this.beans = beans;
+		this.factories = SingletonSupplier.of(() -> new Factories(
+				required(beans.getBeanProvider(ConsumerFactory.class), "Queues need a ConsumerFactory bean"),
+				beans.getBeanProvider(ProducerFactory.class).getIfUnique()));
+	}
+
+	Map<String, Object> consumerProperties() {
+		return this.factories.obtain().consumers().getConfigurationProperties();
+	}
+
+	Map<String, Object> producerProperties() {
+		ProducerFactory<?, ?> producers = this.factories.obtain().producers();
+		return (producers != null) ? producers.getConfigurationProperties() : Map.of();
+	}
+
+	ApplicationBeans forHandlers(KafkaQueueProperties properties, Environment environment) {
+		Compatibility compatibility = properties.compatibility();
+		KafkaAwareTransactionManager<?, ?> manager = Boolean.FALSE.equals(compatibility.sendTransaction()) ? null
+				: unique(KafkaAwareTransactionManager.class);
+		Supplier<ConversionService> converters = SingletonSupplier.of(this::converters)::obtain;
+		RecordMessageConverter converter = this.beans.getBeanProvider(RecordMessageConverter.class)
+			.getIfUnique(() -> new OnDemandMessageConverter(unique(JsonPayloads.class), converters));
+		return new ApplicationBeans(this.factories.obtain().consumers(),
+				QueueIsolation.of(consumerProperties(), environment), handlerMethods(), converter,
+				new ElementConverter(converters),
+				(manager != null) ? new SendTransactions(manager.getProducerFactory()) : null,
+				unique(AttemptObserver.class), this.beans.getBeanProvider(Inbox.class)::getIfAvailable,
+				properties.mdc().enabled(), compatibility);
+	}
+
+	private MessageHandlerMethodFactory handlerMethods() {
+		MessageHandlerMethodFactory methods = this.beans.getBean(KafkaListenerAnnotationBeanPostProcessor.class)
+			.getMessageHandlerMethodFactory();
+		PayloadValidation validation = unique(PayloadValidation.class);
+		return (validation != null)
+				? (bean, method) -> validation.addTo(methods.createInvocableHandlerMethod(bean, method)) : methods;
+	}
+
+	/** The application's own converters, which Spring Kafka applies to payloads. */
+	private ConversionService converters() {
+		FormattingConversionService converters = new FormattingConversionService();
+		ApplicationConversionService.addBeans(converters, this.beans);
+		return converters;
+	}
+
+	private <T> @Nullable T unique(Class<T> type) {
+		return this.beans.getBeanProvider(type).getIfUnique();
+	}
+
+	/** The only or the primary bean. The need is the first sentence of the error. */
+	static <T> T required(ObjectProvider<T> candidates, String need) {
+		T bean = candidates.getIfUnique();
+		if (bean == null) {
+			throw new QueueConfigurationException(need + ". There is none, or there are several and none is @Primary.",
+					"Define such a bean, or mark one as @Primary.");
+		}
+		return bean;
+	}
+
+	private record Factories(ConsumerFactory<?, ?> consumers, @Nullable ProducerFactory<?, ?> producers) {
+	}
+
+}

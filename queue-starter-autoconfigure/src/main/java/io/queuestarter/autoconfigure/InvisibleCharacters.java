@@ -1,0 +1,64 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+import org.springframework.boot.env.OriginTrackedMapPropertySource;
+import org.springframework.core.env.ConfigurableEnvironment;
+
+/**
+ * Finds no-break spaces and the like in keys. Text from a web page has them, and YAML
+ * does not take them for indentation.
+ *
+ * @since 0.1.0
+ */
+public final class InvisibleCharacters {
+
+	/** What to do about them. */
+	public static final String FIX = "Replace all such characters in the file with plain spaces.";
+
+	/** At either end of a part of a key. */
+	private static final Pattern INVISIBLE = Pattern
+		.compile("(?<=^|[.:])%1$s|%1$s(?=$|\\.)".formatted("[\\p{Z}\\p{Cf}&&[^ ]]"));
+
+	private InvisibleCharacters() {
+	}
+
+	/**
+	 * Searches the configuration files.
+	 * @param environment has read the files
+	 * @return a sentence with the first character and its place. It has no part of the
+	 * line, which may hold a password
+	 */
+	public static Optional<String> inKeys(ConfigurableEnvironment environment) {
+		return environment.getPropertySources()
+			.stream()
+			.filter(OriginTrackedMapPropertySource.class::isInstance)
+			.map(OriginTrackedMapPropertySource.class::cast)
+			.flatMap((file) -> Stream.of(file.getPropertyNames())
+				.flatMap((key) -> INVISIBLE.matcher(key)
+					.results()
+					.map((found) -> "The key at %s has the invisible character %s, so its setting is not read."
+						.formatted(file.getOrigin(key), nameOf(found.group().codePointAt(0))))))
+			.findFirst();
+	}
+
+	/**
+	 * Searches the beginnings of the lines of a text.
+	 * @param text a part of a file
+	 * @return the first character of that kind, as in {@code U+00A0 (no-break space)}
+	 */
+	public static Optional<String> inIndentation(String text) {
+		return text.lines()
+			.flatMap((line) -> INVISIBLE.matcher(line.trim()).results())
+			.findFirst()
+			.map((found) -> nameOf(found.group().codePointAt(0)));
+	}
+
+	private static String nameOf(int character) {
+		return "U+%04X (%s)".formatted(character, Character.getName(character).toLowerCase(Locale.ROOT));
+	}
+
+}

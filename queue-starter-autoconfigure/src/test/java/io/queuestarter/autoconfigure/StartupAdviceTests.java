@@ -1,0 +1,162 @@
+package io.queuestarter.autoconfigure;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+
+import ch.qos.logback.classic.Level;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.env.OriginTrackedMapPropertySource;
+import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.scheduling.annotation.Async;
+import reactor.core.Disposable;
+import reactor.core.publisher.Mono;
+
+import io.queuestarter.QueueListener;
+import io.queuestarter.SuspendHandler;
+import io.queuestarter.handler.JsonPayloads;
+import io.queuestarter.listener.QueueListenerContainerFactory;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.Queues;
+import io.queuestarter.testkit.LogLines;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * What startup says if queues would surprise an application, and that its advice applies.
+ */
+class StartupAdviceTests {
+
+	private static final String NO_BREAK = Character.toString(0xA0);
+
+	/** No queue starts. */
+	private final ApplicationContextRunner runner = new ApplicationContextRunner()
+		.withUserConfiguration(ExistingBeansTests.Application.class, Stopped.class);
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|',
+			textBlock = """
+					spring.kafka.producer.transaction-id-prefix=tx- | kafka-queue.compatibility.send-transaction | true
+					spring.kafka.consumer.properties.interceptor.classes=io.queuestarter.ListenerParityTests$OddValues | kafka-queue.compatibility.interceptors-see-bytes | false
+					""")
+	void warningNamesTheSettingThatEndsIt(String cause, String key, String value) {
+		ApplicationContextRunner surprised = this.runner.withBean(Billing.class).withPropertyValues(cause);
+
+		assertThat(warnings(surprised)).contains(key);
+		assertThat(warnings(surprised.withPropertyValues(key + "=" + value))).doesNotContain(key);
+	}
+
+	@Test
+	void asyncExecutorAndAutoStartupOfPlainListenersAreNamed() {
+		ApplicationContextRunner async = this.runner.withBean(Single.class);
+
+		assertThat(warnings(async.withPropertyValues("spring.kafka.listener.auto-startup=false")))
+			.contains("up to 250 at once", "set maxInFlight", "queues [single] start and consume", "set autoStartup");
+		assertThat(warnings(async.withPropertyValues("kafka-queue.listeners.single.dispatch.max-in-flight=1")))
+			.doesNotContain("@Async", "autoStartup");
+	}
+
+	@Test
+	void groupWithASpaceIsRefusedUnlessItIsMeant() {
+		String key = "kafka-queue.listeners.billing.group";
+
+		withFile(key, "billing ").run((context) -> assertThat(context).getFailure()
+			.hasMessageContainingAll("'billing '", key, "U+0020", "spaces-in-group"));
+		withFile("group", NO_BREAK + "billing")
+			.run((context) -> assertThat(context).getFailure().hasMessageContainingAll("'groupId'", "U+00A0"));
+		withFile(key, "billing ").withPropertyValues("kafka-queue.compatibility.spaces-in-group=true")
+			.run((context) -> assertThat(context.getBean(Queues.class).all()).extracting(Queue::group)
+				.containsExactly("billing "));
+	}
+
+	@Test
+	void indentationWithNoBreakSpacesIsNamed() {
+		assertThat(warnings(withFile(NO_BREAK + NO_BREAK + "timeout", "5s"))).contains("U+00A0 (no-break space)");
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "true,of queue method Billing.charge", "no,Use true for a method" })
+	void batchMustFitTheMethod(String batch, String advice) {
+		withFile("batch", batch).run((context) -> assertThat(context).getFailure().hasStackTraceContaining(advice));
+	}
+
+	@Test
+	void workWhoseFailureNobodyLearnsIsRefused() {
+		this.runner.withBean(Subscribing.class)
+			.run((context) -> assertThat(context).getFailure()
+				.hasStackTraceContaining("Disposable, which a queue cannot await"));
+	}
+
+	@Test
+	void suspendFunctionNamesItsMissingLibrary() {
+		this.runner.withClassLoader(new FilteredClassLoader("kotlinx.coroutines.reactor"))
+			.withBean(SuspendHandler.class)
+			.run((context) -> assertThat(context).getFailure()
+				.hasStackTraceContaining("Add the dependency org.jetbrains.kotlinx:kotlinx-coroutines-reactor."));
+	}
+
+	@Test
+	void jacksonsOwnSettingAllowsFractionsAndTrailingText() {
+		this.runner
+			.withPropertyValues("spring.jackson.deserialization.ACCEPT_FLOAT_AS_INT=true",
+					"spring.jackson.deserialization.fail-on-trailing-tokens=false")
+			.run((context) -> assertThat(context.getBean(JsonPayloads.class)
+				.readStrictly("[87.5] []".getBytes(StandardCharsets.UTF_8), int[].class)).isEqualTo(new int[] { 87 }));
+	}
+
+	private ApplicationContextRunner withFile(String key, String value) {
+		return this.runner.withBean(Billing.class)
+			.withInitializer((context) -> context.getEnvironment()
+				.getPropertySources()
+				.addFirst(new OriginTrackedMapPropertySource("file", Map.of(key, value))));
+	}
+
+	private static String warnings(ApplicationContextRunner application) {
+		try (LogLines lines = LogLines.of("io.queuestarter", Level.WARN)) {
+			application.run((context) -> assertThat(context).hasNotFailed());
+			return String.join("\n", lines.texts(Level.WARN));
+		}
+	}
+
+	static class Stopped implements BeanPostProcessor {
+
+		@Override
+		public Object postProcessAfterInitialization(Object bean, String name) {
+			if (bean instanceof QueueListenerContainerFactory factory) {
+				factory.setAutoStartup(false);
+			}
+			return bean;
+		}
+
+	}
+
+	static class Billing {
+
+		@QueueListener(id = "billing", topics = "trips", groupId = "${group:billing}", batch = "${batch:}")
+		void charge(String trip) {
+		}
+
+	}
+
+	static class Single {
+
+		@Async("single")
+		@QueueListener(id = "single", topics = "trips", groupId = "single")
+		void charge(String trip) {
+		}
+
+	}
+
+	static class Subscribing {
+
+		@QueueListener(topics = "trips", groupId = "billing")
+		Disposable charge(String trip) {
+			return Mono.just(trip).subscribe();
+		}
+
+	}
+
+}

@@ -1,0 +1,60 @@
+package io.queuestarter
+
+import com.fasterxml.jackson.annotation.JsonSubTypes
+import com.fasterxml.jackson.annotation.JsonTypeInfo
+import java.util.function.BiConsumer
+import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.CoroutineStart
+import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.SupervisorJob
+import kotlinx.coroutines.async
+import kotlinx.coroutines.launch
+import kotlinx.coroutines.withTimeout
+import org.apache.kafka.clients.consumer.ConsumerRecord
+import org.springframework.kafka.support.Acknowledgment
+import org.springframework.messaging.Message
+
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+@JsonSubTypes(JsonSubTypes.Type(Ride::class, name = "ride"))
+sealed interface RideEvent
+
+class Ride : RideEvent {
+	var card = ""
+}
+
+/** Each method passes its id and the card of each ride to [work], which may throw. */
+class KotlinSignatures(private val work: BiConsumer<String, String>) {
+
+	private val scope = CoroutineScope(SupervisorJob() + Dispatchers.Unconfined)
+
+	private fun charge(id: String, events: List<Any>) = events.filterIsInstance<Ride>().forEach { work.accept(id, it.card) }
+
+	@QueueListener(id = "sealed", topics = ["sealed"], groupId = "sealed")
+	fun sealed(events: List<RideEvent>) = charge("sealed", events)
+
+	@QueueListener(id = "messages", topics = ["messages"], groupId = "messages")
+	fun messages(events: List<Message<RideEvent>>) = charge("messages", events.map { it.payload })
+
+	@QueueListener(id = "records", topics = ["records"], groupId = "records")
+	suspend fun records(events: List<ConsumerRecord<String, RideEvent>>) = charge("records", events.map { it.value() })
+
+	@QueueListener(id = "acknowledged", topics = ["acknowledged"], groupId = "acknowledged")
+	suspend fun acknowledged(event: RideEvent, acknowledgment: Acknowledgment) {
+		charge("acknowledged", listOf(event))
+		acknowledgment.acknowledge()
+	}
+
+	@QueueListener(id = "launched", topics = ["launched"], groupId = "launched")
+	fun launched(event: RideEvent) = scope.launch { charge("launched", listOf(event)) }
+
+	@QueueListener(id = "nested", topics = ["nested"], groupId = "nested")
+	suspend fun nested(event: RideEvent) = scope.launch { charge("nested", listOf(event)) }
+
+	@QueueListener(id = "deferred", topics = ["deferred"], groupId = "deferred")
+	fun deferred(events: List<RideEvent>) = scope.async(start = CoroutineStart.LAZY) { charge("deferred", events) }
+
+	@QueueListener(id = "impatient", topics = ["impatient"], groupId = "impatient")
+	suspend fun impatient(event: RideEvent, context: QueueContext) =
+		withTimeout(if (context.attempt() > 5) Long.MAX_VALUE else 0) { charge("impatient", listOf(event)) }
+
+}
