@@ -106,9 +106,12 @@ class SignatureTableTests {
 	}
 
 	@Test
-	void kotlinTimeoutIsAnOutage() {
+	void kotlinsTimeoutAndCancelledScopeCostNoRecord() {
 		try (QueueSimulator queues = QueueSimulator.of(new KotlinSignatures(this.work))) {
 			assertThat(queues.send("impatient", json("good")).awaitProcessed().attempts()).isEqualTo(6);
+
+			queues.send("fragile", json("bad")).awaitDeadLettered();
+			queues.send("fragile", json("good")).awaitRetried();
 		}
 	}
 

@@ -27,6 +27,8 @@ class KotlinSignatures(private val work: BiConsumer<String, String>) {
 
 	private val scope = CoroutineScope(SupervisorJob() + Dispatchers.Unconfined)
 
+	private val unsupervised = CoroutineScope(Dispatchers.Unconfined)
+
 	private fun charge(id: String, events: List<Any>) = events.filterIsInstance<Ride>().forEach { work.accept(id, it.card) }
 
 	@QueueListener(id = "sealed", topics = ["sealed"], groupId = "sealed")
@@ -46,6 +48,9 @@ class KotlinSignatures(private val work: BiConsumer<String, String>) {
 
 	@QueueListener(id = "launched", topics = ["launched"], groupId = "launched")
 	fun launched(event: RideEvent) = scope.launch { charge("launched", listOf(event)) }
+
+	@QueueListener(id = "fragile", topics = ["fragile"], groupId = "fragile", dlqFor = [IllegalStateException::class])
+	fun fragile(event: RideEvent) = unsupervised.launch { charge("fragile", listOf(event)) }
 
 	@QueueListener(id = "nested", topics = ["nested"], groupId = "nested")
 	suspend fun nested(event: RideEvent) = scope.launch { charge("nested", listOf(event)) }

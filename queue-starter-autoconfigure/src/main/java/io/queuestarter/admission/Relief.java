@@ -182,7 +182,8 @@ public final class Relief {
 		Attempt attempt = delivery.attempt();
 		boolean isSource = !isMoved(delivery.assignment());
 		if (!routes.sideTopics().exist()) {
-			boolean mayGiveUp = attempt != null && !attempt.circuit().isPaused() && !lane.dispatcher().isPaused();
+			boolean mayGiveUp = attempt != null && !attempt.circuit().isPaused() && !lane.dispatcher().isPaused()
+					&& !(delivery.hasFailed() && delivery.failed().isOnlyRefused());
 			return (isSource && mayGiveUp) ? routes.deadLetter(delivery) : null;
 		}
 		if (this.isOrdered) {

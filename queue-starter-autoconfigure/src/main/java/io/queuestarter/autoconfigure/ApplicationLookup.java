@@ -64,8 +64,8 @@ final class ApplicationLookup {
 		RecordMessageConverter converter = this.beans.getBeanProvider(RecordMessageConverter.class)
 			.getIfUnique(() -> new OnDemandMessageConverter(unique(JsonPayloads.class), converters));
 		return new ApplicationBeans(this.factories.obtain().consumers(),
-				QueueIsolation.of(consumerProperties(), environment), handlerMethods(), converter,
-				new ElementConverter(converters),
+				QueueIsolation.of(consumerProperties(), environment), handlerMethods(), unique(PayloadValidation.class),
+				converter, new ElementConverter(converters),
 				(manager != null) ? new SendTransactions(manager.getProducerFactory()) : null,
 				unique(AttemptObserver.class), this.beans.getBeanProvider(Inbox.class)::getIfAvailable,
 				properties.mdc().enabled(), compatibility);

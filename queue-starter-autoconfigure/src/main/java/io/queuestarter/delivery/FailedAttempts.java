@@ -30,6 +30,9 @@ public final class FailedAttempts {
 
 	private boolean busy;
 
+	/** Volatile; read by the consumer thread. */
+	private volatile boolean refused;
+
 	/** What was counted before the record was moved. */
 	private final @Nullable RetryState stored;
 
@@ -113,6 +116,19 @@ public final class FailedAttempts {
 			this.busyNanos = nowNanos;
 		}
 		return nowNanos - this.busyNanos;
+	}
+
+	/** A bounded resource of the application has refused the record. */
+	public void refused() {
+		this.refused = true;
+	}
+
+	/**
+	 * Whether nothing but such refusals speaks against the record.
+	 * @return {@code false} once a failure was counted
+	 */
+	public boolean isOnlyRefused() {
+		return this.refused && !isCounted();
 	}
 
 	/** Returns whether the next attempt keeps the last number, and resets the flag. */

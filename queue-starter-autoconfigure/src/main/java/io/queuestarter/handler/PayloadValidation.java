@@ -2,7 +2,6 @@ package io.queuestarter.handler;
 
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -11,6 +10,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.MethodParameter;
 import org.springframework.kafka.annotation.KafkaListenerConfigurer;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistrar;
+import org.springframework.kafka.config.MultiMethodKafkaListenerEndpoint;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.converter.SimpleMessageConverter;
 import org.springframework.messaging.handler.annotation.support.PayloadMethodArgumentResolver;
@@ -18,6 +18,9 @@ import org.springframework.messaging.handler.invocation.HandlerMethodArgumentRes
 import org.springframework.messaging.handler.invocation.HandlerMethodArgumentResolverComposite;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 import org.springframework.util.ObjectUtils;
+import org.springframework.validation.Errors;
+import org.springframework.validation.SmartValidator;
+import org.springframework.validation.ValidationUtils;
 import org.springframework.validation.Validator;
 
 /**
@@ -48,39 +51,78 @@ public final class PayloadValidation implements KafkaListenerConfigurer {
 	}
 
 	/**
-	 * Adds the validation, unless the application has given Spring Kafka a validator.
+	 * Adds the validation to a class with a default handler, whose payloads pass no
+	 * resolver.
+	 * @param endpoint the endpoint of a queue
+	 */
+	public void addTo(MultiMethodKafkaListenerEndpoint<?, ?> endpoint) {
+		if (isNeeded()) {
+			endpoint.setValidator(validator());
+		}
+	}
+
+	/**
+	 * Adds the validation to a method.
 	 * @param method a handler of a queue
 	 * @return the same handler
 	 */
 	public InvocableHandlerMethod addTo(InvocableHandlerMethod method) {
-		KafkaListenerEndpointRegistrar endpoints = this.registrar;
-		boolean hasOwn = endpoints != null
-				&& (endpoints.getValidator() != null || endpoints.getMessageHandlerMethodFactory() != null);
-		if (!hasOwn && Stream.of(method.getMethodParameters()).anyMatch(MethodParameter::hasParameterAnnotations)) {
+		if (isNeeded() && Stream.of(method.getMethodParameters()).anyMatch(MethodParameter::hasParameterAnnotations)) {
 			// Spring has no getter for them.
 			var resolvers = (HandlerMethodArgumentResolverComposite) Objects
 				.requireNonNull(new DirectFieldAccessor(method).getPropertyValue("resolvers"));
-			List<Check> checks = checks();
+			Validator validator = validator();
 			method.setMessageMethodArgumentResolvers(
 					new HandlerMethodArgumentResolverComposite().addResolvers(resolvers.getResolvers()
 						.stream()
 						.map((resolver) -> (resolver instanceof PayloadMethodArgumentResolver)
-								? new ValidatingResolver(resolver, checks) : resolver)
+								? new ValidatingResolver(resolver, validator) : resolver)
 						.toList()));
 		}
 		return method;
 	}
 
-	private List<Check> checks() {
-		Validator primary = this.validators.getIfUnique();
-		return (primary != null) ? List.of(new Check(primary, (type) -> true))
-				: this.validators.orderedStream()
-					.map((validator) -> new Check(validator, validator::supports))
-					.toList();
+	/** The application may have given Spring Kafka a validator itself. */
+	private boolean isNeeded() {
+		KafkaListenerEndpointRegistrar endpoints = this.registrar;
+		return endpoints == null
+				|| (endpoints.getValidator() == null && endpoints.getMessageHandlerMethodFactory() == null);
 	}
 
-	private record ValidatingResolver(HandlerMethodArgumentResolver payloads,
-			List<Check> checks) implements HandlerMethodArgumentResolver {
+	private Validator validator() {
+		return this.validators.getIfUnique(() -> new SupportingValidators(this.validators.orderedStream().toList()));
+	}
+
+	private record SupportingValidators(List<Validator> all) implements SmartValidator {
+
+		@Override
+		public boolean supports(Class<?> type) {
+			return true;
+		}
+
+		@Override
+		public void validate(Object payload, Errors errors) {
+			validate(payload, errors, new Object[0]);
+		}
+
+		@Override
+		public void validate(Object payload, Errors errors, Object... groups) {
+			this.all.stream()
+				.filter((validator) -> validator.supports(payload.getClass()))
+				.forEach((validator) -> ValidationUtils.invokeValidator(validator, payload, errors, groups));
+		}
+
+	}
+
+	/** It inherits Spring's rules for annotations, groups and the exception. */
+	private static final class ValidatingResolver extends PayloadMethodArgumentResolver {
+
+		private final HandlerMethodArgumentResolver payloads;
+
+		ValidatingResolver(HandlerMethodArgumentResolver payloads, Validator validator) {
+			super(new SimpleMessageConverter(), validator);
+			this.payloads = payloads;
+		}
 
 		@Override
 		public boolean supportsParameter(MethodParameter parameter) {
@@ -92,27 +134,9 @@ public final class PayloadValidation implements KafkaListenerConfigurer {
 			Object argument = this.payloads.resolveArgument(parameter, message);
 			Object payload = ObjectUtils.unwrapOptional(argument);
 			if (payload != null) {
-				this.checks.forEach((check) -> check.apply(message, parameter, payload));
-			}
-			return argument;
-		}
-
-	}
-
-	/** Uses Spring's rules for annotations, groups and the exception. */
-	private static final class Check extends PayloadMethodArgumentResolver {
-
-		private final Predicate<Class<?>> supports;
-
-		Check(Validator validator, Predicate<Class<?>> supports) {
-			super(new SimpleMessageConverter(), validator);
-			this.supports = supports;
-		}
-
-		void apply(Message<?> message, MethodParameter parameter, Object payload) {
-			if (this.supports.test(payload.getClass())) {
 				validate(message, parameter, payload);
 			}
+			return argument;
 		}
 
 	}

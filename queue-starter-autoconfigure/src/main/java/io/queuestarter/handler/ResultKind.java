@@ -10,9 +10,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.ResolvableType;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.util.ClassUtils;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
@@ -45,8 +45,19 @@ enum ResultKind {
 			ResultKind.class.getClassLoader());
 
 	static ResultKind of(Method method) {
-		Class<?> type = method.getReturnType();
-		if (KotlinDetector.isSuspendingFunction(method) || isMono(type)) {
+		// For a suspend function, this is the type that Kotlin declares.
+		ResolvableType declared = ResolvableType.forMethodReturnType(method);
+		boolean isSuspending = KotlinDetector.isSuspendingFunction(method);
+		ResultKind kind = isSuspending ? MONO : of(method.getReturnType(), method);
+		if (kind != RETURN && !takesAcknowledgment(method)) {
+			requireAwaitable((isSuspending ? declared : declared.getGeneric(0)).toClass(), method);
+		}
+		return kind;
+	}
+
+	private static ResultKind of(Class<?> type, Method method) {
+		requireAwaitable(type, method);
+		if (isMono(type)) {
 			return MONO;
 		}
 		if (CompletionStage.class.isAssignableFrom(type)) {
@@ -55,12 +66,18 @@ enum ResultKind {
 		if (Coroutines.canAwait(type)) {
 			return JOB;
 		}
+		return takesAcknowledgment(method) ? ACKNOWLEDGMENT : RETURN;
+	}
+
+	private static void requireAwaitable(Class<?> type, Method method) {
+		if (isMono(type) || CompletionStage.class.isAssignableFrom(type) || Coroutines.canAwait(type)) {
+			return;
+		}
 		boolean isDetached = DETACHED.matcher(type.getName()).matches() || Coroutines.isJob(type);
 		if (Future.class.isAssignableFrom(type) || isStream(type) || (isDetached && !takesAcknowledgment(method))) {
 			throw new IllegalArgumentException("returns " + type.getName()
 					+ ", which a queue cannot await; return void, a CompletionStage or a Mono");
 		}
-		return takesAcknowledgment(method) ? ACKNOWLEDGMENT : RETURN;
 	}
 
 	/** Spring knows the last two only if Reactor is present. */
@@ -87,9 +104,9 @@ enum ResultKind {
 		if (Coroutines.canAwait(result.getClass())) {
 			return JOB;
 		}
-		if (REACTOR && Reactor.isFlux(result)) {
+		if (!(result instanceof CompletionStage) && isStream(result.getClass())) {
 			throw new IllegalStateException(
-					"The handler returned a Flux, which a queue does not run; return flux.then()");
+					"The handler returned a Flux or Flow, which a queue does not run; return a Mono");
 		}
 		return (result instanceof CompletionStage) ? STAGE : RETURN;
 	}
@@ -111,10 +128,6 @@ enum ResultKind {
 
 		static boolean isMono(Class<?> type) {
 			return Mono.class.isAssignableFrom(type);
-		}
-
-		static boolean isFlux(Object result) {
-			return result instanceof Flux;
 		}
 
 		static CompletionStage<?> toFuture(Object result) {

@@ -17,6 +17,7 @@ import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedMethod;
 import org.springframework.messaging.Message;
+import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.Payload;
 
 import io.queuestarter.QueueContext;
@@ -45,7 +46,7 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 	 */
 	public @Nullable Type payload() {
 		return parameters().filter((parameter) -> rank(parameter) >= 0)
-			.sorted(Comparator.comparingInt(Signature::rank))
+			.sorted(Comparator.comparingInt(this::rank))
 			.flatMap((parameter) -> Stream.ofNullable(payloadIn(oneRecord(parameter))))
 			.findFirst()
 			.orElse(null);
@@ -69,12 +70,16 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 	}
 
 	/** The lowest rank is the payload; a negative one never is. */
-	private static int rank(MethodParameter parameter) {
-		if (parameter.hasParameterAnnotation(Payload.class)) {
+	private int rank(MethodParameter parameter) {
+		if (parameter.hasParameterAnnotation(Payload.class) || (this.takesBatch
+				&& parameter.getParameterType() == List.class && !parameter.hasParameterAnnotation(Header.class))) {
 			return 0;
 		}
+		if (!parameter.hasParameterAnnotations()) {
+			return 1;
+		}
 		return Stream.of(parameter.getParameterAnnotations())
-			.allMatch((annotation) -> ON_PAYLOADS.matcher(annotation.annotationType().getName()).matches()) ? 1 : -1;
+			.allMatch((annotation) -> ON_PAYLOADS.matcher(annotation.annotationType().getName()).matches()) ? 2 : -1;
 	}
 
 	private Type oneRecord(MethodParameter parameter) {

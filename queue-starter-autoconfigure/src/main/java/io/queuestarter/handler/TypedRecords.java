@@ -8,6 +8,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.KafkaNull;
+import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.Message;
 
@@ -25,14 +26,17 @@ public final class TypedRecords {
 
 	private final boolean hasPayload;
 
+	private final boolean takesBatch;
+
 	private final RecordMessageConverter messages;
 
 	private final ElementConverter values;
 
-	private TypedRecords(Type type, boolean hasPayload, RecordMessageConverter messages, ElementConverter values) {
+	private TypedRecords(Type type, Signature signature, RecordMessageConverter messages, ElementConverter values) {
 		this.type = type;
 		this.raw = Signature.classOf(type);
-		this.hasPayload = hasPayload;
+		this.hasPayload = signature.payload() != null;
+		this.takesBatch = signature.takesBatch();
 		this.messages = messages;
 		this.values = values;
 	}
@@ -47,8 +51,7 @@ public final class TypedRecords {
 	public static @Nullable TypedRecords of(Signature signature, RecordMessageConverter messages,
 			ElementConverter values) {
 		Type type = signature.recordValue();
-		return (type != null && type != Object.class)
-				? new TypedRecords(type, signature.payload() != null, messages, values) : null;
+		return (type != null && type != Object.class) ? new TypedRecords(type, signature, messages, values) : null;
 	}
 
 	/**
@@ -59,7 +62,7 @@ public final class TypedRecords {
 			if (arguments[index] instanceof ConsumerRecord<?, ?> record) {
 				arguments[index] = convert(record, message);
 			}
-			else if (arguments[index] instanceof List<?> batch) {
+			else if (this.takesBatch && arguments[index] instanceof List<?> batch) {
 				arguments[index] = batch.stream()
 					.map((record) -> convert((ConsumerRecord<?, ?>) record, message))
 					.collect(Collectors.toCollection(ArrayList::new));
@@ -68,16 +71,28 @@ public final class TypedRecords {
 	}
 
 	private ConsumerRecord<?, ?> convert(ConsumerRecord<?, ?> record, Message<?> message) {
-		// A method with another payload may take the record for its headers alone.
-		if (!ElementConverter.isNeeded(record.value(), this.raw)
-				|| (this.hasPayload && !this.raw.isInstance(message.getPayload()))) {
+		if (!ElementConverter.isNeeded(record.value(), this.raw)) {
 			return record;
 		}
-		Object value = this.hasPayload ? message.getPayload() : this.values
-			.convert(PortableConverter.call(this.messages, record, null, null, this.type).getPayload(), this.raw);
+		Object value = (this.hasPayload && this.raw.isInstance(message.getPayload())) ? message.getPayload()
+				: read(record);
 		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
 				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), record.key(),
 				(value instanceof KafkaNull) ? null : value, record.headers(), record.leaderEpoch());
+	}
+
+	private Object read(ConsumerRecord<?, ?> record) {
+		try {
+			return this.values
+				.convert(PortableConverter.call(this.messages, record, null, null, this.type).getPayload(), this.raw);
+		}
+		catch (ConversionException ex) {
+			if (this.hasPayload) {
+				// Such a method may take the record for its headers alone.
+				return record.value();
+			}
+			throw ex;
+		}
 	}
 
 }

@@ -9,6 +9,7 @@ import org.springframework.messaging.handler.annotation.support.MessageHandlerMe
 
 import io.queuestarter.handler.AttemptObserver;
 import io.queuestarter.handler.ElementConverter;
+import io.queuestarter.handler.PayloadValidation;
 import io.queuestarter.handler.SendTransactions;
 import io.queuestarter.inbox.Inbox;
 import io.queuestarter.setting.Compatibility;
@@ -20,6 +21,7 @@ import io.queuestarter.setting.Compatibility;
  * @param consumers factory of the consumers
  * @param isolationLevel {@code isolation.level} of queues whose annotation has none
  * @param handlerMethods resolves the arguments of handlers, as Spring Kafka does
+ * @param validation validates payloads, or {@code null}
  * @param converter converts records to messages
  * @param values fits values to the types of handlers
  * @param transactions transactions for the sends of handlers, or {@code null}
@@ -30,8 +32,9 @@ import io.queuestarter.setting.Compatibility;
  * @since 0.1.0
  */
 public record ApplicationBeans(ConsumerFactory<?, ?> consumers, String isolationLevel,
-		MessageHandlerMethodFactory handlerMethods, RecordMessageConverter converter, ElementConverter values,
-		@Nullable SendTransactions transactions, @Nullable AttemptObserver observer, Supplier<@Nullable Inbox> inbox,
-		boolean hasMdc, Compatibility compatibility) {
+		MessageHandlerMethodFactory handlerMethods, @Nullable PayloadValidation validation,
+		RecordMessageConverter converter, ElementConverter values, @Nullable SendTransactions transactions,
+		@Nullable AttemptObserver observer, Supplier<@Nullable Inbox> inbox, boolean hasMdc,
+		Compatibility compatibility) {
 
 }

@@ -32,6 +32,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.browse.Spelling;
 import io.queuestarter.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.handler.OnDemandMessageConverter;
+import io.queuestarter.handler.PayloadValidation;
 import io.queuestarter.handler.Signature;
 import io.queuestarter.handler.TypedRecords;
 import io.queuestarter.queue.Queue;
@@ -228,15 +229,19 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	private PayloadTypes prepare(MethodKafkaListenerEndpoint<?, ?> endpoint, List<Method> methods, boolean takesBatch) {
 		ApplicationBeans beans = this.application.obtain();
 		Class<?> bean = AopProxyUtils.ultimateTargetClass(endpoint.getBean());
+		Signature first = new Signature(methods.get(0), bean, takesBatch);
 		PayloadTypes types = (endpoint instanceof MultiMethodKafkaListenerEndpoint) ? new HandlerClass(methods, bean)
-				: new HandlerMethod(new Signature(methods.get(0), bean, takesBatch),
-						converter() instanceof OnDemandMessageConverter, beans.values());
+				: new HandlerMethod(first, converter() instanceof OnDemandMessageConverter, beans.values());
 		endpoint.setMessageHandlerMethodFactory(new AnsweringHandlerMethodFactory(beans.handlerMethods(),
 				beans.transactions(),
 				(method) -> TypedRecords.of(new Signature(method, bean, takesBatch), converter(), beans.values())));
+		PayloadValidation validation = beans.validation();
+		if (validation != null && endpoint instanceof MultiMethodKafkaListenerEndpoint<?, ?> several) {
+			validation.addTo(several);
+		}
 		RecordMessageConverter records = PayloadConverter.of(converter(), types);
 		super.setRecordMessageConverter(records);
-		setBatchMessageConverter(new StrictBatchConverter(records, converter() instanceof OnDemandMessageConverter));
+		setBatchMessageConverter(new StrictBatchConverter(records, Signature.classOf(first.payload())));
 		return types;
 	}
 

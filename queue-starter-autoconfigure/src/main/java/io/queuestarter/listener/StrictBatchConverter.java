@@ -9,6 +9,7 @@ import org.springframework.kafka.support.converter.BatchMessagingMessageConverte
 import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 
+import io.queuestarter.handler.ElementConverter;
 import io.queuestarter.handler.PortableConverter;
 
 /**
@@ -17,18 +18,21 @@ import io.queuestarter.handler.PortableConverter;
  */
 final class StrictBatchConverter extends BatchMessagingMessageConverter {
 
-	/** Null unless it knows the type of the elements by itself. */
-	private final @Nullable RecordMessageConverter typed;
+	private final RecordMessageConverter records;
 
-	StrictBatchConverter(RecordMessageConverter recordConverter, boolean knowsType) {
-		super(recordConverter);
-		this.typed = knowsType ? recordConverter : null;
+	private final Class<?> element;
+
+	StrictBatchConverter(RecordMessageConverter records, Class<?> element) {
+		super(records);
+		this.records = records;
+		this.element = element;
 	}
 
 	/** Called if Spring Kafka has inferred no type, as for a {@code @Valid} list. */
 	@Override
 	protected Object extractAndConvertValue(ConsumerRecord<?, ?> record, Type type) {
-		return (this.typed != null) ? PortableConverter.call(this.typed, record, null, null, null).getPayload()
+		return ElementConverter.isNeeded(record.value(), this.element)
+				? PortableConverter.call(this.records, record, null, null, this.element).getPayload()
 				: super.extractAndConvertValue(record, type);
 	}
 

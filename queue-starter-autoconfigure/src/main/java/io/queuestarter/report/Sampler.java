@@ -68,7 +68,7 @@ final class Sampler {
 			.map(PartitionView::waitsSince)
 			.filter(Objects::nonNull)
 			.forEach((since) -> oldest.accumulate(since.toEpochMilli()));
-		if (!this.queue.commands().pauses().isEmpty()
+		if (!this.queue.commands().pauses().isEmpty() || !this.queue.commands().container().targets().isEmpty()
 				|| this.queue.circuitStates().stream().anyMatch(CircuitState::paused)) {
 			this.queue.records().forEach((records) -> records.forEach((delivery) -> {
 				WaitReason reason = delivery.waitsFor();

@@ -55,9 +55,14 @@ final class BusyResources {
 				&& ILLEGAL_STATES.matcher(String.valueOf(Errors.messageOf(error))).matches();
 	}
 
+	/** Its cause is the failure of an earlier record. */
+	static boolean isCancelledScope(Throwable error) {
+		return error.getClass().getName().equals(CANCELLED_SCOPE);
+	}
+
 	/** The refusal for the log. */
 	static String describe(Throwable error) {
-		return Errors.describe(error) + (error.getClass().getName().equals(CANCELLED_SCOPE)
+		return Errors.describe(error) + (isCancelledScope(error)
 				? " (without a SupervisorJob, the first failure cancels a scope for good)" : "");
 	}
 

@@ -51,8 +51,8 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 
 	/** Whether a resource was busy, and the application has not decided otherwise. */
 	boolean isRefusal(Throwable error) {
-		return !Retries.isWish(error) && BusyResources.isAmongCauses(error)
-				&& this.exceptions.limited(this.exceptions.reasonOf(error), error) != DeadLetterReason.NOT_RETRYABLE;
+		return BusyResources.isCancelledScope(error) || (!Retries.isWish(error) && BusyResources.isAmongCauses(error)
+				&& this.exceptions.limited(this.exceptions.reasonOf(error), error) != DeadLetterReason.NOT_RETRYABLE);
 	}
 
 	/**

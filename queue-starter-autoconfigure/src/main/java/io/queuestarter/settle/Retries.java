@@ -70,8 +70,9 @@ final class Retries {
 			retry(attempt, "found its service busy: " + Errors.describe(busy), busy, limited(busy.getDelay()));
 		}
 		else {
+			failures.refused();
 			// A full executor refuses hundreds of records before the first one succeeds.
-			noteBusy(attempt, cause, !this.pace.refused(), now);
+			noteBusy(attempt, cause, !this.pace.refused() && !attempt.isShared(), now);
 			retry(attempt, "found a resource busy: " + BusyResources.describe(cause), cause, limited(Duration
 				.ofNanos(Math.min(failures.startOrReadBusyNanos(now) / 2, LONGEST_AFTER_REFUSAL.toNanos()))));
 		}

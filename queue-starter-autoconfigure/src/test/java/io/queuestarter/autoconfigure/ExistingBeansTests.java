@@ -25,6 +25,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerContainerFactory;
@@ -150,7 +151,9 @@ class ExistingBeansTests {
 	@SuppressWarnings("unchecked")
 	void onlyQueuesAreValidatedAlsoWithSeveralValidators() {
 		Validated listeners = new Validated();
-		try (QueueSimulator queues = QueueSimulator.of(listeners)) {
+		try (QueueSimulator queues = QueueSimulator.of(listeners, new ByType())) {
+			queues.send("by-type", new Fare(1)).awaitProcessed();
+			assertThat(queues.send("by-type", new Fare(-1)).awaitDeadLettered().reason()).isEqualTo("unprocessable");
 			queues.send("validated", new Fare(1)).awaitProcessed();
 			assertThat(queues.send("validated", new Fare(-1)).awaitDeadLettered().reason()).isEqualTo("unprocessable");
 			((GenericMessageListener<Object>) listeners.registry.getListenerContainer("plain")
@@ -222,6 +225,19 @@ class ExistingBeansTests {
 	}
 
 	record Fare(@Positive int cents) {
+	}
+
+	@QueueListener(id = "by-type", topics = "typed", groupId = "by-type")
+	static class ByType {
+
+		@KafkaHandler
+		void fare(@Valid Fare fare) {
+		}
+
+		@KafkaHandler(isDefault = true)
+		void other(Object payload) {
+		}
+
 	}
 
 	@ImportAutoConfiguration(QueueValidationAutoConfiguration.class)

@@ -2,11 +2,13 @@ package io.queuestarter.autoconfigure;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 import ch.qos.logback.classic.Level;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -83,9 +85,10 @@ class StartupAdviceTests {
 		withFile("batch", batch).run((context) -> assertThat(context).getFailure().hasStackTraceContaining(advice));
 	}
 
-	@Test
-	void workWhoseFailureNobodyLearnsIsRefused() {
-		this.runner.withBean(Subscribing.class)
+	@ParameterizedTest
+	@ValueSource(classes = { Subscribing.class, SubscribingLater.class })
+	void workWhoseFailureNobodyLearnsIsRefused(Class<?> handler) {
+		this.runner.withBean(handler)
 			.run((context) -> assertThat(context).getFailure()
 				.hasStackTraceContaining("Disposable, which a queue cannot await"));
 	}
@@ -155,6 +158,15 @@ class StartupAdviceTests {
 		@QueueListener(topics = "trips", groupId = "billing")
 		Disposable charge(String trip) {
 			return Mono.just(trip).subscribe();
+		}
+
+	}
+
+	static class SubscribingLater {
+
+		@QueueListener(topics = "trips", groupId = "billing")
+		CompletableFuture<Disposable> charge(String trip) {
+			return CompletableFuture.supplyAsync(Mono.just(trip)::subscribe);
 		}
 
 	}

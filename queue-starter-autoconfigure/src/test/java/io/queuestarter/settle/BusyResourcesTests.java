@@ -81,6 +81,17 @@ class BusyResourcesTests {
 		assertThat(HANDLER.attempts).hasSizeGreaterThan(4).containsOnly(1);
 	}
 
+	/** The simulator has no side topic, so it dead-letters other records that block. */
+	@Test
+	void refusedRecordsThatFillTheMemoryAreNotDeadLettered() {
+		HANDLER.work = () -> new SynchronousQueue<String>().add("trip");
+		List<TestRecord> trips = Stream.generate(() -> QUEUES.send("patient", "x".repeat(1 << 20))).limit(12).toList();
+		QUEUES.advance(Duration.ofSeconds(30));
+		HANDLER.work = Thread::yield;
+
+		trips.forEach(TestRecord::awaitProcessed);
+	}
+
 	@Test
 	void dlqForWinsAndOtherIllegalStatesAreFailures() {
 		HANDLER.work = () -> new SynchronousQueue<String>().add("trip");

@@ -129,6 +129,14 @@ class PayloadTests {
 	}
 
 	@Test
+	void recordBesideItsTextIsReadIfItCanBe() {
+		QUEUES.send("texts", new Trip("visa")).awaitProcessed();
+		QUEUES.send("texts", "visa").awaitProcessed();
+
+		assertThat(RECEIVED).extracting("value").containsExactly(new Trip("visa"), "visa");
+	}
+
+	@Test
 	void methodMayImplementAGenericInterface() {
 		QUEUES.send("bridged", new Trip("visa")).awaitProcessed();
 
@@ -256,6 +264,11 @@ class PayloadTests {
 		@QueueListener(id = "arrays", topics = "arrays", groupId = "arrays", batch = "${batches:false}")
 		void array(List<Refund> refunds, QueueContext context) {
 			RECEIVED.add(refunds);
+		}
+
+		@QueueListener(id = "texts", topics = "texts", groupId = "texts")
+		void both(String text, ConsumerRecord<String, Trip> record) {
+			RECEIVED.add(record);
 		}
 
 		@QueueListener(id = "numbers", topics = "numbers", groupId = "numbers", batchSize = "1")
