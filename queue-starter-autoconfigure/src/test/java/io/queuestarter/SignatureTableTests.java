@@ -65,7 +65,7 @@ class SignatureTableTests {
 			Map.of("", "", "Acknowledgment ack, ", "ack.acknowledge()", "QueueContext context, ", "context.ack()"));
 
 	private static final List<String> KOTLIN = List.of("sealed", "messages", "records", "acknowledged", "launched",
-			"nested", "deferred");
+			"nested", "deferred", "each");
 
 	private final MultiValueMap<String, String> cards = new LinkedMultiValueMap<>();
 

@@ -52,6 +52,9 @@ class KotlinSignatures(private val work: BiConsumer<String, String>) {
 	@QueueListener(id = "fragile", topics = ["fragile"], groupId = "fragile", dlqFor = [IllegalStateException::class])
 	fun fragile(event: RideEvent) = unsupervised.launch { charge("fragile", listOf(event)) }
 
+	@QueueListener(id = "each", topics = ["each"], groupId = "each")
+	fun each(events: List<RideEvent>) = events.map { scope.async { charge("each", listOf(it)) } }
+
 	@QueueListener(id = "nested", topics = ["nested"], groupId = "nested")
 	suspend fun nested(event: RideEvent) = scope.launch { charge("nested", listOf(event)) }
 

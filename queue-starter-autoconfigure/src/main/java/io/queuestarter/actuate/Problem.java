@@ -53,7 +53,7 @@ public record Problem(String type, String title, int status, String detail, @Nul
 
 	static Problem invalidParameter(String name, String value, List<String> allowed) {
 		return new Problem("queue/invalid-parameter", "Invalid parameter", 400,
-				value.isEmpty() ? "'" + name + "' is missing; nothing was done."
+				value.isEmpty() ? "'" + name + "' is missing or empty; nothing was done."
 						: "'" + name + "' is '" + value + "', which is not valid; nothing was done.",
 				hint(Spelling.suggestion(value, allowed)), allowed);
 	}

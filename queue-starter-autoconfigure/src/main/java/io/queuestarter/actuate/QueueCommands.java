@@ -65,7 +65,11 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			requirePlace(queue, place);
 			audited(() -> queue.commands().resume(place), () -> this.audit.commanded("QUEUE_RESUMED", queue.id(), place,
 					request.by(), request.reason(), null));
-			return new WebEndpointResponse<>(answer.apply(this.group.confirmed(queue, place, null)));
+			CommandResult result = this.group.confirmed(queue, place, null);
+			String rest = queue.commands().container().targets().isEmpty() ? ""
+					: " The application still pauses its listener container.";
+			return new WebEndpointResponse<>(
+					answer.apply(new CommandResult(result.carriedOut(), result.detail() + rest)));
 		}
 		Action action = OFFERED.stream()
 			.filter((each) -> each.id().equals(name))
@@ -201,9 +205,11 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	private static void requirePlace(Queue queue, String place) {
 		List<String> lanes = queue.servedLanes().stream().map(QueueLane::name).toList();
 		TopicPartition partition = Command.partitionOf(place);
-		boolean isOwn = partition != null && partition.toString().equals(place) && reads(queue, partition);
+		boolean isOwn = partition != null && partition.toString().equals(place) && place.matches("[\\w.-]+")
+				&& reads(queue, partition);
 		boolean isMissing = isOwn && partition != null
-				&& partition.partition() >= queue.sourcePartitions().getOrDefault(partition.topic(), Integer.MAX_VALUE)
+				&& partition.partition() >= queue.sourcePartitions()
+					.getOrDefault(partition.topic(), queue.topics().hasPattern() ? 0 : Integer.MAX_VALUE)
 				&& queue.commands().pauses().stream().noneMatch((pause) -> pause.target().equals(place))
 				&& !queue.cluster().topics().state(partition.topic()).partitions().contains(partition);
 		if (!place.isEmpty() && (!isOwn || isMissing) && !lanes.contains(place)) {

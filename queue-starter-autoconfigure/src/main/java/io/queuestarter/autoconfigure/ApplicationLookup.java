@@ -25,6 +25,7 @@ import io.queuestarter.handler.JsonPayloads;
 import io.queuestarter.handler.OnDemandMessageConverter;
 import io.queuestarter.handler.PayloadValidation;
 import io.queuestarter.handler.SendTransactions;
+import io.queuestarter.handler.Utf8CheckingConverter;
 import io.queuestarter.inbox.Inbox;
 import io.queuestarter.listener.ApplicationBeans;
 import io.queuestarter.setting.Compatibility;
@@ -65,7 +66,7 @@ final class ApplicationLookup {
 			.getIfUnique(() -> new OnDemandMessageConverter(unique(JsonPayloads.class), converters));
 		return new ApplicationBeans(this.factories.obtain().consumers(),
 				QueueIsolation.of(consumerProperties(), environment), handlerMethods(), unique(PayloadValidation.class),
-				converter, new ElementConverter(converters),
+				Utf8CheckingConverter.around(converter), new ElementConverter(converters),
 				(manager != null) ? new SendTransactions(manager.getProducerFactory()) : null,
 				unique(AttemptObserver.class), this.beans.getBeanProvider(Inbox.class)::getIfAvailable,
 				properties.mdc().enabled(), compatibility);
@@ -90,12 +91,14 @@ final class ApplicationLookup {
 		return this.beans.getBeanProvider(type).getIfUnique();
 	}
 
-	/** The only or the primary bean. The need is the first sentence of the error. */
+	/** The only or the primary bean. The need is the beginning of the error. */
 	static <T> T required(ObjectProvider<T> candidates, String need) {
 		T bean = candidates.getIfUnique();
 		if (bean == null) {
-			throw new QueueConfigurationException(need + ". There is none, or there are several and none is @Primary.",
-					"Define such a bean, or mark one as @Primary.");
+			long count = candidates.stream().count();
+			throw (count == 0) ? new QueueConfigurationException(need + ", but there is none.", "Define one.")
+					: new QueueConfigurationException(need + ", but there are several and none is @Primary.",
+							"Mark one of the " + count + " as @Primary.");
 		}
 		return bean;
 	}

@@ -40,7 +40,7 @@ public final class InvisibleCharacters {
 			.flatMap((file) -> Stream.of(file.getPropertyNames())
 				.flatMap((key) -> INVISIBLE.matcher(key)
 					.results()
-					.map((found) -> "The key at %s has the invisible character %s, so its setting is not read."
+					.map((found) -> "The key of the value at %s has the invisible character %s, so its setting is not read."
 						.formatted(file.getOrigin(key), nameOf(found.group().codePointAt(0))))))
 			.findFirst();
 	}

@@ -73,6 +73,11 @@ final class PushHandlers {
 					configuration.place(id, key) + " is '" + url.toString().replaceFirst("//[^/]*@", "//***@") + "'.",
 					"Set a URL with a host and one of the schemes http, https, grpc and grpcs, without a password.");
 		}
+		if (url.getSchemeSpecificPart().matches(".*[\\p{Z}\\p{Cf}&&[^ ]]")) {
+			throw new QueueConfigurationException(
+					configuration.place(id, key) + " ends with a no-break space or an invisible character.",
+					"Remove that character.");
+		}
 		if (Protocol.of(url) == Protocol.GRPC
 				&& !ClassUtils.isPresent("io.grpc.netty.shaded.io.netty.util.Version", LOADER)) {
 			throw new QueueConfigurationException(

@@ -64,7 +64,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 				call.awaitAnswer();
 				call.attempts().forEach(Attempt::awaitAcknowledgment);
 			}
-			case STAGE, MONO, JOB -> {
+			case STAGE, MONO, JOB, ALL -> {
 				if (result == null) {
 					throw new NullPointerException(
 							getMethod() + " returned null instead of a CompletionStage, Mono or Job");

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 record JsonReader(JsonPayloads json) {
 
+	static final String NOT_UTF8 = "The value is not valid UTF-8. Send JSON in UTF-8, or set the consumer property value.deserializer.encoding, such as to ISO-8859-1";
+
 	private static final Pattern STRING_OR_NUMBER = Pattern.compile(
 			"\"(?:[^\"\\\\]++|\\\\.)*+\"?|(?<![\\d.])(\\d{1,40}+(?:\\.\\d{1,40}+)?+(?:[eE][+-]?\\d{1,2}+)?+)(?![\\d.eE])");
 
@@ -53,7 +55,7 @@ record JsonReader(JsonPayloads json) {
 	/** What is wrong with a value, without its data. */
 	String problem(Exception error, Type type, Object value) {
 		if (error instanceof CharacterCodingException) {
-			return "The value is not valid UTF-8. Send JSON in UTF-8, or set the consumer property value.deserializer.encoding, such as to ISO-8859-1";
+			return NOT_UTF8;
 		}
 		List<Object> field = this.json.fieldOf(error);
 		if (field == null) {

@@ -2,6 +2,9 @@ package io.queuestarter.handler;
 
 import java.lang.reflect.Method;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
@@ -35,7 +38,10 @@ enum ResultKind {
 	MONO,
 
 	/** Completion of the Kotlin {@code Job} returned. */
-	JOB;
+	JOB,
+
+	/** Completion of all such results in the collection returned. */
+	ALL;
 
 	/** Work that is still running, and whose failure nobody can learn. */
 	private static final Pattern DETACHED = Pattern
@@ -48,6 +54,10 @@ enum ResultKind {
 		// For a suspend function, this is the type that Kotlin declares.
 		ResolvableType declared = ResolvableType.forMethodReturnType(method);
 		boolean isSuspending = KotlinDetector.isSuspendingFunction(method);
+		Class<?> element = declared.asCollection().getGeneric(0).toClass();
+		if (!isSuspending && !takesAcknowledgment(method) && of(element, method) != RETURN) {
+			return ALL;
+		}
 		ResultKind kind = isSuspending ? MONO : of(method.getReturnType(), method);
 		if (kind != RETURN && !takesAcknowledgment(method)) {
 			requireAwaitable((isSuspending ? declared : declared.getGeneric(0)).toClass(), method);
@@ -115,6 +125,10 @@ enum ResultKind {
 		return switch (this) {
 			case MONO -> Reactor.toFuture(result);
 			case JOB -> Coroutines.toStage(result);
+			case ALL -> CompletableFuture.allOf(((Collection<?>) result).stream()
+				.filter(Objects::nonNull)
+				.map((each) -> RETURN.given(each).toStage(each).toCompletableFuture())
+				.toArray(CompletableFuture[]::new));
 			default -> (CompletionStage<?>) result;
 		};
 	}

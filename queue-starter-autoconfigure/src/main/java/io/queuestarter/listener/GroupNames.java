@@ -34,10 +34,10 @@ final class GroupNames {
 		if (!invisible.find()) {
 			return;
 		}
-		String problem = "The group of queue '%s' is '%s', set by %s. It has a space or invisible character (U+%04X) at position %d, so it counts as another group."
+		String problem = "The group of queue '%s' is '%s', set by %s. It has a space or invisible character (U+%04X) at position %d, so the queue would store its state under another name."
 			.formatted(queue, Text.printable(group), Objects.toString(source, "the consumer's group.id"),
 					group.codePointAt(invisible.start()), invisible.start() + 1);
-		String fix = "Remove that character. If the queue has already run with it, keep it and set kafka-queue.compatibility.spaces-in-group to true.";
+		String fix = "Remove that character. If the queue has already run with it, keep it, set kafka-queue.compatibility.spaces-in-group to true and restart.";
 		if (source != null) {
 			throw new QueueConfigurationException(problem, fix);
 		}

@@ -12,6 +12,7 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.BeanUtils;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -37,6 +38,7 @@ import io.queuestarter.QueueLaneListener;
 import io.queuestarter.QueueListener;
 import io.queuestarter.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.handler.Coroutines;
+import io.queuestarter.handler.Signature;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.queue.QueueSettings.Origin;
 
@@ -91,6 +93,7 @@ final class MethodChecks {
 		}
 		reportUnsupported(name, method);
 		checkBatch(method, batch, takesBatch);
+		reportParameters(name, method);
 		if (takesBatch && Arrays.asList(method.getParameterTypes()).contains(QueueContext.class)) {
 			throw new QueueConfigurationException(
 					"Queue method " + name
@@ -124,7 +127,9 @@ final class MethodChecks {
 	private static void checkBatch(Method method, String batch, boolean takesBatch) {
 		String name = QueueDefinition.nameOf(method);
 		if (!batch.isEmpty() && !batch.equalsIgnoreCase(Boolean.toString(takesBatch))) {
-			throw new QueueConfigurationException("'batch' of queue method " + name + " is '" + batch + "'.",
+			throw new QueueConfigurationException(
+					"'batch' of queue method " + name + " is '" + batch + "', and it takes "
+							+ (takesBatch ? "a List." : "no batch."),
 					"Use true for a method that takes a List of records, or false. Without it, a List is a batch.");
 		}
 		if (!takesBatch && Stream.of(method.getParameters())
@@ -135,6 +140,26 @@ final class MethodChecks {
 							+ (batch.isEmpty() ? " takes a batch that is not a List."
 									: " takes several records, but 'batch' is false."),
 					"Take a List of payloads, Messages or ConsumerRecords, or a single record. Set batch = \"false\" only if each record is a JSON array.");
+		}
+	}
+
+	/** A validator, resolver or converter of the application may handle these. */
+	private static void reportParameters(String name, Method method) {
+		boolean hasPayload = false;
+		for (Parameter parameter : method.getParameters()) {
+			Class<?> type = parameter.getType();
+			if (type == List.class && (Arrays.toString(parameter.getAnnotations()) + parameter.getAnnotatedType())
+				.contains("@jakarta.validation.Valid(")) {
+				LOGGER.warn(
+						"Queue method {} has @Valid on a List, whose elements are not validated. Validate them in the method",
+						name);
+			}
+			if (hasPayload && parameter.getAnnotations().length == 0 && BeanUtils.isSimpleValueType(type)) {
+				LOGGER.warn(
+						"Queue method {} takes its payload twice, the second time as {}. For a key or header, add @Header",
+						name, type.getSimpleName());
+			}
+			hasPayload |= type == Signature.classOf(new Signature(method, method.getDeclaringClass(), false).payload());
 		}
 	}
 

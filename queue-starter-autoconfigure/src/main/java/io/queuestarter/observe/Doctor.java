@@ -204,9 +204,8 @@ public final class Doctor implements AutoCloseable {
 		Set<String> paused = queue.commands().container().targets();
 		if (!paused.isEmpty()) {
 			findings.add(new Finding(Kind.PAUSED, null, null, null, queue.commands().container().since(),
-					"the application has paused "
-							+ (paused.contains("") ? "the queue" : paused.size() + " of the partitions")
-							+ " on one instance. Only the application can resume its listener container"));
+					"the application has paused " + (paused.contains("") ? "the queue" : "partitions")
+							+ " on one or more instances. Only the application can resume its listener container"));
 		}
 		findings.addAll(CrashCheck.findings(queue));
 		findings.addAll(unloggedFindings(queue));
@@ -269,7 +268,8 @@ public final class Doctor implements AutoCloseable {
 		}
 		WaitReason reason = (head != null) ? head.waitsFor() : null;
 		// An intended wait matters only if it stops the records behind it.
-		boolean isIntended = reason != null && reason.isIntended() && (reason == WaitReason.PAUSE || !view.paused());
+		boolean isIntended = (head == null) ? view.held()
+				: reason != null && reason.isIntended() && (reason == WaitReason.PAUSE || !view.paused());
 		if (!isIntended && view.unmovedSince().plus(settings.watermarkStuck()).isBefore(now)) {
 			findings.add(finding(Kind.WATERMARK_STUCK, view, view.watermark(), view.unmovedSince(),
 					"watermark does not move; " + cause(view)));

@@ -62,8 +62,9 @@ final class BusyResources {
 
 	/** The refusal for the log. */
 	static String describe(Throwable error) {
-		return Errors.describe(error) + (isCancelledScope(error)
-				? " (without a SupervisorJob, the first failure cancels a scope for good)" : "");
+		return Errors.describe(error)
+				+ (isCancelledScope(error) ? " (without a SupervisorJob, the first failure cancels a scope for good)"
+						: " (dispatch.max-in-flight or dispatch.rate.records avoids that)");
 	}
 
 }

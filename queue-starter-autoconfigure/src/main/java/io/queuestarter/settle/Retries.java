@@ -1,6 +1,7 @@
 package io.queuestarter.settle;
 
 import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
 
 import io.queuestarter.QueueBusyException;
 import io.queuestarter.QueueRejectException;
@@ -29,7 +30,7 @@ final class Retries {
 
 	private static final Duration LEAST_BUSY = Duration.ofMillis(100);
 
-	private static final Duration LONGEST_AFTER_REFUSAL = Duration.ofSeconds(10);
+	private static final Duration LONGEST_AFTER_REFUSAL = Duration.ofSeconds(5);
 
 	private final Backoff backoff;
 
@@ -73,8 +74,10 @@ final class Retries {
 			failures.refused();
 			// A full executor refuses hundreds of records before the first one succeeds.
 			noteBusy(attempt, cause, !this.pace.refused() && !attempt.isShared(), now);
-			retry(attempt, "found a resource busy: " + BusyResources.describe(cause), cause, limited(Duration
-				.ofNanos(Math.min(failures.startOrReadBusyNanos(now) / 2, LONGEST_AFTER_REFUSAL.toNanos()))));
+			long most = Math.min(failures.startOrReadBusyNanos(now), LONGEST_AFTER_REFUSAL.toNanos());
+			// At random, or records that were refused together would collide again.
+			retry(attempt, "found a resource busy: " + BusyResources.describe(cause), cause,
+					LEAST_BUSY.plusNanos(ThreadLocalRandom.current().nextLong(most + 1)));
 		}
 	}
 

@@ -1,10 +1,12 @@
 package io.queuestarter.autoconfigure;
 
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 import ch.qos.logback.classic.Level;
+import jakarta.validation.Valid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,6 +64,12 @@ class StartupAdviceTests {
 	}
 
 	@Test
+	void parametersThatDoNotDoWhatTheySayAreNamed() {
+		assertThat(warnings(this.runner.withBean(Doubtful.class))).contains("Doubtful.key takes its payload twice",
+				"Doubtful.batch has @Valid on a List");
+	}
+
+	@Test
 	void groupWithASpaceIsRefusedUnlessItIsMeant() {
 		String key = "kafka-queue.listeners.billing.group";
 
@@ -72,6 +80,14 @@ class StartupAdviceTests {
 		withFile(key, "billing ").withPropertyValues("kafka-queue.compatibility.spaces-in-group=true")
 			.run((context) -> assertThat(context.getBean(Queues.class).all()).extracting(Queue::group)
 				.containsExactly("billing "));
+	}
+
+	@Test
+	void urlThatEndsWithANoBreakSpaceIsRefused() {
+		withFile("kafka-queue.listeners.pushed.push.url", "http://localhost:1/trips" + NO_BREAK)
+			.withPropertyValues("kafka-queue.listeners.pushed.push.topics=fares",
+					"kafka-queue.listeners.pushed.group=pushed")
+			.run((context) -> assertThat(context).getFailure().hasStackTraceContaining("ends with a no-break space"));
 	}
 
 	@Test
@@ -140,6 +156,18 @@ class StartupAdviceTests {
 
 		@QueueListener(id = "billing", topics = "trips", groupId = "${group:billing}", batch = "${batch:}")
 		void charge(String trip) {
+		}
+
+	}
+
+	static class Doubtful {
+
+		@QueueListener(topics = "trips", groupId = "key")
+		void key(Map<String, String> trip, String key) {
+		}
+
+		@QueueListener(topics = "trips", groupId = "batch")
+		void batch(List<@Valid Object> trips) {
 		}
 
 	}

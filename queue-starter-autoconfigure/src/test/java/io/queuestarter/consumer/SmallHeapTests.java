@@ -40,7 +40,7 @@ class SmallHeapTests {
 
 		try (ChildJvm worker = ChildJvm.start(SmallHeapWorker.class, folder.resolve("output"),
 				List.of(Broker.bootstrap(), topic, Integer.toString(count), Boolean.toString(merges)))) {
-			Awaitility.await().atMost(Duration.ofMinutes(12)).until(() -> !worker.isAlive());
+			Awaitility.await().atMost(Duration.ofMinutes(Effort.of(12, 30))).until(() -> !worker.isAlive());
 
 			assertThat(worker.output().lines().filter((line) -> !line.contains(" INFO ") && !line.contains(" = ")))
 				.noneMatch((line) -> line.contains("OutOfMemoryError"))

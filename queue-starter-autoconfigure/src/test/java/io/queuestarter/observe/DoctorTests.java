@@ -258,7 +258,7 @@ class DoctorTests {
 	void lagGrowsWhileAPartitionIsPaused() {
 		try (Trial trial = Trial.on("paused", 1)) {
 			trial.send(1, 10);
-			QueueApp app = trial.start("kafka-queue.doctor.interval=100ms");
+			QueueApp app = trial.start("kafka-queue.doctor.interval=100ms", "kafka-queue.doctor.watermark-stuck=0s");
 			trial.awaitAll(10);
 
 			Trial.container(app).pause();
@@ -266,6 +266,11 @@ class DoctorTests {
 			trial.send(1, 500);
 
 			QueueApp.eventually().until(() -> Trial.queue(app).partitions().get(0).lag() == 500);
+			QueueApp.eventually()
+				.during(Duration.ofMillis(500))
+				.untilAsserted(
+						() -> assertThat(app.bean(Doctor.class).findings(Trial.queue(app))).extracting(Finding::kind)
+							.containsExactly(Kind.PAUSED));
 			Trial.container(app).resume();
 			trial.awaitAll(510);
 			QueueApp.eventually().until(() -> Trial.queue(app).partitions().get(0).lag() == 0);

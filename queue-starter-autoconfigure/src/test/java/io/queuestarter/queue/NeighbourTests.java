@@ -18,6 +18,8 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.actuate.QueuesEndpoint;
+import io.queuestarter.browse.InvalidParameterException;
 import io.queuestarter.observe.Doctor;
 import io.queuestarter.observe.Finding;
 import io.queuestarter.testkit.Broker;
@@ -25,6 +27,7 @@ import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
  * Services whose topic patterns match each other's side, dead-letter and report topics.
@@ -95,8 +98,11 @@ class NeighbourTests {
 	void ownTopicWithTheNameOfASideTopicIsASource() {
 		String own = this.topic + "-manual-retry";
 		Broker.createTopic(own, 1, Map.of());
-		try (QueueApp app = service("a").start()) {
+		try (QueueApp app = service("a").with("management.endpoints.web.exposure.include", "queues").start()) {
 			QueueApp.eventually().until(() -> topics().contains("eu-a-retry"));
+			assertThatExceptionOfType(InvalidParameterException.class).as("a topic that matches, but does not exist")
+				.isThrownBy(() -> app.bean(QueuesEndpoint.class)
+					.act("a", "pause", this.prefix + "ue-0", null, "INC-7", null));
 			sendEachKind(own, "a");
 
 			awaitHandledOnce(app);

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.kafka.support.converter.StringJsonMessageConverter;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
@@ -134,6 +135,20 @@ class PayloadTests {
 		QUEUES.send("texts", "visa").awaitProcessed();
 
 		assertThat(RECEIVED).extracting("value").containsExactly(new Trip("visa"), "visa");
+	}
+
+	@Test
+	@SuppressWarnings("removal")
+	void jsonConverterOfTheApplicationGetsNoMalformedText() {
+		String json = "{\"card\":\"Zoë\"}";
+		try (QueueSimulator queues = QueueSimulator.of(new Trips(), new StringJsonMessageConverter())) {
+			queues.send("heir-trips", json).awaitProcessed();
+
+			assertThat(queues.send("heir-trips", json.getBytes(StandardCharsets.ISO_8859_1))
+				.awaitDeadLettered()
+				.exceptionMessage()).contains("not valid UTF-8");
+			assertThat(RECEIVED).containsExactly(new Trip("Zoë"));
+		}
 	}
 
 	@Test

@@ -173,7 +173,7 @@ public final class ProcessTrial implements AutoCloseable {
 
 	/** Awaits with the limit that all tests of processes use. */
 	public static ConditionFactory eventually() {
-		return Awaitility.await().atMost(Duration.ofMinutes(3)).pollInterval(Duration.ofMillis(100));
+		return Awaitility.await().atMost(Duration.ofMinutes(Effort.of(3, 15))).pollInterval(Duration.ofMillis(100));
 	}
 
 	/** Waits until so many partitions are with the worker that started at a place. */

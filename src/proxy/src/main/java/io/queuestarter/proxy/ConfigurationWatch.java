@@ -1,5 +1,6 @@
 package io.queuestarter.proxy;
 
+import java.nio.charset.CharacterCodingException;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -161,7 +162,9 @@ class ConfigurationWatch implements SmartLifecycle {
 		if (syntax != null) {
 			return this.good.names() + ": " + syntax.getDescription();
 		}
-		return this.good.names() + ": " + NestedExceptionUtils.getMostSpecificCause(error).getMessage();
+		Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
+		return this.good.names() + ": " + ((cause instanceof CharacterCodingException)
+				? "The text is not valid UTF-8. Save it in that encoding." : cause.getMessage());
 	}
 
 	/** Lets a running change end first, or it could start a queue during the shutdown. */
