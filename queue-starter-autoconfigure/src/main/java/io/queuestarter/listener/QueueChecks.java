@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
@@ -65,8 +66,9 @@ final class QueueChecks {
 		if (origin != null && group != null && !group.equals(settings.properties().group())) {
 			settings.origins().put("group", new Origin(group, "'groupId' of @QueueListener on " + method()));
 		}
-		String source = (group == null) ? null : (origin != null && group.equals(settings.properties().group()))
-				? origin.source() : "'groupId' of @QueueListener on " + method();
+		boolean isInherited = group == null;
+		String source = (origin != null && Objects.equals(group, settings.properties().group())) ? origin.source()
+				: "'groupId' of @QueueListener on " + method();
 		group = (group != null) ? group : property(ConsumerConfig.GROUP_ID_CONFIG);
 		if (!StringUtils.hasText(group)) {
 			throw new QueueConfigurationException(
@@ -75,7 +77,7 @@ final class QueueChecks {
 							+ ".group or spring.kafka.consumer.group-id.");
 		}
 		if (!compatibility.spacesInGroup()) {
-			GroupNames.check(group, source, id());
+			GroupNames.check(group, isInherited ? null : source, id());
 		}
 		return group;
 	}

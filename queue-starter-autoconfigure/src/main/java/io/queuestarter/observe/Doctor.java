@@ -268,8 +268,8 @@ public final class Doctor implements AutoCloseable {
 		}
 		WaitReason reason = (head != null) ? head.waitsFor() : null;
 		// An intended wait matters only if it stops the records behind it.
-		boolean isIntended = (head == null) ? view.held()
-				: reason != null && reason.isIntended() && (reason == WaitReason.PAUSE || !view.paused());
+		boolean isIntended = (head == null && view.held())
+				|| (reason != null && reason.isIntended() && (reason == WaitReason.PAUSE || !view.paused()));
 		if (!isIntended && view.unmovedSince().plus(settings.watermarkStuck()).isBefore(now)) {
 			findings.add(finding(Kind.WATERMARK_STUCK, view, view.watermark(), view.unmovedSince(),
 					"watermark does not move; " + cause(view)));

@@ -1,6 +1,5 @@
 package io.queuestarter.testkit;
 
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -41,8 +40,9 @@ public final class SmallHeapWorker {
 			.with("topic", args[1])
 			.prepare((context) -> context.registerBean(Handler.class, () -> handler))
 			.start()) {
+			// The test that started this process limits its time.
 			ConditionFactory waiting = Awaitility.await()
-				.atMost(Duration.ofMinutes(10))
+				.forever()
 				.failFast(() -> app.queue(Charges.ID).state() == QueueState.FAILED);
 			if (handler.rejects) {
 				waiting.until(() -> app.queue(Charges.ID).deadLetters().published() == count);
