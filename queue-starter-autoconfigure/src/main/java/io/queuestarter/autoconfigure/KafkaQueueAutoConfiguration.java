@@ -15,6 +15,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.DependsOn;
+import org.springframework.context.annotation.Fallback;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.Ordered;
@@ -162,8 +163,9 @@ public final class KafkaQueueAutoConfiguration {
 				circuitKeys::getIfUnique);
 	}
 
-	/** An application that asks for a container factory means its own. */
-	@Bean(name = QueueListener.CONTAINER_FACTORY, defaultCandidate = false)
+	/** An application that asks for one container factory means its own. */
+	@Bean(QueueListener.CONTAINER_FACTORY)
+	@Fallback
 	@Lazy
 	@ConditionalOnMissingBean(name = QueueListener.CONTAINER_FACTORY)
 	QueueListenerContainerFactory queueListenerContainerFactory(ApplicationLookup application,

@@ -19,6 +19,7 @@ import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerEndpoint;
 import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
 import org.springframework.kafka.config.MultiMethodKafkaListenerEndpoint;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.kafka.listener.BatchInterceptor;
 import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
@@ -91,6 +92,9 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		this.settings = settings;
 		this.runtime = runtime;
 		this.queues = queues;
+		// Only for code that reads it from every container factory. Each queue has its
+		// own.
+		setConsumerFactory(new DefaultKafkaConsumerFactory<>(Map.of()));
 	}
 
 	@Override

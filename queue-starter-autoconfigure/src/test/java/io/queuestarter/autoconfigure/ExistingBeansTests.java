@@ -96,14 +96,17 @@ class ExistingBeansTests {
 	}
 
 	@Test
-	void beansOfTheApplicationKeepTheirNamesAndItsFactoryIsTheOnlyCandidate() {
+	void beansOfTheApplicationKeepTheirNamesAndItsFactoryIsPreferred() {
 		this.runner.withBean("queueMonitor", String.class, () -> "own")
 			.withBean(FactoryUser.class)
 			.withBean(Billing.class)
 			.run((context) -> {
 				assertThat(context.getBean("queueMonitor")).isEqualTo("own");
-				assertThat(context.getBean(FactoryUser.class).all())
-					.containsExactly(context.getBean(FactoryUser.class).factory());
+				assertThat(context.getBean(FactoryUser.class).factory())
+					.isSameAs(context.getBean("kafkaListenerContainerFactory"));
+				assertThat(context.getBean(FactoryUser.class).all()).extracting("consumerFactory")
+					.hasSize(2)
+					.doesNotContainNull();
 				assertThat(context.getBeanDefinitionNames())
 					.filteredOn((name) -> name.startsWith("queue") && !name.startsWith("queueStarter"))
 					.containsOnly("queueMonitor", "queuesHealthIndicator", QueueListener.CONTAINER_FACTORY);
