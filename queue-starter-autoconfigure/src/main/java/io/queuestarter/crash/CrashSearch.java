@@ -88,7 +88,13 @@ public final class CrashSearch {
 			return;
 		}
 		this.watches.values().removeIf((watch) -> {
+			CrashMark mark = watch.partition.suspects().mark();
 			Phase next = watch.partition.isClosed() ? null : watch.phase.look(nowNanos);
+			if (queue.isOutOfMemory().getAsBoolean()) {
+				// It happened during this look.
+				watch.partition.suspects().mark(mark);
+				return false;
+			}
 			if (next != null) {
 				watch.phase = next;
 			}

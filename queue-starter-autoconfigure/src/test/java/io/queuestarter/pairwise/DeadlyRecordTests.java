@@ -97,16 +97,18 @@ class DeadlyRecordTests {
 		requireFound(world, trips, 4 * 5);
 	}
 
-	@Test
-	void recordThatRunsOutOfMemoryIsFound() {
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void recordThatRunsOutOfMemoryIsFound(boolean atOnce) {
 		World world = start(new Setup().on(1, 2));
 		List<Trip> trips = world.send(2_000, (trip, number) -> {
 			trip.isHuge = number == 700;
-			trip.millis = 20;
+			trip.millis = (atOnce && trip.isHuge) ? 0 : 20;
 		});
 
 		while (trips.get(700).letter == null && world.crashes <= 5) {
 			Instance instance = world.instances.get(0);
+			instance.workersPreempt = atOnce && world.crashes >= 2;
 			world.runUntil(MINUTE, () -> instance.queue.failure() != null || trips.get(700).letter != null);
 			if (instance.queue.failure() != null) {
 				world.crashes++;

@@ -59,6 +59,9 @@ final class Instance {
 
 	private final World world;
 
+	/** Whether a worker runs before the thread that wakes it continues. */
+	boolean workersPreempt;
+
 	private final Deque<Runnable> workers = new ArrayDeque<>();
 
 	private final Consumer<byte[], byte[]> consumer;
@@ -70,7 +73,7 @@ final class Instance {
 		this.member = new FakeConsumer(world.kafka);
 		Producer<byte[], byte[]> producer = world.kafka
 			.producer((copy) -> world.rules.accounts.settled(world.tripOf(copy), this));
-		QueueRuntime runtime = ManualRuntime.of(world, this.timer, this.workers::add,
+		QueueRuntime runtime = ManualRuntime.of(world, this.timer, this::execute,
 				new DefaultKafkaProducerFactory<>(Map.of()) {
 
 					@Override
@@ -134,6 +137,15 @@ final class Instance {
 				new IntakeListener().onMessage(records, null, this.consumer);
 			}
 			isBusy = work() || !records.isEmpty();
+		}
+	}
+
+	private void execute(Runnable worker) {
+		if (this.workersPreempt) {
+			worker.run();
+		}
+		else {
+			this.workers.add(worker);
 		}
 	}
 
