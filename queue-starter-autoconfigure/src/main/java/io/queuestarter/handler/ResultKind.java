@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.KotlinDetector;
@@ -125,12 +126,21 @@ enum ResultKind {
 		return switch (this) {
 			case MONO -> Reactor.toFuture(result);
 			case JOB -> Coroutines.toStage(result);
-			case ALL -> CompletableFuture.allOf(((Collection<?>) result).stream()
-				.filter(Objects::nonNull)
-				.map((each) -> RETURN.given(each).toStage(each).toCompletableFuture())
-				.toArray(CompletableFuture[]::new));
+			case ALL -> allOf((Collection<?>) result);
 			default -> (CompletionStage<?>) result;
 		};
+	}
+
+	/** Cancelling the whole cancels each. */
+	private static CompletionStage<?> allOf(Collection<?> results) {
+		CompletableFuture<?>[] parts = results.stream()
+			.filter(Objects::nonNull)
+			.map((each) -> RETURN.given(each).toStage(each).toCompletableFuture())
+			.toArray(CompletableFuture[]::new);
+		CompletionStage<?> whole = CompletableFuture.allOf(parts);
+		whole.whenComplete((value,
+				error) -> Stream.of(parts).filter((part) -> !part.isDone()).forEach((part) -> part.cancel(true)));
+		return whole;
 	}
 
 	private static boolean isMono(Class<?> type) {

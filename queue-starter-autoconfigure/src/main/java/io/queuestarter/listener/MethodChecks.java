@@ -10,22 +10,16 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.beans.BeanUtils;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
-import org.springframework.kafka.annotation.DltHandler;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.annotation.RetryableTopic;
-import org.springframework.kafka.listener.ConsumerSeekAware;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.annotation.Header;
-import org.springframework.messaging.handler.annotation.SendTo;
 import org.springframework.messaging.handler.annotation.ValueConstants;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.TransactionDefinition;
@@ -38,16 +32,12 @@ import io.queuestarter.QueueLaneListener;
 import io.queuestarter.QueueListener;
 import io.queuestarter.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.handler.Coroutines;
-import io.queuestarter.handler.Signature;
 import io.queuestarter.queue.QueueSettings;
-import io.queuestarter.queue.QueueSettings.Origin;
 
 /**
  * Rejects handler methods that a queue cannot call, or whose annotations it would ignore.
  */
 final class MethodChecks {
-
-	private static final Logger LOGGER = LoggerFactory.getLogger(QueueDefinitions.class);
 
 	private static final Set<Integer> JOINING = Set.of(TransactionDefinition.PROPAGATION_REQUIRED,
 			TransactionDefinition.PROPAGATION_SUPPORTS, TransactionDefinition.PROPAGATION_MANDATORY);
@@ -91,9 +81,9 @@ final class MethodChecks {
 			throw new QueueConfigurationException(name + " has @QueueListener and @RetryableTopic.",
 					"Remove @RetryableTopic and use 'maxAttempts' and 'dlq' of @QueueListener.");
 		}
-		reportUnsupported(name, method);
+		MethodWarnings.reportUnsupported(name, method);
 		checkBatch(method, batch, takesBatch);
-		reportParameters(name, method);
+		MethodWarnings.reportParameters(name, method);
 		if (takesBatch && Arrays.asList(method.getParameterTypes()).contains(QueueContext.class)) {
 			throw new QueueConfigurationException(
 					"Queue method " + name
@@ -143,26 +133,6 @@ final class MethodChecks {
 		}
 	}
 
-	/** A validator, resolver or converter of the application may handle these. */
-	private static void reportParameters(String name, Method method) {
-		boolean hasPayload = false;
-		for (Parameter parameter : method.getParameters()) {
-			Class<?> type = parameter.getType();
-			if (type == List.class && (Arrays.toString(parameter.getAnnotations()) + parameter.getAnnotatedType())
-				.contains("@jakarta.validation.Valid(")) {
-				LOGGER.warn(
-						"Queue method {} has @Valid on a List, whose elements are not validated. Validate them in the method",
-						name);
-			}
-			if (hasPayload && parameter.getAnnotations().length == 0 && BeanUtils.isSimpleValueType(type)) {
-				LOGGER.warn(
-						"Queue method {} takes its payload twice, the second time as {}. For a key or header, add @Header",
-						name, type.getSimpleName());
-			}
-			hasPayload |= type == Signature.classOf(new Signature(method, method.getDeclaringClass(), false).payload());
-		}
-	}
-
 	private static boolean holdsRecords(Parameter parameter) {
 		Class<?> element = ResolvableType.forType(parameter.getParameterizedType())
 			.as(Iterable.class)
@@ -174,14 +144,7 @@ final class MethodChecks {
 	/** Checks a method against the settings of its queue. */
 	static void check(Method method, QueueSettings settings) {
 		inbox(settings, method);
-		Origin limit = settings.origins().get("dispatch.max-in-flight");
-		boolean isChosen = limit != null
-				&& (limit.source().startsWith("kafka-queue.listeners") || limit.source().contains("'maxInFlight'"));
-		if (isAsync(method) && method.getReturnType() == void.class && !isChosen) {
-			LOGGER.warn("Queue method {} has @Async, but runs on the threads of queue '{}', up to {} at once. "
-					+ "To keep the limit of its executor, set maxInFlight to that number of threads. To keep the executor, return a CompletableFuture",
-					QueueDefinition.nameOf(method), settings.id(), settings.properties().dispatch().maxInFlight());
-		}
+		MethodWarnings.reportAsync(method, settings);
 	}
 
 	/** The inbox commits when the method returns, in the thread that called it. */
@@ -205,42 +168,6 @@ final class MethodChecks {
 			throw new QueueConfigurationException("Queue method " + name
 					+ " has an inbox, but the propagation of its @Transactional keeps its work out of the "
 					+ "inbox's transaction.", "Remove 'propagation'.");
-		}
-	}
-
-	/**
-	 * Reports what Spring Kafka would do for a {@code @KafkaListener} method only. Other
-	 * methods of the class may need the interface or the {@code @DltHandler}.
-	 */
-	private static void reportUnsupported(String name, Method method) {
-		Class<?> type = method.getDeclaringClass();
-		if (AnnotatedElementUtils.hasAnnotation(method, SendTo.class)
-				|| AnnotatedElementUtils.hasAnnotation(type, SendTo.class)) {
-			if (method.getReturnType() != void.class) {
-				throw new QueueConfigurationException(
-						"Queue method " + name + " has @SendTo, but queues do not send what a method returns.",
-						"Remove it, and send the result with a KafkaTemplate.");
-			}
-			LOGGER.warn("Queue method {} has @SendTo, which queues ignore. Remove it.", name);
-		}
-		List<Method> methods = List.of(type.getDeclaredMethods());
-		// Our annotations contain @KafkaListener.
-		if (methods.stream()
-			.anyMatch((other) -> AnnotatedElementUtils.hasAnnotation(other, KafkaListener.class)
-					&& !AnnotatedElementUtils.hasAnnotation(other, QueueListener.class)
-					&& !AnnotatedElementUtils.hasAnnotation(other, QueueLaneListener.class))) {
-			return;
-		}
-		if (ConsumerSeekAware.class.isAssignableFrom(type)) {
-			LOGGER.warn("The class of queue method {} is a ConsumerSeekAware, but queues do not seek. Remove the "
-					+ "interface. To process records again, merge their dead letters, or stop the queue and reset "
-					+ "the group's offsets with kafka-consumer-groups.sh.", name);
-		}
-		if (methods.stream().anyMatch((other) -> AnnotatedElementUtils.hasAnnotation(other, DltHandler.class))) {
-			LOGGER.warn(
-					"The class of queue method {} has a @DltHandler, which queues do not call. "
-							+ "Remove it. To process dead letters, add a @KafkaListener for the dead-letter topic.",
-					name);
 		}
 	}
 
