@@ -41,11 +41,16 @@ final class ApplicationLookup {
 
 	private final SingletonSupplier<Factories> factories;
 
-	ApplicationLookup(ListableBeanFactory beans) {
+	private final ObjectProvider<RecordMessageConverter> messageConverters;
+
+	/** Only injected providers leave out a bean that is no default candidate. */
+	ApplicationLookup(ListableBeanFactory beans, ObjectProvider<ConsumerFactory<?, ?>> consumers,
+			ObjectProvider<ProducerFactory<?, ?>> producers, ObjectProvider<RecordMessageConverter> messageConverters) {
+		this.messageConverters = messageConverters;
 		this.beans = beans;
-		this.factories = SingletonSupplier.of(() -> new Factories(
-				required(beans.getBeanProvider(ConsumerFactory.class), "Queues need a ConsumerFactory bean"),
-				beans.getBeanProvider(ProducerFactory.class).getIfUnique()));
+		this.factories = SingletonSupplier
+			.of(() -> new Factories(required(consumers, "Queues need a ConsumerFactory bean"),
+					producers.getIfUnique()));
 	}
 
 	Map<String, Object> consumerProperties() {
@@ -62,7 +67,7 @@ final class ApplicationLookup {
 		KafkaAwareTransactionManager<?, ?> manager = Boolean.FALSE.equals(compatibility.sendTransaction()) ? null
 				: unique(KafkaAwareTransactionManager.class);
 		Supplier<ConversionService> converters = SingletonSupplier.of(this::converters)::obtain;
-		RecordMessageConverter converter = this.beans.getBeanProvider(RecordMessageConverter.class)
+		RecordMessageConverter converter = this.messageConverters
 			.getIfUnique(() -> new OnDemandMessageConverter(unique(JsonPayloads.class), converters));
 		return new ApplicationBeans(this.factories.obtain().consumers(),
 				QueueIsolation.of(consumerProperties(), environment), handlerMethods(), unique(PayloadValidation.class),

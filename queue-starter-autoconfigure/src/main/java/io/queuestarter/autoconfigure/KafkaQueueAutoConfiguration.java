@@ -22,6 +22,9 @@ import org.springframework.core.Ordered;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
 import org.springframework.kafka.annotation.EnableKafka;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueCircuitKey;
@@ -148,8 +151,11 @@ public final class KafkaQueueAutoConfiguration {
 	}
 
 	@Bean
-	ApplicationLookup queueStarterApplicationLookup(ListableBeanFactory beans) {
-		return new ApplicationLookup(beans);
+	ApplicationLookup queueStarterApplicationLookup(ListableBeanFactory beans,
+			ObjectProvider<ConsumerFactory<?, ?>> consumerFactories,
+			ObjectProvider<ProducerFactory<?, ?>> producerFactories,
+			ObjectProvider<RecordMessageConverter> converters) {
+		return new ApplicationLookup(beans, consumerFactories, producerFactories, converters);
 	}
 
 	@Bean

@@ -139,7 +139,7 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 	/** The value may be unfinished work again, as with {@code suspend fun … = launch}. */
 	private void completed(HandlerCall call, @Nullable Object value, QueueThreads threads) {
 		try {
-			ResultKind inner = ResultKind.RETURN.given(value);
+			ResultKind inner = ResultKind.ofValue(value);
 			if (value == null || inner == ResultKind.RETURN) {
 				call.handled();
 			}

@@ -3,7 +3,6 @@ package io.queuestarter.handler;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
@@ -122,6 +121,14 @@ enum ResultKind {
 		return (result instanceof CompletionStage) ? STAGE : RETURN;
 	}
 
+	/** The kind of what a future or a {@code suspend} function has completed with. */
+	static ResultKind ofValue(@Nullable Object value) {
+		// Only the JDK's own collections: reading a lazy one of JPA may fail.
+		boolean hasWork = value instanceof Collection<?> results && results.getClass().getName().startsWith("java.")
+				&& results.stream().anyMatch((each) -> RETURN.given(each) != RETURN);
+		return hasWork ? ALL : RETURN.given(value);
+	}
+
 	CompletionStage<?> toStage(Object result) {
 		return switch (this) {
 			case MONO -> Reactor.toFuture(result);
@@ -134,7 +141,7 @@ enum ResultKind {
 	/** Cancelling the whole cancels each. */
 	private static CompletionStage<?> allOf(Collection<?> results) {
 		CompletableFuture<?>[] parts = results.stream()
-			.filter(Objects::nonNull)
+			.filter((each) -> RETURN.given(each) != RETURN)
 			.map((each) -> RETURN.given(each).toStage(each).toCompletableFuture())
 			.toArray(CompletableFuture[]::new);
 		CompletionStage<?> whole = CompletableFuture.allOf(parts);

@@ -64,6 +64,21 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 			.orElse(null);
 	}
 
+	/**
+	 * Whether the method needs the bytes of a value, whatever annotations its parameter
+	 * has.
+	 * @return {@code true} for an array of bytes or a Protobuf message
+	 */
+	public boolean isBinary() {
+		Stream<Type> payloads = parameters().filter((parameter) -> !parameter.hasParameterAnnotation(Header.class))
+			.flatMap((parameter) -> Stream.ofNullable(payloadIn(oneRecord(parameter))));
+		return payloads.anyMatch(Signature::isBinaryType) || (payload() == null && isBinaryType(recordValue()));
+	}
+
+	private static boolean isBinaryType(@Nullable Type type) {
+		return classOf(type) == byte[].class || Protobufs.isGenerated(classOf(type));
+	}
+
 	/** They include the annotations of an interface. */
 	private Stream<MethodParameter> parameters() {
 		return Stream.of(new AnnotatedMethod(this.method).getMethodParameters());

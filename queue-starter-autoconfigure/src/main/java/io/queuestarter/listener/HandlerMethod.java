@@ -9,7 +9,6 @@ import org.springframework.messaging.Message;
 import org.springframework.messaging.support.MessageBuilder;
 
 import io.queuestarter.handler.ElementConverter;
-import io.queuestarter.handler.Protobufs;
 import io.queuestarter.handler.Signature;
 
 /**
@@ -53,8 +52,7 @@ final class HandlerMethod implements PayloadTypes {
 
 	@Override
 	public boolean areBinary() {
-		Class<?> value = (this.payload != null) ? this.raw : Signature.classOf(this.signature.recordValue());
-		return value == byte[].class || Protobufs.isGenerated(value);
+		return this.signature.isBinary();
 	}
 
 	@Override

@@ -24,8 +24,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.kafka.support.converter.MessagingMessageConverter;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.kafka.support.converter.StringJsonMessageConverter;
 
 import io.queuestarter.QueueContext;
@@ -148,6 +152,27 @@ class PayloadTests {
 				.awaitDeadLettered()
 				.exceptionMessage()).contains("not valid UTF-8");
 			assertThat(RECEIVED).containsExactly(new Trip("Zoë"));
+		}
+	}
+
+	@Test
+	void bytesStayBytesWithAnyAnnotation() {
+		QUEUES.send("tagged", new byte[] { (byte) 0xff }).awaitProcessed();
+
+		assertThat(RECEIVED).containsExactly("[-1]");
+	}
+
+	@Test
+	void failureInAListWithinAFutureFailsTheRecord() {
+		assertThat(QUEUES.send("fanned-out", "visa").awaitDeadLettered().exceptionMessage()).isEqualTo("visa");
+	}
+
+	@Test
+	void converterThatIsHiddenFromInjectionIsNotUsed() {
+		try (QueueSimulator queues = QueueSimulator.of(new Trips(), new HiddenConverter())) {
+			queues.send("heir-trips", new Trip("visa")).awaitProcessed();
+
+			assertThat(RECEIVED).containsExactly(new Trip("visa"));
 		}
 	}
 
@@ -286,6 +311,17 @@ class PayloadTests {
 			RECEIVED.add(record);
 		}
 
+		@QueueListener(id = "tagged", topics = "tagged", groupId = "tagged")
+		void tagged(@Qualifier("any") byte[] value) {
+			RECEIVED.add(Arrays.toString(value));
+		}
+
+		@QueueListener(id = "fanned-out", topics = "fanned-out", groupId = "fanned-out")
+		CompletableFuture<List<CompletableFuture<Void>>> fanOut(String card) {
+			return CompletableFuture
+				.completedFuture(List.of(CompletableFuture.failedFuture(new IllegalStateException(card))));
+		}
+
 		@QueueListener(id = "numbers", topics = "numbers", groupId = "numbers", batchSize = "1")
 		void numbers(List<Long> numbers) {
 			RECEIVED.add(numbers);
@@ -378,6 +414,15 @@ class PayloadTests {
 	}
 
 	static class Refunds extends Base<Refund> {
+
+	}
+
+	static class HiddenConverter {
+
+		@Bean(defaultCandidate = false)
+		RecordMessageConverter forPlainListeners() {
+			return new MessagingMessageConverter();
+		}
 
 	}
 
