@@ -59,6 +59,8 @@ final class RunningApi {
 			api.addLetters(topic);
 			api.addQueues(topic);
 			api.addMeters();
+			// Only some versions of Micrometer add this meter to each observation.
+			api.lines.removeIf((line) -> line.matches("(meter|prometheus) kafka.queue.process.active.*"));
 			return api.lines;
 		}
 	}
