@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.Config;
@@ -26,7 +27,7 @@ public final class TopicSafety {
 	private static final long HEADERS_BYTES = 64 * 1024;
 
 	/** Gives people time to merge records, even if their source deletes them sooner. */
-	static final long LEAST_RETENTION_MS = TimeUnit.DAYS.toMillis(7);
+	private static final long LEAST_RETENTION_MS = TimeUnit.DAYS.toMillis(7);
 
 	/** Reported even if somebody chose it: a scheduled record may wait half as long. */
 	private static final long SHORT_RETENTION_MS = TimeUnit.DAYS.toMillis(1);
@@ -76,6 +77,32 @@ public final class TopicSafety {
 			settings.put(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, "false");
 		}
 		return settings;
+	}
+
+	/** The settings with their substitutes, the most important first. */
+	TopicChoices choices() {
+		String none = TopicChoices.DEFAULT;
+		Map<String, String> settings = settings();
+		UnaryOperator<String> best = (name) -> settings.getOrDefault(name, none);
+		// Compaction would delete records, so the broker's default must be known.
+		boolean deletesByDefault = entries(TopicConfig.CLEANUP_POLICY_CONFIG)
+			.anyMatch((entry) -> !isChosen(entry) && !isWeak(entry));
+		String delete = TopicConfig.CLEANUP_POLICY_DELETE;
+		long retention = highest(TopicConfig.RETENTION_MS_CONFIG);
+		long size = highest(TopicConfig.MAX_MESSAGE_BYTES_CONFIG);
+		TopicChoices choices = TopicChoices.NONE
+			.then(TopicChoices.REPLICAS, (replicas() > 0) ? text(replicas()) : none, none)
+			.then(TopicConfig.CLEANUP_POLICY_CONFIG, delete, deletesByDefault ? none : delete)
+			.then(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, best.apply(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG), none)
+			.then(TopicConfig.RETENTION_MS_CONFIG, best.apply(TopicConfig.RETENTION_MS_CONFIG),
+					text(LEAST_RETENTION_MS), (retention >= SHORT_RETENTION_MS) ? text(retention) : none, none)
+			.then(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, best.apply(TopicConfig.MAX_MESSAGE_BYTES_CONFIG),
+					(size > 0) ? text(size) : none, none);
+		for (String name : List.of(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG,
+				TopicConfig.RETENTION_BYTES_CONFIG, TopicConfig.COMPRESSION_TYPE_CONFIG)) {
+			choices = choices.then(name, best.apply(name), none);
+		}
+		return choices;
 	}
 
 	/**

@@ -6,18 +6,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,17 +24,6 @@ import org.slf4j.LoggerFactory;
 public final class WrittenTopics {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(WrittenTopics.class);
-
-	private static final String REPLICAS = "replication.factor";
-
-	private static final String LONG_RETENTION = "retention.ms above 7 days";
-
-	/** What is left out if the cluster refuses a topic, the least important first. */
-	private static final List<Set<String>> OPTIONAL = List.of(
-			Set.of(TopicConfig.RETENTION_BYTES_CONFIG, TopicConfig.COMPRESSION_TYPE_CONFIG,
-					TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG),
-			Set.of(TopicConfig.MAX_MESSAGE_BYTES_CONFIG), Set.of(LONG_RETENTION),
-			Set.of(TopicConfig.RETENTION_MS_CONFIG), Set.of(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG), Set.of(REPLICAS));
 
 	/** Time in which brokers learn what the controller has created. */
 	private static final Duration PROPAGATION = Duration.ofSeconds(5);
@@ -105,60 +89,34 @@ public final class WrittenTopics {
 	 * @return its state afterwards
 	 */
 	public TopicState create(String topic, int partitions, TopicSafety safety) {
-		return this.admin.apply(this.users.consumer())
-			.unlessRefused(topic, () -> createAsAllowed(topic, partitions, safety));
+		return create(topic, partitions, safety.choices());
 	}
 
 	/**
 	 * Creates a topic with the first settings that the cluster accepts.
 	 * @param topic its name
 	 * @param partitions number of partitions
-	 * @param model a topic whose number of replicas it gets
-	 * @param choices its settings, the best first
+	 * @param choices its replicas and settings
 	 * @return its state afterwards
 	 */
-	public TopicState create(String topic, int partitions, TopicState model, List<Map<String, String>> choices) {
-		return this.admin.apply(this.users.consumer()).unlessRefused(topic, () -> {
-			ClusterException refusal = null;
-			for (Optional<Short> replicas : List.of(Optional.of((short) model.replicas()), Optional.<Short>empty())) {
-				for (Map<String, String> settings : choices) {
-					try {
-						if (create(new NewTopic(topic, Optional.of(partitions), replicas).configs(settings))) {
-							LOGGER.info("Created topic '{}' with {} partitions and {}", topic, partitions,
-									new TreeMap<>(settings));
-						}
-						return awaitVisible(topic);
-					}
-					catch (ClusterException ex) {
-						if (!ex.isRefused()) {
-							throw ex;
-						}
-						refusal = ex;
-					}
-				}
-			}
-			throw Objects.requireNonNull(refusal);
-		});
+	public TopicState create(String topic, int partitions, TopicChoices choices) {
+		return this.admin.apply(this.users.consumer())
+			.unlessRefused(topic, () -> createAsAllowed(topic, partitions, choices));
 	}
 
-	private TopicState createAsAllowed(String topic, int partitions, TopicSafety safety) {
+	private TopicState createAsAllowed(String topic, int partitions, TopicChoices choices) {
 		ClusterException refusal = null;
-		// A policy may refuse one setting and require another, so each subset is tried.
-		for (int subset = 0; subset < 1 << OPTIONAL.size(); subset++) {
-			Map<String, String> settings = safety.settings();
-			Set<String> omitted = omitted(subset);
-			if (omitted.contains(LONG_RETENTION)) {
-				settings.put(TopicConfig.RETENTION_MS_CONFIG, Long.toString(TopicSafety.LEAST_RETENTION_MS));
-			}
-			settings.keySet().removeAll(omitted);
-			Optional<Short> replicas = (omitted.contains(REPLICAS) || safety.replicas() == 0) ? Optional.empty()
-					: Optional.of((short) safety.replicas());
+		for (Map<String, String> choice : choices.all()) {
+			Map<String, String> settings = new TreeMap<>(choice);
+			Optional<Short> replicas = Optional.ofNullable(settings.remove(TopicChoices.REPLICAS)).map(Short::valueOf);
 			try {
 				if (create(new NewTopic(topic, Optional.of(partitions), replicas).configs(settings))) {
 					LOGGER.info("Created topic '{}' with {} partitions, {} replicas and {}", topic, partitions,
 							replicas.map(String::valueOf).orElse("the default number of"), settings);
 					if (refusal != null) {
-						LOGGER.warn("Topic '{}' was created without {}: {}", topic, omitted,
+						Map<String, String> refused = new TreeMap<>(choices.best());
+						choice.forEach(refused::remove);
+						LOGGER.warn("Topic '{}' was created without {}: {}", topic, refused,
 								String.valueOf(refusal.getCause()));
 					}
 				}
@@ -172,14 +130,6 @@ public final class WrittenTopics {
 			}
 		}
 		throw Objects.requireNonNull(refusal);
-	}
-
-	private static Set<String> omitted(int subset) {
-		return IntStream.range(0, OPTIONAL.size())
-			.filter((bit) -> ((subset >> bit) & 1) == 1)
-			.mapToObj(OPTIONAL::get)
-			.flatMap(Set::stream)
-			.collect(Collectors.toCollection(TreeSet::new));
 	}
 
 	private boolean create(NewTopic topic) {

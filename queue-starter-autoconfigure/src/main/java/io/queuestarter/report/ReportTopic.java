@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -17,6 +16,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.cluster.TopicChoices;
 import io.queuestarter.cluster.TopicState;
 import io.queuestarter.queue.Queue;
 
@@ -36,14 +36,17 @@ final class ReportTopic {
 
 	private static final String COMPACT = TopicConfig.CLEANUP_POLICY_COMPACT;
 
+	private static final String DELETE = TopicConfig.CLEANUP_POLICY_DELETE;
+
 	/**
 	 * With the broker's timestamps, the age of a report does not depend on the clock of
 	 * its writer.
 	 */
-	private static final Map<String, String> SETTINGS = Map.of(TopicConfig.CLEANUP_POLICY_CONFIG,
-			COMPACT + "," + TopicConfig.CLEANUP_POLICY_DELETE, TopicConfig.RETENTION_MS_CONFIG,
-			Long.toString(RETENTION.toMillis()), TopicConfig.SEGMENT_MS_CONFIG,
-			Long.toString(TimeUnit.HOURS.toMillis(4)), TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG, "LogAppendTime");
+	private static final TopicChoices SETTINGS = TopicChoices.NONE
+		.then(TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG, "LogAppendTime", TopicChoices.DEFAULT)
+		.then(TopicConfig.CLEANUP_POLICY_CONFIG, COMPACT + "," + DELETE, COMPACT, DELETE, TopicChoices.DEFAULT)
+		.then(TopicConfig.RETENTION_MS_CONFIG, Long.toString(RETENTION.toMillis()), TopicChoices.DEFAULT)
+		.then(TopicConfig.SEGMENT_MS_CONFIG, Long.toString(TimeUnit.HOURS.toMillis(4)), TopicChoices.DEFAULT);
 
 	private final String name;
 
@@ -169,12 +172,9 @@ final class ReportTopic {
 			}
 			if (!creates) {
 				return "Topic '" + this.name + "' does not exist. Create it:\n"
-						+ cluster.scripts().create(this.name, PARTITIONS, SETTINGS);
+						+ cluster.scripts().create(this.name, PARTITIONS, SETTINGS.best());
 			}
-			topic = cluster.writtenTopics()
-				.quietly()
-				.create(this.name, PARTITIONS, source,
-						List.of(SETTINGS, Map.of(TopicConfig.CLEANUP_POLICY_CONFIG, COMPACT), Map.of()));
+			topic = cluster.writtenTopics().quietly().create(this.name, PARTITIONS, SETTINGS.thenReplicasOf(source));
 		}
 		List<AclOperation> missing = new ArrayList<>(List.of(AclOperation.READ, AclOperation.WRITE));
 		missing.removeAll(topic.allowed());
