@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ConsumerGroupListing;
+import org.apache.kafka.clients.admin.DeleteConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
@@ -129,6 +130,20 @@ public final class GroupAdmin {
 					.alterConsumerGroupOffsets(group, commits,
 							new AlterConsumerGroupOffsetsOptions().timeoutMs(this.requests.millis()))
 					.all());
+	}
+
+	/**
+	 * Deletes commits of a group that has no members.
+	 * @param group the group
+	 * @param partitions the partitions
+	 */
+	public void deleteCommits(String group, Set<TopicPartition> partitions) {
+		this.requests.find("delete offsets of group '" + group + "'",
+				this.requests.send((admin) -> admin
+					.deleteConsumerGroupOffsets(group, partitions,
+							new DeleteConsumerGroupOffsetsOptions().timeoutMs(this.requests.millis()))
+					.all()
+					.thenApply((none) -> true)));
 	}
 
 	private <T> Optional<T> find(String group, String verb, Function<Admin, KafkaFuture<T>> request) {

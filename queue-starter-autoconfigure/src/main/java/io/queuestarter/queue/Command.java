@@ -44,6 +44,11 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		return this.since + " " + this.target;
 	}
 
+	/** Whether another one differs at most by a shortened author or reason. */
+	boolean isSame(Command other) {
+		return id().equals(other.id());
+	}
+
 	public boolean isOver(Instant now) {
 		return this.until != null && !this.until.isAfter(now);
 	}

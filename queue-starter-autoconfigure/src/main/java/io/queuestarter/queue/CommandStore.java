@@ -1,29 +1,26 @@
 package io.queuestarter.queue;
 
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.cluster.GroupAdmin;
-import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.UnreadableException;
-import io.queuestarter.ledger.AckedSetCodec;
 
 /**
  * Stores operators' commands as the commit metadata of a consumer group that nobody
@@ -31,43 +28,47 @@ import io.queuestarter.ledger.AckedSetCodec;
  * thread-safe.</em>
  */
 /*
- * A command for a partition or record is stored as the commit of that partition. If the
- * topic is deleted, Kafka deletes the commit, and the command does not reach a record of
- * the next topic with that name.
- *
  * Kafka has no conditional commit, so one instance can overwrite what another has just
- * written. Two rules repair that. The offset of a commit is its revision, which a change
- * raises and a renewal does not; whoever sees it fall writes the later commit again. And
- * a commit lists the changes that it follows; an instance that misses its own applies it
- * again. Format version 2 has neither: its offset is 0.
+ * written. Two rules repair that. A sheet has a revision, which a change raises and a
+ * renewal does not; whoever sees it fall writes the later sheet again. And a sheet lists
+ * the changes that it follows; an instance that misses its own applies it again. Format
+ * version 2 has neither.
  */
 final class CommandStore {
 
 	/** Longer than another instance can take from its read to its write. */
-	private static final long WATCH_NANOS = TimeUnit.MINUTES.toNanos(1);
+	static final Duration WATCH = Duration.ofMinutes(1);
 
-	private final String group;
+	private final CommandPlaces places;
 
-	private final Supplier<KafkaCluster> cluster;
+	private final CommandCommits commits;
 
-	private final Owner owner;
+	private final LongSupplier nanoTime;
 
 	private final String writer = Integer.toUnsignedString(UUID.randomUUID().hashCode(), Character.MAX_RADIX);
 
-	private Map<TopicPartition, OffsetAndMetadata> known = new HashMap<>();
+	private Map<TopicPartition, CommandSheet> known = new HashMap<>();
 
-	/** Known commits that the cluster does not hold. */
+	/** Known sheets that the cluster does not hold. */
 	private final Set<TopicPartition> unsaved = new HashSet<>();
+
+	/**
+	 * Sheets whose commands were stored anew. Kafka only hides those of a denied topic,
+	 * so they may return.
+	 */
+	private final Map<TopicPartition, CommandSheet> replaced = new HashMap<>();
 
 	/** Recent changes by this instance, oldest first. */
 	private final List<Change> watched = new ArrayList<>();
 
 	private long revision;
 
-	CommandStore(String group, Supplier<KafkaCluster> cluster, Owner owner) {
-		this.group = groupOf(group);
-		this.cluster = cluster;
-		this.owner = owner;
+	private long readNanos;
+
+	CommandStore(String group, CommandPlaces places, LongSupplier nanoTime) {
+		this.places = places;
+		this.commits = new CommandCommits(groupOf(group), places, nanoTime);
+		this.nanoTime = nanoTime;
 	}
 
 	/** The group that stores the commands for a queue's group. */
@@ -75,107 +76,143 @@ final class CommandStore {
 		return group + ".control";
 	}
 
-	/** Commands in force after the last request. */
+	CommandCommits commits() {
+		return this.commits;
+	}
+
+	/** The sheets after the last request. */
+	Map<TopicPartition, CommandSheet> sheets() {
+		return Map.copyOf(this.known);
+	}
+
+	/** Commands in force after the last request; for each target the latest. */
 	List<Command> commands() {
-		return this.known.values().stream().flatMap((commit) -> CommandSheet.of(commit).inForce().stream()).toList();
+		Map<String, Command> latest = new LinkedHashMap<>();
+		this.known.values()
+			.stream()
+			.flatMap((sheet) -> sheet.inForce().stream())
+			.sorted(Comparator.comparing(Command::since))
+			.forEach((command) -> latest.put(command.target(), command));
+		return List.copyOf(latest.values());
 	}
 
 	/** Whether the queue may be paused by a command that cannot be read. */
 	boolean mayHidePause() {
-		return this.known.values().stream().anyMatch(CommandStore::mayHidePause);
-	}
-
-	/** Whether the last request has found nothing that could expire. */
-	boolean isEmpty() {
-		return this.known.values().stream().allMatch((commit) -> CommandSheet.of(commit).isEmpty());
-	}
-
-	/** Topics that had a commit at the last read. */
-	Set<String> topics() {
-		return this.known.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
-	}
-
-	/** Commits for a topic that has no commit yet, without a command. */
-	void mark(String topic) {
-		write(Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(0)));
-	}
-
-	/**
-	 * A commit with a revision had a heading. If that is gone, so may be anything else.
-	 */
-	private static boolean mayHidePause(@Nullable OffsetAndMetadata commit) {
-		CommandSheet sheet = CommandSheet.of(commit);
-		return sheet.mayHidePause()
-				|| (commit != null && commit.offset() > 0 && sheet.queue() == null && !sheet.unreadable().isEmpty());
+		return this.known.keySet().stream().anyMatch(this.commits::mayHidePause);
 	}
 
 	/** Describes the commands that cannot be read, with the fix. */
 	Optional<String> unreadable() {
-		String places = this.known.entrySet()
-			.stream()
-			.filter((commit) -> !CommandSheet.of(commit.getValue()).unreadable().isEmpty())
-			.map((commit) -> this.cluster.get()
-				.scripts()
-				.deleteOffsets(this.group, commit.getKey().topic(), List.of(commit.getKey().partition())))
-			.sorted()
-			.collect(Collectors.joining("\n"));
-		return places.isEmpty() ? Optional.empty()
-				: Optional.of("group '" + this.group + "' stores a command that this version cannot read. "
+		List<TopicPartition> damaged = placesOf((sheet) -> !sheet.unreadable().isEmpty());
+		return damaged.isEmpty() ? Optional.empty()
+				: Optional.of("group '" + this.commits.group() + "' stores a command that this version cannot read. "
 						+ (mayHidePause() ? "It may be a pause, so no record starts and no command is accepted. "
 								: "It is kept, but not carried out. ")
-						+ "Use the version of Queue Starter that wrote it, or delete it:\n" + places);
+						+ "Use the version of Queue Starter that wrote it, or delete it:\n"
+						+ this.commits.deletion(damaged));
+	}
+
+	private List<TopicPartition> placesOf(Predicate<CommandSheet> which) {
+		return this.known.keySet().stream().filter((place) -> which.test(at(this.known, place))).toList();
+	}
+
+	private static CommandSheet at(Map<TopicPartition, CommandSheet> sheets, TopicPartition place) {
+		return sheets.getOrDefault(place, CommandSheet.EMPTY);
 	}
 
 	/** Reads the commands, in a background check. */
 	void read() {
-		read(this.cluster.get().groups().quietly());
+		read(true);
 	}
 
-	private void read(GroupAdmin groups) {
-		Map<TopicPartition, OffsetAndMetadata> stored = groups.commits(this.group);
-		stored.entrySet().removeIf((commit) -> !this.owner.owns(commit.getKey(), CommandSheet.of(commit.getValue())));
+	private void read(boolean isQuiet) {
+		long start = this.nanoTime.getAsLong();
+		Map<TopicPartition, CommandSheet> stored = this.commits.read(isQuiet);
+		Map<TopicPartition, CommandSheet> sheets = new HashMap<>(stored);
+		restoreOverwritten(sheets);
+		restoreVanished(sheets);
+		sheets.replaceAll((place, sheet) -> withoutDeletedRecords(sheet));
+		this.known = sheets;
+		this.readNanos = start;
 		this.unsaved.clear();
-		this.watched.removeIf((change) -> System.nanoTime() - change.nanos() > WATCH_NANOS
-				|| CommandSheet.of(stored.get(change.place())).queue() == null);
-		List<Command> forgotten = new ArrayList<>();
-		this.known.forEach((place, mine) -> {
-			OffsetAndMetadata theirs = stored.get(place);
-			if (theirs == null) {
-				CommandSheet.of(mine)
-					.inForce()
-					.stream()
-					.filter((command) -> command.action().lasts())
-					.forEach(forgotten::add);
-			}
-			else if (theirs.offset() > 0 && theirs.offset() < mine.offset()
-					&& CommandSheet.of(mine).covers(CommandSheet.of(theirs))) {
-				stored.put(place, mine);
-				this.unsaved.add(place);
-			}
+		sheets.keySet()
+			.stream()
+			.filter((place) -> at(sheets, place).revision() != at(stored, place).revision())
+			.forEach(this.unsaved::add);
+	}
+
+	private void restoreOverwritten(Map<TopicPartition, CommandSheet> sheets) {
+		this.watched.removeIf((change) -> isPast(change.nanos()) || at(sheets, change.place()).queue() == null);
+		sheets.replaceAll((place, theirs) -> {
+			CommandSheet mine = at(this.known, place);
+			return (theirs.queue() != null && theirs.revision() < mine.revision() && mine.covers(theirs)) ? mine
+					: theirs;
 		});
 		this.watched.stream()
-			.filter((change) -> !CommandSheet.of(stored.get(change.place())).follows(this.writer, change.revision()))
-			.filter((change) -> !change.isOutdatedBy(CommandSheet.of(stored.get(change.place()))))
+			.filter((change) -> !at(sheets, change.place()).follows(this.writer, change.revision()))
+			.filter((change) -> !change.isOutdatedBy(at(sheets, change.place())))
 			.toList()
-			.forEach((lost) -> redo(stored, lost.place(), lost.target(), lost.added()));
-		// A pause or limit outlives the topic that held it.
-		forgotten.forEach((pause) -> redo(stored, place(pause.target()), pause.target(), List.of(pause)));
-		this.known = stored;
+			.forEach((lost) -> redo(sheets, lost.place(), lost.target(), lost.added()));
 	}
 
-	private void redo(Map<TopicPartition, OffsetAndMetadata> stored, TopicPartition place, String target,
+	private boolean isPast(long nanos) {
+		return this.nanoTime.getAsLong() - nanos >= WATCH.toNanos();
+	}
+
+	/** A pause or limit outlives the topic that held it. */
+	private void restoreVanished(Map<TopicPartition, CommandSheet> sheets) {
+		sheets.replaceAll(
+				(place, sheet) -> sheet.equals(this.replaced.get(place)) ? signed(sheet.with(List.of())) : sheet);
+		Map<TopicPartition, CommandSheet> vanished = new HashMap<>(this.known);
+		vanished.entrySet()
+			.removeIf((mine) -> sheets.containsKey(mine.getKey()) || wasCleanedUp(mine.getKey(), mine.getValue()));
+		vanished.values()
+			.stream()
+			.flatMap((sheet) -> sheet.inForce().stream())
+			.filter((command) -> command.action().lasts()
+					&& sheets.values().stream().noneMatch((sheet) -> sheet.has(command.target())))
+			.toList()
+			.forEach((command) -> redo(sheets, this.places.candidates(command.target()).get(0), command.target(),
+					List.of(command)));
+		vanished.entrySet().removeIf((mine) -> sheets.containsKey(mine.getKey()) || mine.getValue().revision() == 0);
+		this.replaced.putAll(vanished);
+	}
+
+	/**
+	 * Whether this instance has missed that {@link CommandMigration} deleted a sheet
+	 * after its commands had ended.
+	 */
+	private boolean wasCleanedUp(TopicPartition place, CommandSheet sheet) {
+		return isPast(this.readNanos) && !this.unsaved.contains(place) && this.places.isOnSource(place, sheet)
+				&& this.places.source(place.topic()).equals(sheet.source());
+	}
+
+	private CommandSheet withoutDeletedRecords(CommandSheet sheet) {
+		CommandSheet.Source source = sheet.source();
+		return (source != null && sheet.inForce().stream().anyMatch(sheet::isForSourceRecord))
+				? sheet.forSource(this.places.source(source.topic())) : sheet;
+	}
+
+	private void redo(Map<TopicPartition, CommandSheet> sheets, TopicPartition place, String target,
 			List<Command> added) {
-		if (!mayHidePause(stored.get(place))) {
-			stored.put(place, changed(stored.get(place), target, added));
-			this.unsaved.add(place);
+		if (!this.commits.mayHidePause(place)) {
+			CommandSheet sheet = added.isEmpty() ? at(sheets, place)
+					: at(sheets, place).forSource(this.places.source(place.topic()));
+			sheets.put(place, signed(sheet.with(target, added)));
 		}
+	}
+
+	/** Revisions follow the clock, so that they also rise after a commit has expired. */
+	private CommandSheet signed(CommandSheet sheet) {
+		this.revision = Math.max(System.currentTimeMillis(), Math.max(this.revision, sheet.revision()) + 1);
+		return sheet.signed(this.places.queue(), this.writer, this.revision);
 	}
 
 	/** Writes again what the last read found lost. Returns whether there was any. */
 	boolean repair() {
-		Map<TopicPartition, OffsetAndMetadata> lost = new HashMap<>(this.known);
-		lost.keySet().retainAll(this.unsaved);
-		return writeExisting(lost);
+		List<TopicPartition> lost = this.unsaved.stream().filter(this.places::exists).toList();
+		lost.forEach((place) -> require(write(place, at(this.known, place), false)));
+		return !lost.isEmpty();
 	}
 
 	/**
@@ -183,109 +220,112 @@ final class CommandStore {
 	 * that, because it may have been on purpose.
 	 */
 	void requireKept(String target, List<Command> added) {
-		OffsetAndMetadata commit = this.known.get(place(target));
-		CommandSheet sheet = CommandSheet.of(commit);
-		List<Command.Action> stored = sheet.commands()
-			.stream()
-			.filter((command) -> command.target().equals(target))
-			.map(Command::action)
-			.toList();
-		if (commit != null && sheet.queue() == null && !stored.equals(added.stream().map(Command::action).toList())) {
-			throw new QueueException("An older instance changed the commands of queue '" + this.owner.id()
+		boolean isLost = added.isEmpty() ? !placesOf((sheet) -> sheet.queue() == null && sheet.has(target)).isEmpty()
+				: this.watched.stream().noneMatch((change) -> change.added().equals(added))
+						&& placesOf((sheet) -> sheet.has(target)).isEmpty();
+		if (isLost) {
+			throw new QueueException("An older instance changed the commands of queue '" + this.places.queue()
 					+ "' at the same time; this one does not hold", null);
 		}
 	}
 
 	/** Commits the commands again, also unreadable ones, so that they do not expire. */
 	void renew() {
-
+		// First, so that little time passes between the read and the write.
+		Map<TopicPartition, Long> ends = this.commits.ends((place) -> true);
 		read();
-		Map<TopicPartition, OffsetAndMetadata> needed = new HashMap<>(this.known);
-		needed.values().removeIf((commit) -> CommandSheet.of(commit).isEmpty());
-		writeExisting(needed);
+		this.commits.renew(ends);
+		repair();
 	}
 
 	/** Replaces the commands for a target. */
 	void change(String target, List<Command> added) {
-		read(this.cluster.get().groups());
+		List<TopicPartition> candidates = this.places.candidates(target);
+		CommandSheet.Source source = this.places.source(candidates.get(0).topic());
+		read(false);
 		if (mayHidePause()) {
 			throw new UnreadableException(StringUtils.capitalize(unreadable().orElseThrow()));
 		}
-		Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();
-		this.known.forEach((place, commit) -> {
-			if (CommandSheet.of(commit).inForce().stream().anyMatch((command) -> command.target().equals(target))) {
-				changes.put(place, changed(commit, target, List.of()));
+		Set<TopicPartition> former = new HashSet<>(placesOf((sheet) -> sheet.has(target)));
+		if (!added.isEmpty()) {
+			Optional<TopicPartition> place = put(candidates, source, target, added);
+			require(place.isPresent());
+			former.remove(place.orElseThrow());
+			watch(place.orElseThrow(), target, added);
+		}
+		else if (!former.isEmpty() && !former.contains(candidates.get(0)) && this.places.exists(candidates.get(0))) {
+			// Another instance may be copying the command to this place.
+			put(candidates.subList(0, 1), source, target, added).ifPresent((place) -> watch(place, target, added));
+		}
+		for (TopicPartition place : former) {
+			remove(place, target);
+			watch(place, target, List.of());
+		}
+	}
+
+	private void watch(TopicPartition place, String target, List<Command> added) {
+		this.watched.add(new Change(place, target, added, this.revision, this.nanoTime.getAsLong()));
+	}
+
+	/** Stores commands in the first place that takes them, and returns that. */
+	Optional<TopicPartition> put(List<TopicPartition> candidates, CommandSheet.Source source, String target,
+			List<Command> added) {
+		TopicPartition last = candidates.get(candidates.size() - 1);
+		for (TopicPartition place : candidates) {
+			CommandSheet sheet = signed(at(this.known, place).forSource(source).with(target, added));
+			// A pause of the whole queue can always use this partition.
+			boolean reservesPause = !target.isEmpty() && place.equals(new TopicPartition(source.topic(), 0));
+			try {
+				if (write(place, sheet, reservesPause)) {
+					return Optional.of(place);
+				}
 			}
-		});
-		TopicPartition place = place(target);
-		OffsetAndMetadata own = changed(this.known.get(place), target, added);
-		if (own.metadata().length() > AckedSetCodec.MAX_LENGTH) {
-			throw new QueueException("Too many commands for '" + place + "' at the same time; try again in a minute",
-					null);
+			catch (ClusterException ex) {
+				// Some clusters do not tell beforehand what they allow.
+				if (!(ex.getCause() instanceof TopicAuthorizationException) || place.equals(last)) {
+					throw ex;
+				}
+			}
 		}
-		changes.put(place, own);
-		if (added.isEmpty()) {
-			writeExisting(changes);
-		}
-		else {
-			write(changes);
-		}
-		changes.forEach((changed, commit) -> this.watched.add(new Change(changed, target,
-				changed.equals(place) ? added : List.of(), commit.offset(), System.nanoTime())));
+		return Optional.empty();
 	}
 
-	/** Revisions follow the clock, so that they also rise after a commit has expired. */
-	private OffsetAndMetadata changed(@Nullable OffsetAndMetadata commit, String target, List<Command> added) {
-		this.revision = Math.max(System.currentTimeMillis(),
-				Math.max(this.revision, (commit != null) ? commit.offset() : 0) + 1);
-		return new OffsetAndMetadata(this.revision,
-				CommandSheet.of(commit).with(target, added).signed(this.owner.id(), this.writer, this.revision).text());
-	}
-
-	private TopicPartition place(String target) {
-		TopicPartition place = this.owner.places().apply(target);
-		if (place == null) {
-			throw new QueueException("The queue has no topic yet", null);
-		}
-		return place;
-	}
-
-	/** A pause of a deleted partition stays in memory, in case that is created again. */
-	private boolean writeExisting(Map<TopicPartition, OffsetAndMetadata> commits) {
-		Map<TopicPartition, OffsetAndMetadata> existing = new HashMap<>(commits);
-		existing.keySet()
-			.removeIf((place) -> this.unsaved.contains(place)
-					&& !this.cluster.get().topics().quietly().state(place.topic()).partitions().contains(place));
-		write(existing);
-		this.known.putAll(commits);
-		return !existing.isEmpty();
-	}
-
-	private void write(Map<TopicPartition, OffsetAndMetadata> commits) {
-		if (!commits.isEmpty()) {
-			this.cluster.get().groups().commit(this.group, commits);
-			this.known.putAll(commits);
+	/** Writes a sheet without any command, unless a partition has one. */
+	void touch(TopicPartition place, CommandSheet.Source source) {
+		if (!this.known.containsKey(place)) {
+			require(write(place, signed(CommandSheet.EMPTY.forSource(source)), false));
 		}
 	}
 
 	/**
-	 * The queue that the commands are for.
-	 *
-	 * @param id its id
-	 * @param reads whether it reads a topic
-	 * @param places the partition whose commit holds the commands for a target, or null
-	 * if unknown
+	 * Removes the commands for a target from one place. Those of a deleted partition are
+	 * only in memory.
 	 */
-	record Owner(String id, Predicate<String> reads, Function<String, @Nullable TopicPartition> places) {
-
-		/**
-		 * Queues of one group share no topic. A queue keeps its commands if either its id
-		 * or its topics change.
-		 */
-		boolean owns(TopicPartition place, CommandSheet sheet) {
-			return this.reads.test(place.topic()) || this.id.equals(sheet.queue());
+	void remove(TopicPartition place, String target) {
+		CommandSheet sheet = signed(at(this.known, place).with(target, List.of()));
+		if (this.unsaved.contains(place) && !this.places.exists(place)) {
+			this.known.put(place, sheet);
 		}
+		else {
+			require(write(place, sheet, false));
+		}
+	}
 
+	private boolean write(TopicPartition place, CommandSheet sheet, boolean reservesPause) {
+		Optional<CommandSheet> written = this.commits.write(place, sheet, reservesPause);
+		written.ifPresent((form) -> {
+			this.known.put(place, form);
+			this.unsaved.remove(place);
+		});
+		return written.isPresent();
+	}
+
+	private void require(boolean fits) {
+		if (!fits) {
+			throw new QueueException("Too many commands for queue '" + this.places.queue()
+					+ "': they exceed the broker's offset.metadata.max.bytes. "
+					+ "End a limit or a pause, or try again in a minute", null);
+		}
 	}
 
 	private record Change(TopicPartition place, String target, List<Command> added, long revision, long nanos) {

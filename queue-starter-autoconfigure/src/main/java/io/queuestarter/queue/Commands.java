@@ -3,10 +3,12 @@ package io.queuestarter.queue;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,6 +54,11 @@ public final class Commands {
 	/** Used under the lock of the store. */
 	private final Announcements announcements;
 
+	/** Used under the lock of the store. */
+	private final CommandMigration migration;
+
+	private final BooleanSupplier isResting;
+
 	/** Volatile; the last known commands. Some may be over. */
 	private volatile List<Command> known = List.of();
 
@@ -87,12 +94,15 @@ public final class Commands {
 		this.lanes = lanes;
 		this.partitions = queue::records;
 		this.topic = topics::any;
-		this.announcements = new Announcements(topics);
+		this.isResting = () -> queue.rest().isResting();
 		this.troubles = queue.troubles();
 		this.container = new ContainerPauses(this::apply, queue.time());
 		this.errands = new Errands(queue, lanes);
-		this.store = new CommandStore(queue.group(), queue::cluster,
-				new CommandStore.Owner(queue.id(), topics::reads, this::place));
+		CommandPlaces places = new CommandPlaces(queue.id(), topics::consumes, topics.sideTopics(), this::subject,
+				queue::cluster);
+		this.store = new CommandStore(queue.group(), places, System::nanoTime);
+		this.announcements = new Announcements(topics, places);
+		this.migration = new CommandMigration(this.store, places, System::nanoTime);
 	}
 
 	/** The queue starts; no record may run before the next read. */
@@ -260,7 +270,9 @@ public final class Commands {
 		synchronized (this.store) {
 			int asked = this.doubts.get();
 			try {
+				Map<TopicPartition, Long> ends = ownEnds();
 				this.store.read();
+				advance(ends);
 				this.isReadable = true;
 				followStore();
 				this.answered = asked;
@@ -282,17 +294,33 @@ public final class Commands {
 		}
 	}
 
+	/** Between renewals, only the owner of a partition moves the offset of its commit. */
+	private Map<TopicPartition, Long> ownEnds() {
+		return (this.isResting.getAsBoolean() || !this.isReadable) ? Map.of() : this.store.commits()
+			.ends((place) -> this.partitions.get().stream().anyMatch((records) -> records.partition().equals(place)));
+	}
+
+	private void advance(Map<TopicPartition, Long> ends) {
+		try {
+			this.store.commits().advance(ends);
+		}
+		catch (ClusterException ex) {
+			LOGGER.debug("The commands of queue '{}' show lag; the next renewal reports why", this.queue, ex);
+		}
+	}
+
 	/** Keeps the stored commands from expiring. Waits for the broker. */
 	void renew() {
 		synchronized (this.store) {
-			if (!this.isReadable || !this.store.isEmpty()) {
+			if (!this.isReadable || !this.store.sheets().isEmpty()) {
 				this.store.renew();
+				this.migration.proceed();
 			}
 		}
 	}
 
-	/** Partition whose commit holds the commands for a target. */
-	private @Nullable TopicPartition place(String target) {
+	/** The partition of a target, or any source partition. */
+	private @Nullable TopicPartition subject(String target) {
 		TopicPartition partition = Command.partitionOf(target);
 		if (partition != null && this.lanes.engines().stream().noneMatch((engine) -> engine.lane().equals(target))) {
 			return partition;
@@ -331,10 +359,10 @@ public final class Commands {
 		List<Command> before = this.followed;
 		this.followed = now;
 		now.stream()
-			.filter((added) -> !before.contains(added))
+			.filter((added) -> before.stream().noneMatch(added::isSame))
 			.forEach((added) -> LOGGER.warn("Queue '{}': {}", this.queue, added));
 		before.stream()
-			.filter((ended) -> !now.contains(ended))
+			.filter((ended) -> now.stream().noneMatch(ended::isSame))
 			.forEach((ended) -> LOGGER.info("Queue '{}': {} ended ({})", this.queue, ended.action().id(), ended));
 	}
 

@@ -1,7 +1,6 @@
 package io.queuestarter.queue;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,8 +26,8 @@ public final class Errands {
 
 	private final QueueLanes lanes;
 
-	/** Results of the commands in force. Written by one thread at a time. */
-	private final Map<Command, Integer> results = new ConcurrentHashMap<>();
+	/** Results of the commands in force, by id. Written by one thread at a time. */
+	private final Map<String, Integer> results = new ConcurrentHashMap<>();
 
 	/** Volatile; set before the queue starts. */
 	private volatile Function<Command, @Nullable Integer> jobs = (command) -> null;
@@ -52,17 +51,15 @@ public final class Errands {
 	 * @return the number of records or jobs that were affected, by {@link Command#id()}
 	 */
 	public Map<String, Integer> results() {
-		Map<String, Integer> byId = new HashMap<>();
-		this.results.forEach((command, result) -> byId.put(command.id(), result));
-		return byId;
+		return Map.copyOf(this.results);
 	}
 
 	void follow(List<Command> commands) {
-		this.results.keySet().retainAll(commands);
+		this.results.keySet().retainAll(commands.stream().map(Command::id).toList());
 		for (Command command : commands) {
-			Integer result = this.results.containsKey(command) ? null : carryOut(command);
+			Integer result = this.results.containsKey(command.id()) ? null : carryOut(command);
 			if (result != null) {
-				this.results.put(command, result);
+				this.results.put(command.id(), result);
 				if (result > 0 && (command.action().isForRecord() || command.action() == Command.Action.GIVE_UP)) {
 					LOGGER.warn("Queue '{}': {}", this.queue.id(), command);
 				}

@@ -147,11 +147,6 @@ public final class QueueTopics {
 		return (current != null) ? current.matcher(topic).matches() : this.sources.contains(topic);
 	}
 
-	/** Whether a topic is a source, or one in which records of a source wait. */
-	boolean reads(String topic) {
-		return consumes(this.sideTopics.stage(topic).source());
-	}
-
 	/**
 	 * Notes the source topics. With a pattern, the subscription names all matching
 	 * topics.

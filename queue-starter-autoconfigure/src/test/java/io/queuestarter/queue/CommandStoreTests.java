@@ -15,6 +15,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.cluster.UnreadableException;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.waiting.SideTopics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -84,7 +85,7 @@ class CommandStoreTests {
 				CommandSheet.of(null)
 					.with(theirs.target(), List.of(theirs))
 					.signed("billing", "other", theirRevision)
-					.text()));
+					.text(false)));
 
 		this.store.read();
 
@@ -96,7 +97,9 @@ class CommandStoreTests {
 	void pauseThatOtherInstancesEndedStaysEnded() {
 		this.store.change("", List.of(PAUSE));
 		for (int others = 0; others < 20; others++) {
-			store("billing", this.topic).change("", List.of());
+			CommandStore other = store("billing", this.topic);
+			other.change("", List.of(PAUSE));
+			other.change("", List.of());
 			this.store.read();
 
 			assertThat(this.store.commands()).isEmpty();
@@ -108,8 +111,8 @@ class CommandStoreTests {
 		this.store.change("", List.of(PAUSE));
 		OffsetAndMetadata readByAnother = stored();
 		this.store.change("", List.of());
-		Command later = new Command(Command.Action.PAUSE, "", Instant.ofEpochMilli(stored().offset() + 1), null, "dev",
-				"INC-8");
+		Command later = new Command(Command.Action.PAUSE, "",
+				Instant.ofEpochMilli(CommandSheet.of(stored()).revision() + 1), null, "dev", "INC-8");
 		commit(readByAnother);
 		store("billing", this.topic).change("", List.of(later));
 
@@ -187,8 +190,8 @@ class CommandStoreTests {
 	}
 
 	private CommandStore store(String id, String source) {
-		return new CommandStore(this.topic, () -> Broker.cluster(Map.of()),
-				new CommandStore.Owner(id, source::equals, (target) -> new TopicPartition(source, 0)));
+		return new CommandStore(this.topic, new CommandPlaces(id, source::equals, new SideTopics(null, source::equals),
+				(target) -> new TopicPartition(source, 0), () -> Broker.cluster(Map.of())), System::nanoTime);
 	}
 
 	private OffsetAndMetadata stored() {

@@ -334,4 +334,14 @@ public final class Broker {
 
 	}
 
+	/** The lag of each commit of a group, as kafka-consumer-groups.sh shows it. */
+	public static Map<TopicPartition, Long> lag(Admin admin, String group) {
+		Map<TopicPartition, Long> lag = new HashMap<>();
+		await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
+			.forEach((partition, commit) -> lag.put(partition,
+					await(admin.listOffsets(Map.of(partition, OffsetSpec.latest())).partitionResult(partition)).offset()
+							- commit.offset()));
+		return lag;
+	}
+
 }

@@ -140,6 +140,9 @@ class RollingUpgradeTests {
 			assertThat(missing).isEmpty();
 		});
 		assertThat(runs().filter((run) -> run.getValue() < this.sent.get(run.getKey()))).as("early").isEmpty();
+		RigService.patiently()
+			.untilAsserted(
+					() -> assertThat(Broker.lag(Broker.admin(), this.topic + ".control").values()).containsOnly(0L));
 		assertThat(this.workers.stream().flatMap((worker) -> worker.output().lines()))
 			.noneMatch(Pattern.compile("Cannot read the command|Commit metadata of|STATE_UNREADABLE").asPredicate());
 		System.out.println(this.sent.size() + " records, " + runs().count() + " runs");
