@@ -49,8 +49,8 @@ public final class ClusterLink implements Supplier<KafkaCluster>, CopyProducers 
 	}
 
 	@Override
-	public void denied(String topic) {
-		get().producers().denied(topic);
+	public boolean failed(String topic, Throwable error) {
+		return get().producers().failed(topic, error);
 	}
 
 	@Override

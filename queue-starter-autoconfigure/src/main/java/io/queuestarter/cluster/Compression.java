@@ -3,6 +3,9 @@ package io.queuestarter.cluster;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.RecordBatchTooLargeException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.UnsupportedCompressionTypeException;
@@ -62,6 +65,13 @@ public enum Compression {
 			.filter(message::contains)
 			.findFirst()
 			.orElse(null);
+	}
+
+	/** Whether a service may answer so to a compression that it does not offer. */
+	static boolean mayBeRefused(Throwable cause) {
+		return cause instanceof UnsupportedCompressionTypeException
+				|| cause instanceof UnsupportedForMessageFormatException || cause instanceof InvalidRecordException
+				|| cause instanceof InvalidRequestException || cause instanceof PolicyViolationException;
 	}
 
 }

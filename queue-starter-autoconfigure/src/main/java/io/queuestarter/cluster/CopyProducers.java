@@ -17,10 +17,14 @@ public interface CopyProducers {
 	Producer<byte[], byte[]> of(String topic, Compression compression);
 
 	/**
-	 * Reports that a write was denied, so that the next one may use another user.
-	 * @param topic topic of the write
+	 * Reports a failed write, so that the next one may use another user or other
+	 * settings. Never blocks.
+	 * @param topic the topic
+	 * @param error the failure
+	 * @return whether nothing was written, and the next write avoids the cause
 	 */
-	default void denied(String topic) {
+	default boolean failed(String topic, Throwable error) {
+		return false;
 	}
 
 	/**

@@ -1,6 +1,5 @@
 package io.queuestarter.cluster;
 
-import java.time.Duration;
 import java.util.Map;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -23,7 +22,7 @@ public final class KafkaCluster {
 
 	KafkaCluster(Users users) {
 		this.users = users;
-		this.producers = new ClusterProducers(users, "queue-dead-letters", false, ClusterProducers.PATIENT);
+		this.producers = new ClusterProducers(users, ClusterProducers.Purpose.COPIES);
 	}
 
 	/**
@@ -72,7 +71,7 @@ public final class KafkaCluster {
 	 * @return the producers; the caller must reset them when it is done
 	 */
 	public CopyProducers newJobProducers() {
-		return new ClusterProducers(this.users, "queue-jobs", true, ClusterProducers.PATIENT);
+		return new ClusterProducers(this.users, ClusterProducers.Purpose.JOBS);
 	}
 
 	/**
@@ -81,7 +80,7 @@ public final class KafkaCluster {
 	 * @return the producers; the caller must reset them when it is done
 	 */
 	public CopyProducers newReportProducers() {
-		return new ClusterProducers(this.users, "queue-reports", false, Duration.ofSeconds(1));
+		return new ClusterProducers(this.users, ClusterProducers.Purpose.REPORTS);
 	}
 
 	/**

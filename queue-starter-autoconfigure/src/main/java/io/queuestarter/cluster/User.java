@@ -2,7 +2,11 @@ package io.queuestarter.cluster;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.thread.QueueThreads;
 
@@ -20,6 +24,9 @@ final class User {
 
 	private final QueueThreads threads;
 
+	/** When the cluster first denied this user a producer id. */
+	private final AtomicReference<@Nullable Long> idempotenceDenied = new AtomicReference<>();
+
 	/** Volatile; the last properties that named the address. */
 	private volatile Map<String, Object> properties;
 
@@ -32,6 +39,21 @@ final class User {
 		this.application = application;
 		this.threads = threads;
 		this.requests = new Requests(new AdminConnection(this::properties, threads));
+	}
+
+	boolean isIdempotenceDenied() {
+		return this.idempotenceDenied.get() != null;
+	}
+
+	/** Whether writes from before that denial may still fail. */
+	boolean isDenialRecent() {
+		Long nanos = this.idempotenceDenied.get();
+		return nanos != null && System.nanoTime() - nanos < TimeUnit.SECONDS.toNanos(30);
+	}
+
+	/** Returns whether that is new. */
+	boolean denyIdempotence() {
+		return this.idempotenceDenied.compareAndSet(null, System.nanoTime());
 	}
 
 	QueueThreads threads() {

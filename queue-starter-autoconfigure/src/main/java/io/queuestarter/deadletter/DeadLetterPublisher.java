@@ -19,14 +19,17 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.cluster.Compression;
 import io.queuestarter.cluster.CopyProducers;
+import io.queuestarter.cluster.WriteWindow;
 import io.queuestarter.deadletter.Letter.Form;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.WaitReason;
@@ -144,7 +147,23 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			this.refused.remove(delivery);
 			uncount.run();
 		});
-		execute(() -> send(letter), letter);
+		execute(() -> {
+			backlog(letter).queue(letter);
+			sendQueued(backlog(letter));
+		}, letter);
+	}
+
+	private void sendQueued(TopicBacklog backlog) {
+		try {
+			for (Letter next = backlog.next(); next != null; next = backlog.next()) {
+				send(next);
+			}
+		}
+		catch (RuntimeException | Error ex) {
+			// Nothing else would send the remaining letters.
+			execute(() -> sendQueued(backlog), null);
+			throw ex;
+		}
 	}
 
 	private void send(Letter letter) {
@@ -172,26 +191,49 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			return;
 		}
 		String topic = letter.destination().topic();
-		// The producer may accept the record, throw, and still run the callback later.
-		AtomicBoolean failed = new AtomicBoolean();
 		try {
 			ensure(delivery.assignment().stage().source(), topic, letter.destination().kind());
 			Producer<byte[], byte[]> producer = this.producers.of(topic, compression);
 			ProducerRecord<byte[], byte[]> written = letter.write(record, form, this.settings,
 					() -> producer.partitionsFor(topic).size(), this.nanoTime.getAsLong());
-			producer.send(written, (metadata, error) -> {
+			write(producer, written, letter, form, compression);
+		}
+		catch (Throwable ex) {
+			failed(letter, form, compression, ex);
+		}
+	}
+
+	private void write(Producer<byte[], byte[]> producer, ProducerRecord<byte[], byte[]> record, Letter letter,
+			Form form, Compression compression) {
+		TopicBacklog backlog = backlog(letter);
+		long bytes = WriteWindow.sizeOf(record);
+		// The producer may accept the record, throw, and still run the callback later.
+		AtomicBoolean isAnswered = new AtomicBoolean();
+		backlog.window().sent(bytes);
+		try {
+			producer.send(record, (metadata, error) -> {
+				if (!isAnswered.getAndSet(true)) {
+					if (error != null) {
+						execute(() -> failed(letter, form, compression, error), letter);
+					}
+					answered(backlog, bytes, error == null);
+				}
 				if (error == null) {
 					acknowledged(letter, form);
-				}
-				else if (failed.compareAndSet(false, true)) {
-					execute(() -> failed(letter, form, compression, error), letter);
 				}
 			});
 		}
 		catch (Throwable ex) {
-			if (failed.compareAndSet(false, true)) {
-				failed(letter, form, compression, ex);
+			if (!isAnswered.getAndSet(true)) {
+				answered(backlog, bytes, false);
+				throw ex;
 			}
+		}
+	}
+
+	private void answered(TopicBacklog backlog, long bytes, boolean isWritten) {
+		if (backlog.window().answered(bytes, isWritten)) {
+			execute(() -> sendQueued(backlog), null);
 		}
 	}
 
@@ -202,7 +244,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 	}
 
 	private TopicBacklog backlog(Letter letter) {
-		return this.backlogs.computeIfAbsent(letter.destination().topic(), (topic) -> new TopicBacklog());
+		return this.backlogs.computeIfAbsent(letter.destination().topic(), (topic) -> new TopicBacklog(this.nanoTime));
 	}
 
 	/** Producer thread. */
@@ -249,15 +291,24 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			return;
 		}
 		hold(letter);
+		if (!this.producers.failed(topic, error)) {
+			topicFailed(letter, error);
+		}
+		else if (!backlog(letter).isPausing()) {
+			pause(backlog(letter));
+		}
+	}
+
+	private void topicFailed(Letter letter, Throwable error) {
+		String topic = letter.destination().topic();
 		this.suspect |= !(error instanceof AuthorizationException || error instanceof QueueException);
 		TopicBacklog backlog = backlog(letter);
+		Throwable cause = (error.getClass() == KafkaException.class) ? NestedExceptionUtils.getMostSpecificCause(error)
+				: error;
 		String message = (error instanceof QueueException) ? error.getMessage() : null;
-		backlog.failed((message != null) ? message : error.getClass().getSimpleName() + " for '" + topic + "'");
+		backlog.failed((message != null) ? message : cause.getClass().getSimpleName() + " for '" + topic + "'");
 		if (!backlog.isPausing()) {
 			this.ensured.remove(topic);
-			if (error instanceof AuthorizationException) {
-				this.producers.denied(topic);
-			}
 			Duration pause = pause(backlog);
 			// Log last, because the error's getMessage() may throw.
 			boolean isExplained = error instanceof QueueException || error instanceof AuthorizationException;
@@ -335,9 +386,8 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 		try {
 			renewSuspect();
 			backlog.takeBack(this.nanoTime.getAsLong());
-			for (int count = backlog.size(); count > 0 && !backlog.isPausing(); count--) {
-				send(backlog.remove());
-			}
+			backlog.requeue();
+			sendQueued(backlog);
 		}
 		finally {
 			// Schedule the remaining letters even after an exception.

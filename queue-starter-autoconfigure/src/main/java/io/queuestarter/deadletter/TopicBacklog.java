@@ -2,8 +2,11 @@ package io.queuestarter.deadletter;
 
 import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 
 import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.cluster.WriteWindow;
 
 /**
  * Letters that wait after a failed write to their topic. <em>Publisher thread only</em>,
@@ -25,6 +28,29 @@ final class TopicBacklog {
 	/** Volatile; error of the last write, or null after a successful one. */
 	private volatile @Nullable String problem;
 
+	/** Letters that wait for room in the window. */
+	private final ArrayDeque<Letter> queued = new ArrayDeque<>();
+
+	private final WriteWindow window;
+
+	TopicBacklog(LongSupplier nanoTime) {
+		this.window = new WriteWindow(nanoTime);
+	}
+
+	/** Any thread. */
+	WriteWindow window() {
+		return this.window;
+	}
+
+	void queue(Letter letter) {
+		this.queued.add(letter);
+	}
+
+	/** The next queued letter, if it has room or must be held anyway. */
+	@Nullable Letter next() {
+		return (!this.queued.isEmpty() && (this.pausing || this.window.hasRoom())) ? this.queued.remove() : null;
+	}
+
 	void hold(Letter letter) {
 		this.held.add(letter);
 	}
@@ -40,9 +66,11 @@ final class TopicBacklog {
 		});
 	}
 
-	/** Removes and returns the next letter. */
-	Letter remove() {
-		return this.held.remove();
+	/** Queues the held letters, in front of the later ones. */
+	void requeue() {
+		while (!this.held.isEmpty()) {
+			this.queued.addFirst(this.held.removeLast());
+		}
 	}
 
 	int size() {

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -12,6 +13,7 @@ import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
 
@@ -73,9 +75,10 @@ final class NoteStore implements AutoCloseable {
 			}
 			return new LogSpan(written.getMin(), written.getMax() + 1);
 		}
-		catch (ExecutionException ex) {
-			throw (ex.getCause() instanceof RetriableException) ? new QueueException(failure + ex.getCause(), ex)
-					: new JobFailedException(failure + ex.getCause(), ex);
+		catch (ExecutionException | KafkaException ex) {
+			Throwable cause = Objects.requireNonNullElse(ex.getCause(), ex);
+			throw (this.producers.failed(partition.topic(), cause) || cause instanceof RetriableException)
+					? new QueueException(failure + cause, ex) : new JobFailedException(failure + cause, ex);
 		}
 		catch (TimeoutException ex) {
 			throw new QueueException(failure + "no broker answered in time", ex);

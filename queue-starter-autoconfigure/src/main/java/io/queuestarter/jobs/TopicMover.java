@@ -4,17 +4,20 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 import com.netflix.concurrency.limits.limit.Gradient2Limit;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.BufferExhaustedException;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.errors.AuthorizationException;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.browse.DeadLetter;
 import io.queuestarter.cluster.Compression;
 import io.queuestarter.cluster.CopyProducers;
+import io.queuestarter.cluster.WriteWindow;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.deadletter.Refusals;
 import io.queuestarter.delivery.Assignment;
@@ -24,8 +27,8 @@ import io.queuestarter.delivery.Provenance;
 /**
  * Writes dead letters to a named topic or to their source topics. The result of each is
  * the broker's response to its write. The idempotent producer retries writes within its
- * delivery timeout. This class only repeats writes that need compression, or were refused
- * because of another record in their batch.
+ * delivery timeout. This class only repeats writes that need compression, or failed for a
+ * passing reason before they were written.
  * <p>
  * When the write latency rises, the job reduces the number of writes in flight. This uses
  * the gradient limit of Netflix's concurrency-limits.
@@ -43,8 +46,7 @@ final class TopicMover implements Mover {
 	 */
 	private static final int MOST_TIMES = 5;
 
-	/** Maximum bytes of the dead letters in flight. */
-	private static final long MOST_BYTES = 16L * 1024 * 1024;
+	private final WriteWindow window = new WriteWindow(System::nanoTime);
 
 	private final CopyProducers producers;
 
@@ -60,8 +62,6 @@ final class TopicMover implements Mover {
 	private final Map<String, Integer> partitions = new HashMap<>();
 
 	private int inFlight;
-
-	private long bytes;
 
 	/** Repeated writes in flight. */
 	private int repeats;
@@ -87,7 +87,7 @@ final class TopicMover implements Mover {
 	@Override
 	public boolean hasRoom() {
 		// Repeated records need their own batch, or they might be refused again.
-		return this.repeats == 0 && this.bytes < MOST_BYTES && this.inFlight < this.limit.getLimit();
+		return this.repeats == 0 && this.window.hasRoom() && this.inFlight < this.limit.getLimit();
 	}
 
 	@Override
@@ -101,16 +101,22 @@ final class TopicMover implements Mover {
 
 	private void send(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression, int time) {
 		int before = this.inFlight++;
-		this.bytes += Assignment.sizeOf(letter.record());
+		this.window.sent(Assignment.sizeOf(letter.record()));
 		this.repeats += (time > 1) ? 1 : 0;
 		long start = System.nanoTime();
+		// The producer may accept the record, throw, and still run the callback later.
+		AtomicBoolean isEnded = new AtomicBoolean();
+		Consumer<@Nullable Exception> end = (error) -> {
+			if (!isEnded.getAndSet(true)) {
+				this.ended
+					.add(new Ended(letter, copy, compression, time, start, System.nanoTime() - start, before, error));
+			}
+		};
 		try {
-			this.producers.of(copy.topic(), compression)
-				.send(copy, (metadata, error) -> this.ended
-					.add(new Ended(letter, copy, compression, time, start, System.nanoTime() - start, before, error)));
+			this.producers.of(copy.topic(), compression).send(copy, (metadata, error) -> end.accept(error));
 		}
 		catch (RuntimeException ex) {
-			this.ended.add(new Ended(letter, copy, compression, time, start, System.nanoTime() - start, before, ex));
+			end.accept(ex);
 		}
 	}
 
@@ -135,18 +141,15 @@ final class TopicMover implements Mover {
 		Ended next = this.ended.poll();
 		while (next != null) {
 			this.inFlight--;
-			this.bytes -= Assignment.sizeOf(next.letter().record());
+			this.window.answered(Assignment.sizeOf(next.letter().record()), next.error() == null);
 			this.repeats -= (next.time() > 1) ? 1 : 0;
 			this.limit.onSample(next.startNanos(), Math.max(1, next.latencyNanos()), next.before() + 1,
 					next.error() != null);
 			Compression smaller = (next.error() != null) ? next.compression().after(next.error()) : null;
-			if (next.error() instanceof AuthorizationException) {
-				this.producers.denied(next.copy().topic());
-			}
 			if (smaller != null) {
 				send(next.letter(), next.copy(), smaller, next.time() + 1);
 			}
-			else if (next.error() != null && Refusals.isOfAnother(next.error()) && next.time() < MOST_TIMES) {
+			else if (next.error() != null && isPassing(next.copy().topic(), next.error()) && next.time() < MOST_TIMES) {
 				send(next.letter(), next.copy(), next.compression(), next.time() + 1);
 			}
 			else {
@@ -154,6 +157,11 @@ final class TopicMover implements Mover {
 			}
 			next = this.ended.poll();
 		}
+	}
+
+	private boolean isPassing(String topic, Exception error) {
+		return this.producers.failed(topic, error) || Refusals.isOfAnother(error)
+				|| error instanceof BufferExhaustedException;
 	}
 
 	@Override

@@ -16,7 +16,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.errors.AuthorizationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -133,7 +132,7 @@ final class ReportChannel {
 		Instant sent = Instant.now();
 		unanswered(topic).incrementAndGet();
 		try {
-			Future<?> unused = this.producers.of(topic.name(), Compression.GZIP)
+			Future<?> unused = this.producers.of(topic.name(), Compression.CONFIGURED)
 				.send(WriterLabel.internal(key.group())
 					.addTo(new ProducerRecord<>(topic.name(), key.kind().partition, key.bytes(), value)),
 						(written, error) -> answered(reporter, topic, sent, (error != null) ? null : written, error));
@@ -153,12 +152,12 @@ final class ReportChannel {
 			}
 			this.failing.remove(topic.name());
 		}
+		else if (error != null && this.producers.failed(topic.name(), error)) {
+			reporter.failed();
+		}
 		else {
 			reporter.failed();
 			topic.fail("Reports could not be written to '" + topic.name() + "': " + error);
-			if (error instanceof AuthorizationException) {
-				this.producers.denied(topic.name());
-			}
 			if (this.failing.add(topic.name()) && !this.isClosed) {
 				LOGGER.warn(
 						"Reports could not be written to '{}': {}; records are processed as usual, and other instances do not show this one",

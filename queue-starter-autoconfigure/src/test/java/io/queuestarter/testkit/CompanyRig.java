@@ -122,7 +122,7 @@ public final class CompanyRig implements AutoCloseable {
 	private Map<String, String> common(int count) {
 		Map<String, String> properties = new HashMap<>();
 		properties.put("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL");
-		properties.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+		properties.put("authorizer.class.name", RigAuthorizer.class.getName());
 		// Brokers and the tests' administrator use the listener without a login.
 		properties.put("super.users", "User:ANONYMOUS");
 		properties.put("sasl.enabled.mechanisms", "SCRAM-SHA-256");
@@ -211,6 +211,11 @@ public final class CompanyRig implements AutoCloseable {
 	/** Commits of a group. */
 	public Map<TopicPartition, OffsetAndMetadata> commits(String group) {
 		return ask((client) -> client.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+	}
+
+	/** The lag of each commit of a group, as kafka-consumer-groups.sh shows it. */
+	public Map<TopicPartition, Long> lag(String group) {
+		return Broker.lag(this.admin, group);
 	}
 
 	/** Requests of a user that the brokers have logged as denied. */

@@ -7,6 +7,7 @@ import org.apache.kafka.server.policy.CreateTopicPolicy;
 
 /**
  * The rig's rule for new topics: those named "restricted" may not set their size limit.
+ * Those of a managed service may set it up to 8 MiB, and no segment.ms.
  */
 public final class RigPolicy implements CreateTopicPolicy {
 
@@ -18,6 +19,11 @@ public final class RigPolicy implements CreateTopicPolicy {
 	public void validate(RequestMetadata request) {
 		if (request.topic().contains("restricted") && request.configs().containsKey("max.message.bytes")) {
 			throw new PolicyViolationException("max.message.bytes is not allowed");
+		}
+		Map<String, String> settings = request.configs();
+		if (request.topic().contains(RigService.MANAGED) && (settings.containsKey("segment.ms")
+				|| Long.parseLong(settings.getOrDefault("max.message.bytes", "0")) > 8 << 20)) {
+			throw new PolicyViolationException("The service does not allow " + settings);
 		}
 	}
 

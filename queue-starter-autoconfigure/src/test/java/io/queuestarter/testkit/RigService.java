@@ -3,6 +3,7 @@ package io.queuestarter.testkit;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -36,6 +37,8 @@ public record RigService(CompanyRig rig, String name) {
 	/** Number of partitions of the source topic. */
 	public static final int PARTITIONS = 2;
 
+	static final String MANAGED = "managed";
+
 	private static final AtomicInteger NUMBER = new AtomicInteger();
 
 	/** Creates the topic, and a user without permissions. */
@@ -45,7 +48,16 @@ public record RigService(CompanyRig rig, String name) {
 
 	/** The same with settings for the topic. */
 	public static RigService on(CompanyRig rig, Map<String, String> config) {
-		RigService service = new RigService(rig, "service" + NUMBER.incrementAndGet() + "x");
+		return named("service", rig, config);
+	}
+
+	/** The same with the limits of {@link RigPolicy} and {@link RigAuthorizer}. */
+	public static RigService managed(CompanyRig rig, Map<String, String> config) {
+		return named(MANAGED, rig, config);
+	}
+
+	private static RigService named(String prefix, CompanyRig rig, Map<String, String> config) {
+		RigService service = new RigService(rig, prefix + NUMBER.incrementAndGet() + "x");
 		service.login(service.name, "secret");
 		rig.createTopic(service.name, PARTITIONS, rig.brokers().size(), config);
 		return service;
@@ -134,8 +146,10 @@ public record RigService(CompanyRig rig, String name) {
 
 	/** The same with changed records. */
 	public void send(String prefix, int count, UnaryOperator<ProducerRecord<String, String>> change) {
-		try (KafkaProducer<String, String> producer = new KafkaProducer<>(this.rig.administrator(),
-				new StringSerializer(), new StringSerializer())) {
+		Map<String, Object> properties = new HashMap<>(this.rig.administrator());
+		properties.put("max.request.size", 16 << 20);
+		try (KafkaProducer<String, String> producer = new KafkaProducer<>(properties, new StringSerializer(),
+				new StringSerializer())) {
 			IntStream.range(0, count)
 				.mapToObj((number) -> producer
 					.send(change.apply(new ProducerRecord<>(this.name, number % PARTITIONS, null, prefix + number))))
