@@ -34,6 +34,9 @@ final class CommandCommits {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(CommandCommits.class);
 
+	/** Longer than a request may take, and than any instance needs to see a change. */
+	static final Duration SETTLED = Duration.ofSeconds(15);
+
 	/** To which authors and reasons are cut, until the broker accepts a commit. */
 	private static final List<Integer> TEXT_LENGTHS = List.of(AckedSetCodec.MAX_LENGTH, 400, 200, 100, 50, 25);
 
@@ -171,8 +174,16 @@ final class CommandCommits {
 		Map<TopicPartition, OffsetAndMetadata> due = new HashMap<>();
 		this.stored.forEach((place, last) -> {
 			long offset = last.isUnknown() ? last.commit().offset() : ends.getOrDefault(place, last.commit().offset());
-			if (isDue.test(last, offset)) {
+			if (!isDue.test(last, offset)) {
+				return;
+			}
+			if (last.sheet().queue() != null || !last.sheet().isEmpty()) {
 				due.put(place, new OffsetAndMetadata(offset, last.commit().metadata()));
+			}
+			else if (isUnchangedFor(place, SETTLED)) {
+				// Nobody repairs a change that a commit without a heading has
+				// overwritten.
+				due.put(place, new OffsetAndMetadata(offset, CommandSheet.emptyOf(this.places.queue()).text(false)));
 			}
 		});
 		if (!due.isEmpty()) {

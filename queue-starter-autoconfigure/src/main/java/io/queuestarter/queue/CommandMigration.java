@@ -28,9 +28,6 @@ final class CommandMigration {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(CommandMigration.class);
 
-	/** Longer than a request may take. */
-	private static final Duration STEP = Duration.ofSeconds(15);
-
 	/** Each denied request adds a line to the brokers' audit log. */
 	private static final Duration AFTER_DENIAL = Duration.ofMinutes(10);
 
@@ -60,7 +57,7 @@ final class CommandMigration {
 		empty.values().removeIf((sheet) -> !sheet.isEmpty());
 		delete(empty.keySet());
 		if (this.places.sideTopics().exist()) {
-			onSources(STEP).forEach((place, sheet) -> sheet.inForce()
+			onSources(CommandCommits.SETTLED).forEach((place, sheet) -> sheet.inForce()
 				.stream()
 				.filter((command) -> command.action().lasts())
 				.forEach((command) -> move(place, command)));
@@ -94,10 +91,24 @@ final class CommandMigration {
 						(other) -> other.target().equals(command.target()) && !other.since().isBefore(command.since())))
 			.findAny();
 		if (copy.isEmpty()) {
-			this.store.put(side, source, command.target(), List.of(command));
+			this.store.put(side, source, command.target(), List.of(command))
+				.ifPresent((to) -> undoIfEnded(from, to, command));
 		}
-		else if (this.store.commits().isUnchangedFor(copy.get(), STEP)) {
+		else if (this.store.commits().isUnchangedFor(copy.get(), CommandCommits.SETTLED)) {
 			this.store.remove(from, command.target());
+		}
+	}
+
+	/**
+	 * An earlier version may have ended the command meanwhile, without knowing of the
+	 * copy.
+	 */
+	private void undoIfEnded(TopicPartition from, TopicPartition to, Command command) {
+		this.store.read();
+		if (this.store.sheets().containsKey(from) && commandsAt(from).stream().noneMatch(command::isSame)
+				&& commandsAt(to).stream().anyMatch(command::isSame)
+				&& !this.store.commits().isUnchangedFor(to, CommandCommits.SETTLED)) {
+			this.store.remove(to, command.target());
 		}
 	}
 

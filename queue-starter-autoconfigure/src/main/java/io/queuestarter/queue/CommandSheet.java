@@ -68,6 +68,11 @@ record CommandSheet(@Nullable String queue, @Nullable Source source, Map<String,
 
 	private static final String CUT = "...";
 
+	/** A sheet with only a heading, which is older than any other. */
+	static CommandSheet emptyOf(String queue) {
+		return new CommandSheet(queue, null, Map.of(), List.of(), List.of());
+	}
+
 	static CommandSheet of(@Nullable OffsetAndMetadata commit) {
 		List<String> lines = (commit != null) ? commit.metadata().lines().filter((line) -> !line.isBlank()).toList()
 				: List.of();

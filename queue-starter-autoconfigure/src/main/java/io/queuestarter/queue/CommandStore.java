@@ -184,7 +184,8 @@ final class CommandStore {
 	 */
 	private boolean wasCleanedUp(TopicPartition place, CommandSheet sheet) {
 		return isPast(this.readNanos) && !this.unsaved.contains(place) && this.places.isOnSource(place, sheet)
-				&& this.places.source(place.topic()).equals(sheet.source());
+				&& ((sheet.source() != null) ? this.places.source(place.topic()).equals(sheet.source())
+						: this.places.exists(place));
 	}
 
 	private CommandSheet withoutDeletedRecords(CommandSheet sheet) {
@@ -211,8 +212,23 @@ final class CommandStore {
 	/** Writes again what the last read found lost. Returns whether there was any. */
 	boolean repair() {
 		List<TopicPartition> lost = this.unsaved.stream().filter(this.places::exists).toList();
-		lost.forEach((place) -> require(write(place, at(this.known, place), false)));
+		for (TopicPartition place : lost) {
+			if (!write(place, at(this.known, place), false)) {
+				spread(place);
+			}
+		}
 		return !lost.isEmpty();
+	}
+
+	/** Stores the commands of a sheet that is too large one by one, pauses first. */
+	private void spread(TopicPartition place) {
+		CommandSheet sheet = at(this.known, place);
+		this.known.put(place, sheet.with(List.of()));
+		for (Command command : sheet.inForce().stream().sorted(Comparator.comparing(Command::action)).toList()) {
+			List<TopicPartition> candidates = this.places.candidates(command.target());
+			require(put(candidates, this.places.source(candidates.get(0).topic()), command.target(), List.of(command))
+				.isPresent());
+		}
 	}
 
 	/**

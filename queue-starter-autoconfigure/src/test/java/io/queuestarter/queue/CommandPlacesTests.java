@@ -99,10 +99,17 @@ class CommandPlacesTests {
 		assertThat(lag()).doesNotContainKey(this.source);
 	}
 
-	@Test
-	void instanceThatMissedTheResumeAndTheDeletionDoesNotPauseAgain() {
+	@ParameterizedTest
+	@ValueSource(booleans = { true, false })
+	void instanceThatMissedTheResumeAndTheDeletionDoesNotPauseAgain(boolean isReleased) {
 		CommandStore frozen = store("billing");
-		frozen.change("", List.of(PAUSE));
+		if (isReleased) {
+			commit(this.source, RELEASED);
+			frozen.read();
+		}
+		else {
+			frozen.change("", List.of(PAUSE));
+		}
 		this.store.change("", List.of());
 		IntStream.range(0, 4).forEach((round) -> renew());
 		assertThat(lag()).isEmpty();
@@ -110,6 +117,37 @@ class CommandPlacesTests {
 		frozen.renew();
 
 		assertThat(frozen.commands()).isEmpty();
+	}
+
+	@Test
+	void pauseThatAnAdvancingAnnouncementOverwritesIsStoredAgain() {
+		createSide();
+		commit(this.side, new OffsetAndMetadata(0));
+		renew();
+		CommandStore other = store("billing");
+		other.change("", List.of(PAUSE));
+
+		this.store.commits().advance(Map.of(this.side, 1L));
+		other.read();
+
+		assertThat(other.repair()).isTrue();
+		assertThat(seenBy("billing")).containsExactly(PAUSE);
+	}
+
+	@Test
+	void commandsOfSeveralCommitsOutliveTheSideTopic() {
+		Broker.growTopic(this.topic, 3);
+		Broker.createTopic(this.side.topic(), 3, Map.of());
+		IntStream.range(0, 30)
+			.mapToObj((lane) -> new Command(Command.Action.PAUSE, "x".repeat(150) + lane, Instant.EPOCH, null, "ops",
+					"INC-7"))
+			.forEach((pause) -> this.store.change(pause.target(), List.of(pause)));
+		Broker.deleteTopic(this.side.topic());
+		QueueApp.eventually().until(() -> this.cluster.groups().commits(this.group).isEmpty());
+
+		this.store.renew();
+
+		assertThat(seenBy("billing")).hasSize(30);
 	}
 
 	@Test
