@@ -148,8 +148,9 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			uncount.run();
 		});
 		execute(() -> {
-			backlog(letter).queue(letter);
-			sendQueued(backlog(letter));
+			if (!backlog(letter).queue(letter)) {
+				send(letter);
+			}
 		}, letter);
 	}
 
@@ -386,8 +387,9 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 		try {
 			renewSuspect();
 			backlog.takeBack(this.nanoTime.getAsLong());
-			backlog.requeue();
-			sendQueued(backlog);
+			for (int count = backlog.size(); count > 0 && !backlog.isPausing(); count--) {
+				send(backlog.remove());
+			}
 		}
 		finally {
 			// Schedule the remaining letters even after an exception.

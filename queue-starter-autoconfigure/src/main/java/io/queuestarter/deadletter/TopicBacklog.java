@@ -1,6 +1,7 @@
 package io.queuestarter.deadletter;
 
 import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
@@ -9,10 +10,16 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.cluster.WriteWindow;
 
 /**
- * Letters that wait after a failed write to their topic. <em>Publisher thread only</em>,
- * except where a method says otherwise.
+ * Letters that wait for their topic, because a write has failed or its window is full.
+ * <em>Publisher thread only</em>, except where a method says otherwise.
  */
 final class TopicBacklog {
+
+	/**
+	 * Time after a failure in which the window is ignored, because letters for one broken
+	 * partition would fill it.
+	 */
+	private static final long UNLIMITED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	private final ArrayDeque<Letter> held = new ArrayDeque<>();
 
@@ -33,8 +40,14 @@ final class TopicBacklog {
 
 	private final WriteWindow window;
 
+	private final LongSupplier nanoTime;
+
+	private long pausedNanos;
+
 	TopicBacklog(LongSupplier nanoTime) {
 		this.window = new WriteWindow(nanoTime);
+		this.nanoTime = nanoTime;
+		this.pausedNanos = nanoTime.getAsLong() - UNLIMITED_NANOS;
 	}
 
 	/** Any thread. */
@@ -42,13 +55,18 @@ final class TopicBacklog {
 		return this.window;
 	}
 
-	void queue(Letter letter) {
-		this.queued.add(letter);
+	/** Returns false if the letter need not wait for the window. */
+	boolean queue(Letter letter) {
+		return (!this.queued.isEmpty() || !(this.pausing || hasRoom())) && this.queued.add(letter);
 	}
 
-	/** The next queued letter, if it has room or must be held anyway. */
+	/** The next queued letter, if it has room. */
 	@Nullable Letter next() {
-		return (!this.queued.isEmpty() && (this.pausing || this.window.hasRoom())) ? this.queued.remove() : null;
+		return (!this.queued.isEmpty() && !this.pausing && hasRoom()) ? this.queued.remove() : null;
+	}
+
+	private boolean hasRoom() {
+		return this.window.hasRoom() || this.nanoTime.getAsLong() - this.pausedNanos < UNLIMITED_NANOS;
 	}
 
 	void hold(Letter letter) {
@@ -66,11 +84,9 @@ final class TopicBacklog {
 		});
 	}
 
-	/** Queues the held letters, in front of the later ones. */
-	void requeue() {
-		while (!this.held.isEmpty()) {
-			this.queued.addFirst(this.held.removeLast());
-		}
+	/** Removes and returns the next held letter. */
+	Letter remove() {
+		return this.held.remove();
 	}
 
 	int size() {
@@ -84,12 +100,17 @@ final class TopicBacklog {
 	/** Starts a retry delay and returns the number of delays in a row. */
 	int pause() {
 		this.pausing = true;
+		this.pausedNanos = this.nanoTime.getAsLong();
 		return this.pauses.incrementAndGet();
 	}
 
 	/** Ends the retry delay. Clears the error if all waiting records were released. */
 	void resume() {
 		this.pausing = false;
+		// Only now, so that they stay behind the letters that were in flight.
+		this.queued.forEach(Letter::hold);
+		this.held.addAll(this.queued);
+		this.queued.clear();
 		if (this.held.stream().allMatch(Letter::isOver)) {
 			this.problem = null;
 		}

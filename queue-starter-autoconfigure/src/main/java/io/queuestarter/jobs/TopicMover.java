@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -61,6 +62,12 @@ final class TopicMover implements Mover {
 
 	private final Map<String, Integer> partitions = new HashMap<>();
 
+	/**
+	 * Failed writes that are not collected yet. Later records must not overtake their
+	 * repeats.
+	 */
+	private final AtomicInteger failures = new AtomicInteger();
+
 	private int inFlight;
 
 	/** Repeated writes in flight. */
@@ -87,7 +94,8 @@ final class TopicMover implements Mover {
 	@Override
 	public boolean hasRoom() {
 		// Repeated records need their own batch, or they might be refused again.
-		return this.repeats == 0 && this.window.hasRoom() && this.inFlight < this.limit.getLimit();
+		return this.repeats == 0 && this.failures.get() == 0 && this.window.hasRoom()
+				&& this.inFlight < this.limit.getLimit();
 	}
 
 	@Override
@@ -108,6 +116,7 @@ final class TopicMover implements Mover {
 		AtomicBoolean isEnded = new AtomicBoolean();
 		Consumer<@Nullable Exception> end = (error) -> {
 			if (!isEnded.getAndSet(true)) {
+				this.failures.addAndGet((error != null) ? 1 : 0);
 				this.ended
 					.add(new Ended(letter, copy, compression, time, start, System.nanoTime() - start, before, error));
 			}
@@ -141,6 +150,7 @@ final class TopicMover implements Mover {
 		Ended next = this.ended.poll();
 		while (next != null) {
 			this.inFlight--;
+			this.failures.addAndGet((next.error() != null) ? -1 : 0);
 			this.window.answered(Assignment.sizeOf(next.letter().record()), next.error() == null);
 			this.repeats -= (next.time() > 1) ? 1 : 0;
 			this.limit.onSample(next.startNanos(), Math.max(1, next.latencyNanos()), next.before() + 1,
