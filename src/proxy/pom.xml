@@ -81,6 +81,10 @@
 						<goals>
 							<goal>repackage</goal>
 						</goals>
+						<configuration>
+							<!-- Its launcher adds the jars in LOADER_PATH. -->
+							<layout>ZIP</layout>
+						</configuration>
 					</execution>
 				</executions>
 			</plugin>

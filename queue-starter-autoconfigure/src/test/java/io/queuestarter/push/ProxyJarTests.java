@@ -1,10 +1,12 @@
 package io.queuestarter.push;
 
 import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -12,13 +14,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.jar.JarEntry;
+import java.util.jar.JarOutputStream;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.core.io.ClassPathResource;
 
+import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.Effort;
@@ -56,6 +63,7 @@ class ProxyJarTests {
 				billing.send("bad", 2);
 				billing.awaitCommitted(2);
 				assertAccess(open, guarded);
+				assertLargeBodiesAreRefused(open, guarded);
 
 				String second = queue("ratings", ratings, https.url())
 						+ """
@@ -123,6 +131,59 @@ class ProxyJarTests {
 			.build();
 		assertThat(HttpClient.newHttpClient().send(form, HttpResponse.BodyHandlers.discarding()).statusCode())
 			.isEqualTo(403);
+	}
+
+	private static void assertLargeBodiesAreRefused(ProxyJar open, ProxyJar guarded) throws IOException {
+		String chunked = "Transfer-Encoding: chunked\r\n\r\n35a4e900\r\n" + "x".repeat(20_000);
+		String announced = "Content-Length: 900000000\r\n\r\n";
+		for (String request : List.of("GET /actuator/health/liveness", "POST /actuator/queues/charges", "PUT /none")) {
+			for (String type : List.of("application/json", "application/x-www-form-urlencoded")) {
+				for (ProxyJar proxy : List.of(open, guarded)) {
+					assertThat(List.of(status(proxy, request, type, chunked), status(proxy, request, type, announced)))
+						.as(request + " " + type)
+						.containsOnly("413");
+				}
+			}
+		}
+		assertThat(status(guarded, "POST /actuator/queues/charges", "application/json",
+				"Authorization: Basic b3BzOm9wcw==\r\n" + announced))
+			.isEqualTo("413");
+		assertThat(guarded.actuator()
+			.as("ops")
+			.post("queues/charges", Map.of("action", "pause", "reason", "x".repeat(1_000_000)))
+			.status()).isEqualTo(400);
+	}
+
+	/** Sends only the beginning of a request. */
+	private static String status(ProxyJar proxy, String request, String type, String rest) throws IOException {
+		try (Socket socket = new Socket("127.0.0.1", Integer.parseInt(proxy.port()))) {
+			socket.setSoTimeout(30_000);
+			socket.getOutputStream()
+				.write(Broker.bytes(request + " HTTP/1.1\r\nHost: localhost\r\nContent-Type: " + type + "\r\n" + rest));
+			return new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII).substring(9);
+		}
+	}
+
+	@Test
+	void loginModuleComesFromAnAddedJar() throws Exception {
+		RigService billing = RigService.on(CompanyRig.standard()).grantAll();
+		String entry = CompanyLogin.class.getName().replace('.', '/') + ".class";
+		try (JarOutputStream jar = new JarOutputStream(
+				Files.newOutputStream(Files.createDirectory(this.folder.resolve("lib")).resolve("login.jar")))) {
+			jar.putNextEntry(new JarEntry(entry));
+			jar.write(new ClassPathResource(entry).getContentAsByteArray());
+		}
+		try (HttpService http = new HttpService().answering(HttpService.status(422))) {
+			ProxyJar.write(this.folder, file(billing, queue(Charges.ID, billing, http.url()))
+				.replace(ScramLoginModule.class.getName(), CompanyLogin.class.getName()));
+			try (ProxyJar proxy = new ProxyJar(this.folder, with("-Dloader.path=lib"))) {
+				billing.send("bad", 2);
+
+				billing.awaitCommitted(2);
+
+				assertThat(billing.rig().records(billing.deadLetters())).isEqualTo(2);
+			}
+		}
 	}
 
 	private void assertRefusals(ProxyJar proxy, String good) throws IOException {
@@ -196,6 +257,11 @@ class ProxyJarTests {
 				    topics: %2$s
 				    url: %3$s
 				""".formatted(id, service.name(), url).indent(4);
+	}
+
+	/** Is not in the proxy's jar. */
+	public static class CompanyLogin extends ScramLoginModule {
+
 	}
 
 }

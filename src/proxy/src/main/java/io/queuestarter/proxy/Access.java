@@ -25,6 +25,7 @@ import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.core.userdetails.UsernameNotFoundException;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.access.intercept.AuthorizationFilter;
 import org.springframework.util.StringUtils;
 
 /**
@@ -81,7 +82,8 @@ class Access {
 	/** Without sessions, because the next request may reach another instance. */
 	@Bean
 	SecurityFilterChain endpoints(HttpSecurity http, Environment environment) {
-		http.csrf(AbstractHttpConfigurer::disable)
+		http.addFilterBefore(new BodyLimit(), AuthorizationFilter.class)
+			.csrf(AbstractHttpConfigurer::disable)
 			.logout(AbstractHttpConfigurer::disable)
 			.requestCache(AbstractHttpConfigurer::disable)
 			.sessionManagement((sessions) -> sessions.sessionCreationPolicy(SessionCreationPolicy.STATELESS));
