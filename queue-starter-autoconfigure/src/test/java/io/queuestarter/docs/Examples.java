@@ -51,8 +51,10 @@ final class Examples {
 			import org.springframework.beans.factory.annotation.Autowired;
 			import org.springframework.boot.ApplicationRunner;
 			import org.springframework.boot.SpringApplication;
+			import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 			import org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest;
 			import org.springframework.context.annotation.Bean;
+			import org.springframework.core.annotation.Order;
 			import org.springframework.http.*;
 			import org.springframework.jdbc.core.simple.JdbcClient;
 			import org.springframework.kafka.annotation.*;

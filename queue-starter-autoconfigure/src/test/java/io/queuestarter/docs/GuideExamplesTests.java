@@ -80,6 +80,9 @@ class GuideExamplesTests {
 					.isThrownBy(() -> ReflectionTestUtils.invokeMethod(types[0], "main", (Object) new String[0]))
 					.withMessageContaining("In production");
 			}
+			else if (example.code().contains("SecurityFilterChain")) {
+				SecurityExample.check(types[0]);
+			}
 			else {
 				runBeans(example, types);
 			}
@@ -119,7 +122,7 @@ class GuideExamplesTests {
 			builder.with("kafka-queue.defaults.lanes.header", "tenancy")
 				.with("kafka-queue.defaults.lanes.named.test.values", "test");
 		}
-		try (QueueApp app = (example.code().contains("SecurityFilterChain") ? builder.secured() : builder).start()) {
+		try (QueueApp app = builder.start()) {
 			if (example.isStatements()) {
 				((Runnable) app.bean(types[0])).run();
 			}

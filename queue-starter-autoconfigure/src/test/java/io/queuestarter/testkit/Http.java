@@ -46,6 +46,11 @@ public final class Http {
 		return new Http("http://localhost:" + port + "/actuator/", null);
 	}
 
+	/** The same for paths from the root of the application. */
+	public Http root() {
+		return new Http(this.base.replace("/actuator/", ""), this.authorization);
+	}
+
 	/** The same as a user, whose password is the name. */
 	public Http as(String user) {
 		String credentials = Base64.getEncoder().encodeToString((user + ":" + user).getBytes(StandardCharsets.UTF_8));
