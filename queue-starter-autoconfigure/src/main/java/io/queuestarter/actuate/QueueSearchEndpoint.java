@@ -90,8 +90,10 @@ public class QueueSearchEndpoint {
 		if (hidden != null) {
 			return hidden.response();
 		}
-		RecordSearch.Step step = RecordSearch.step(queue, query, cursor, this.reports, this.browser);
 		Contents contents = this.access.contents(id, securityContext, LONGEST_CONTENT);
+		RecordSearch.Step step = RecordSearch.step(queue, query, cursor, this.reports, this.browser,
+				(found) -> new Hit.Excerpts(contents.of("key", found.key()).text(),
+						contents.of("payload", found.value()).text()));
 		return new WebEndpointResponse<>(
 				new Found(step.hits().stream().map((hit) -> FoundRecord.of(hit, contents)).toList(), step.matched(),
 						step.scanned(), step.toScan(), step.cursor() == null, step.cursor(), step.gaps()));
@@ -134,9 +136,10 @@ public class QueueSearchEndpoint {
 
 		static FoundRecord of(Hit hit, Contents contents) {
 			Fate fate = hit.fate();
+			Hit.Excerpts excerpts = hit.excerpts().get();
 			return new FoundRecord(hit.position(), hit.place(), contents.shown() ? hit.id() : null, hit.timestamp(),
-					fate.state(), fate.waitsFor(), fate.until(), fate.instance(), fate.error(),
-					contents.of("key", hit.record().key()).text(), contents.of("payload", hit.record().value()).text());
+					fate.state(), fate.waitsFor(), fate.until(), fate.instance(), fate.error(), excerpts.key(),
+					excerpts.payload());
 		}
 
 	}

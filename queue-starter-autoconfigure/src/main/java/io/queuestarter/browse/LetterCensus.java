@@ -67,7 +67,7 @@ final class LetterCensus {
 	 * Returns whether any offset was read.
 	 */
 	private boolean takeTurn(List<LetterSource> sources, Map<LetterSource, SourceOverview> found, boolean isQuiet) {
-		if (!this.scanners.deadline().acquire(this.turn)) {
+		if (!this.scanners.acquire(this.turn)) {
 			throw new BrowseException(
 					"Another count of the dead letters took longer than kafka-queue.dlq.search.timeout", null);
 		}
@@ -96,8 +96,9 @@ final class LetterCensus {
 	private Map<TopicPartition, PartitionCount> renew(LetterSource source, Map<TopicPartition, LetterLog> logs) {
 		Map<TopicPartition, PartitionCount> earlier = this.counts.getOrDefault(source.queue(), Map.of());
 		Map<TopicPartition, PartitionCount> current = new HashMap<>();
-		logs.forEach(
-				(partition, log) -> current.put(partition, new PartitionCount(source, log, earlier.get(partition))));
+		Tally.Names names = new Tally.Names();
+		logs.forEach((partition, log) -> current.put(partition,
+				new PartitionCount(source, log, earlier.get(partition), names)));
 		this.counts.put(source.queue(), current);
 		return current;
 	}

@@ -21,6 +21,8 @@ final class PartitionCount {
 
 	private final LetterLog log;
 
+	private final Tally.Names names;
+
 	/**
 	 * By their first offset.
 	 */
@@ -34,7 +36,8 @@ final class PartitionCount {
 	/**
 	 * Takes over what still holds of an earlier count.
 	 */
-	PartitionCount(LetterSource source, LetterLog log, @Nullable PartitionCount earlier) {
+	PartitionCount(LetterSource source, LetterLog log, @Nullable PartitionCount earlier, Tally.Names names) {
+		this.names = names;
 		this.source = source;
 		this.log = log;
 		if (earlier != null && earlier.log.topic().equals(log.topic())) {
@@ -42,6 +45,7 @@ final class PartitionCount {
 				if (start + BLOCK > log.first() && block.next <= log.span().end()
 						&& block.fingerprint == log.fingerprint(start, block.next)) {
 					this.blocks.put(start, block);
+					block.tally.keepIn(names);
 				}
 			});
 		}
@@ -79,7 +83,7 @@ final class PartitionCount {
 		if (offset >= this.wanted.start() && offset < this.wanted.end() && !this.log.resolved().contains(offset)) {
 			Block block = this.blocks.computeIfAbsent(startOf(offset), Block::new);
 			if (offset >= block.next) {
-				block.tally.add(letter, this.source);
+				block.tally.add(letter, this.source, this.names);
 				block.next = offset + 1;
 				block.fingerprint = -1;
 			}

@@ -158,11 +158,12 @@ public final class ResolvedNotes {
 		return found;
 	}
 
-	private static Optional<OffsetRanges> offsetsIn(ConsumerRecord<byte[], byte[]> note) {
+	static Optional<OffsetRanges> offsetsIn(ConsumerRecord<byte[], byte[]> note) {
 		String base = new LetterHeaders(note.headers()).name(HEADER);
 		return (base == null || !base.matches("[0-9]{1,18}") || note.value() == null) ? Optional.empty()
 				: AckedSetCodec.decode(Long.parseLong(base), new String(note.value(), StandardCharsets.UTF_8))
-					.map(AckedSet::settled);
+					.map(AckedSet::settled)
+					.filter((offsets) -> !offsets.isEmpty());
 	}
 
 	private static UnreadableException unreadable(LetterSource source, TopicPartition partition, long offset) {

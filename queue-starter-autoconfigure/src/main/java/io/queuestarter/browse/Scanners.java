@@ -21,6 +21,9 @@ final class Scanners implements AutoCloseable {
 
 	private static final int MOST_AT_ONCE = 4;
 
+	/** Each keeps a thread of the application's web server. */
+	private static final int MOST_WAITING = 32;
+
 	private final Function<KafkaCluster, LetterScanner> opener;
 
 	private final Duration timeout;
@@ -57,7 +60,7 @@ final class Scanners implements AutoCloseable {
 	 * letters, and is closed after an error.
 	 */
 	<T> T lend(KafkaCluster cluster, Function<Supplier<LetterScanner>, T> task) {
-		if (!deadline().acquire(this.free)) {
+		if (!acquire(this.free)) {
 			throw new BrowseException("Waited " + this.timeout.toSeconds() + " s for other searches; at most "
 					+ MOST_AT_ONCE + " run at once", null);
 		}
@@ -80,6 +83,15 @@ final class Scanners implements AutoCloseable {
 				close();
 			}
 		}
+	}
+
+	/** Waits for a permit until the timeout, unless too many wait already. */
+	boolean acquire(Semaphore permits) {
+		if (permits.getQueueLength() >= MOST_WAITING) {
+			throw new BrowseException(MOST_WAITING + " searches or counts wait already; try again in a few seconds",
+					null);
+		}
+		return deadline().acquire(permits);
 	}
 
 	@Override

@@ -20,15 +20,22 @@ final class Tally {
 
 	private long others;
 
-	void add(DeadLetter letter, LetterSource source) {
+	void add(DeadLetter letter, LetterSource source, Names names) {
 		if (source.owns(letter)) {
-			this.byException.merge(letter.kind(), 1L, Long::sum);
-			this.byReason.merge(Objects.requireNonNullElse(letter.reason(), DeadLetter.UNKNOWN), 1L, Long::sum);
+			this.byException.merge(names.exceptions().of(letter.kind()), 1L, Long::sum);
+			this.byReason.merge(names.reasons().of(Objects.requireNonNullElse(letter.reason(), DeadLetter.UNKNOWN)), 1L,
+					Long::sum);
 			this.times.accept(letter.record().timestamp());
 		}
 		else if (!ResolvedNotes.isNote(letter)) {
 			this.others++;
 		}
+	}
+
+	/** Enters the names of this tally for the next count. */
+	void keepIn(Names names) {
+		this.byException.keySet().forEach(names.exceptions()::of);
+		this.byReason.keySet().forEach(names.reasons()::of);
 	}
 
 	void add(Tally more) {
@@ -44,6 +51,20 @@ final class Tally {
 				(depth > 0) ? Instant.ofEpochMilli(this.times.getMin()) : null,
 				(depth > 0) ? Instant.ofEpochMilli(this.times.getMax()) : null, new TreeMap<>(this.byException),
 				new TreeMap<>(this.byReason), depth, this.others, scanned == toScan, scanned, toScan);
+	}
+
+	/**
+	 * The names in all tallies of a queue.
+	 *
+	 * @param exceptions those of exceptions
+	 * @param reasons those of reasons
+	 */
+	record Names(CountedNames exceptions, CountedNames reasons) {
+
+		Names() {
+			this(new CountedNames(), new CountedNames());
+		}
+
 	}
 
 }

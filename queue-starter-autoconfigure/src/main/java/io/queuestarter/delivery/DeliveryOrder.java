@@ -55,7 +55,7 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 
 	/** Null if the record has no key. */
 	static @Nullable Object keyOf(TopicPartition source, byte @Nullable [] key) {
-		return (key != null) ? new RecordKey(source, key) : null;
+		return (key != null) ? new RecordKey(source, Digests.ifLong(key)) : null;
 	}
 
 	/**

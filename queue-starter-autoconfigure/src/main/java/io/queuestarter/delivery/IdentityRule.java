@@ -3,7 +3,6 @@ package io.queuestarter.delivery;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.UUID;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -95,7 +94,7 @@ public record IdentityRule(String group, String part, String lane) {
 	}
 
 	private String hash(String what, byte @Nullable [] first, byte @Nullable [] second) {
-		MessageDigest digest = sha256();
+		MessageDigest digest = Digests.sha256();
 		digest.update((this.group + "\n" + what).getBytes(StandardCharsets.UTF_8));
 		add(digest, first);
 		add(digest, second);
@@ -110,15 +109,6 @@ public record IdentityRule(String group, String part, String lane) {
 		digest.update(("\n" + ((bytes != null) ? bytes.length : -1) + "\n").getBytes(StandardCharsets.UTF_8));
 		if (bytes != null) {
 			digest.update(bytes);
-		}
-	}
-
-	private static MessageDigest sha256() {
-		try {
-			return MessageDigest.getInstance("SHA-256");
-		}
-		catch (NoSuchAlgorithmException ex) {
-			throw new IllegalStateException("Every Java has SHA-256", ex);
 		}
 	}
 

@@ -59,7 +59,8 @@ public record Origin(String topic, int partition, long offset, long timestamp) {
 		ByteBuffer partition = number(record, KafkaHeaders.DLT_ORIGINAL_PARTITION, Integer.BYTES);
 		ByteBuffer offset = number(record, KafkaHeaders.DLT_ORIGINAL_OFFSET, Long.BYTES);
 		ByteBuffer timestamp = number(record, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP, Long.BYTES);
-		if (partition == null || offset == null || timestamp == null) {
+		if (partition == null || offset == null || timestamp == null || partition.getInt(0) < 0
+				|| offset.getLong(0) < 0) {
 			return at(record);
 		}
 		return new Origin(text(record, KafkaHeaders.DLT_ORIGINAL_TOPIC), partition.getInt(), offset.getLong(),

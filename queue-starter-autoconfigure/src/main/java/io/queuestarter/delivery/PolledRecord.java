@@ -235,7 +235,7 @@ public abstract class PolledRecord {
 	 * @param name its name
 	 */
 	public void tenant(String name) {
-		this.tenant = name;
+		this.tenant = Digests.ifLong(name);
 	}
 
 	/**

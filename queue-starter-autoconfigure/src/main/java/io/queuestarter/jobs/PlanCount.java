@@ -7,6 +7,7 @@ import java.util.TreeMap;
 
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.browse.CountedNames;
 import io.queuestarter.browse.DeadLetter;
 import io.queuestarter.browse.LetterPass;
 
@@ -32,6 +33,8 @@ final class PlanCount {
 	 * Where the dead letters end that the maximum allows.
 	 */
 	private final Map<TopicPartition, Long> reached = new HashMap<>();
+
+	private final CountedNames exceptions = new CountedNames();
 
 	private long matched;
 
@@ -66,7 +69,7 @@ final class PlanCount {
 			this.notDeleted += isKept ? 1 : 0;
 			this.old += this.judge.isOld(letter) ? 1 : 0;
 			this.reached.put(letter.partition(), letter.offset() + 1);
-			this.perException.merge(letter.kind(), 1L, Long::sum);
+			this.perException.merge(this.exceptions.of(letter.kind()), 1L, Long::sum);
 			this.perTarget.merge(target(letter), 1L, Long::sum);
 		}
 	}

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,9 +29,20 @@ final class Board {
 
 	private static final int MOST_JOBS = 200;
 
+	private static final int MOST_INSTANCES = 1_000;
+
+	/** An hour of 250 instances. With more, the history is shorter. */
+	private static final int MOST_SAMPLES = 90_000;
+
+	/** By how much the clock of another instance may be ahead. */
+	private static final Duration EARLY = Duration.ofMinutes(5);
+
+	@GuardedBy("this")
+	private int sampleCount;
+
 	/** By run. */
 	@GuardedBy("this")
-	private final Map<String, Dated<Status>> statuses = new HashMap<>();
+	private final LatestReports<Dated<Status>> statuses = new LatestReports<>(MOST_INSTANCES);
 
 	/** By time and run. */
 	@GuardedBy("this")
@@ -40,43 +50,56 @@ final class Board {
 
 	/** By id. */
 	@GuardedBy("this")
-	private final Map<String, Dated<JobView>> jobs = new HashMap<>();
+	private final LatestReports<Dated<JobView>> jobs = new LatestReports<>(MOST_JOBS);
 
 	/**
 	 * Notes a record of the report topic.
-	 * @param written when it was written, by the clock of this instance
+	 * @param timestamp when it was written, by the clock of this instance
 	 * @throws IllegalArgumentException if it cannot be read
 	 */
-	synchronized void add(ReportKey key, byte @Nullable [] value, Instant written) {
+	synchronized void add(ReportKey key, byte @Nullable [] value, Instant timestamp) {
+		// Otherwise it would never age.
+		Instant written = Collections.min(List.of(timestamp, Instant.now()));
 		if (value == null) {
 			this.statuses.remove(key.run());
 			return;
 		}
 		switch (key.kind()) {
-			case STATUS -> this.statuses.put(key.run(), new Dated<>(ReportText.read(value, Status.class), written));
+			case STATUS ->
+				this.statuses.put(key.run(), new Dated<>(ReportText.read(value, Status.class), written), value.length);
 			case SAMPLE -> add(key.run(), ReportText.read(value, Sample.class));
-			case JOB -> add(new Dated<>(ReportText.read(value, JobView.class), written));
+			case JOB -> {
+				JobView job = ReportText.read(value, JobView.class);
+				this.jobs.put(job.id(), new Dated<>(job, written), value.length);
+			}
 		}
 	}
 
 	synchronized void add(String run, Sample sample) {
-		this.samples.computeIfAbsent(sample.time(), (time) -> new HashMap<>()).put(run, sample);
-		this.samples.headMap(Instant.now().minus(Sample.HISTORY)).clear();
-	}
-
-	@GuardedBy("this")
-	private void add(Dated<JobView> job) {
-		this.jobs.put(job.value().id(), job);
-		if (this.jobs.size() > MOST_JOBS) {
-			this.jobs.values().remove(Collections.min(this.jobs.values(), Comparator.comparing(Dated::written)));
+		Instant now = Instant.now();
+		Instant first = now.minus(Sample.HISTORY);
+		if (!sample.isAtStep() || sample.time().isAfter(now.plus(EARLY))) {
+			return;
+		}
+		Map<String, Sample> byRun = this.samples.computeIfAbsent(sample.time(), (time) -> new HashMap<>());
+		if (byRun.size() < MOST_INSTANCES && byRun.put(run, sample) == null) {
+			this.sampleCount++;
+		}
+		while (this.sampleCount > MOST_SAMPLES || !this.samples.headMap(first).isEmpty()) {
+			this.sampleCount -= this.samples.pollFirstEntry().getValue().size();
 		}
 	}
 
 	/** The last reports of the other instances. */
 	synchronized List<Report> reports() {
 		Instant now = Instant.now();
-		this.statuses.values().removeIf((status) -> status.age(now).compareTo(FORGET) > 0);
-		return this.statuses.entrySet()
+		this.statuses.all().forEach((run, status) -> {
+			if (status.age(now).compareTo(FORGET) > 0) {
+				this.statuses.remove(run);
+			}
+		});
+		return this.statuses.all()
+			.entrySet()
 			.stream()
 			.map((last) -> new Report(last.getKey(), last.getValue().age(now), last.getValue().value()))
 			.toList();
@@ -95,7 +118,7 @@ final class Board {
 	}
 
 	synchronized List<Dated<JobView>> jobs() {
-		return List.copyOf(this.jobs.values());
+		return List.copyOf(this.jobs.all().values());
 	}
 
 	record Dated<T>(T value, Instant written) {

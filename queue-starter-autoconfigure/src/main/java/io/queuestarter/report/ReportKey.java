@@ -26,6 +26,8 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 
 	private static final int FIELDS = 6;
 
+	private static final int LONGEST_RUN = 64;
+
 	byte[] bytes() {
 		return Stream.of(VERSION, this.kind.name(), this.group, this.queue, this.run, this.item)
 			.map((field) -> URLEncoder.encode(field, StandardCharsets.UTF_8))
@@ -41,7 +43,7 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 			.of(new String((bytes != null) ? bytes : new byte[0], StandardCharsets.UTF_8).split(" ", -1))
 			.map((field) -> URLDecoder.decode(field, StandardCharsets.UTF_8))
 			.toList();
-		if (fields.size() != FIELDS || !fields.get(0).equals(VERSION)) {
+		if (fields.size() != FIELDS || !fields.get(0).equals(VERSION) || fields.get(4).length() > LONGEST_RUN) {
 			throw new IllegalArgumentException("Not a key of version " + VERSION);
 		}
 		return new ReportKey(Kind.valueOf(fields.get(1)), fields.get(2), fields.get(3), fields.get(4), fields.get(5));

@@ -28,6 +28,10 @@ public record Sample(Instant time, double processed, double failed, double deadL
 				Math.max(this.waitingSeconds, other.waitingSeconds), this.share + other.share);
 	}
 
+	boolean isAtStep() {
+		return this.time.getNano() == 0 && this.time.getEpochSecond() % STEP.toSeconds() == 0;
+	}
+
 	/** Samples an hour apart have the same slot, so compaction keeps one hour. */
 	long slot() {
 		return this.time.getEpochSecond() % HISTORY.toSeconds() / STEP.toSeconds();

@@ -1,35 +1,39 @@
 package io.queuestarter.search;
 
 import java.time.Instant;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
 
+import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Stage;
 import io.queuestarter.queue.Queue;
 
 /**
  * A record that was found.
  *
- * @param record the record, or the copy that stands for it now
+ * @param place where it is now, or the copy that stands for it
  * @param position where the queue first read it, such as {@code trips-0@1042}
  * @param id its id as its handler sees it
  * @param timestamp its timestamp at that position
  * @param fate what has become of it
+ * @param excerpts what is shown of its content
  */
-public record Hit(ConsumerRecord<byte[], byte[]> record, String position, String id, Instant timestamp, Fate fate) {
+public record Hit(String place, String position, String id, Instant timestamp, Fate fate, Supplier<Excerpts> excerpts) {
 
-	static Hit of(ConsumerRecord<byte[], byte[]> record, Stage stage, Queue queue, Fate fate) {
+	/** A larger record is not kept, although most hits are never shown. */
+	private static final int KEPT_BYTES = 16 * 1024;
+
+	static Hit of(ConsumerRecord<byte[], byte[]> record, Stage stage, Queue queue, Fate fate,
+			Function<ConsumerRecord<byte[], byte[]>, Excerpts> view) {
 		ConsumerRecord<byte[], byte[]> original = stage.original(record);
-		return new Hit(record, positionOf(original), idOf(record, stage, queue),
-				Instant.ofEpochMilli(original.timestamp()), fate);
-	}
-
-	/**
-	 * Where the record is now.
-	 * @return topic, partition and offset
-	 */
-	public String place() {
-		return positionOf(this.record);
+		Supplier<Excerpts> excerpts = (Assignment.sizeOf(record) > KEPT_BYTES)
+				? SingletonSupplier.of(view.apply(record))::obtain : () -> view.apply(record);
+		return new Hit(positionOf(record), positionOf(original), idOf(record, stage, queue),
+				Instant.ofEpochMilli(original.timestamp()), fate, excerpts);
 	}
 
 	static String positionOf(ConsumerRecord<?, ?> record) {
@@ -38,6 +42,15 @@ public record Hit(ConsumerRecord<byte[], byte[]> record, String position, String
 
 	static String idOf(ConsumerRecord<byte[], byte[]> record, Stage stage, Queue queue) {
 		return queue.identities(queue.settings().lanes().rules().of(record.headers()).lane()).of(record, stage);
+	}
+
+	/**
+	 * What is shown of a record.
+	 *
+	 * @param key the beginning of its key
+	 * @param payload the beginning of its payload
+	 */
+	public record Excerpts(@Nullable String key, @Nullable String payload) {
 	}
 
 }

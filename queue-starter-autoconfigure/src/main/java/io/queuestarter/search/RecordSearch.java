@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -62,6 +63,8 @@ public final class RecordSearch {
 
 	private final Fates fates;
 
+	private final Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view;
+
 	/** The best ones, by position. */
 	private final Map<String, Hit> hits = new HashMap<>();
 
@@ -71,7 +74,9 @@ public final class RecordSearch {
 
 	private long matched;
 
-	private RecordSearch(Queue queue, Query query, SearchCursor cursor, Fates fates) {
+	private RecordSearch(Queue queue, Query query, SearchCursor cursor, Fates fates,
+			Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view) {
+		this.view = view;
 		this.queue = queue;
 		this.query = query;
 		this.cursor = cursor;
@@ -88,13 +93,14 @@ public final class RecordSearch {
 	 * @param from the cursor of the last step, or {@code null} to start
 	 * @param reports tells what the instances do
 	 * @param browser provides the consumer
+	 * @param view shortens the content of a record
 	 * @return what this step has found
 	 */
-	public static Step step(Queue queue, Query query, @Nullable String from, Reports reports,
-			DeadLetterBrowser browser) {
+	public static Step step(Queue queue, Query query, @Nullable String from, Reports reports, DeadLetterBrowser browser,
+			Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view) {
 		SearchCursor cursor = (from != null) ? SearchCursor.of(from, query) : new SearchCursor(query, MOST_RECORDS / 4);
 		Fates fates = new Fates(queue, reports.of(queue), queue.cluster().groups().commits(queue.group()));
-		return browser.lend(queue.letters(), (scanner, letters) -> new RecordSearch(queue, query, cursor, fates)
+		return browser.lend(queue.letters(), (scanner, letters) -> new RecordSearch(queue, query, cursor, fates, view)
 			.run(scanner, letters, browser.settings().timeout()));
 	}
 
@@ -213,13 +219,14 @@ public final class RecordSearch {
 		Fate fate = this.fates.of(record.partition(), record.record());
 		boolean isSource = this.queue.topics().consumes(record.partition().topic());
 		if (fate != null) {
-			add(Hit.of(record.record(), stage, this.queue, fate), !isSource);
+			add(Hit.of(record.record(), stage, this.queue, fate, this.view), !isSource);
 		}
 		else if (isSource && !this.query.isScheduled()
 				&& !this.cursor.copies.contains(Hit.positionOf(record.record()).hashCode())) {
 			boolean isSure = this.gaps.isEmpty() && this.cursor.copies.size() < SearchCursor.MOST_COPIES
 					&& !this.cursor.copies.contains(stubOf(record.record()));
-			add(Hit.of(record.record(), stage, this.queue, Fate.of(isSure ? State.PROCESSED : State.SETTLED)), false);
+			add(Hit.of(record.record(), stage, this.queue, Fate.of(isSure ? State.PROCESSED : State.SETTLED),
+					this.view), false);
 		}
 	}
 
@@ -227,8 +234,8 @@ public final class RecordSearch {
 		Stage stage = Stage.merge(Objects.requireNonNullElse(letter.originTopic(), letter.partition().topic()));
 		if (this.query.matches(letter, stage, this.queue)) {
 			add(Hit.of(letter.record(), stage, this.queue,
-					new Fate(isResolved ? State.RESOLVED : State.DEAD_LETTERED, null, null, null, letter.kind())),
-					true);
+					new Fate(isResolved ? State.RESOLVED : State.DEAD_LETTERED, null, null, null, letter.kind()),
+					this.view), true);
 		}
 		else if (DeadLetterHeaders.isStub(letter.record()) && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
 			this.cursor.copies.add(stubOf(stage.original(letter.record())));

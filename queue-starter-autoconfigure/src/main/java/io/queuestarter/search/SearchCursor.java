@@ -20,6 +20,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.springframework.util.Assert;
 
 import io.queuestarter.browse.InvalidParameterException;
+import io.queuestarter.cluster.TopicState;
 
 /**
  * How far a search has come. The client carries it, so that any instance can continue.
@@ -64,8 +65,12 @@ final class SearchCursor {
 				cursor.copies.add(in.readInt());
 			}
 			for (int left = Math.min(in.readInt(), MOST_PARTITIONS); left > 0; left--) {
-				cursor.positions.put(new TopicPartition(in.readUTF(), in.readInt()), in.readLong());
+				String topic = in.readUTF();
+				Assert.isTrue(topic.length() <= TopicState.LONGEST_NAME, "No topic");
+				cursor.positions.put(new TopicPartition(topic, in.readInt()), in.readLong());
 			}
+			// The checksum is compared at the end.
+			Assert.isTrue(cursor.positions.size() == MOST_PARTITIONS || in.read() < 0, "Too long");
 			return cursor;
 		}
 		catch (IOException | IllegalArgumentException ex) {

@@ -25,6 +25,9 @@ public final class Shelf {
 	/** Heap that a dropped record still takes. */
 	private static final int RECORD_BYTES = 256;
 
+	/** A line takes as much heap as this many records. Each record may have its own. */
+	private static final long LINE_RECORDS = 3;
+
 	/** Dropped records may take this many times the size of the buffer. */
 	private static final int BUFFERS = 4;
 
@@ -85,7 +88,7 @@ public final class Shelf {
 	 * @return {@code false} if its content is needed, or the shelf is full
 	 */
 	public boolean put(Delivery delivery, boolean widensWindow) {
-		if (this.size >= this.capacity || !delivery.drop()) {
+		if (this.size + LINE_RECORDS * this.lines.size() >= this.capacity || !delivery.drop()) {
 			return false;
 		}
 		this.lines.computeIfAbsent(Key.of(delivery), (key) -> new ShelfLine(key.assignment())).add(delivery);

@@ -21,6 +21,8 @@ import io.queuestarter.jobs.JobView;
 import io.queuestarter.observe.Finding;
 import io.queuestarter.queue.QueueState;
 import io.queuestarter.queue.RateShare;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -33,10 +35,33 @@ class ReportTextTests {
 
 	@Test
 	void anyTextSurvives() {
-		String text = " a=b:c\n#ü\\u0041 <b>\0";
+		Fuzz.check("reports", (fuzz) -> {
+			String text = fuzz.text() + "#\\u0041";
+			ReportKey key = new ReportKey(ReportKey.Kind.JOB, text, fuzz.text(), "", fuzz.text());
+
+			assertThat(ReportText.read(ReportText.write(status(text)), Status.class)).isEqualTo(status(text));
+			assertThat(ReportKey.of(key.bytes())).isEqualTo(key);
+		});
+	}
+
+	@Test
+	void anyDamageIsRefusedOrLeavesAWholeReport() {
+		String whole = new String(ReportText.write(status("text")), StandardCharsets.UTF_8).replaceFirst("#.*", "");
+		Fuzz.check("damaged reports", (fuzz) -> {
+			Fuzz.unless(IllegalArgumentException.class,
+					() -> ReportText.read(Broker.bytes(fuzz.damage(whole)), Status.class))
+				.ifPresent((status) -> assertThat(ReportText.read(ReportText.write(status), Status.class))
+					.isEqualTo(status));
+			Fuzz.unless(IllegalArgumentException.class,
+					() -> ReportKey.of(Broker.bytes(fuzz.damage("qr1 JOB billing-svc billing  j1"))))
+				.ifPresent((key) -> assertThat(ReportKey.of(key.bytes())).isEqualTo(key));
+		});
+	}
+
+	static Status status(String text) {
 		RecordDetail record = new RecordDetail(7, "", "PT1S", "IN_FLIGHT", null, 0, text, Instant.EPOCH,
 				List.of(text, ""), WaitReason.RATE);
-		Status status = new Status(text, QueueState.PAUSED,
+		return new Status(text, QueueState.PAUSED,
 				new Status.Load(1, 0, 3, 4, 5, 0.5, new BacklogFigures(7, null, 0.25)), LimitReason.TIMEOUTS,
 				Map.of(WaitReason.KEY, 0),
 				List.of(new Finding(Finding.Kind.BROKER, null, 0, null, Instant.EPOCH, text)), List.of(), List.of(),
@@ -46,10 +71,6 @@ class ReportTextTests {
 						List.of(new PartitionStatus.Gap(0, 5)))),
 				List.of(), new Status.Followed(List.of(), Map.of(text, 0), 0),
 				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))), 0L, Duration.ZERO);
-		ReportKey key = new ReportKey(ReportKey.Kind.JOB, text, "a b", "", "+");
-
-		assertThat(ReportText.read(ReportText.write(status), Status.class)).isEqualTo(status);
-		assertThat(ReportKey.of(key.bytes())).isEqualTo(key);
 	}
 
 	@Test

@@ -45,7 +45,7 @@ public class ClassArchive {
 	}
 
 	/** The options of {@code java} for a class path, with the archive if it fits. */
-	static List<String> options(String classPath) {
+	public static List<String> options(String classPath) {
 		List<String> entries = List.of(classPath.split(File.pathSeparator));
 		if (!Files.exists(FILE) || !entries.containsAll(JARS)) {
 			return List.of("-cp", classPath);

@@ -7,6 +7,9 @@ import { head } from './parts.js';
 import { counting, preview } from './plans.js';
 import { number, plain, time } from './words.js';
 
+/** The count of the exceptions beyond the limit. No filter finds them. */
+const OTHERS = '(others)';
+
 const CAUSES = ['nack', 'not_retryable', 'retries_exhausted', 'timeout', 'outage', 'blocking', 'operator', 'too_large', 'refused', 'undecodable', 'unprocessable',
   'foreign_lane', 'crash'];
 
@@ -31,12 +34,12 @@ async function causes(id, parent, choice, search) {
     /** @type {Map<string, number>} */
     const counts = new Map();
     found.topics.flatMap((topic) => Object.entries(topic.byException)).forEach(([exception, how]) => counts.set(exception, (counts.get(exception) ?? 0) + how));
-    choice.append(...[...counts.keys()].filter((exception) => ![...choice.options].some((option) => option.value === exception))
+    choice.append(...[...counts.keys()].filter((exception) => exception !== OTHERS && ![...choice.options].some((option) => option.value === exception))
       .map((exception) => h('option', { value: exception }, exception.replace(/.*\./, ''))));
     isPartial = found.topics.some((topic) => !topic.complete);
     show(parent, isPartial && counting(sum('scanned'), sum('toScan')),
       table('Causes', ['Exception', '#Dead letters', 'Records'], [...counts].sort((one, other) => other[1] - one[1]).map(([exception, how]) => [exception, number(how),
-        h('button', { onclick: () => {
+        exception === OTHERS ? '' : h('button', { onclick: () => {
           choice.value = exception;
           search();
         } }, 'Show')]), isPartial ? 'None so far.' : 'This queue has no dead letters.'),
