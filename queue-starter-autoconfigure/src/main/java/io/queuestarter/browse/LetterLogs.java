@@ -76,7 +76,8 @@ final class LetterLogs {
 		// Commits last: letters that are merged meanwhile must not count as unresolved.
 		GroupAdmin groups = (isQuiet ? cluster.groups().quietly() : cluster.groups()).within(timeout);
 		for (LetterSource source : sources) {
-			if (!source.topics().isEmpty() && (!isQuiet || !Collections.disjoint(filled, source.topics()))) {
+			if (!source.topics().isEmpty() && isReadable(source)
+					&& (!isQuiet || !Collections.disjoint(filled, source.topics()))) {
 				this.commits.computeIfAbsent(source.group(), (group) -> groups.requestCommits(Resolved.group(group)));
 			}
 		}
@@ -111,6 +112,17 @@ final class LetterLogs {
 			}
 		}
 		return logs;
+	}
+
+	/**
+	 * Otherwise nobody reads the answer about its commits, and a denied request would be
+	 * repeated at each count.
+	 */
+	private boolean isReadable(LetterSource source) {
+		return source.topics()
+			.stream()
+			.map((topic) -> Objects.requireNonNull(this.topics.get(topic)))
+			.allMatch((topic) -> !topic.isDenied() && (!topic.exists() || topic.allows(AclOperation.READ)));
 	}
 
 	private LogSpan span(TopicPartition partition) {
