@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -80,6 +81,9 @@ public final class ExceptionTypes {
 	 */
 	private static final Pattern UNAVAILABLE_STATES = Pattern.compile("08.*|57P0.|53[123]00|25006");
 
+	/** Hikari's answer to a rollback on a broken connection. JPA keeps nothing else. */
+	private static final String EVICTED = "Connection is closed";
+
 	/** Error codes of a read-only MySQL or MariaDB. */
 	private static final Set<Integer> READ_ONLY_CODES = Set.of(1290, 1836);
 
@@ -154,7 +158,12 @@ public final class ExceptionTypes {
 
 	/** Reason for the dead letter if the record keeps failing with this exception. */
 	DeadLetterReason reasonOf(Throwable error) {
-		DeadLetterReason reason = DeadLetterReason.RETRIES_EXHAUSTED;
+		return Objects.requireNonNullElse(closest(error), DeadLetterReason.RETRIES_EXHAUSTED);
+	}
+
+	/** Returns null if the table has neither the exception nor a cause. */
+	private @Nullable DeadLetterReason closest(Throwable error) {
+		DeadLetterReason reason = null;
 		int least = Integer.MAX_VALUE;
 		for (Throwable current : Failures.chain(error)) {
 			int steps = 0;
@@ -172,6 +181,12 @@ public final class ExceptionTypes {
 
 	/** The same for a handler, which may decode the record's bytes itself. */
 	DeadLetterReason reasonInHandler(Throwable error) {
+		boolean hidesOutage = closest(error) == null
+				&& HiddenCauses.of(error).anyMatch((hidden) -> reasonOfCauses(hidden) == DeadLetterReason.OUTAGE);
+		return hidesOutage ? DeadLetterReason.OUTAGE : reasonOfCauses(error);
+	}
+
+	private DeadLetterReason reasonOfCauses(Throwable error) {
 		DeadLetterReason reason = reasonOf(error);
 		boolean isOfBytes = reason == DeadLetterReason.OUTAGE && distance(error, this.outageFor) == Integer.MAX_VALUE
 				&& Failures.chain(error).stream().anyMatch(ReadFailures::isOfDecoder);
@@ -193,6 +208,7 @@ public final class ExceptionTypes {
 	private static boolean isUnavailable(SQLException error) {
 		String state = String.valueOf(error.getSQLState());
 		return UNAVAILABLE_STATES.matcher(state).matches()
+				|| (error.getSQLState() == null && EVICTED.equals(Errors.messageOf(error)))
 				|| (state.equals("HY000") && READ_ONLY_CODES.contains(error.getErrorCode()));
 	}
 

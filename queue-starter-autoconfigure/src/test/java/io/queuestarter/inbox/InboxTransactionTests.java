@@ -2,6 +2,7 @@ package io.queuestarter.inbox;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -86,6 +87,17 @@ class InboxTransactionTests {
 		}
 	}
 
+	@ParameterizedTest
+	@ValueSource(strings = { "record", "none" })
+	void droppedConnectionIsAnOutageAlthoughTheRollbackFailsToo(String inbox) {
+		send("loses its connection", 1);
+		try (QueueApp app = app(Payments.class).with("inbox", inbox).start()) {
+			awaitCommitted(1);
+
+			assertThat(app.bean(Account.class).balance()).isOne();
+		}
+	}
+
 	@Test
 	void stricterIsolationOfARepositoryFails() {
 		send("serializable", 1);
@@ -142,6 +154,8 @@ class InboxTransactionTests {
 
 		private final TransactionTemplate strict;
 
+		private final AtomicInteger disconnections = new AtomicInteger();
+
 		Account(JdbcTemplate jdbc, PlatformTransactionManager manager) {
 			this.jdbc = jdbc;
 			this.strict = new TransactionTemplate(manager);
@@ -161,6 +175,12 @@ class InboxTransactionTests {
 		@Transactional(isolation = Isolation.SERIALIZABLE)
 		void addSerializably() {
 			this.jdbc.update("UPDATE account SET balance = ?", balance() + 1);
+		}
+
+		void disconnectFourTimes() {
+			if (this.disconnections.incrementAndGet() <= 4) {
+				this.jdbc.execute("SELECT pg_terminate_backend(pg_backend_pid())");
+			}
 		}
 
 		void addByTemplate() {
@@ -196,6 +216,7 @@ class InboxTransactionTests {
 				case "rolls back" -> TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
 				case "serializable" -> this.account.addSerializably();
 				case "serializable and caught" -> catchException(this.account::addSerializably);
+				case "loses its connection" -> this.account.disconnectFourTimes();
 				case "template" -> this.account.addByTemplate();
 				default -> assertThat(kind).isEqualTo("read committed");
 			}
