@@ -15,10 +15,13 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 import io.queuestarter.crash.CrashSearch;
 import io.queuestarter.delivery.Delivery;
@@ -41,6 +44,9 @@ final class Takeover {
 
 	/** Maximum wait for a response, inside one poll. */
 	private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+	/** The same if no answer is expected. */
+	private static final Duration BRIEF = Duration.ofMillis(20);
 
 	/** Time between two requests. */
 	static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -88,8 +94,29 @@ final class Takeover {
 	 * @return whether any partition was started
 	 */
 	boolean askAgainIfDue() {
-		return !this.waiting.isEmpty() && this.time.nanoTime() - this.askedNanos >= ASK_AGAIN_NANOS
-				&& begin(List.copyOf(this.waiting));
+		if (this.waiting.isEmpty() || this.time.nanoTime() - this.askedNanos < ASK_AGAIN_NANOS) {
+			return false;
+		}
+		List<TopicPartition> leaderless = this.waiting.stream().filter(this::hasNoLeader).toList();
+		List<TopicPartition> others = this.waiting.stream()
+			.filter((partition) -> !leaderless.contains(partition))
+			.toList();
+		boolean hasBegun = !others.isEmpty() && begin(others);
+		// The question also makes the client look for a leader.
+		return (!leaderless.isEmpty() && begin(leaderless, BRIEF)) || hasBegun;
+	}
+
+	private boolean hasNoLeader(TopicPartition partition) {
+		try {
+			return this.consumer.partitionsFor(partition.topic(), BRIEF)
+				.stream()
+				.anyMatch((info) -> info.partition() == partition.partition()
+						&& (info.leader() == null || info.leader().isEmpty()));
+		}
+		catch (TimeoutException | AuthorizationException ex) {
+			LOGGER.debug("The leader of '{}' is unknown", partition, ex);
+			return false;
+		}
 	}
 
 	/**
@@ -97,8 +124,12 @@ final class Takeover {
 	 * @return {@code false} if it is not known yet
 	 */
 	boolean begin(Collection<TopicPartition> partitions) {
+		return begin(partitions, TIMEOUT);
+	}
+
+	private boolean begin(Collection<TopicPartition> partitions, Duration leaderTimeout) {
 		Map<TopicPartition, OffsetAndMetadata> committed = ask(partitions);
-		Map<TopicPartition, Progress> progress = (committed != null) ? read(committed) : null;
+		Map<TopicPartition, Progress> progress = (committed != null) ? read(committed, leaderTimeout) : null;
 		if (committed == null || progress == null) {
 			return false;
 		}
@@ -241,7 +272,8 @@ final class Takeover {
 	 * will get these offsets.
 	 * @return progress by partition, or null without a response
 	 */
-	private @Nullable Map<TopicPartition, Progress> read(Map<TopicPartition, OffsetAndMetadata> committed) {
+	private @Nullable Map<TopicPartition, Progress> read(Map<TopicPartition, OffsetAndMetadata> committed,
+			Duration leaderTimeout) {
 		Set<TopicPartition> copied = answer(committed.keySet(), () -> this.topics.copied(committed));
 		if (copied == null) {
 			return null;
@@ -256,7 +288,7 @@ final class Takeover {
 			}
 		});
 		Map<TopicPartition, Long> ends = ahead.isEmpty() ? Map.of()
-				: answer(committed.keySet(), () -> this.consumer.endOffsets(ahead, TIMEOUT));
+				: answer(committed.keySet(), () -> this.consumer.endOffsets(ahead, leaderTimeout));
 		if (ends == null) {
 			return null;
 		}
@@ -315,8 +347,9 @@ final class Takeover {
 			}
 		}
 		catch (KafkaException ex) {
-			LOGGER.warn("Offsets of {} could not be read; queue '{}' pauses these partitions and retries: {}",
-					partitions, this.queue.id(), ex.toString());
+			LOGGER.atLevel(this.waiting.containsAll(partitions) ? Level.DEBUG : Level.WARN)
+				.log("Offsets of {} could not be read; queue '{}' pauses these partitions and retries: {}", partitions,
+						this.queue.id(), ex.toString());
 			this.askedNanos = this.time.nanoTime();
 			this.waiting.addAll(partitions);
 			this.consumer.pause(partitions);
