@@ -62,7 +62,9 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			Function<CommandResult, Object> answer) {
 		String place = request.place();
 		if (RESUME.equals(name)) {
-			requirePlace(queue, place);
+			if (!isInForce(queue.commands().pauses(), place)) {
+				requirePlace(queue, place);
+			}
 			audited(() -> queue.commands().resume(place), () -> this.audit.commanded("QUEUE_RESUMED", queue.id(), place,
 					request.by(), request.reason(), null));
 			CommandResult result = this.group.confirmed(queue, place, null);
@@ -150,12 +152,13 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 
 		List<String> lanes = setting.isForLanes() ? queue.servedLanes().stream().map(QueueLane::name).toList()
 				: List.of();
-		if (!request.place().isEmpty() && !lanes.contains(request.place())) {
+		String target = setting.target(request.place());
+		String text = (value != null) ? value.trim() : "";
+		boolean ends = text.equalsIgnoreCase(CONFIGURED) && isInForce(queue.commands().limits(), target);
+		if (!request.place().isEmpty() && !lanes.contains(request.place()) && !ends) {
 			throw new InvalidParameterException("target", request.place(),
 					Stream.concat(Stream.of("none, for the whole queue"), lanes.stream()).toList());
 		}
-		String target = setting.target(request.place());
-		String text = (value != null) ? value.trim() : "";
 		Instant now = Instant.now();
 		Command change = text.equalsIgnoreCase(CONFIGURED) ? null : new Command(Action.LIMIT, target, now,
 				end(now, request.duration()), request.by(), request.requiredReason(), stored(queue, setting, text));
@@ -166,6 +169,11 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		audited((change != null) ? () -> queue.commands().give(change) : () -> queue.commands().resume(target),
 				() -> this.audit.limited(queue.id(), setting.id(), (change != null) ? change.value() : null, request));
 		return this.group.confirmed(queue, target, change);
+	}
+
+	/** A command can be ended even if the settings no longer have its lane or topic. */
+	private static boolean isInForce(List<Command> commands, String target) {
+		return commands.stream().anyMatch((command) -> command.target().equals(target));
 	}
 
 	private static boolean sharesRate(Queue queue, String lane) {
@@ -210,7 +218,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		boolean isMissing = isOwn && partition != null
 				&& partition.partition() >= queue.sourcePartitions()
 					.getOrDefault(partition.topic(), queue.topics().hasPattern() ? 0 : Integer.MAX_VALUE)
-				&& queue.commands().pauses().stream().noneMatch((pause) -> pause.target().equals(place))
+				&& !isInForce(queue.commands().pauses(), place)
 				&& !queue.cluster().topics().state(partition.topic()).partitions().contains(partition);
 		if (!place.isEmpty() && (!isOwn || isMissing) && !lanes.contains(place)) {
 			throw new InvalidParameterException("target", place,
