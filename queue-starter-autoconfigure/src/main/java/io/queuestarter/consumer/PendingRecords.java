@@ -4,6 +4,9 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -24,6 +27,8 @@ final class PendingRecords {
 
 	/** Heap that a record takes in addition to its content. */
 	private static final int RECORD_BYTES = 200;
+
+	private static final int MOST_ENDS = 64;
 
 	private final ArrayDeque<ConsumerRecord<byte[], byte[]>> records = new ArrayDeque<>();
 
@@ -49,6 +54,9 @@ final class PendingRecords {
 
 	private Poll firstPolled = this.polled;
 
+	/** When each end of the log was first seen; only for a delayed topic. */
+	private final NavigableMap<Long, Poll> ends = new TreeMap<>();
+
 	void add(List<ConsumerRecord<byte[], byte[]>> added, TimeSource time) {
 		this.polled = new Poll(time.now().toEpochMilli(), time.nanoTime());
 		this.dropped = null;
@@ -58,6 +66,19 @@ final class PendingRecords {
 			this.bytes += sizeOf(record);
 		}
 		this.pollBytes = Math.max(this.pollBytes, this.bytes - before);
+	}
+
+	/** Notes that the log had records up to an offset at the last poll. */
+	void sawEnd(long end) {
+		if (!isEmpty()) {
+			this.ends.headMap(first().offset(), true).clear();
+		}
+		if (this.ends.isEmpty() || end > this.ends.lastKey()) {
+			if (this.ends.size() == MOST_ENDS) {
+				this.ends.pollLastEntry();
+			}
+			this.ends.put(end, this.polled);
+		}
 	}
 
 	boolean isEmpty() {
@@ -115,8 +136,8 @@ final class PendingRecords {
 
 	/**
 	 * Time until the next record has a minimum age. Not affected if the system clock is
-	 * changed meanwhile. A timestamp in the future counts as the time of the poll, or it
-	 * could hold the partition for years.
+	 * changed meanwhile. A timestamp in the future counts as the first poll at which the
+	 * record was in the log, or it could hold the partition for years.
 	 * @return the time, or 0 if nothing waits for its time
 	 */
 	long nanosUntilDue(Duration delay, TimeSource time) {
@@ -125,6 +146,10 @@ final class PendingRecords {
 			return 0;
 		}
 		Poll poll = (next.offset() < this.droppedEnd) ? this.firstPolled : this.polled;
+		Map.Entry<Long, Poll> seen = this.ends.higherEntry(next.offset());
+		if (seen != null && seen.getValue().nanos() - poll.nanos() < 0) {
+			poll = seen.getValue();
+		}
 		long left = Math.min(next.timestamp(), poll.millis()) + delay.toMillis() - poll.millis();
 		return Math.max(0, poll.nanos() + TimeUnit.MILLISECONDS.toNanos(left) - time.nanoTime());
 	}

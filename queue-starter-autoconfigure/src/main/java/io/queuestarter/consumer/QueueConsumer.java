@@ -354,6 +354,7 @@ public final class QueueConsumer {
 			}
 		}
 		this.intake.accept(records);
+		records.partitions().forEach(this::noteEnd);
 		this.feed.reached(this.positions.after(records));
 		startedOver.forEach((partition) -> this.topics.startedOver(this.intake.present(partition)));
 		this.handedOver = null;
@@ -379,6 +380,13 @@ public final class QueueConsumer {
 			}
 		}
 		return rewound.isEmpty() ? records : Positions.without(rewound, records);
+	}
+
+	private void noteEnd(TopicPartition partition) {
+		OwnedPartition owned = this.intake.partition(partition);
+		if (owned != null && !owned.stage().delay().isZero()) {
+			owned.reading().pending().sawEnd(owned.reading().next() + this.positions.lag(partition));
+		}
 	}
 
 	void assigned(Collection<TopicPartition> partitions) {

@@ -146,7 +146,7 @@ final class World implements TimeSource {
 
 	private void send(Trip trip) {
 		ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(trip.topic, trip.partition,
-				(trip.age > 0) ? Long.valueOf(now().toEpochMilli() - trip.age) : null,
+				(trip.age != 0) ? Long.valueOf(now().toEpochMilli() - trip.age) : null,
 				(trip.key != null) ? bytes(trip.key) : null,
 				ByteBuffer.allocate(trip.bytes).putInt(this.trips.size()).array());
 		record.headers().add("tenant", bytes(trip.tenant));
