@@ -7,6 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Thrown by a handler to set the delay before the next attempt. The attempt counts
  * towards {@code retry.max-attempts}.
+ * <p>
+ * A delay of more than a minute survives a restart or rebalance, together with the number
+ * of attempts. A queue with an {@link Ordering} or without a side topic keeps both only
+ * in memory, so its next owner runs the record at once.
  *
  * @since 0.1.0
  */

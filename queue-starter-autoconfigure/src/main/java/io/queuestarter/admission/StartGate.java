@@ -57,6 +57,9 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Wait
 			return null;
 		}
 		Circuit circuit = this.circuits.of(record);
+		if (!this.room.retrySlots().lets(delivery, circuit)) {
+			return null;
+		}
 		if (circuit.tryAcquire()) {
 			return circuit;
 		}

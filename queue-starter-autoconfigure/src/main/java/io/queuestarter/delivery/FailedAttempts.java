@@ -22,6 +22,8 @@ public final class FailedAttempts {
 
 	private int retries;
 
+	private boolean hasTimedOut;
+
 	/** Whether the last attempt does not count. */
 	private boolean uncounted;
 
@@ -81,6 +83,22 @@ public final class FailedAttempts {
 	 */
 	public int count(boolean isOutage) {
 		return isOutage ? ++this.outages : ++this.faults;
+	}
+
+	/**
+	 * Notes whether the last failure was a timeout.
+	 * @param isTimeout whether it was
+	 */
+	public void timedOut(boolean isTimeout) {
+		this.hasTimedOut = isTimeout;
+	}
+
+	/**
+	 * Whether the last failure was a timeout.
+	 * @return {@code true} if the next attempt may hold its slot for as long
+	 */
+	public boolean hasTimedOut() {
+		return this.hasTimedOut;
 	}
 
 	/** Counts a retry that a gRPC service has caused. */

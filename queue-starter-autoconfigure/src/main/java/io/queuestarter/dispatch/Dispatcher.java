@@ -239,6 +239,14 @@ public final class Dispatcher<T> {
 		return this.roster.ofTurns(KeyTurns::waiting);
 	}
 
+	/**
+	 * Whether some tasks must run one after the other.
+	 * @return {@code true} if the dispatcher has an order
+	 */
+	public boolean isOrdered() {
+		return this.roster.isOrdered();
+	}
+
 	/** Number of keys with an unfinished task. */
 	int keysInTurn() {
 		return this.roster.ofTurns(KeyTurns::keys);

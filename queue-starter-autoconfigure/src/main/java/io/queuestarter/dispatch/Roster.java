@@ -110,6 +110,10 @@ final class Roster<T> {
 		return (order != null) ? locked(() -> number.applyAsInt(order)) : 0;
 	}
 
+	boolean isOrdered() {
+		return this.turns != null;
+	}
+
 	/** Takes the lock. */
 	void forEachNext(ObjIntConsumer<? super T> visitor) {
 		this.lock.lock();

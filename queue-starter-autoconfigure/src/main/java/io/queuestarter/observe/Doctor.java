@@ -3,6 +3,7 @@ package io.queuestarter.observe;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -225,6 +226,12 @@ public final class Doctor implements AutoCloseable {
 		List<Finding> findings = new ArrayList<>(this.sourceFindings.getOrDefault(queue.id(), List.of()));
 		findings.addAll(this.loadFindings.getOrDefault(queue.id(), List.of()));
 		findings.addAll(StuckHandlerCheck.findings(queue));
+		queue.partialOutages()
+			.stream()
+			.min(Comparator.naturalOrder())
+			.ifPresent((since) -> findings.add(new Finding(Kind.PARTIAL_OUTAGE, null, null, null, since,
+					"many records time out, so a service may hang. They are retried for as long as new ones time out, up to retry.give-up-after. "
+							+ "If they delay the others, set circuit-breaker.key-header or a shorter timeout")));
 		Instant now = Instant.now();
 		for (PartitionView view : queue.partitions()) {
 			examine(view, this.settings, now, findings);

@@ -86,7 +86,13 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		CRASH_SEARCH,
 
 		/** Handlers that ignore their interrupt keep slots. */
-		HANDLERS_STUCK;
+		HANDLERS_STUCK,
+
+		/** Many records time out, while others succeed. */
+		PARTIAL_OUTAGE,
+
+		/** Records wait for a source topic that the queue no longer has. */
+		SOURCE_REMOVED;
 
 		/**
 		 * Value of the meter tag {@code kind}.

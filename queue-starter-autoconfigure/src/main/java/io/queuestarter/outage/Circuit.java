@@ -58,6 +58,8 @@ public final class Circuit {
 
 	private final Silence silence = new Silence();
 
+	private final TimeoutShare timeouts = new TimeoutShare();
+
 	/** Volatile; exception of the last failed record. */
 	private volatile @Nullable Throwable lastError;
 
@@ -124,6 +126,7 @@ public final class Circuit {
 	public void succeeded(long startedNanos, long nowNanos) {
 		this.lastUsed = nowNanos;
 		this.silence.end();
+		this.timeouts.succeeded();
 		if (!isPaused()) {
 			if (this.failedInARow.get() != 0) {
 				this.failedInARow.set(0);
@@ -297,6 +300,22 @@ public final class Circuit {
 			LOGGER.info("Queue '{}' resumed after a pause of {} s", this.breaker.getName(),
 					TimeUnit.NANOSECONDS.toSeconds(now - before.sinceNanos));
 		}
+	}
+
+	/**
+	 * The timeouts of new records.
+	 * @return their share
+	 */
+	public TimeoutShare timeouts() {
+		return this.timeouts;
+	}
+
+	/**
+	 * Since when many records time out, without a pause.
+	 * @return {@code null} if they do not
+	 */
+	public @Nullable Instant partialOutage() {
+		return isPaused() ? null : this.timeouts.highSince(this.nanoTime.getAsLong());
 	}
 
 	/** Excludes a time in which no record could run. */

@@ -1,6 +1,7 @@
 package io.queuestarter.outage;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -235,6 +236,15 @@ public final class Circuits {
 				.filter((breaker) -> DEFAULT.equals(breaker.getCircuitBreakerConfig()))
 				.isPresent())
 			.forEach(this.registry::remove);
+	}
+
+	/**
+	 * The partial outages of all circuit breakers.
+	 * @return when each began
+	 */
+	public Stream<Instant> partialOutages() {
+		return Stream.concat(Stream.of(this.common), this.keyed.values().stream())
+			.flatMap((circuit) -> Stream.ofNullable(circuit.partialOutage()));
 	}
 
 }

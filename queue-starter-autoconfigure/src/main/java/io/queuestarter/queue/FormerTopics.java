@@ -54,6 +54,9 @@ final class FormerTopics {
 	/** Those without records. Whoever writes to one later may be somebody else. */
 	private final Set<String> empty = new HashSet<>();
 
+	/** The last result of {@link RemovedSources}. */
+	private List<Trouble> removed = List.of();
+
 	/** Volatile; time of the last reason to search. */
 	private volatile long doubtedNanos = System.nanoTime();
 
@@ -104,8 +107,22 @@ final class FormerTopics {
 						"records may wait in this topic; the queue keeps trying. " + ex.getMessage()));
 			}
 		}
+		if (searches || !this.removed.isEmpty()) {
+			this.removed = findRemoved(commits);
+		}
+		troubles.addAll(this.removed);
 		this.searchedNanos = searches ? now : this.searchedNanos;
 		return troubles;
+	}
+
+	private List<Trouble> findRemoved(Map<TopicPartition, OffsetAndMetadata> commits) {
+		try {
+			return new RemovedSources(this.queue, this.catalog, commits).find();
+		}
+		catch (QueueException ex) {
+			return List.of(new Trouble(Trouble.Kind.STATE_UNKNOWN, null,
+					"records of a removed source may wait; the queue keeps trying. " + ex.getMessage()));
+		}
 	}
 
 	/** Forgets a topic that is deleted, or is denied after it was drained. */

@@ -244,6 +244,14 @@ public abstract class QueueFigures {
 	}
 
 	/**
+	 * Circuit breakers of which many records time out, while others succeed.
+	 * @return for each, when that began
+	 */
+	public List<Instant> partialOutages() {
+		return lanes().engines().stream().flatMap((engine) -> engine.circuits().partialOutages()).toList();
+	}
+
+	/**
 	 * Stuck handlers whose slots were released.
 	 * @return the number
 	 */

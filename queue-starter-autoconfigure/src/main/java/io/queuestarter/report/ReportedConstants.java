@@ -18,7 +18,9 @@ final class ReportedConstants {
 	 * For each constant that the release 3520198 lacks, the closest one that it has. That
 	 * release skips a whole report if it meets an unknown name.
 	 */
-	private static final Map<Enum<?>, Enum<?>> SUBSTITUTES = Map.of(WaitReason.UNKNOWN, WaitReason.SLOT);
+	private static final Map<Enum<?>, Enum<?>> SUBSTITUTES = Map.of(WaitReason.UNKNOWN, WaitReason.SLOT,
+			Finding.Kind.PARTIAL_OUTAGE, Finding.Kind.WATERMARK_STUCK, Finding.Kind.SOURCE_REMOVED,
+			Finding.Kind.TOPIC_UNUSABLE);
 
 	/**
 	 * What an unknown name is read as. The states of queues and jobs are not guessed,

@@ -36,7 +36,8 @@ public record Verdict(Level level, String text, @Nullable String partition) {
 	private static final Set<Finding.Kind> SERIOUS = EnumSet.of(Finding.Kind.BROKER, Finding.Kind.TOPIC_MISSING,
 			Finding.Kind.NO_PARTITIONS, Finding.Kind.RETENTION, Finding.Kind.COMMITS_FAILING,
 			Finding.Kind.TOPIC_UNUSABLE, Finding.Kind.STATE_UNKNOWN, Finding.Kind.STATE_UNREADABLE,
-			Finding.Kind.CRASH_SEARCH, Finding.Kind.HANDLERS_STUCK);
+			Finding.Kind.CRASH_SEARCH, Finding.Kind.HANDLERS_STUCK, Finding.Kind.PARTIAL_OUTAGE,
+			Finding.Kind.SOURCE_REMOVED);
 
 	static Verdict of(Group group, Status.Load load, List<Command> pauses) {
 		List<Status> all = group.fresh().stream().map(Report::status).toList();

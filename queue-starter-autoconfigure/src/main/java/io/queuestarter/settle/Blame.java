@@ -8,11 +8,12 @@ import io.queuestarter.delivery.Delivery;
 import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.dispatch.Pace;
 import io.queuestarter.outage.Circuit;
+import io.queuestarter.outage.TimeoutShare;
 
 /**
- * Spares a record that has reached its limit if the others fail, too. The queue pauses
- * then. With few records or keys, too few fail in a row to open the circuit breaker.
- * <em>Thread-safe.</em>
+ * Spares a record that has reached its limit if the others fail, too. If all do, the
+ * queue pauses. With few records or keys, too few fail in a row to open the circuit
+ * breaker. <em>Thread-safe.</em>
  *
  * @param rule the limits
  * @param dispatcher knows whether records wait for their key
@@ -37,8 +38,10 @@ record Blame(FailureRule rule, Dispatcher<Delivery> dispatcher, Pace pace) {
 		return true;
 	}
 
-	/** The same for a timeout. */
-	boolean ofTimeout(Attempt attempt, boolean isOverLimit, Throwable cause, long nowNanos) {
+	/**
+	 * The same for a timeout. It counts like an outage while many new records time out.
+	 */
+	boolean ofTimeout(Attempt attempt, boolean isOverLimit, Duration failing, Throwable cause, long nowNanos) {
 		Circuit circuit = attempt.circuit();
 		if (attempt.attempt() == 1 && !this.pace.isOvertaken(attempt.startedNanos(), nowNanos)) {
 			circuit.unanswered(1);
@@ -47,8 +50,18 @@ record Blame(FailureRule rule, Dispatcher<Delivery> dispatcher, Pace pace) {
 				&& this.dispatcher.waitingForTurn() > 0 && circuit.pause(cause))) {
 			return false;
 		}
+		if (failing.compareTo(this.rule.giveUpAfter()) < 0 && isPartialOutage(attempt, failing, nowNanos)) {
+			return false;
+		}
 		circuit.unanswered(-1);
 		return true;
+	}
+
+	/** A copy knows only when it was moved, and not when it first failed. */
+	private static boolean isPartialOutage(Attempt attempt, Duration failing, long nowNanos) {
+		TimeoutShare timeouts = attempt.circuit().timeouts();
+		return (attempt.delivery().history().attempts() > 0) ? timeouts.highSince(nowNanos) != null
+				: timeouts.isHighAfter(nowNanos - failing.toNanos(), nowNanos);
 	}
 
 }

@@ -1,6 +1,7 @@
 package io.queuestarter.settle;
 
 import java.time.Instant;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -30,6 +31,8 @@ import io.queuestarter.waiting.WaitingRoom;
 public final class Interventions {
 
 	private static final Predicate<Attempt> ANY = (attempt) -> true;
+
+	private static final long LONG_DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	private final Routes routes;
 
@@ -73,6 +76,23 @@ public final class Interventions {
 			delivery.waits(WaitReason.MOVE, Delivery.NOT_KNOWN);
 			return publish(delivery, destination, failure);
 		});
+	}
+
+	/**
+	 * Moves a record that has asked for a long delay to the schedule topic, where a
+	 * restart does not end it. If that cannot be written, it runs here at its time.
+	 */
+	void storeLongDelay(Delivery delivery) {
+		long until = delivery.waitsUntil();
+		boolean isLong = until != Delivery.NOT_KNOWN && until - this.time.nanoTime() > LONG_DELAY_NANOS;
+		Destination schedule = isLong ? this.routes.schedule(delivery, until) : null;
+		if (schedule != null && delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED)) {
+			delivery.cancelBackoff();
+			Failure failure = withRetry(delivery,
+					failure(delivery, DeadLetterReason.BLOCKING, "Asked for a long delay"));
+			delivery.waits(WaitReason.MOVE, until);
+			publish(delivery, schedule, failure);
+		}
 	}
 
 	private Failure withRetry(Delivery delivery, Failure failure) {

@@ -334,6 +334,10 @@ public final class Settler implements Answers {
 			circuit.failed(attempt.startedNanos(), now, cause,
 					reason == DeadLetterReason.OUTAGE || reason == DeadLetterReason.TIMEOUT);
 		}
+		if (reason == DeadLetterReason.TIMEOUT && attempt.attempt() == 1 && !merged) {
+			circuit.timeouts().timedOut(attempt.startedNanos(), now);
+		}
+		failures.timedOut(reason == DeadLetterReason.TIMEOUT);
 		boolean paused = circuit.isPaused() && !merged;
 		long working = circuit.workingNanos(now);
 		failures.add(cause, working - nanosAside(attempt, now));
@@ -344,19 +348,22 @@ public final class Settler implements Answers {
 		// A trial of a pause may time out after another has ended the pause.
 		boolean wasPaused = paused || (!merged && circuit.workingSince(now) < now - attempt.startedNanos());
 		int attempts = (wasPaused || isOverloaded) ? 0 : failures.count(reason == DeadLetterReason.OUTAGE);
-		boolean givenUp = this.rule.isGivenUp(reason, attempts, Duration.ofNanos(working - failures.firstNanos()),
-				paused);
+		Duration failing = Duration.ofNanos(working - failures.firstNanos());
+		boolean givenUp = this.rule.isGivenUp(reason, attempts, failing, paused);
 		if (reason == DeadLetterReason.OUTAGE && !paused) {
 			givenUp = this.blame.ofOutage(attempt, givenUp, cause, now);
 		}
 		else if (reason == DeadLetterReason.TIMEOUT && !paused && !merged) {
-			givenUp = this.blame.ofTimeout(attempt, givenUp, cause, now);
+			givenUp = this.blame.ofTimeout(attempt, givenUp, failing, cause, now);
 		}
 		String what = (reason == DeadLetterReason.TIMEOUT) ? "timed out" + missingCall(attempt)
 				: "failed with " + failures.lastError();
 		Destination destination = givenUp ? this.routes.deadLetter(delivery) : null;
 		if (destination == null) {
 			this.retries.retry(attempt, givenUp ? what + " and has no dead-letter topic" : what, cause);
+			if (cause instanceof QueueRetryException && !merged && !this.dispatcher.isOrdered()) {
+				this.interventions.storeLongDelay(delivery);
+			}
 			return;
 		}
 		if (delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING)) {

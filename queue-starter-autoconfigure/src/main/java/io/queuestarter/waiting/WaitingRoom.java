@@ -1,6 +1,7 @@
 package io.queuestarter.waiting;
 
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,8 @@ public final class WaitingRoom {
 
 	private final Timetable timetable;
 
+	private final RetrySlots retrySlots;
+
 	/**
 	 * Records by paused dependency: failed records first, then those not yet attempted.
 	 */
@@ -62,6 +65,15 @@ public final class WaitingRoom {
 		this.timer = timer;
 		this.due = dispatcher.openForRetries();
 		this.timetable = new Timetable(timer, time, this::dispatch);
+		this.retrySlots = new RetrySlots(dispatcher::limit, this::dispatch);
+	}
+
+	/**
+	 * Where retries wait during a partial outage.
+	 * @return their slots
+	 */
+	public RetrySlots retrySlots() {
+		return this.retrySlots;
 	}
 
 	/**
@@ -152,6 +164,7 @@ public final class WaitingRoom {
 	 */
 	public void look() {
 		this.timetable.wakeDue();
+		this.retrySlots.look();
 		this.stopped.forEach((partition, records) -> {
 			records.removeIf((delivery) -> delivery.state() != DeliveryState.BACKOFF);
 			while (!isPaused(partition) && !records.isEmpty()) {
@@ -167,9 +180,22 @@ public final class WaitingRoom {
 	private void wake(Deque<Delivery> records, boolean all) {
 		boolean more = true;
 		while (more) {
-			Delivery next = all ? records.pollFirst() : records.pollLast();
+			Delivery next = all ? records.pollFirst() : pollTrial(records);
 			more = next != null && (!dispatch(next) || all);
 		}
+	}
+
+	/**
+	 * Usually the newest record. But if the commit metadata is full, only the oldest of
+	 * the dropped records is sure to be fetched.
+	 */
+	private static @Nullable Delivery pollTrial(Deque<Delivery> records) {
+		Delivery newest = records.peekLast();
+		Delivery oldest = (newest != null && newest.isDropped()) ? records.stream()
+			.filter(Delivery::isDropped)
+			.min(Comparator.comparingLong(Delivery::offset))
+			.orElse(null) : null;
+		return (oldest != null && records.remove(oldest)) ? oldest : records.pollLast();
 	}
 
 	/**
@@ -217,7 +243,7 @@ public final class WaitingRoom {
 	 * @return the number
 	 */
 	public int waiting() {
-		return this.waiting.get() + this.timetable.unscheduled()
+		return this.waiting.get() + this.timetable.unscheduled() + this.retrySlots.waiting()
 				+ Stream.concat(this.paused.values().stream(), this.stopped.values().stream())
 					.mapToInt(Deque::size)
 					.sum();

@@ -1,0 +1,80 @@
+package io.queuestarter.pairwise;
+
+import java.util.function.Consumer;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Waits end at their time, whatever happens to instances and clocks.
+ */
+@ExtendWith(Quiet.class)
+class LongWaitTests {
+
+	private static final long MINUTE = 60_000;
+
+	private static final long DELAY = 20 * MINUTE;
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void requestedDelayOutlivesItsInstanceWithItsAttempts(boolean isKilled) {
+		World world = new Setup().start();
+		Trip trip = sendDelayed(world, 5);
+		assertThat(world.kafka.commits.get(trip.source()).offset()).isOne();
+
+		for (int restart = 0; restart < 2; restart++) {
+			Consumer<Instance> end = isKilled ? world::crash : world::leave;
+			end.accept(world.instances.get(0));
+			world.join();
+			world.run(DELAY);
+		}
+		world.finish(MINUTE);
+
+		assertThat(trip.letter).isNotNull();
+		assertThat(trip.starts).extracting((start) -> start / MINUTE).containsExactly(0L, 20L, 40L);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "unordered", "key" })
+	void requestedDelayEndsInMemoryIfTheRecordCannotMove(String ordering) {
+		World world = new Setup().with("ordering", ordering).start();
+		world.kafka.refuses = (topic) -> ordering.equals("unordered");
+		Trip trip = sendDelayed(world, 1);
+		assertThat(world.kafka.commits.get(trip.source()).offset()).isZero();
+
+		world.finish(DELAY + MINUTE);
+
+		assertThat(trip.starts).extracting((start) -> start / MINUTE).containsExactly(0L, 20L);
+	}
+
+	@Test
+	void producerWhoseClockIsAheadDoesNotSlowADelayedQueue() {
+		World world = new Setup().with("delay", "10s").start();
+		world.isWatched = false;
+		for (int second = 0; second < 40; second++) {
+			world.send(300, (trip, number) -> trip.age = -10 * MINUTE);
+			world.run(1_000);
+		}
+
+		world.finish(25_000);
+
+		assertThat(world.trips)
+			.allMatch((trip) -> trip.processed - trip.sent >= 10_000 && trip.processed - trip.sent <= 22_000);
+	}
+
+	private static Trip sendDelayed(World world, int times) {
+		world.step = 1_000;
+		Trip sent = world.send(1, (trip, number) -> {
+			trip.key = "card";
+			trip.retryAfter = DELAY;
+			trip.retries = times;
+		}).get(0);
+		world.run(30_000);
+		return sent;
+	}
+
+}

@@ -1,0 +1,85 @@
+package io.queuestarter.upgrade;
+
+import java.time.Instant;
+import java.util.Map;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.QueueListener;
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.Http;
+import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.RigService;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * A deployment removes something for which records or commands are stored.
+ */
+@Tag("slow")
+class ChangedSettingsTests {
+
+	private final String topic = Broker.newTopic("changed", 1);
+
+	@ParameterizedTest
+	@ValueSource(strings = { "charges", "earlier-id" })
+	void scheduledRecordsOfARemovedTopicAreCounted(String id) {
+		String removed = Broker.newTopic("removed", 1);
+		Billing.send(removed, "scheduled", 50, QueueSchedule.HEADER, Instant.now().plusSeconds(3_600).toString());
+		try (QueueApp app = QueueApp.of(TwoTopics.class)
+			.with("id", id)
+			.with("topic", this.topic)
+			.with("removed", removed)
+			.start()) {
+			QueueApp.eventually().until(() -> Broker.committedSum(this.topic, removed) == 50);
+		}
+
+		try (QueueApp app = QueueApp.of(Charges.class).with("topic", this.topic).start()) {
+			Charges.awaitFinding(app, "SOURCE_REMOVED", "50 records", "Add '" + removed + "'");
+
+			Broker.deleteTopic(removed + "-" + id + "-retry-scheduled");
+			RigService.patiently()
+				.until(() -> Charges.findings(app)
+					.stream()
+					.noneMatch((finding) -> finding.startsWith("SOURCE_REMOVED")));
+		}
+	}
+
+	@Test
+	void pauseAndLimitOfARemovedLaneCanBeEnded() {
+		try (QueueApp app = Billing.web(this.topic)
+			.with("kafka-queue.defaults.lanes.header", "lane")
+			.with("kafka-queue.defaults.lanes.named.test.values", "test")
+			.start()) {
+			post(app, "", Map.of("action", "pause", "target", "test", "reason", "INC-7"));
+			post(app, "/max-in-flight", Map.of("value", "5", "target", "test", "reason", "INC-7"));
+		}
+
+		try (QueueApp app = Billing.web(this.topic).start()) {
+			Billing.awaitFinding(app, "test paused");
+			post(app, "", Map.of("action", "resume", "target", "test"));
+			post(app, "/max-in-flight", Map.of("value", "configured", "target", "test"));
+
+			assertThat(app.queue(Billing.ID).commands().followed()).isEmpty();
+		}
+	}
+
+	private static void post(QueueApp app, String path, Map<String, String> body) {
+		Http.Answer answer = Http.actuator(app).post("queues/billing" + path, body);
+		assertThat(answer.status()).as(answer.body()).isEqualTo(200);
+	}
+
+	static class TwoTopics {
+
+		@QueueListener(id = "${id}", topics = { "${topic}", "${removed}" }, groupId = "${topic}")
+		void charge(String value) {
+		}
+
+	}
+
+}
