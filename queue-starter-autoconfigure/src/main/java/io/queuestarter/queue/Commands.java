@@ -220,6 +220,10 @@ public final class Commands {
 	private void change(String target, List<Command> added) {
 		synchronized (this.store) {
 			this.store.change(target, added);
+			added.stream()
+				.filter((command) -> !this.store.commands().contains(command))
+				.forEach((command) -> LOGGER.info("Queue '{}' stores this command with a shorter text: {}", this.queue,
+						command));
 			followStore();
 		}
 		for (int round = 0; round < MOST_CONFIRMATIONS; round++) {

@@ -65,6 +65,7 @@ final class Examples {
 			import org.springframework.security.config.Customizer;
 			import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 			import org.springframework.security.web.SecurityFilterChain;
+			import org.springframework.security.web.csrf.*;
 			import org.springframework.security.web.util.matcher.*;
 			import org.springframework.stereotype.Component;
 			import org.springframework.transaction.annotation.Transactional;

@@ -1,5 +1,7 @@
 package io.queuestarter.docs;
 
+import java.net.CookieManager;
+import java.net.http.HttpClient;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -8,10 +10,13 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 import org.springframework.context.annotation.Bean;
+import org.springframework.http.MediaType;
+import org.springframework.http.client.JdkClientHttpRequestFactory;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.client.RestClient;
 
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
@@ -47,7 +52,45 @@ final class SecurityExample {
 			}
 			assertThat(statuses(http, (caller) -> caller.post("queues/charges", RESUME))).containsExactly(401, 403, 403,
 					200);
+			requireSessionCanAct(app);
 		}
+	}
+
+	/** As the page does after a login by form. */
+	private static void requireSessionCanAct(QueueApp app) {
+		CookieManager cookies = new CookieManager();
+		RestClient browser = RestClient.builder()
+			.baseUrl("http://localhost:" + app.context().getEnvironment().getProperty("local.server.port"))
+			.requestFactory(new JdkClientHttpRequestFactory(HttpClient.newBuilder().cookieHandler(cookies).build()))
+			.build();
+		String formToken = browser.get()
+			.uri("/login")
+			.retrieve()
+			.body(String.class)
+			.replaceFirst("(?s).*name=\"_csrf\"[^>]*value=\"([^\"]+)\".*", "$1");
+		browser.post()
+			.uri("/login")
+			.contentType(MediaType.APPLICATION_FORM_URLENCODED)
+			.body("username=ops&password=ops&_csrf=" + formToken)
+			.retrieve()
+			.toBodilessEntity();
+		browser.get().uri("/actuator/queues").retrieve().toBodilessEntity();
+		String token = cookies.getCookieStore()
+			.getCookies()
+			.stream()
+			.filter((cookie) -> cookie.getName().equals("XSRF-TOKEN"))
+			.findAny()
+			.orElseThrow()
+			.getValue();
+
+		Function<String, Integer> resume = (sent) -> browser.post()
+			.uri("/actuator/queues/charges")
+			.header("X-XSRF-TOKEN", sent)
+			.contentType(MediaType.APPLICATION_JSON)
+			.body(RESUME)
+			.exchange((request, response) -> response.getStatusCode().value());
+
+		assertThat(Stream.of("forged", token).map(resume)).containsExactly(403, 200);
 	}
 
 	/** The answers that must not change. */

@@ -35,6 +35,6 @@ export function setup() {
     show(body, table('Functions', ['Function', 'Available', 'To switch it on'], [row('See all instances', problem && withCommands(problem)), ...rows]),
       quiet('Keys and payloads are hidden, and cannot be searched, unless you set ', h('code', {}, 'kafka-queue.dlq.show-payloads'), '.'),
       quiet(`Instance ${instance} has answered.`),
-      quiet('With Spring Security, actions need a role that may POST, and the cookie of ', h('code', {}, 'http.csrf(CsrfConfigurer::spa)'), '.'));
+      quiet('With Spring Security, actions need a role that may POST, and the cookie ', h('code', {}, 'XSRF-TOKEN'), '. The guide has an example under Endpoint access.'));
   } };
 }
