@@ -42,7 +42,8 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	/** The value that ends the change of a limit. */
 	private static final String CONFIGURED = "configured";
 
-	private static final List<Action> OFFERED = List.of(Action.PAUSE, Action.RETRY, Action.DEAD_LETTER, Action.SKIP);
+	private static final List<Action> OFFERED = List.of(Action.PAUSE, Action.RETRY, Action.DEAD_LETTER, Action.SKIP,
+			Action.END_SEARCH);
 
 	private static final List<String> ACTIONS = Stream.concat(Stream.of(RESUME), OFFERED.stream().map(Action::id))
 		.sorted()
@@ -79,6 +80,9 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			.orElseThrow(() -> new InvalidParameterException("action", (name != null) ? name : "", ACTIONS));
 		String reason = request.requiredReason();
 		Instant now = Instant.now();
+		if (action == Action.END_SEARCH) {
+			return new WebEndpointResponse<>(answer.apply(endSearch(queue, request, now)));
+		}
 		if (action != Action.PAUSE) {
 			return onRecord(queue, new Command(action, place, now, now.plus(RECORD_LIFE), request.by(), reason),
 					answer);
@@ -88,6 +92,23 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		audited(() -> queue.commands().give(pause), () -> this.audit.commanded("QUEUE_PAUSED", queue.id(), place,
 				request.by(), reason, request.duration()));
 		return new WebEndpointResponse<>(answer.apply(this.group.confirmed(queue, place, pause)));
+	}
+
+	private CommandResult endSearch(Queue queue, Request request, Instant now) {
+		if (!request.place().isEmpty()) {
+			throw new InvalidParameterException("target", request.place(), List.of("none, for the whole queue"));
+		}
+		Command command = new Command(Action.END_SEARCH, "/crash-search", now, now.plus(GroupCommands.BRIEF),
+				request.by(), request.requiredReason());
+		Runnable event = () -> this.audit.commanded("QUEUE_SEARCH_ENDED", queue.id(), "", command.by(),
+				command.reason(), null);
+		Group asked = auditedIfUnconfirmed(() -> this.group.askAll(queue, command), event);
+		event.run();
+		boolean isComplete = asked.isComplete() && GroupCommands.haveAnswered(asked, command);
+		return new CommandResult(isComplete,
+				"Partitions whose search has ended: "
+						+ GroupCommands.results(asked, command).stream().mapToInt(Integer::intValue).sum() + "."
+						+ (isComplete ? "" : " " + GroupCommands.missing(asked)));
 	}
 
 	private WebEndpointResponse<?> onRecord(Queue queue, Command command, Function<CommandResult, Object> answer) {

@@ -119,7 +119,7 @@ public class QueuesEndpoint {
 	 * Sends a command to a queue, on all instances of its consumer group.
 	 * @param id id of the queue
 	 * @param action {@code pause}, {@code resume}, {@code retry}, {@code dead-letter} or
-	 * {@code skip}
+	 * {@code skip}; or {@code end-search}
 	 * @param target a lane or partition to pause, or the record for the other actions
 	 * @param duration after this time a pause ends by itself, such as {@code 15m}
 	 * @param reason reason for the audit trail; required except for {@code resume}

@@ -139,6 +139,22 @@ public interface ConsumerHost {
 	}
 
 	/**
+	 * Time without an answer of the group after which no record may start.
+	 * @return somewhat less than the session timeout
+	 */
+	default Duration longestSilence() {
+		return Duration.ofDays(1);
+	}
+
+	/**
+	 * Another instance may own partitions by now, or that doubt has ended.
+	 * @param consumer their last known owner
+	 * @param partitions all of its partitions whose records must not start
+	 */
+	default void cutOff(QueueConsumer consumer, Set<TopicPartition> partitions) {
+	}
+
+	/**
 	 * Whether the pauses of operators were read.
 	 * @return {@code false} while no polled record may be dispatched or moved
 	 */

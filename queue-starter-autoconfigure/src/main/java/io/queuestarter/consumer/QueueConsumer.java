@@ -93,6 +93,11 @@ public final class QueueConsumer {
 
 	private final FreshFirst freshFirst;
 
+	private final SessionWatch session;
+
+	/** Partitions that another instance may own by now. */
+	private Set<TopicPartition> cutOff = Set.of();
+
 	/** Polled, but not yet passed to the listener. */
 	private @Nullable ConsumerRecords<byte[], byte[]> handedOver;
 
@@ -111,6 +116,7 @@ public final class QueueConsumer {
 			ConsumerSignal signal, Intake intake, Relief relief, boolean latest) {
 		JoinedConsumer joined = new JoinedConsumer(member, readers);
 		Consumer<byte[], byte[]> consumer = joined.proxy();
+		this.session = new SessionWatch(member);
 		this.side = new SidePartitions(queue, joined);
 		this.ranks = new RankWatch(consumer, intake, time);
 		this.queue = queue;
@@ -232,7 +238,16 @@ public final class QueueConsumer {
 		}
 	}
 
+	private void cutOff(Set<TopicPartition> partitions) {
+		if (!partitions.equals(this.cutOff)) {
+			this.cutOff = Set.copyOf(partitions);
+			this.queue.cutOff(this, this.cutOff);
+		}
+	}
+
 	private void proceed() {
+		cutOff(this.session.isLapsed(this.queue.longestSilence(), this.time.nanoTime()) ? this.consumer.assignment()
+				: Set.of());
 		this.side.follow(this::revoked, this::begin, this.time.nanoTime());
 		long now = this.time.nanoTime();
 		this.topics.lookIfDue(this.intake.partitions(), now);
@@ -390,6 +405,7 @@ public final class QueueConsumer {
 	}
 
 	void assigned(Collection<TopicPartition> partitions) {
+		this.session.assigned(this.time.nanoTime());
 		List<TopicPartition> orphans = this.side.among(partitions);
 		if (!orphans.isEmpty()) {
 			revoked(orphans);
@@ -495,6 +511,7 @@ public final class QueueConsumer {
 	}
 
 	void closed() {
+		cutOff(Set.of());
 		this.pauses.remove(this.pauses.byContainer());
 		tellContainerPauses();
 		this.queue.closed(this);

@@ -17,7 +17,7 @@ final class Conviction implements Phase {
 	private static final Logger LOGGER = LoggerFactory.getLogger(CrashSearch.class);
 
 	/** Crashes at which the other records of the partition stop, too. */
-	private static final int MOST_CRASHES = 8;
+	private static final int MOST_CRASHES = 9;
 
 	private final CrashHost host;
 

@@ -2,6 +2,7 @@ package io.queuestarter.crash;
 
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 
 import io.queuestarter.delivery.Delivery;
 
@@ -15,15 +16,23 @@ import io.queuestarter.delivery.Delivery;
  * @param deadLetter dead-letters a record with a text, or returns {@code false} if it has
  * no dead-letter topic
  * @param isOutOfMemory whether the queue is stopping for an {@link OutOfMemoryError}
+ * @param ends how often operators have ended the searches
  */
 public record CrashHost(String queue, int slots, long commitNanos, Solo solo, BiPredicate<Delivery, String> deadLetter,
-		BooleanSupplier isOutOfMemory) {
+		BooleanSupplier isOutOfMemory, IntSupplier ends) {
 
 	private static final int LEAST_PORTION = 125;
+
+	private static final int LEAST_INTERVALS = 40;
 
 	/** Records that may wait for a slot while each portion is committed. */
 	int portion() {
 		return Math.max(LEAST_PORTION, this.slots / 2);
+	}
+
+	/** Time that a search lasts at least: quick records were ahead of the commit. */
+	long leastSearchNanos() {
+		return LEAST_INTERVALS * this.commitNanos;
 	}
 
 	/** Those in flight or waiting at the last commit, and one portion more. */

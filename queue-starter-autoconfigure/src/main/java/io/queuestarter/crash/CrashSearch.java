@@ -21,17 +21,18 @@ import io.queuestarter.ledger.CrashMark;
  * do. The next owner is one step more careful.
  *
  * The first crash may leave no mark. The second has a known place, and the third happens
- * there again (Probation). The fourth names a record, and in the fifth that record runs
- * alone (Lineup). After these five, the record is dead-lettered (Conviction). An owner
- * that gets through its step starts the count again.
+ * there again (Probation). The fourth names a record, and in two more that record runs
+ * alone (Lineup). After these, the record is dead-lettered (Conviction). An owner that
+ * gets through its step starts the count again.
  */
 public final class CrashSearch {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(CrashSearch.class);
 
-	private static final int MOST_CRASHES = 5;
+	/** At least five real ones: the first is only assumed. */
+	private static final int MOST_CRASHES = 6;
 
-	/** Null if the consumer belongs to no queue. */
+	/** Null if the consumer belongs to no queue, or the search is off. */
 	private final @Nullable CrashHost host;
 
 	private final Map<Stretches, Watch> watches = new LinkedHashMap<>();
@@ -52,7 +53,10 @@ public final class CrashSearch {
 	public void begin(Watched partition, long nowNanos) {
 		if (this.host != null) {
 			Phase phase = phase(this.host, partition, partition.suspects().mark().next(), nowNanos);
-			this.watches.put(partition.stretches(), new Watch(partition, phase));
+			this.watches.put(partition.stretches(), new Watch(partition, phase, this.host.ends().getAsInt()));
+		}
+		else {
+			partition.suspects().mark(CrashMark.NONE);
 		}
 	}
 
@@ -60,9 +64,8 @@ public final class CrashSearch {
 		return switch (plan.step()) {
 			case NONE, START, REPEAT -> new Probation(host, partition, plan, nowNanos);
 			case SINGLE -> {
-				LOGGER.warn(
-						"Queue '{}': the owners of '{}' crashed repeatedly at the same records; "
-								+ "these now run one at a time. The cause may be one of them, or may lie elsewhere",
+				LOGGER.warn("Queue '{}': the owners of '{}' crashed repeatedly at the same records; "
+						+ "these now run one at a time at first. The cause may be one of them, or may lie elsewhere",
 						host.queue(), partition.id());
 				yield new Lineup(host, partition, plan, nowNanos);
 			}
@@ -89,7 +92,8 @@ public final class CrashSearch {
 		}
 		this.watches.values().removeIf((watch) -> {
 			CrashMark mark = watch.partition.suspects().mark();
-			Phase next = watch.partition.isClosed() ? null : watch.phase.look(nowNanos);
+			Phase next = (watch.partition.isClosed() || watch.ends != queue.ends().getAsInt()) ? null
+					: watch.phase.look(nowNanos);
 			if (queue.isOutOfMemory().getAsBoolean()) {
 				// It happened during this look.
 				watch.partition.suspects().mark(mark);
@@ -168,9 +172,12 @@ public final class CrashSearch {
 
 		private final Watched partition;
 
+		private final int ends;
+
 		private Phase phase;
 
-		Watch(Watched partition, Phase phase) {
+		Watch(Watched partition, Phase phase, int ends) {
+			this.ends = ends;
 			this.partition = partition;
 			this.phase = phase;
 		}

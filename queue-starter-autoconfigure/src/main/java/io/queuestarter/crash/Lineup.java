@@ -22,13 +22,8 @@ final class Lineup implements Phase {
 	/** A record may be gone, or may wait for something else. */
 	static final long ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-	/**
-	 * Commit intervals that it lasts at least: quick records were ahead of the commit.
-	 */
-	private static final int LEAST_INTERVALS = 40;
-
-	/** With slow handlers, one more crash costs less than hours at this pace. */
-	private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(30);
+	/** The crashes may have had another cause, so {@link Widening} follows. */
+	private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	private final CrashHost host;
 
@@ -104,10 +99,15 @@ final class Lineup implements Phase {
 			this.isChosen = true;
 			this.suspects.choose(delivery);
 		}
+		return !this.isChosen || isRunning(delivery);
+	}
+
+	/** Whether a suspect that may start is in its handler, or about to be. */
+	static boolean isRunning(Delivery delivery) {
 		DeliveryState state = delivery.state();
 		WaitReason reason = delivery.waitsFor();
 		// The earlier record of its key may be a suspect, which needs the turn first.
-		return !this.isChosen || state == DeliveryState.IN_FLIGHT || state == DeliveryState.DECIDED
+		return state == DeliveryState.IN_FLIGHT || state == DeliveryState.DECIDED
 				|| (state == DeliveryState.QUEUED && reason != WaitReason.PAUSE && reason != WaitReason.KEY);
 	}
 
@@ -137,14 +137,15 @@ final class Lineup implements Phase {
 	}
 
 	private Phase lookForAny(long nowNanos) {
-		long leastNanos = LEAST_INTERVALS * this.host.commitNanos();
+
 		if (this.passed == 0 && this.partition.hasArrivals()) {
 			this.busyNanos = nowNanos;
 		}
-		if ((this.passed >= this.host.mostSuspects() * (this.partition.stretches().isSplit() ? 2 : 1)
-				&& nowNanos - this.startNanos >= leastNanos) || nowNanos - this.busyNanos >= leastNanos
-				|| nowNanos - this.startNanos >= LONGEST_NANOS) {
+		if (nowNanos - this.busyNanos >= this.host.leastSearchNanos()) {
 			return Probation.wary(this.host, this.partition, nowNanos);
+		}
+		if (this.passed > 0 && nowNanos - this.startNanos >= LONGEST_NANOS) {
+			return new Widening(this.host, this.partition, this.plan, this.passed, this.startNanos);
 		}
 		// The backlog and new records take turns, because the deadly one may be in
 		// either.

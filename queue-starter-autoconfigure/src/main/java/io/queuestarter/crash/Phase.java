@@ -7,7 +7,7 @@ import io.queuestarter.ledger.CrashMark;
 /**
  * One step of the search in one partition. <em>Consumer thread only.</em>
  */
-sealed interface Phase permits Probation, Lineup, Conviction {
+sealed interface Phase permits Probation, Lineup, Widening, Conviction {
 
 	/** Returns itself, the next phase, or null if the search is over. */
 	@Nullable Phase look(long nowNanos);

@@ -107,6 +107,15 @@ public final class Suspects {
 		this.chosen.set(delivery);
 	}
 
+	/**
+	 * Finds the suspects that have waited longest.
+	 * @param most their highest number
+	 * @return the suspects
+	 */
+	public List<Delivery> oldest(int most) {
+		return this.parked.stream().map(Parked::delivery).filter(Suspects::isParked).limit(Math.max(0, most)).toList();
+	}
+
 	private static boolean isParked(Delivery delivery) {
 		return delivery.state() == DeliveryState.BACKOFF && delivery.waitedFor(WaitReason.SUSPECT);
 	}

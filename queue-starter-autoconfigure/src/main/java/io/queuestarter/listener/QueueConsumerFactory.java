@@ -151,6 +151,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 			properties.setProperty(ConsumerConfig.CLIENT_RACK_CONFIG, zone);
 		}
 		this.interceptors.configure(properties);
+		this.queue.longestSilence(settings.longestSilence());
 		Readers readers = readers(groupId, clientIdPrefix, clientIdSuffix, properties);
 		String instanceId = instanceId(settings, clientIdSuffix);
 		if (instanceId == null) {

@@ -29,7 +29,7 @@ final class CrashCheck {
 			.filter((view) -> searched.contains(view.partition()) && view.head() != null)
 			.map((view) -> new Finding(Kind.CRASH_SEARCH, view.partition().topic(), view.partition().partition(),
 					view.watermark(), view.unmovedSince(),
-					"its owners crashed repeatedly, so suspects run one at a time or wait; the log has the details"))
+					"its owners crashed repeatedly, so suspects run a few at a time or wait; the log has the details. If no record was the cause, use endpoint queues, action end-search"))
 			.toList();
 	}
 

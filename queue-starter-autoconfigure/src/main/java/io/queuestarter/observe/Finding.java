@@ -91,6 +91,9 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		/** Many records time out, while others succeed. */
 		PARTIAL_OUTAGE,
 
+		/** The group does not answer, so no record starts on this instance. */
+		CUT_OFF,
+
 		/** Records wait for a source topic that the queue no longer has. */
 		SOURCE_REMOVED;
 

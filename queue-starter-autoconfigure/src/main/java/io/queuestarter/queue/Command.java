@@ -114,7 +114,10 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		RESUME_JOB("resumed"),
 
 		/** Cancels a job. */
-		CANCEL_JOB("cancelled");
+		CANCEL_JOB("cancelled"),
+
+		/** Ends the searches for a record that kills the process. */
+		END_SEARCH("ended");
 
 		private final String done;
 

@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -83,7 +84,9 @@ public final class Commands {
 
 	private final Errands errands;
 
-	private final ContainerPauses container;
+	private final LocalPauses container;
+
+	private final LocalPauses cutOff;
 
 	/** Volatile; called after other commands were found. */
 	private volatile Runnable listener = () -> {
@@ -96,7 +99,8 @@ public final class Commands {
 		this.topic = topics::any;
 		this.isResting = () -> queue.rest().isResting();
 		this.troubles = queue.troubles();
-		this.container = new ContainerPauses(this::apply, queue.time());
+		this.container = new LocalPauses(this::apply, queue.time());
+		this.cutOff = new LocalPauses(this::apply, queue.time());
 		this.errands = new Errands(queue, lanes);
 		CommandPlaces places = new CommandPlaces(queue.id(), topics::consumes, topics.sideTopics(), this::subject,
 				queue::cluster);
@@ -174,8 +178,13 @@ public final class Commands {
 	 * Pauses by the application.
 	 * @return those of this instance
 	 */
-	public ContainerPauses container() {
+	public LocalPauses container() {
 		return this.container;
+	}
+
+	/** Pauses of consumers that do not reach their group. */
+	LocalPauses cutOff() {
+		return this.cutOff;
 	}
 
 	/**
@@ -192,6 +201,7 @@ public final class Commands {
 	 */
 	boolean isPaused(String target) {
 		return (target.isEmpty() && this.mayHidePause) || this.container.isPaused(target)
+				|| this.cutOff.isPaused(target)
 				|| pauses().stream().anyMatch((command) -> command.target().equals(target));
 	}
 
@@ -352,7 +362,9 @@ public final class Commands {
 		List<Command> pauses = pauses();
 		List<Command> limits = limits();
 		List<Command> now = Stream.concat(pauses.stream(), limits.stream()).toList();
-		Set<String> targets = Stream.concat(pauses.stream().map(Command::target), this.container.targets().stream())
+		Set<String> targets = Stream
+			.of(pauses.stream().map(Command::target), this.container.targets().stream(), this.cutOff.targets().stream())
+			.flatMap(Function.identity())
 			.collect(Collectors.toUnmodifiableSet());
 		for (QueueEngine engine : this.lanes.engines()) {
 			engine.limit(Limits.of(engine, limits));

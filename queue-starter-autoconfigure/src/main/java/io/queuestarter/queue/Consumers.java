@@ -67,6 +67,9 @@ final class Consumers implements ConsumerHost {
 	/** Written by the consumer threads; may be stale. */
 	private volatile @Nullable String commitProblem;
 
+	/** Volatile; set before the first consumer of a container is added. */
+	private volatile Duration longestSilence = ConsumerHost.super.longestSilence();
+
 	private final TopicTurns turns;
 
 	/** Partitions by source topic; written by the consumer threads. */
@@ -103,7 +106,7 @@ final class Consumers implements ConsumerHost {
 		this.upkeep = upkeep;
 		this.crashes = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
 				settings.properties().ledger().commitInterval().toNanos(), runtime.solo(), lanes::convict,
-				queue::isOutOfMemory);
+				queue::isOutOfMemory, this.commands.errands()::endedSearches);
 		this.troubles = queue.troubles();
 		this.turns = new TopicTurns(settings.id(), settings.properties().priority(), this::stageOf, lanes.engines());
 	}
@@ -268,8 +271,8 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public CrashHost crashes() {
-		return this.crashes;
+	public @Nullable CrashHost crashes() {
+		return this.settings.properties().retry().crashSearch() ? this.crashes : null;
 	}
 
 	@Override
@@ -307,6 +310,26 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public void pausedByContainer(QueueConsumer consumer, Set<TopicPartition> partitions) {
 		this.commands.container().pause(consumer, partitions);
+	}
+
+	void longestSilence(Duration time) {
+		this.longestSilence = time;
+	}
+
+	@Override
+	public Duration longestSilence() {
+		return this.longestSilence;
+	}
+
+	@Override
+	public void cutOff(QueueConsumer consumer, Set<TopicPartition> partitions) {
+		LocalPauses holds = this.commands.cutOff();
+		synchronized (holds) {
+			holds.pause(consumer, partitions);
+			this.troubles.report("session", holds.targets().isEmpty() ? List.of() : List.of(new Trouble(
+					Trouble.Kind.CUT_OFF, null,
+					"the group has not answered for nearly the session timeout, so another instance may own the partitions. No record starts here until it answers; check the network and the brokers")));
+		}
 	}
 
 	@Override

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 import org.apache.kafka.common.TopicPartition;
@@ -25,6 +26,8 @@ public final class Errands {
 	private final Queue queue;
 
 	private final QueueLanes lanes;
+
+	private final AtomicInteger endedSearches = new AtomicInteger();
 
 	/** Results of the commands in force, by id. Written by one thread at a time. */
 	private final Map<String, Integer> results = new ConcurrentHashMap<>();
@@ -60,7 +63,8 @@ public final class Errands {
 			Integer result = this.results.containsKey(command.id()) ? null : carryOut(command);
 			if (result != null) {
 				this.results.put(command.id(), result);
-				if (result > 0 && (command.action().isForRecord() || command.action() == Command.Action.GIVE_UP)) {
+				if (result > 0 && (command.action().isForRecord() || command.action() == Command.Action.GIVE_UP
+						|| command.action() == Command.Action.END_SEARCH)) {
 					LOGGER.warn("Queue '{}': {}", this.queue.id(), command);
 				}
 			}
@@ -73,8 +77,23 @@ public final class Errands {
 			case RETRY, DEAD_LETTER, SKIP -> onRecord(command);
 			case GIVE_UP -> this.queue.giveUpPaused(false);
 			case PAUSE_JOB, RESUME_JOB, CANCEL_JOB -> this.jobs.apply(command);
+			case END_SEARCH -> endSearches();
 			case PAUSE, LIMIT -> null;
 		};
+	}
+
+	/** Returns the number of partitions with suspects. */
+	private int endSearches() {
+		int searched = (int) this.queue.records().stream().filter(OpenRecords::hasSuspects).count();
+		if (searched > 0) {
+			this.endedSearches.incrementAndGet();
+		}
+		return searched;
+	}
+
+	/** How often operators have ended the searches for a deadly record. */
+	int endedSearches() {
+		return this.endedSearches.get();
 	}
 
 	/**

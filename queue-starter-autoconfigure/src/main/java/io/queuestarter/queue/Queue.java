@@ -1,5 +1,6 @@
 package io.queuestarter.queue;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -194,6 +195,14 @@ public final class Queue extends QueueFigures {
 	public QueueConsumer add(Consumer<byte[], byte[]> consumer, Readers readers, ConsumerSignal signal,
 			boolean latest) {
 		return this.consumers.add(consumer, readers, signal, latest);
+	}
+
+	/**
+	 * Sets for how long the group may be silent before records stop starting.
+	 * @param time somewhat less than the session timeout
+	 */
+	public void longestSilence(Duration time) {
+		this.consumers.longestSilence(time);
 	}
 
 	/** Sets the log bounds that the broker reported. */

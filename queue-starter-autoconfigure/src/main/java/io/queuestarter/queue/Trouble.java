@@ -35,6 +35,9 @@ public record Trouble(Kind kind, @Nullable String topic, String text) {
 		/** A topic that the queue no longer writes to can be deleted. */
 		TOPIC_DRAINED,
 
+		/** The group does not answer, so no record starts on this instance. */
+		CUT_OFF,
+
 		/** Records wait for a source topic that the queue no longer has. */
 		SOURCE_REMOVED,
 

@@ -20,7 +20,7 @@ final class ReportedConstants {
 	 */
 	private static final Map<Enum<?>, Enum<?>> SUBSTITUTES = Map.of(WaitReason.UNKNOWN, WaitReason.SLOT,
 			Finding.Kind.PARTIAL_OUTAGE, Finding.Kind.WATERMARK_STUCK, Finding.Kind.SOURCE_REMOVED,
-			Finding.Kind.TOPIC_UNUSABLE);
+			Finding.Kind.TOPIC_UNUSABLE, Finding.Kind.CUT_OFF, Finding.Kind.BROKER);
 
 	/**
 	 * What an unknown name is read as. The states of queues and jobs are not guessed,

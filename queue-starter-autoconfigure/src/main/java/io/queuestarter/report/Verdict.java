@@ -37,7 +37,7 @@ public record Verdict(Level level, String text, @Nullable String partition) {
 			Finding.Kind.NO_PARTITIONS, Finding.Kind.RETENTION, Finding.Kind.COMMITS_FAILING,
 			Finding.Kind.TOPIC_UNUSABLE, Finding.Kind.STATE_UNKNOWN, Finding.Kind.STATE_UNREADABLE,
 			Finding.Kind.CRASH_SEARCH, Finding.Kind.HANDLERS_STUCK, Finding.Kind.PARTIAL_OUTAGE,
-			Finding.Kind.SOURCE_REMOVED);
+			Finding.Kind.SOURCE_REMOVED, Finding.Kind.CUT_OFF);
 
 	static Verdict of(Group group, Status.Load load, List<Command> pauses) {
 		List<Status> all = group.fresh().stream().map(Report::status).toList();

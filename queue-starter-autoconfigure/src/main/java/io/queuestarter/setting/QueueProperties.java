@@ -268,6 +268,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * @param sideTopic Name of the side topic, for unsettled records that would block a
 	 * partition. '{topic}' is replaced by the source topic, '{id}' by the queue id. With
 	 * 'none', such records are dead-lettered.
+	 * @param crashSearch Whether repeated crashes start a search for a record that kills
+	 * the process. Without it, such a record runs again after each restart.
 	 */
 	public record Retry(
 			@Setting(builtIn = "3", min = "1", max = "1000000", attribute = "maxAttempts") Integer maxAttempts,
@@ -277,7 +279,7 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 			@Setting(builtIn = "1h", min = "0ms", max = "365d") Duration giveUpAfter,
 			@Setting(attribute = "outageFor") List<String> outageFor,
 			@Setting(attribute = "dlqFor") List<String> dlqFor,
-			@Setting(builtIn = "{topic}-{id}-retry") String sideTopic) {
+			@Setting(builtIn = "{topic}-{id}-retry") String sideTopic, @Setting(builtIn = "true") Boolean crashSearch) {
 
 	}
 

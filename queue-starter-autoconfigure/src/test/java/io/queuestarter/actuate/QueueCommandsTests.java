@@ -39,7 +39,7 @@ class QueueCommandsTests {
 			QueueApp.eventually()
 				.until(() -> http.get("queues/billing").at("/partitionList/0/head/offset").equals("1"));
 
-			refuse(http, Map.of("action", "stop"), "dead-letter, pause, resume, retry, skip");
+			refuse(http, Map.of("action", "stop"), "dead-letter, end-search, pause, resume, retry, skip");
 			refuse(http, Map.of("action", "pause"), "a text of up to 300 characters");
 			refuse(http, Map.of("action", "pause", "reason", "x", "target", "other-0"), topic + "-0");
 			refuse(http, Map.of("action", "pause", "reason", "x", "duration", "15"), "a duration such as 15m");

@@ -49,13 +49,13 @@ class DeadlyProcessTests {
 
 	@ParameterizedTest
 	@MethodSource("deaths")
-	void recordIsDeadLetteredAfterAtMostFiveCrashes(String death, int millis, int place, String protocol) {
+	void recordIsDeadLetteredAfterAFewCrashes(String death, int millis, int place, String protocol) {
 		this.service.send("trip", RECORDS);
 		List<String> arguments = arguments(Map.of("deadly", "trip" + place, "death", death, "millis", millis,
 				"spring.kafka.consumer.properties.group.protocol", protocol));
 
 		for (int crashes = 0; !survives(arguments, crashes); crashes++) {
-			assertThat(crashes).as("earlier crashes").isLessThan(5);
+			assertThat(crashes).as("earlier crashes").isLessThan(12);
 		}
 
 		assertThat(this.rig.records(this.service.deadLetters())).isOne();

@@ -1,6 +1,7 @@
 package io.queuestarter.crash;
 
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -13,6 +14,7 @@ import io.queuestarter.observe.Finding;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
+import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -41,12 +43,34 @@ class OutOfMemorySearchTests {
 			QueueApp.eventually().until(() -> app.queue("huge").failure() != null);
 		}
 		runOutOfMemory();
+		runOutOfMemory();
 
 		try (QueueApp app = start(null)) {
 			assertThat(DeadLetter.awaitOne(this.topic).reason()).isEqualTo("crash");
 			QueueApp.eventually().until(() -> Broker.committedSum(this.topic, this.topic) == 2);
 			QueueApp.eventually().until(() -> !findings(app).contains(Finding.Kind.CRASH_SEARCH));
 			assertThat(app.queue("huge").failure()).isNull();
+		}
+	}
+
+	@Test
+	void operatorEndsTheSearch() {
+		Stream.of("huge", "huge").forEach((value) -> Broker.send(this.topic, null, value));
+		runOutOfMemory();
+		runOutOfMemory();
+		try (QueueApp app = app(this.hold).web()
+			.with("management.endpoints.web.exposure.include", "queues")
+			.with("management.endpoint.queues.access", "unrestricted")
+			.start()) {
+			QueueApp.eventually().until(() -> findings(app).contains(Finding.Kind.CRASH_SEARCH));
+
+			Http.Answer answer = Http.actuator(app)
+				.post("queues/huge", Map.of("action", "end-search", "reason", "INC-7"));
+
+			assertThat(answer.at("/command/detail")).contains("ended: 1.");
+			this.hold.awaitArrived(2);
+			assertThat(findings(app)).doesNotContain(Finding.Kind.CRASH_SEARCH);
+			this.hold.release();
 		}
 	}
 
@@ -57,10 +81,13 @@ class OutOfMemorySearchTests {
 	}
 
 	private QueueApp start(Hold before) {
+		return app(before).start();
+	}
+
+	private QueueApp.Builder app(Hold before) {
 		return QueueApp.of()
 			.with("topic", this.topic)
-			.prepare((context) -> context.registerBean(Handler.class, () -> new Handler(before)))
-			.start();
+			.prepare((context) -> context.registerBean(Handler.class, () -> new Handler(before)));
 	}
 
 	private static List<Finding.Kind> findings(QueueApp app) {

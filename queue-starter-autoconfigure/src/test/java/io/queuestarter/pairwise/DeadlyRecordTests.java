@@ -1,6 +1,7 @@
 package io.queuestarter.pairwise;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
@@ -14,17 +15,22 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.queue.Command;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControls;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * A record that kills the process is dead-lettered after at most five crashes, and no
- * other record is.
+ * A record that kills the process is dead-lettered after a few crashes, and no other
+ * record is.
  */
 class DeadlyRecordTests {
 
 	private static final long MINUTE = 60_000;
+
+	/** Most crashes if ten seconds are too short to reach the record. */
+	private static final int WITH_WIDENING = 12;
 
 	@ParameterizedTest
 	@CsvSource({ "1, 1, 0, 0, 132", "1, 4, 50, 0, 0", "1, 4, 50, 0, 4700", "2, 4, 50, 3000, 2500",
@@ -40,7 +46,7 @@ class DeadlyRecordTests {
 
 		world.finish(60 * MINUTE);
 
-		requireFound(world, trips, 5);
+		requireFound(world, trips, WITH_WIDENING);
 	}
 
 	@ParameterizedTest
@@ -62,7 +68,7 @@ class DeadlyRecordTests {
 
 			world.finish(30 * MINUTE);
 
-			requireFound(world, trips, 5);
+			requireFound(world, trips, WITH_WIDENING);
 		}
 	}
 
@@ -80,7 +86,7 @@ class DeadlyRecordTests {
 		}
 		world.finish(MINUTE);
 
-		requireFound(world, world.trips, 5);
+		requireFound(world, world.trips, 6);
 	}
 
 	@ParameterizedTest
@@ -94,7 +100,7 @@ class DeadlyRecordTests {
 
 		world.finish(30 * MINUTE);
 
-		requireFound(world, trips, 4 * 5);
+		requireFound(world, trips, 4 * 6);
 	}
 
 	@ParameterizedTest
@@ -106,7 +112,7 @@ class DeadlyRecordTests {
 			trip.millis = (atOnce && trip.isHuge) ? 0 : 20;
 		});
 
-		while (trips.get(700).letter == null && world.crashes <= 5) {
+		while (trips.get(700).letter == null && world.crashes <= 7) {
 			Instance instance = world.instances.get(0);
 			instance.workersPreempt = atOnce && world.crashes >= 2;
 			world.runUntil(MINUTE, () -> instance.queue.failure() != null || trips.get(700).letter != null);
@@ -119,7 +125,7 @@ class DeadlyRecordTests {
 		}
 		world.finish(MINUTE);
 
-		requireFound(world, trips, 5);
+		requireFound(world, trips, 7);
 	}
 
 	@Test
@@ -137,7 +143,7 @@ class DeadlyRecordTests {
 		world.join();
 		world.finish(MINUTE);
 
-		requireFound(world, trips, 5);
+		requireFound(world, trips, 6);
 	}
 
 	@Test
@@ -148,7 +154,7 @@ class DeadlyRecordTests {
 		world.leave(world.instances.get(0));
 		world.join();
 		world.run(MINUTE);
-		assertThat(world.crashes).isLessThanOrEqualTo(5);
+		assertThat(world.crashes).isLessThanOrEqualTo(6);
 		assertThat(trips).filteredOn(Predicate.not(Trip::isFinished)).containsExactly(trips.get(100));
 
 		trips.get(100).isDeadly = false;
@@ -162,7 +168,7 @@ class DeadlyRecordTests {
 		World world = start(new Setup().with("dlq.enabled", false));
 		List<Trip> trips = world.send(500, (trip, number) -> trip.isDeadly = number == 100 || number == 300);
 		world.run(3 * MINUTE);
-		assertThat(world.crashes).isLessThanOrEqualTo(8);
+		assertThat(world.crashes).isLessThanOrEqualTo(9);
 
 		trips.forEach((trip) -> trip.isDeadly = false);
 		world.command(Command.Action.RETRY, trips.get(100));
@@ -186,23 +192,57 @@ class DeadlyRecordTests {
 		world.resume("");
 		world.finish(MINUTE);
 
-		requireFound(world, trips, 5);
+		requireFound(world, trips, 6);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "2, 1, 3000", "2, 12, 3000", "3, 1, 3000", "4, 1, 1500", "8, 1, 3000" })
+	void queueIsAtHalfItsRateHalfAMinuteAfterUnrelatedKills(int kills, int partitions, long lifeMillis) {
+		World world = killed(new Setup().on(1, partitions), kills, lifeMillis);
+		world.run(26_000);
+		int before = world.started.size();
+
+		world.run(4_000);
+
+		assertThat(world.started.size() - before).isGreaterThanOrEqualTo(250);
+		assertThat(world.trips).allMatch((trip) -> trip.letter == null);
 	}
 
 	@Test
-	@Tag("slow")
-	void slowRecordsRunOneAtATimeForHalfAnHourAtMost() {
-		World world = start(new Setup());
-		world.step = 100;
-		world.send(2_000, (trip, number) -> trip.millis = 10_000);
-		for (int kill = 0; kill < 2; kill++) {
-			world.run(9_000);
+	void operatorEndsASearch() {
+		World world = killed(new Setup(), 2, 3_000);
+		world.run(1_000);
+		Queue queue = world.instances.get(0).queue;
+		assertThat(queue.inFlight()).isOne();
+
+		QueueControls.follow(queue, List
+			.of(new Command(Command.Action.END_SEARCH, "/crash-search", Instant.EPOCH, null, "operator", "test")));
+		world.run(500);
+
+		assertThat(queue.inFlight()).isEqualTo(250);
+	}
+
+	@Test
+	void settingTurnsTheSearchOff() {
+		World world = killed(new Setup().with("retry.crash-search", false), 8, 1_000);
+
+		world.run(500);
+
+		assertThat(world.instances.get(0).queue.inFlight()).isEqualTo(250);
+	}
+
+	/** A backlog of slow records, whose owners were killed soon after each start. */
+	private static World killed(Setup setup, int kills, long lifeMillis) {
+		World world = setup.start();
+		world.isWatched = false;
+		world.step = 20;
+		world.send(10_000, (trip, number) -> trip.millis = 2_000);
+		for (int kill = 0; kill < kills; kill++) {
+			world.run(lifeMillis);
 			world.kill(world.instances.get(0));
+			world.runUntil(MINUTE, () -> !world.instances.isEmpty());
 		}
-
-		world.finish(32 * MINUTE);
-
-		assertThat(world.trips).allMatch((trip) -> trip.letter == null);
+		return world;
 	}
 
 	@ParameterizedTest
@@ -266,7 +306,7 @@ class DeadlyRecordTests {
 	}
 
 	private static void requireFound(World world, List<Trip> trips, int mostCrashes) {
-		assertThat(world.crashes).isBetween(4, mostCrashes);
+		assertThat(world.crashes).isBetween(5, mostCrashes);
 		assertThat(trips).allMatch((trip) -> (trip.letter != null) == (trip.isDeadly || trip.isHuge));
 		assertThat(trips).filteredOn((trip) -> trip.letter != null)
 			.extracting((trip) -> new String(trip.letter.headers().lastHeader("kafka_queue-reason").value(),

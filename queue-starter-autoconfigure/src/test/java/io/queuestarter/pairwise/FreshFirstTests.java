@@ -374,7 +374,7 @@ class FreshFirstTests {
 		}
 
 		assertThat(deadly.letter).isNotNull();
-		assertThat(shop.world.crashes).isLessThanOrEqualTo(5);
+		assertThat(shop.world.crashes).isLessThanOrEqualTo(12);
 		shop.finish();
 		assertThat(shop.world.trips.stream().filter((trip) -> trip.letter != null)).containsExactly(deadly);
 	}

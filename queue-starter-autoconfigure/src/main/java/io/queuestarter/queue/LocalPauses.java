@@ -11,12 +11,13 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * What the application has paused through Spring Kafka's container. It holds records like
- * an operator's pause, but on this instance only. <em>Thread-safe.</em>
+ * Pauses that hold records like an operator's, but on this instance only: those of Spring
+ * Kafka's container, or of consumers without contact to their group.
+ * <em>Thread-safe.</em>
  *
  * @since 0.1.0
  */
-public final class ContainerPauses {
+public final class LocalPauses {
 
 	private final Runnable onChange;
 
@@ -30,7 +31,7 @@ public final class ContainerPauses {
 	/** Volatile; start of the current or last pause. */
 	private volatile Instant since = Instant.EPOCH;
 
-	ContainerPauses(Runnable onChange, TimeSource time) {
+	LocalPauses(Runnable onChange, TimeSource time) {
 		this.onChange = onChange;
 		this.time = time;
 	}

@@ -1,0 +1,63 @@
+package io.queuestarter.consumer;
+
+import java.time.Duration;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.Metric;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices that the group may have given a consumer's partitions to another. Kafka's
+ * client tells that only when it reaches the group again. <em>Consumer thread only.</em>
+ */
+final class SessionWatch {
+
+	/**
+	 * The first answer may say that the member was removed; the client acts on it before
+	 * the second.
+	 */
+	private static final int ANSWERS_TO_RESUME = 2;
+
+	private final Consumer<?, ?> member;
+
+	/** Counts the answers to heartbeats, with either group protocol. */
+	private @Nullable Metric answers;
+
+	private double seen;
+
+	private long seenNanos;
+
+	private boolean isLapsed;
+
+	SessionWatch(Consumer<?, ?> member) {
+		this.member = member;
+	}
+
+	/** The group has assigned partitions, so the consumer is its member. */
+	void assigned(long nowNanos) {
+		this.answers = this.member.metrics()
+			.values()
+			.stream()
+			.filter((metric) -> metric.metricName().name().equals("heartbeat-total"))
+			.findAny()
+			.orElse(null);
+		this.seenNanos = nowNanos;
+		this.isLapsed = false;
+	}
+
+	/**
+	 * Whether the group has not answered for a time, and has not confirmed the member
+	 * since.
+	 */
+	boolean isLapsed(Duration silence, long nowNanos) {
+		if (this.answers != null && this.answers.metricValue() instanceof Double total) {
+			if (total - this.seen >= (this.isLapsed ? ANSWERS_TO_RESUME : 1) || total < this.seen) {
+				this.seen = total;
+				this.seenNanos = nowNanos;
+			}
+			this.isLapsed = nowNanos - this.seenNanos >= silence.toNanos();
+		}
+		return this.isLapsed;
+	}
+
+}
