@@ -260,6 +260,16 @@ public final class Broker {
 			.sum();
 	}
 
+	/** The lag of each commit of a group, as kafka-consumer-groups.sh shows it. */
+	public static Map<TopicPartition, Long> lag(Admin admin, String group) {
+		Map<TopicPartition, Long> lag = new HashMap<>();
+		await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
+			.forEach((partition, commit) -> lag.put(partition,
+					await(admin.listOffsets(Map.of(partition, OffsetSpec.latest())).partitionResult(partition)).offset()
+							- commit.offset()));
+		return lag;
+	}
+
 	/** Ids of the groups that begin so. */
 	@SuppressWarnings("deprecation")
 	public static List<String> groups(String prefix) {
@@ -332,16 +342,6 @@ public final class Broker {
 				Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, BOOTSTRAP, ProducerConfig.LINGER_MS_CONFIG, 0),
 				new ByteArraySerializer(), new ByteArraySerializer());
 
-	}
-
-	/** The lag of each commit of a group, as kafka-consumer-groups.sh shows it. */
-	public static Map<TopicPartition, Long> lag(Admin admin, String group) {
-		Map<TopicPartition, Long> lag = new HashMap<>();
-		await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
-			.forEach((partition, commit) -> lag.put(partition,
-					await(admin.listOffsets(Map.of(partition, OffsetSpec.latest())).partitionResult(partition)).offset()
-							- commit.offset()));
-		return lag;
 	}
 
 }
