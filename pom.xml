@@ -636,6 +636,7 @@
 									<ignoredNonTestScopedDependencies>
 										<dependency>io.github.resilience4j:resilience4j-core</dependency>
 										<!-- Of spring-kafka-test, which the package "test" needs -->
+										<dependency>org.apache.kafka:kafka-metadata</dependency>
 										<dependency>org.apache.kafka:kafka_2.13</dependency>
 										<dependency>org.apache.kafka:kafka-test-common-runtime</dependency>
 										<dependency>org.junit.jupiter:junit-jupiter-api</dependency>
@@ -656,6 +657,7 @@
 										<dependency>com.fasterxml.jackson.core:jackson-annotations</dependency>
 										<dependency>com.tngtech.archunit:*</dependency>
 										<dependency>io.projectreactor:*</dependency>
+										<dependency>org.apache.kafka:kafka-metadata</dependency>
 										<dependency>org.apache.kafka:kafka_2.13</dependency>
 										<dependency>org.apache.kafka:kafka-test-common-runtime</dependency>
 										<dependency>org.assertj:assertj-core</dependency>

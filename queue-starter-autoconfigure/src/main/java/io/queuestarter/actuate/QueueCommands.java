@@ -39,6 +39,8 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 
 	private static final String RESUME = "resume";
 
+	private static final String MOVED = " If it has moved to another topic, it still runs; endpoint queuesearch finds it.";
+
 	/** The value that ends the change of a limit. */
 	private static final String CONFIGURED = "configured";
 
@@ -98,7 +100,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		if (!request.place().isEmpty()) {
 			throw new InvalidParameterException("target", request.place(), List.of("none, for the whole queue"));
 		}
-		Command command = new Command(Action.END_SEARCH, "/crash-search", now, now.plus(GroupCommands.BRIEF),
+		Command command = new Command(Action.END_SEARCH, Command.SEARCH, now, now.plus(GroupCommands.BRIEF),
 				request.by(), request.requiredReason());
 		Runnable event = () -> this.audit.commanded("QUEUE_SEARCH_ENDED", queue.id(), "", command.by(),
 				command.reason(), null);
@@ -123,7 +125,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		if (!results.isEmpty() && !results.contains(1)) {
 			// Otherwise the next owner of the partition would try it again.
 			queue.commands().resume(command.target());
-			return noSuchRecord(command, "It is finished.").response();
+			return noSuchRecord(command, "It is finished." + MOVED).response();
 		}
 		event.run();
 		return results.isEmpty()
@@ -278,7 +280,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		for (OpenRecords records : queue.records()) {
 			if (records.partition().equals(partition)) {
 				return (records.find(command.offset()) != null) ? null
-						: noSuchRecord(command, "It is finished, or was not read yet.");
+						: noSuchRecord(command, "It is finished, or was not read yet." + MOVED);
 			}
 		}
 		TopicAdmin topics = queue.cluster().topics();
@@ -296,7 +298,8 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			return noSuchRecord(command, "It was not read yet.");
 		}
 		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);
-		return (commit != null && command.offset() < commit.offset()) ? noSuchRecord(command, "It is finished.") : null;
+		return (commit != null && command.offset() < commit.offset()) ? noSuchRecord(command, "It is finished." + MOVED)
+				: null;
 	}
 
 	private static Problem noSuchRecord(Command command, String hint) {

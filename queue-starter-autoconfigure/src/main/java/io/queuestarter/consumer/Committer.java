@@ -38,6 +38,8 @@ final class Committer {
 	/** Set by any thread. */
 	private final AtomicBoolean isRenewalDue = new AtomicBoolean();
 
+	private boolean isRebalancing;
+
 	Committer(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake, TopicWatch topics) {
 		this.queue = queue;
 		this.consumer = consumer;
@@ -54,6 +56,11 @@ final class Committer {
 	/** Makes the next commit include all partitions, also unchanged ones. */
 	void renew() {
 		this.isRenewalDue.set(true);
+	}
+
+	/** Whether the last commit was refused for that reason. */
+	boolean isRebalancing() {
+		return this.isRebalancing;
 	}
 
 	boolean hasUncommitted() {
@@ -83,6 +90,7 @@ final class Committer {
 		try {
 			this.consumer.commitAsync(Commits.toSend(changes), (offsets, error) -> {
 				if (error == null) {
+					this.isRebalancing = false;
 					this.commits.succeeded();
 					this.queue.committed(null);
 				}
@@ -107,6 +115,7 @@ final class Committer {
 		}
 		boolean rebalances = error instanceof RebalanceInProgressException
 				|| error.getCause() instanceof RebalanceInProgressException;
+		this.isRebalancing = rebalances;
 		if (!rebalances && Integer.bitCount(this.commits.failures()) == 1) {
 			LOGGER.warn("Commit of queue '{}' failed ({} in a row) and will be retried: {}", this.queue.id(),
 					this.commits.failures(), error.toString());

@@ -246,6 +246,9 @@ public final class QueueConsumer {
 	}
 
 	private void proceed() {
+		if (this.committer.isRebalancing()) {
+			this.session.rebalancing(this.time.nanoTime());
+		}
 		cutOff(this.session.isLapsed(this.queue.longestSilence(), this.time.nanoTime()) ? this.consumer.assignment()
 				: Set.of());
 		this.side.follow(this::revoked, this::begin, this.time.nanoTime());

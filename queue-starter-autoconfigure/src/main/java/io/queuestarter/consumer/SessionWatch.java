@@ -23,6 +23,11 @@ final class SessionWatch {
 	/** Counts the answers to heartbeats, with either group protocol. */
 	private @Nullable Metric answers;
 
+	/** Counts the answers of all brokers. */
+	private @Nullable Metric responses;
+
+	private double seenResponses;
+
 	private double seen;
 
 	private long seenNanos;
@@ -35,14 +40,31 @@ final class SessionWatch {
 
 	/** The group has assigned partitions, so the consumer is its member. */
 	void assigned(long nowNanos) {
-		this.answers = this.member.metrics()
-			.values()
-			.stream()
-			.filter((metric) -> metric.metricName().name().equals("heartbeat-total"))
-			.findAny()
-			.orElse(null);
+		this.answers = metric("consumer-coordinator-metrics", "heartbeat-total");
+		this.responses = metric("consumer-metrics", "response-total");
 		this.seenNanos = nowNanos;
 		this.isLapsed = false;
+	}
+
+	private @Nullable Metric metric(String group, String name) {
+		return this.member.metrics()
+			.values()
+			.stream()
+			.filter((metric) -> metric.metricName().name().equals(name) && metric.metricName().group().equals(group))
+			.findAny()
+			.orElse(null);
+	}
+
+	/**
+	 * A member that waits for others to join sends no heartbeats, and keeps its session.
+	 * So any answer counts.
+	 */
+	void rebalancing(long nowNanos) {
+		if (!this.isLapsed && this.responses != null && this.responses.metricValue() instanceof Double total
+				&& total > this.seenResponses) {
+			this.seenResponses = total;
+			this.seenNanos = nowNanos;
+		}
 	}
 
 	/**

@@ -30,13 +30,18 @@ public record CrashHost(String queue, int slots, long commitNanos, Solo solo, Bi
 		return Math.max(LEAST_PORTION, this.slots / 2);
 	}
 
-	/** Time that a search lasts at least: quick records were ahead of the commit. */
-	long leastSearchNanos() {
-		return LEAST_INTERVALS * this.commitNanos;
+	/**
+	 * Whether the suspects of a partition have passed. That takes a least time: quick
+	 * records were ahead of the commit.
+	 */
+	boolean isSearched(Watched partition, long passed, long nanos, long idleNanos) {
+		long least = LEAST_INTERVALS * this.commitNanos;
+		return idleNanos >= least
+				|| (nanos >= least && passed >= mostSuspects() * (partition.stretches().isSplit() ? 2 : 1));
 	}
 
 	/** Those in flight or waiting at the last commit, and one portion more. */
-	long mostSuspects() {
+	private long mostSuspects() {
 		return this.slots + 2L * portion();
 	}
 

@@ -23,7 +23,10 @@ final class Lineup implements Phase {
 	static final long ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	/** The crashes may have had another cause, so {@link Widening} follows. */
-	private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(10);
+	private static final long ROW_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+	/** With slow handlers, one more crash costs less than hours at this pace. */
+	private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(30);
 
 	private final CrashHost host;
 
@@ -43,6 +46,14 @@ final class Lineup implements Phase {
 
 	private int passed;
 
+	/**
+	 * The next owner runs a failed record again, so only settled ones bring it closer.
+	 */
+	private int endedInARow;
+
+	/** Start of that row. */
+	private long rowNanos;
+
 	private @Nullable Delivery named;
 
 	/** Its attempt at the time when it was named. */
@@ -57,6 +68,7 @@ final class Lineup implements Phase {
 		this.plan = plan;
 		this.between = isAlone() ? this.suspects.mark() : plan;
 		this.startNanos = nowNanos;
+		this.rowNanos = nowNanos;
 		this.busyNanos = nowNanos;
 		this.suspects.mark(this.between);
 		this.suspects.suspect((offset) -> true);
@@ -76,6 +88,8 @@ final class Lineup implements Phase {
 			return this;
 		}
 		if (this.named != null) {
+			this.endedInARow = this.named.isEnded() ? this.endedInARow + 1 : 0;
+			this.rowNanos = this.named.isEnded() ? this.rowNanos : nowNanos;
 			this.passed += (this.named.isEnded() || this.named.attempt() != this.before) ? 1 : 0;
 			this.named = null;
 			this.suspects.allow(null);
@@ -87,6 +101,7 @@ final class Lineup implements Phase {
 		}
 		if (isPaused(nowNanos)) {
 			this.startNanos += nowNanos - this.busyNanos;
+			this.rowNanos += nowNanos - this.busyNanos;
 			this.busyNanos = nowNanos;
 			this.host.solo().leave(this.partition);
 			return this;
@@ -141,10 +156,11 @@ final class Lineup implements Phase {
 		if (this.passed == 0 && this.partition.hasArrivals()) {
 			this.busyNanos = nowNanos;
 		}
-		if (nowNanos - this.busyNanos >= this.host.leastSearchNanos()) {
+		if (this.host.isSearched(this.partition, this.passed, nowNanos - this.startNanos, nowNanos - this.busyNanos)
+				|| nowNanos - this.startNanos >= LONGEST_NANOS) {
 			return Probation.wary(this.host, this.partition, nowNanos);
 		}
-		if (this.passed > 0 && nowNanos - this.startNanos >= LONGEST_NANOS) {
+		if (this.endedInARow >= 2 && nowNanos - this.rowNanos >= ROW_NANOS) {
 			return new Widening(this.host, this.partition, this.plan, this.passed, this.startNanos);
 		}
 		// The backlog and new records take turns, because the deadly one may be in

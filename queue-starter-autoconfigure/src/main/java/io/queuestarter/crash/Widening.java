@@ -56,7 +56,8 @@ final class Widening implements Phase {
 		}
 		Suspects suspects = this.partition.suspects();
 		this.busyNanos = (before > 0 || suspects.first((offset) -> true) != null) ? nowNanos : this.busyNanos;
-		boolean isOver = isOver(nowNanos);
+		boolean isOver = this.host.isSearched(this.partition, this.passed, nowNanos - this.startNanos,
+				nowNanos - this.busyNanos);
 		if (isOver || this.running.isEmpty()) {
 			this.host.solo().leave(this.partition);
 		}
@@ -70,12 +71,6 @@ final class Widening implements Phase {
 			suspects.suspect((offset) -> !this.running.containsKey(offset));
 		}
 		return this;
-	}
-
-	private boolean isOver(long nowNanos) {
-		long least = this.host.leastSearchNanos();
-		return nowNanos - this.busyNanos >= least || (nowNanos - this.startNanos >= least
-				&& this.passed >= this.host.mostSuspects() * (this.partition.stretches().isSplit() ? 2 : 1));
 	}
 
 	@Override

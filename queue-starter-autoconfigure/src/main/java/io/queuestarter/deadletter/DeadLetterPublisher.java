@@ -139,7 +139,16 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 		if (!destination.kind().isRead) {
 			delivery.waits(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
 		}
-		Letter letter = Letter.of(delivery, failure, destination);
+		publish(Letter.of(delivery, failure, destination));
+	}
+
+	@Override
+	public void offer(Delivery delivery, Failure failure, Destination destination, Runnable otherwise) {
+		publish(Letter.of(delivery, failure, destination).orElse(otherwise));
+	}
+
+	private void publish(Letter letter) {
+		Delivery delivery = letter.delivery();
 		Runnable uncount = comes(letter);
 		delivery.onLetGo(() -> {
 			letter.withdrawn().set(true);
@@ -278,6 +287,12 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 		}
 		failed();
 		String topic = letter.destination().topic();
+		if (letter.otherwise() != null && (compression.isInsufficient(error) || Refusals.isOfRecord(error))) {
+			letter.hold();
+			this.refusals.warn(LOGGER, "{} was refused by '{}': {}; it waits in memory", letter.delivery().toString(),
+					topic, error.getMessage());
+			return;
+		}
 		if (compression.isInsufficient(error)) {
 			tooLarge(letter, form, error);
 			return;

@@ -21,4 +21,15 @@ public interface DeadLetters {
 	 */
 	void publish(Delivery delivery, Failure failure, Destination destination);
 
+	/**
+	 * The same for a record that may as well stay. Its write is tried only once.
+	 * @param delivery the record
+	 * @param failure why it is moved
+	 * @param destination topic to write to
+	 * @param otherwise gets the record back, in state {@code DECIDED}
+	 */
+	default void offer(Delivery delivery, Failure failure, Destination destination, Runnable otherwise) {
+		publish(delivery, failure, destination);
+	}
+
 }

@@ -28,6 +28,8 @@ import io.queuestarter.log.LogContext;
  * @param log log context of its log lines
  * @param withdrawn whether an operator has taken the record back; it may have a new
  * letter
+ * @param otherwise takes the record back if it cannot be written, or {@code null} if it
+ * must be
  */
 /*
  * A waiting letter is DEAD_LETTER_HELD, and a drain releases its record at once. From the
@@ -36,18 +38,23 @@ import io.queuestarter.log.LogContext;
  * A producer may throw although it has accepted the record, so an acknowledgement may
  * arrive in either state. Both can be settled.
  */
-record Letter(Delivery delivery, Failure failure, Destination destination, LogContext log, AtomicBoolean withdrawn) {
+record Letter(Delivery delivery, Failure failure, Destination destination, LogContext log, AtomicBoolean withdrawn,
+		@Nullable Runnable otherwise) {
 
 	/** Creates a letter with the log context of the calling thread. */
 	static Letter of(Delivery delivery, Failure failure, Destination destination) {
-		return new Letter(delivery, failure, destination, LogContext.current(), new AtomicBoolean());
+		return new Letter(delivery, failure, destination, LogContext.current(), new AtomicBoolean(), null);
+	}
+
+	Letter orElse(Runnable action) {
+		return new Letter(this.delivery, this.failure, this.destination, this.log, this.withdrawn, action);
 	}
 
 	/** The same record with another destination, which replaces this letter. */
 	Letter to(Destination other, DeadLetterReason reason) {
 		this.delivery.waits(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
 		return new Letter(this.delivery, new Failure(reason, this.failure.attempts(), this.failure.error()), other,
-				this.log, this.withdrawn);
+				this.log, this.withdrawn, null);
 	}
 
 	/** Whether the record only changes the topic in which it waits. */
@@ -65,9 +72,18 @@ record Letter(Delivery delivery, Failure failure, Destination destination, LogCo
 		return this.destination.kind() == Destination.Kind.DEAD_LETTER;
 	}
 
-	/** Marks the letter as waiting; a drain may release its record. */
+	/**
+	 * Marks the letter as waiting; a drain may release its record. One that may stay is
+	 * withdrawn instead.
+	 */
 	void hold() {
-		this.delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DEAD_LETTER_HELD);
+		if (this.otherwise == null) {
+			this.delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DEAD_LETTER_HELD);
+		}
+		else if (!isOver() && this.delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DECIDED)) {
+			this.delivery.cancelBackoff();
+			this.otherwise.run();
+		}
 	}
 
 	/**

@@ -93,7 +93,7 @@ public final class TimeoutShare {
 		Timeout oldest = this.recent.element();
 		double covered = (this.recent.size() < MOST) ? oldest.age(nowNanos) : 1;
 		// If traffic ends, its timeouts still follow.
-		return Math.max((countedSuccesses() + 1) / covered, oldest.countedSuccesses());
+		return Math.max((countedSuccesses() + 1) / covered, (double) oldest.countedSuccesses());
 	}
 
 	/**

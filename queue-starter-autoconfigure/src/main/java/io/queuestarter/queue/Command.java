@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 public record Command(Action action, String target, Instant since, @Nullable Instant until, String by, String reason,
 		@Nullable String value) {
 
+	/** The target of {@link Action#END_SEARCH}. */
+	public static final String SEARCH = "/crash-search";
+
 	/**
 	 * Creates a command without a value.
 	 * @param action the action

@@ -132,8 +132,10 @@ record CommandSheet(@Nullable String queue, @Nullable Source source, Map<String,
 		if (line.action() != Command.Action.RETRY || parts.length != 3) {
 			return null;
 		}
-		Command command = new Command(Command.Action.valueOf(parts[0]), parts[2], line.since(), line.until(), line.by(),
-				line.reason(), parts[1].isEmpty() ? null : parts[1]);
+		Command.Action action = (parts[0].equals(Command.Action.CANCEL_JOB.name()) && parts[2].equals(Command.SEARCH))
+				? Command.Action.END_SEARCH : Command.Action.valueOf(parts[0]);
+		Command command = new Command(action, parts[2], line.since(), line.until(), line.by(), line.reason(),
+				parts[1].isEmpty() ? null : parts[1]);
 		return (isWrapped(command) && (command.action() != Command.Action.LIMIT || LiveSetting.isValid(command)))
 				? command : null;
 	}
@@ -170,7 +172,11 @@ record CommandSheet(@Nullable String queue, @Nullable Source source, Map<String,
 
 	private static String write(Command command) {
 		if (isWrapped(command)) {
-			String target = command.action() + " " + Objects.toString(command.value(), "") + " " + command.target();
+			// Version 9 reports an unknown action, but ignores a command for an unknown
+			// job.
+			Command.Action action = (command.action() != Command.Action.END_SEARCH) ? command.action()
+					: Command.Action.CANCEL_JOB;
+			String target = action + " " + Objects.toString(command.value(), "") + " " + command.target();
 			return write(new Command(Command.Action.RETRY, target, command.since(), command.until(), command.by(),
 					command.reason()));
 		}

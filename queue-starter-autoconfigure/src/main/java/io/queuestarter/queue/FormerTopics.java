@@ -117,7 +117,7 @@ final class FormerTopics {
 
 	private List<Trouble> findRemoved(Map<TopicPartition, OffsetAndMetadata> commits) {
 		try {
-			return new RemovedSources(this.queue, this.catalog, commits).find();
+			return new RemovedSources(this.queue, this.catalog, commits, this.removed).find();
 		}
 		catch (QueueException ex) {
 			return List.of(new Trouble(Trouble.Kind.STATE_UNKNOWN, null,

@@ -1,5 +1,6 @@
 package io.queuestarter.queue;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -27,8 +28,10 @@ import io.queuestarter.deadletter.WriterLabel;
  * @param queue the queue that reports them
  * @param catalog the topics of its cluster
  * @param commits the commits of its group
+ * @param earlier the last result, whose topics are not read again
  */
-record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, OffsetAndMetadata> commits) {
+record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, OffsetAndMetadata> commits,
+		List<Trouble> earlier) {
 
 	/** Waits for the broker. */
 	List<Trouble> find() {
@@ -69,13 +72,19 @@ record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, Off
 	private Optional<Trouble> examine(String source, String name) {
 		KafkaCluster cluster = this.queue.cluster();
 		TopicState topic = cluster.topics().quietly().state(name);
-		boolean isOwn = topic.allows(AclOperation.READ) && this.catalog.sample(cluster, topic)
-			.stream()
-			.flatMap((sample) -> sample.copies().stream())
-			.anyMatch((copy) -> copy.group().equals(this.queue.group()) && copy.source().equals(source));
-		long count = isOwn ? uncommitted(topic) : 0;
-		return (count == 0) ? Optional.empty() : Optional.of(new Trouble(Trouble.Kind.SOURCE_REMOVED, name, "up to "
-				+ count
+		Predicate<TopicSample.Copy> isOwn = (copy) -> copy.group().equals(this.queue.group())
+				&& copy.source().equals(source);
+		boolean mayBeOwn = topic.allows(AclOperation.READ)
+				&& (!Collections.disjoint(this.commits.keySet(), topic.partitions())
+						|| this.catalog.sample(cluster, topic)
+							.stream()
+							.flatMap((sample) -> sample.copies().stream())
+							.anyMatch(isOwn));
+		long count = mayBeOwn ? uncommitted(topic) : 0;
+		// Another group may share the topic.
+		boolean waits = count > 0 && (this.earlier.stream().anyMatch((trouble) -> name.equals(trouble.topic()))
+				|| TopicSample.findUncommitted(cluster, topic, this.commits, isOwn).isPresent());
+		return !waits ? Optional.empty() : Optional.of(new Trouble(Trouble.Kind.SOURCE_REMOVED, name, "up to " + count
 				+ " records wait in this topic and do not run, because the group no longer reads their source. Add '"
 				+ source
 				+ "' to a queue of the group until they have run. To drop them, unless another group uses the topic:\n"

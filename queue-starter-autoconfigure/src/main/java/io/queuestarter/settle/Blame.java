@@ -38,10 +38,8 @@ record Blame(FailureRule rule, Dispatcher<Delivery> dispatcher, Pace pace) {
 		return true;
 	}
 
-	/**
-	 * The same for a timeout. It counts like an outage while many new records time out.
-	 */
-	boolean ofTimeout(Attempt attempt, boolean isOverLimit, Duration failing, Throwable cause, long nowNanos) {
+	/** The same for a timeout. */
+	boolean ofTimeout(Attempt attempt, boolean isOverLimit, Throwable cause, long nowNanos) {
 		Circuit circuit = attempt.circuit();
 		if (attempt.attempt() == 1 && !this.pace.isOvertaken(attempt.startedNanos(), nowNanos)) {
 			circuit.unanswered(1);
@@ -50,15 +48,15 @@ record Blame(FailureRule rule, Dispatcher<Delivery> dispatcher, Pace pace) {
 				&& this.dispatcher.waitingForTurn() > 0 && circuit.pause(cause))) {
 			return false;
 		}
-		if (failing.compareTo(this.rule.giveUpAfter()) < 0 && isPartialOutage(attempt, failing, nowNanos)) {
-			return false;
-		}
 		circuit.unanswered(-1);
 		return true;
 	}
 
-	/** A copy knows only when it was moved, and not when it first failed. */
-	private static boolean isPartialOutage(Attempt attempt, Duration failing, long nowNanos) {
+	/**
+	 * Whether a timeout counts like an outage, because many new records time out. A copy
+	 * knows only when it was moved, and not when it first failed.
+	 */
+	static boolean isPartialOutage(Attempt attempt, Duration failing, long nowNanos) {
 		TimeoutShare timeouts = attempt.circuit().timeouts();
 		return (attempt.delivery().history().attempts() > 0) ? timeouts.highSince(nowNanos) != null
 				: timeouts.isHighAfter(nowNanos - failing.toNanos(), nowNanos);

@@ -1,5 +1,6 @@
 package io.queuestarter.settle;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -86,12 +87,21 @@ public final class Interventions {
 		long until = delivery.waitsUntil();
 		boolean isLong = until != Delivery.NOT_KNOWN && until - this.time.nanoTime() > LONG_DELAY_NANOS;
 		Destination schedule = isLong ? this.routes.schedule(delivery, until) : null;
-		if (schedule != null && delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED)) {
+		if (schedule != null && !this.routes.sideTopics().isDenied(schedule.topic())
+				&& delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED)) {
 			delivery.cancelBackoff();
 			Failure failure = withRetry(delivery,
 					failure(delivery, DeadLetterReason.BLOCKING, "Asked for a long delay"));
 			delivery.waits(WaitReason.MOVE, until);
-			publish(delivery, schedule, failure);
+			if (delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING)) {
+				this.deadLetters.offer(delivery, failure, schedule, () -> waitHere(delivery, until));
+			}
+		}
+	}
+
+	private void waitHere(Delivery delivery, long until) {
+		if (delivery.park(DeliveryState.DECIDED, WaitReason.RETRY_AFTER, until)) {
+			this.room.schedule(delivery, Duration.ofNanos(until - this.time.nanoTime()));
 		}
 	}
 

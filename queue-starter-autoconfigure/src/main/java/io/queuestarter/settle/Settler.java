@@ -347,14 +347,17 @@ public final class Settler implements Answers {
 		}
 		// A trial of a pause may time out after another has ended the pause.
 		boolean wasPaused = paused || (!merged && circuit.workingSince(now) < now - attempt.startedNanos());
-		int attempts = (wasPaused || isOverloaded) ? 0 : failures.count(reason == DeadLetterReason.OUTAGE);
 		Duration failing = Duration.ofNanos(working - failures.firstNanos());
-		boolean givenUp = this.rule.isGivenUp(reason, attempts, failing, paused);
+		boolean isSpared = reason == DeadLetterReason.TIMEOUT && !merged
+				&& Blame.isPartialOutage(attempt, failing, now);
+		DeadLetterReason counted = isSpared ? DeadLetterReason.OUTAGE : reason;
+		int attempts = (wasPaused || isOverloaded) ? 0 : failures.count(counted == DeadLetterReason.OUTAGE);
+		boolean givenUp = this.rule.isGivenUp(counted, attempts, failing, paused);
 		if (reason == DeadLetterReason.OUTAGE && !paused) {
 			givenUp = this.blame.ofOutage(attempt, givenUp, cause, now);
 		}
 		else if (reason == DeadLetterReason.TIMEOUT && !paused && !merged) {
-			givenUp = this.blame.ofTimeout(attempt, givenUp, failing, cause, now);
+			givenUp = this.blame.ofTimeout(attempt, givenUp, cause, now);
 		}
 		String what = (reason == DeadLetterReason.TIMEOUT) ? "timed out" + missingCall(attempt)
 				: "failed with " + failures.lastError();

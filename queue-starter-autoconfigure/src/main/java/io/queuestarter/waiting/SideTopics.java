@@ -199,6 +199,15 @@ public final class SideTopics {
 		}
 	}
 
+	/**
+	 * Whether the permission to read a topic is missing.
+	 * @param topic a side or schedule topic
+	 * @return {@code true} if records would stay in it
+	 */
+	public boolean isDenied(String topic) {
+		return this.denied.contains(topic);
+	}
+
 	private synchronized void withdrawDenied() {
 		Map<TopicPartition, TopicPartition> allowed = new HashMap<>(this.places);
 		allowed.keySet().removeIf((partition) -> this.denied.contains(partition.topic()));

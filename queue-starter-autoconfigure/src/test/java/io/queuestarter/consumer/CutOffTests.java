@@ -1,15 +1,22 @@
 package io.queuestarter.consumer;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRetryException;
+import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.QueueApp;
@@ -50,6 +57,45 @@ class CutOffTests {
 				assertThat(Charges.findings(app)).noneMatch((finding) -> finding.startsWith("CUT_OFF"));
 			}
 		}
+	}
+
+	@Test
+	void recordsStartWhileARebalanceWaitsForASlowMember() {
+		String topic = Broker.newTopic("rebalance", 1);
+		List<String> other = List.of(Broker.newTopic("other", 1));
+		try (QueueApp app = QueueApp.of(Charges.class)
+			.with("topic", topic)
+			.with("listener-properties", "session.timeout.ms=10000")
+			.start();
+				KafkaConsumer<String, String> slow = member(topic);
+				KafkaConsumer<String, String> joining = member(topic)) {
+			slow.subscribe(other);
+			QueueApp.eventually()
+				.pollInSameThread()
+				.until(() -> slow.poll(Duration.ofMillis(100)).isEmpty() && !slow.assignment().isEmpty()
+						&& !app.queue(Charges.ID).partitions().isEmpty());
+			Broker.send(topic, null, "first");
+			Charges.awaitHandled(1, app);
+			joining.subscribe(other);
+
+			RigService.patiently()
+				.pollInSameThread()
+				.during(Duration.ofSeconds(16))
+				.until(() -> joining.poll(Duration.ofMillis(100)).isEmpty()
+						&& Broker.send(topic, null, "next").hasOffset());
+
+			Charges.awaitHandled((int) Broker.end(new TopicPartition(topic, 0)), app);
+			assertThat(app.queue(Charges.ID).commitProblem()).contains("Rebalance");
+			// The other one would wait for it when it is closed.
+			slow.unsubscribe();
+		}
+	}
+
+	private static KafkaConsumer<String, String> member(String group) {
+		return new KafkaConsumer<>(
+				Map.of("bootstrap.servers", Broker.bootstrap(), "group.id", group, "enable.auto.commit", false,
+						"partition.assignment.strategy", CooperativeStickyAssignor.class.getName()),
+				new StringDeserializer(), new StringDeserializer());
 	}
 
 	static class Provider {

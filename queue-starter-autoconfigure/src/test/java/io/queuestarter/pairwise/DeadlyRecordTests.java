@@ -73,6 +73,19 @@ class DeadlyRecordTests {
 	}
 
 	@Test
+	void itIsFoundBehindARecordThatHangs() {
+		World world = start(new Setup());
+		List<Trip> trips = world.send(50, (trip, number) -> {
+			trip.millis = (number == 0) ? 60 * MINUTE : 20;
+			trip.isDeadly = number == 1;
+		});
+
+		world.finish(10 * MINUTE);
+
+		requireFound(world, trips.subList(1, 50), 6);
+	}
+
+	@Test
 	void itIsFoundAmongEndlessTraffic() {
 		World world = start(new Setup().on(2, 2));
 		Trip deadly = world.send(1, (trip, number) -> {
@@ -216,7 +229,7 @@ class DeadlyRecordTests {
 		assertThat(queue.inFlight()).isOne();
 
 		QueueControls.follow(queue, List
-			.of(new Command(Command.Action.END_SEARCH, "/crash-search", Instant.EPOCH, null, "operator", "test")));
+			.of(new Command(Command.Action.END_SEARCH, Command.SEARCH, Instant.EPOCH, null, "operator", "test")));
 		world.run(500);
 
 		assertThat(queue.inFlight()).isEqualTo(250);

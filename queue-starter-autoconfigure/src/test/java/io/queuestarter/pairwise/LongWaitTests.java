@@ -1,5 +1,6 @@
 package io.queuestarter.pairwise;
 
+import java.util.List;
 import java.util.function.Consumer;
 
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,18 @@ class LongWaitTests {
 		world.finish(DELAY + MINUTE);
 
 		assertThat(trip.starts).extracting((start) -> start / MINUTE).containsExactly(0L, 20L);
+	}
+
+	@Test
+	void requestedDelayDoesNotStopItsPartitionWithoutTheScheduleTopic() {
+		World world = new Setup().with("ledger.capacity", 100).start();
+		world.kafka.refuses = (topic) -> topic.endsWith("-scheduled");
+		sendDelayed(world, 1);
+
+		List<Trip> later = world.send(300, (trip, number) -> trip.key = "other");
+		world.run(MINUTE);
+
+		assertThat(later).allMatch(Trip::isFinished);
 	}
 
 	@Test

@@ -110,6 +110,9 @@ class RollingUpgradeTests {
 
 		assertThat(http(upgraded).post("queues/billing/max-in-flight", Map.of("value", 77, "reason", "INC-7"))
 			.at("/command/carriedOut")).as("3c26c42 does not report").isEqualTo(Boolean.toString(hasGaps));
+		assertThat(
+				http(upgraded).post("queues/billing", Map.of("action", "end-search", "reason", "GC pauses")).status())
+			.isEqualTo(200);
 		pause(old, upgraded);
 		pause(upgraded, old);
 		assertThat(http(upgraded).get("queues/billing").at("/limits/0/value")).as("after commands of the old instance")
