@@ -77,7 +77,7 @@ class RetryTests {
 	@Test
 	void recordInBackoffHoldsNeitherWorkerNorIntake() {
 		String topic = Broker.newTopic("retry-aside", 1);
-		Stream.of("hour", "hour", "hour").forEach((value) -> Broker.send(topic, null, value));
+		Stream.of("minute", "minute", "minute").forEach((value) -> Broker.send(topic, null, value));
 		Broker.sendNumbers(topic, 1, 2);
 		Broker.sendNumbers(topic, 1, 2);
 
@@ -161,7 +161,8 @@ class RetryTests {
 						throw new QueueRetryException(Duration.ofMillis(500));
 					}
 				}
-				case "hour" -> context.retryAfter(Duration.ofHours(1));
+				// The longest delay that stays in memory.
+				case "minute" -> context.retryAfter(Duration.ofMinutes(1));
 				case "forever" -> {
 					if (this.patient) {
 						throw new QueueRetryException(Duration.ofSeconds(Long.MAX_VALUE));

@@ -1,6 +1,7 @@
 package io.queuestarter.deadletter;
 
 import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.DeliveryState;
 
 /**
  * Writes records to other topics: dead-letter topics, side topics and topics of other
@@ -22,14 +23,16 @@ public interface DeadLetters {
 	void publish(Delivery delivery, Failure failure, Destination destination);
 
 	/**
-	 * The same for a record that may as well stay. Its write is tried only once.
+	 * The same for a record that may as well stay. Its write is tried at most once.
 	 * @param delivery the record
 	 * @param failure why it is moved
 	 * @param destination topic to write to
 	 * @param otherwise gets the record back, in state {@code DECIDED}
 	 */
 	default void offer(Delivery delivery, Failure failure, Destination destination, Runnable otherwise) {
-		publish(delivery, failure, destination);
+		if (delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DECIDED)) {
+			otherwise.run();
+		}
 	}
 
 }

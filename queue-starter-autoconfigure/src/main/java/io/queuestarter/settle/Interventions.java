@@ -80,21 +80,20 @@ public final class Interventions {
 	}
 
 	/**
-	 * Moves a record that has asked for a long delay to the schedule topic, where a
-	 * restart does not end it. If that cannot be written, it runs here at its time.
+	 * Moves a record that has asked for a long delay to the side topic, where a restart
+	 * does not end it. If that cannot be written, it runs here at its time.
 	 */
 	void storeLongDelay(Delivery delivery) {
 		long until = delivery.waitsUntil();
 		boolean isLong = until != Delivery.NOT_KNOWN && until - this.time.nanoTime() > LONG_DELAY_NANOS;
-		Destination schedule = isLong ? this.routes.schedule(delivery, until) : null;
-		if (schedule != null && !this.routes.sideTopics().isDenied(schedule.topic())
-				&& delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED)) {
+		Destination destination = isLong ? this.routes.delayed(delivery, until) : null;
+		if (destination != null && delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED)) {
 			delivery.cancelBackoff();
 			Failure failure = withRetry(delivery,
 					failure(delivery, DeadLetterReason.BLOCKING, "Asked for a long delay"));
 			delivery.waits(WaitReason.MOVE, until);
 			if (delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING)) {
-				this.deadLetters.offer(delivery, failure, schedule, () -> waitHere(delivery, until));
+				this.deadLetters.offer(delivery, failure, destination, () -> waitHere(delivery, until));
 			}
 		}
 	}

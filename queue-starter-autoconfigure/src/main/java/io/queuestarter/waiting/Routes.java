@@ -50,4 +50,17 @@ public record Routes(SideTopics sideTopics, @Nullable String deadLetterTopic) {
 				Math.floorMod(source.partition(), partitions), 0) : null;
 	}
 
+	/**
+	 * Destination of a record with a long retry delay. In the side topic, operators can
+	 * still act on it. The schedule topic serves until that is found.
+	 * @param delivery the record
+	 * @param dueNanos end of its delay
+	 * @return {@code null} if neither can be read
+	 */
+	public @Nullable Destination delayed(Delivery delivery, long dueNanos) {
+		Destination side = side(delivery);
+		Destination destination = (side != null) ? side : schedule(delivery, dueNanos);
+		return (destination != null && !this.sideTopics.isDenied(destination.topic())) ? destination : null;
+	}
+
 }

@@ -42,7 +42,7 @@ class CommitMetadataTests {
 			try (Trial trial = Trial.in(topic)) {
 				trial.work((record) -> {
 					if (record.offset() % 2 == 0) {
-						throw new QueueRetryException(Duration.ofHours(1));
+						throw new QueueRetryException(Duration.ofMinutes(1));
 					}
 					return true;
 				});

@@ -53,10 +53,11 @@ class LongWaitTests {
 	}
 
 	@Test
-	void requestedDelayDoesNotStopItsPartitionWithoutTheScheduleTopic() {
+	void requestedDelayDoesNotStopItsPartitionAfterAFailedWrite() {
 		World world = new Setup().with("ledger.capacity", 100).start();
-		world.kafka.refuses = (topic) -> topic.endsWith("-scheduled");
+		world.kafka.refuses = (topic) -> true;
 		sendDelayed(world, 1);
+		world.kafka.refuses = (topic) -> false;
 
 		List<Trip> later = world.send(300, (trip, number) -> trip.key = "other");
 		world.run(MINUTE);
