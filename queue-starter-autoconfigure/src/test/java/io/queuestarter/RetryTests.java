@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Value;
 
+import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
@@ -95,7 +96,7 @@ class RetryTests {
 
 	/*
 	 * What a handler asks for may be nonsense. A delay too long to count in nanoseconds
-	 * must not lose the record between two states.
+	 * must not lose the record between two states, or on its way to the side topic.
 	 */
 	@Test
 	void delayWithoutEndIsADelay() {
@@ -106,16 +107,22 @@ class RetryTests {
 
 		try (QueueApp app = app(topic).start()) {
 			QueueApp.eventually().until(() -> app.queue("retrying").outcomes().acknowledgedCount() == 1);
-			QueueApp.eventually().until(() -> app.queue("retrying").retryWaiting() == 2);
+			awaitCommitted(topic, 3);
 
 			assertThat(app.queue("retrying").inFlight()).isZero();
 			assertThat(app.queue("retrying").outcomes().retriedCount()).isEqualTo(2);
 		}
 
 		try (QueueApp app = app(topic).with("patient", false).start()) {
-			awaitCommitted(topic, 3);
+			QueueApp.eventually()
+				.during(Duration.ofSeconds(1))
+				.until(() -> app.queue("retrying")
+					.partitions()
+					.stream()
+					.mapToLong(PartitionView::unfinished)
+					.sum() == 2);
 
-			assertThat(app.bean(Retrying.class).attempts).containsOnlyKeys("forever", "forever-by-context");
+			assertThat(app.bean(Retrying.class).attempts).isEmpty();
 		}
 	}
 
