@@ -112,8 +112,12 @@ final class QueuesInTurn<T> {
 		}
 	}
 
-	/** Takes a queue out of the ring, or puts it back. */
-	void pause(TaskQueue<T> queue, boolean isPaused) {
+	/**
+	 * Takes a queue out of the ring, or puts it back. Returns whether the low mark was
+	 * reached.
+	 */
+	boolean pause(TaskQueue<T> queue, boolean isPaused) {
+		int before = this.buffered;
 		if (isPaused && !queue.paused) {
 			count(queue, -queue.tasks.size());
 			leave(queue);
@@ -125,6 +129,7 @@ final class QueuesInTurn<T> {
 				added(queue, queue.tasks.size());
 			}
 		}
+		return hasFallenToLowMark(before);
 	}
 
 	/** Drops all tasks of a queue. Returns whether the low mark was reached. */
@@ -133,6 +138,10 @@ final class QueuesInTurn<T> {
 		count(queue, -queue.tasks.size());
 		queue.tasks.clear();
 		leaveIfEmpty(queue);
+		return hasFallenToLowMark(before);
+	}
+
+	private boolean hasFallenToLowMark(int before) {
 		return before > this.lowMark && this.buffered <= this.lowMark;
 	}
 

@@ -2,6 +2,7 @@ package io.queuestarter.dispatch;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
@@ -175,7 +176,9 @@ public final class TaskQueue<T> {
 	 */
 	public void pause(boolean isPaused) {
 		if (isPaused != this.paused) {
-			this.roster.change(() -> this.roster.queues.pause(this, isPaused));
+			AtomicBoolean room = new AtomicBoolean();
+			this.roster.change(() -> room.set(this.roster.queues.pause(this, isPaused)));
+			this.roster.tell(room.get(), 0);
 		}
 	}
 

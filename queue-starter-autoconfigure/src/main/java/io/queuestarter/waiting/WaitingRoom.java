@@ -211,8 +211,8 @@ public final class WaitingRoom {
 	}
 
 	/**
-	 * Queues a parked record. A record without an attempt, or of a paused partition, goes
-	 * back to the queue of its partition.
+	 * Queues a parked record. A record without an attempt goes back to the queue of its
+	 * partition.
 	 * @param delivery the record; nothing happens if it is no longer parked
 	 * @return {@code false} if its partition is paused
 	 */
@@ -221,7 +221,10 @@ public final class WaitingRoom {
 		boolean isFirst = delivery.attempt() == null;
 		boolean isPaused = own != null && own.isPaused();
 		if (delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED)) {
-			((own != null && (isFirst || isPaused)) ? own : this.due).giveBack(delivery);
+			// In its own queue a retry would join a batch, so the start gate parks it
+			// instead.
+			boolean isOwn = isFirst || (isPaused && !isPaused(delivery.source()));
+			((own != null && isOwn) ? own : this.due).giveBack(delivery);
 		}
 		return !isPaused && !isPaused(delivery.source());
 	}

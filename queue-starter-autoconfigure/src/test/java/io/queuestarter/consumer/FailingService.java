@@ -304,9 +304,13 @@ final class FailingService {
 	private void publish(Delivery delivery, Failure failure, Destination destination) {
 		TopicPartition from = delivery.assignment().partition();
 		int number = numberOf(from.topic(), from.partition(), delivery.offset());
+		Runnable toSide = () -> log(TOPIC + "-retry", from.partition())
+			.add(new Written(number, this.clock.now().toEpochMilli(), failure.attempts()));
 		if (destination.kind() == Destination.Kind.SIDE) {
-			log(destination.topic(), from.partition())
-				.add(new Written(number, this.clock.now().toEpochMilli(), failure.attempts()));
+			toSide.run();
+		}
+		else if (destination.kind() == Destination.Kind.SCHEDULED) {
+			this.answers.add(new Answer(destination.dueNanos(), toSide));
 		}
 		else {
 			this.deadLetters.add(number);

@@ -58,6 +58,14 @@ class PartitionLifeSimulationTests {
 	@CsvSource(textBlock = """
 			# Another owner's commit differs from the own last one only in its leader epoch.
 			-8629893034752826559
+			# A pause of one partition makes room for the others.
+			-4036012601751054572
+			9147199976842490620
+			# A retry must run alone also after a pause of its partition.
+			5316629259529039735
+			# A partition stays paused until the next upkeep.
+			5605098549548883057
+			9079167206698268742
 			""")
 	void theSameHoldsInLivesThatOnceFailed(long seed) {
 		assertThatCode(() -> new Simulation(seed).run(STEPS)).doesNotThrowAnyException();

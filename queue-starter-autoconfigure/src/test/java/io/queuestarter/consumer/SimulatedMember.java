@@ -34,7 +34,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 final class SimulatedMember {
 
-	private static final int CRASHES_BEFORE_VERDICT = 5;
+	private static final int CRASHES_BEFORE_VERDICT = 6;
 
 	private final Simulation simulation;
 

@@ -313,6 +313,8 @@ final class Simulation {
 			members().forEach(SimulatedMember::poll);
 			for (SimulatedProcess process : this.processes) {
 				process.runTimer();
+				// The upkeep of a real queue does so each second.
+				process.queue().commands().apply();
 				if (round % 100 == 99) {
 					process.retryConvicted();
 				}

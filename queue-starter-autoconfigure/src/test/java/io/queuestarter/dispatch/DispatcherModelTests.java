@@ -200,6 +200,8 @@ class DispatcherModelTests {
 		}
 
 		private void pause(TaskQueue<Integer> queue, boolean isPaused) {
+			this.told = 0;
+			int before = waiting();
 			if (isPaused && this.paused.add(queue)) {
 				this.turn.remove(queue);
 			}
@@ -207,6 +209,8 @@ class DispatcherModelTests {
 				this.turn.add(queue);
 			}
 			queue.pause(isPaused);
+			assertThat(this.told > 0).as("told of room").isEqualTo(before > this.lowMark && waiting() <= this.lowMark);
+			this.told = 0;
 		}
 
 		private void tolerate(Runnable action) {
