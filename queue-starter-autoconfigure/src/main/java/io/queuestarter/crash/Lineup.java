@@ -23,7 +23,10 @@ final class Lineup implements Phase {
 	static final long ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	/** The crashes may have had another cause, so {@link Widening} follows. */
-	private static final long ROW_NANOS = TimeUnit.SECONDS.toNanos(10);
+	private static final long SINGLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+	/** Crashes before the first single record. One more stands for one while widening. */
+	private static final int USUAL_CRASHES = 3;
 
 	/** With slow handlers, one more crash costs less than hours at this pace. */
 	private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(30);
@@ -49,10 +52,7 @@ final class Lineup implements Phase {
 	/**
 	 * The next owner runs a failed record again, so only settled ones bring it closer.
 	 */
-	private int endedInARow;
-
-	/** Start of that row. */
-	private long rowNanos;
+	private int settled;
 
 	private @Nullable Delivery named;
 
@@ -68,7 +68,6 @@ final class Lineup implements Phase {
 		this.plan = plan;
 		this.between = isAlone() ? this.suspects.mark() : plan;
 		this.startNanos = nowNanos;
-		this.rowNanos = nowNanos;
 		this.busyNanos = nowNanos;
 		this.suspects.mark(this.between);
 		this.suspects.suspect((offset) -> true);
@@ -88,8 +87,7 @@ final class Lineup implements Phase {
 			return this;
 		}
 		if (this.named != null) {
-			this.endedInARow = this.named.isEnded() ? this.endedInARow + 1 : 0;
-			this.rowNanos = this.named.isEnded() ? this.rowNanos : nowNanos;
+			this.settled += this.named.isEnded() ? 1 : 0;
 			this.passed += (this.named.isEnded() || this.named.attempt() != this.before) ? 1 : 0;
 			this.named = null;
 			this.suspects.allow(null);
@@ -101,7 +99,6 @@ final class Lineup implements Phase {
 		}
 		if (isPaused(nowNanos)) {
 			this.startNanos += nowNanos - this.busyNanos;
-			this.rowNanos += nowNanos - this.busyNanos;
 			this.busyNanos = nowNanos;
 			this.host.solo().leave(this.partition);
 			return this;
@@ -152,7 +149,6 @@ final class Lineup implements Phase {
 	}
 
 	private Phase lookForAny(long nowNanos) {
-
 		if (this.passed == 0 && this.partition.hasArrivals()) {
 			this.busyNanos = nowNanos;
 		}
@@ -160,7 +156,12 @@ final class Lineup implements Phase {
 				|| nowNanos - this.startNanos >= LONGEST_NANOS) {
 			return Probation.wary(this.host, this.partition, nowNanos);
 		}
-		if (this.endedInARow >= 2 && nowNanos - this.rowNanos >= ROW_NANOS) {
+		boolean getsCloser = this.settled >= 2;
+		boolean mayTry = this.passed >= 2 && this.plan.crashes() <= USUAL_CRASHES;
+		if ((getsCloser || mayTry) && nowNanos - this.startNanos >= SINGLE_NANOS) {
+			// The next owner would meet the same failing records, so it must not try
+			// again.
+			this.suspects.mark(getsCloser ? this.plan : new CrashMark(Step.SINGLE, USUAL_CRASHES + 1));
 			return new Widening(this.host, this.partition, this.plan, this.passed, this.startNanos);
 		}
 		// The backlog and new records take turns, because the deadly one may be in
@@ -181,7 +182,8 @@ final class Lineup implements Phase {
 			this.named = suspect;
 			this.before = suspect.attempt();
 			this.isChosen = false;
-			this.suspects.mark(new CrashMark(this.plan.step(), this.plan.crashes(), suspect.offset()));
+			int crashes = isAlone() ? this.plan.crashes() : Math.min(this.plan.crashes(), USUAL_CRASHES);
+			this.suspects.mark(new CrashMark(this.plan.step(), crashes, suspect.offset()));
 		}
 	}
 

@@ -22,7 +22,7 @@ final class Widening implements Phase {
 
 	private final Watched partition;
 
-	private final CrashMark mark;
+	private final CrashMark plan;
 
 	private final long startNanos;
 
@@ -36,10 +36,10 @@ final class Widening implements Phase {
 	/** Last time at which a suspect was waiting or running. */
 	private long busyNanos;
 
-	Widening(CrashHost host, Watched partition, CrashMark mark, int passed, long startNanos) {
+	Widening(CrashHost host, Watched partition, CrashMark plan, int passed, long startNanos) {
 		this.host = host;
 		this.partition = partition;
-		this.mark = mark;
+		this.plan = plan;
 		this.passed = passed;
 		this.startNanos = startNanos;
 		this.busyNanos = startNanos;
@@ -64,8 +64,8 @@ final class Widening implements Phase {
 		if (isOver) {
 			return Probation.wary(this.host, this.partition, nowNanos);
 		}
-		List<Delivery> next = this.partition.isStored(this.mark) ? suspects.oldest(this.width - this.running.size())
-				: List.of();
+		List<Delivery> next = this.partition.isStored(suspects.mark())
+				? suspects.oldest(this.width - this.running.size()) : List.of();
 		if (!next.isEmpty() && this.host.solo().enter(this.partition)) {
 			next.forEach((delivery) -> this.running.put(delivery.offset(), delivery));
 			suspects.suspect((offset) -> !this.running.containsKey(offset));
@@ -75,7 +75,7 @@ final class Widening implements Phase {
 
 	@Override
 	public CrashMark handover() {
-		return this.mark;
+		return this.plan;
 	}
 
 	/** The next owner must not go through the records that have passed. */

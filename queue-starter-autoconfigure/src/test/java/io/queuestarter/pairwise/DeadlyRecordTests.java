@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -83,6 +84,23 @@ class DeadlyRecordTests {
 		world.finish(10 * MINUTE);
 
 		requireFound(world, trips.subList(1, 50), 6);
+	}
+
+	@Test
+	void itIsFoundBehindManyRecordsThatFail() {
+		World world = start(new Setup());
+		world.down.add("b");
+		List<Trip> trips = world.send(400, (trip, number) -> {
+			trip.millis = 500;
+			trip.tenant = (number < 40) ? "b" : "a";
+			trip.isDeadly = number == 45;
+		});
+		world.runUntil(10 * MINUTE, () -> trips.get(45).letter != null);
+		world.down.clear();
+
+		world.finish(10 * MINUTE);
+
+		requireFound(world, trips, WITH_WIDENING);
 	}
 
 	@Test
@@ -222,6 +240,21 @@ class DeadlyRecordTests {
 	}
 
 	@Test
+	void recordsThatFailDoNotProlongTheSearch() {
+		World world = killed(new Setup(), 2, 700, (trip, number) -> {
+			trip.millis = 500;
+			trip.isPoison = number % 5 == 0;
+		});
+		world.run(1_200);
+		assertThat(world.instances.get(0).queue.inFlight()).isOne();
+		int before = world.started.size();
+
+		world.run(29_000);
+
+		assertThat(world.started.size() - before).isGreaterThan(1_000);
+	}
+
+	@Test
 	void operatorEndsASearch() {
 		World world = killed(new Setup(), 2, 3_000);
 		world.run(1_000);
@@ -246,10 +279,14 @@ class DeadlyRecordTests {
 
 	/** A backlog of slow records, whose owners were killed soon after each start. */
 	private static World killed(Setup setup, int kills, long lifeMillis) {
+		return killed(setup, kills, lifeMillis, (trip, number) -> trip.millis = 2_000);
+	}
+
+	private static World killed(Setup setup, int kills, long lifeMillis, BiConsumer<Trip, Integer> backlog) {
 		World world = setup.start();
 		world.isWatched = false;
 		world.step = 20;
-		world.send(10_000, (trip, number) -> trip.millis = 2_000);
+		world.send(10_000, backlog);
 		for (int kill = 0; kill < kills; kill++) {
 			world.run(lifeMillis);
 			world.kill(world.instances.get(0));
