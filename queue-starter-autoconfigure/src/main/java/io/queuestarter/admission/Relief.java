@@ -45,11 +45,13 @@ public final class Relief {
 
 	private final Shelving shelving;
 
+	private final Defragmentation defragmentation;
+
 	private final LogLimit moves;
 
 	private long lookedNanos;
 
-	/** Last time at which records went to the shelf. */
+	/** Last time at which records went to the shelf, or were fetched from it to move. */
 	private long shelvedNanos;
 
 	/**
@@ -64,6 +66,7 @@ public final class Relief {
 		this.lanes = lanes.stream().map((lane) -> new LaneWatch(lane, nowNanos)).toList();
 		this.isOrdered = isOrdered;
 		this.shelving = new Shelving(lanes, isOrdered, shelf);
+		this.defragmentation = new Defragmentation(lanes);
 		this.moves = moves;
 		this.lookedNanos = nowNanos;
 		this.shelvedNanos = nowNanos - INTERVAL_NANOS;
@@ -116,6 +119,10 @@ public final class Relief {
 	}
 
 	private void look(Assignment assignment, long nowNanos) {
+		if (!this.isOrdered && assignment.stage().kind() == Stage.Kind.SIDE && !assignment.queues().isPaused()
+				&& this.defragmentation.look(assignment, nowNanos)) {
+			this.shelvedNanos = nowNanos;
+		}
 		boolean isFull = assignment.isNearlyFull();
 		boolean shelves = this.shelving.helps(assignment);
 		// A dropped record cannot move, so those that can go first.

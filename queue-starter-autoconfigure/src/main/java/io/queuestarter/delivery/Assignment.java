@@ -243,6 +243,15 @@ public final class Assignment {
 	}
 
 	/**
+	 * Whether the commit metadata is so full that {@link #mayFetch} is about to refuse.
+	 * Consumer thread only.
+	 * @return {@code true} if unsettled records must leave for others to run
+	 */
+	public boolean isFragmented() {
+		return this.stretches.load(this, (each) -> each.open() / 3 * 4) > NEARLY;
+	}
+
+	/**
 	 * Whether the offsets above the watermark need more than half of a bitmap. Consumer
 	 * thread only.
 	 * @return {@code true} if the number of unsettled records in memory begins to matter

@@ -61,6 +61,11 @@ public final class Delivery extends PolledRecord {
 	/** Volatile; end of that wait. */
 	private volatile long untilNanos;
 
+	/**
+	 * Set before the first attempt starts; its number among the records of its circuit.
+	 */
+	private long startNumber;
+
 	Delivery(Assignment assignment, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
 		super(assignment, record, context, size, admittedNanos);
@@ -85,6 +90,9 @@ public final class Delivery extends PolledRecord {
 			fetch();
 			return null;
 		}
+		if (before == null) {
+			this.startNumber = circuit.timeouts().started();
+		}
 		Attempt next = new Attempt(this, current, number, answers, slot, time, timeout.toNanos(), circuit);
 		this.attempt = next;
 		if (!STATE.compareAndSet(this, DeliveryState.QUEUED, next)) {
@@ -97,6 +105,14 @@ public final class Delivery extends PolledRecord {
 			restore(current);
 		}
 		return next;
+	}
+
+	/**
+	 * Place of the first attempt among those of its circuit breaker.
+	 * @return the number; valid once an attempt has started
+	 */
+	public long startNumber() {
+		return this.startNumber;
 	}
 
 	/** Lets a queued record wait until its content is fetched again. */

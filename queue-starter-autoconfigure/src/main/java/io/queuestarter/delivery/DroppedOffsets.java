@@ -10,6 +10,9 @@ import java.util.TreeMap;
  */
 public final class DroppedOffsets {
 
+	/** They take about a quarter of the commit metadata. */
+	private static final int MANY_RUNS = 100;
+
 	/** Last offset of each run, by its first. */
 	private final NavigableMap<Long, Long> runs = new TreeMap<>();
 
@@ -47,6 +50,14 @@ public final class DroppedOffsets {
 			this.runs.put(offset + 1, run.getValue());
 		}
 		this.count--;
+	}
+
+	/**
+	 * Whether there are so many runs that they crowd the commit metadata.
+	 * @return {@code true} if moving the records together would free much of it
+	 */
+	public boolean isScattered() {
+		return this.runs.size() >= MANY_RUNS;
 	}
 
 	/** Whether removing an offset leaves two runs instead of one. */

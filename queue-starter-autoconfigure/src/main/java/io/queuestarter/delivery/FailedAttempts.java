@@ -165,6 +165,14 @@ public final class FailedAttempts {
 	}
 
 	/**
+	 * Whether a failure was counted as an outage.
+	 * @return {@code true} also if that was before a move
+	 */
+	public boolean hasOutage() {
+		return this.outages > 0;
+	}
+
+	/**
 	 * Whether the record has no failure in this queue yet.
 	 * @return {@code true} before the first failure
 	 */

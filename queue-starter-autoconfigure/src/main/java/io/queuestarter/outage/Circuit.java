@@ -126,7 +126,6 @@ public final class Circuit {
 	public void succeeded(long startedNanos, long nowNanos) {
 		this.lastUsed = nowNanos;
 		this.silence.end();
-		this.timeouts.succeeded();
 		if (!isPaused()) {
 			if (this.failedInARow.get() != 0) {
 				this.failedInARow.set(0);
@@ -303,7 +302,7 @@ public final class Circuit {
 	}
 
 	/**
-	 * The timeouts of new records.
+	 * The records that time out.
 	 * @return their share
 	 */
 	public TimeoutShare timeouts() {
@@ -315,7 +314,7 @@ public final class Circuit {
 	 * @return {@code null} if they do not
 	 */
 	public @Nullable Instant partialOutage() {
-		return isPaused() ? null : this.timeouts.highSince(this.nanoTime.getAsLong());
+		return isPaused() ? null : this.timeouts.highSince(workingNanos(this.nanoTime.getAsLong()));
 	}
 
 	/** Excludes a time in which no record could run. */

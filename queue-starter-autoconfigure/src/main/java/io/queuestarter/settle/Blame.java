@@ -3,12 +3,14 @@ package io.queuestarter.settle;
 import java.time.Duration;
 import java.util.List;
 
+import org.jspecify.annotations.Nullable;
+
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.FailedAttempts;
 import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.dispatch.Pace;
 import io.queuestarter.outage.Circuit;
-import io.queuestarter.outage.TimeoutShare;
 
 /**
  * Spares a record that has reached its limit if the others fail, too. If all do, the
@@ -18,11 +20,17 @@ import io.queuestarter.outage.TimeoutShare;
  * @param rule the limits
  * @param dispatcher knows whether records wait for their key
  * @param pace knows the latest successes
+ * @param keys those whose last record has timed out for good
  */
-record Blame(FailureRule rule, Dispatcher<Delivery> dispatcher, Pace pace) {
+record Blame(FailureRule rule, Dispatcher<Delivery> dispatcher, Pace pace, HangingKeys keys) {
 
 	/** So many keys do not hang by chance, all at once. */
 	private static final int HANGING_KEYS = 5;
+
+	/**
+	 * A record that hangs like the one before it stands for the later ones of its key.
+	 */
+	private static final int SAME_KEY_WEIGHT = 3;
 
 	/** Notes an outage, and returns whether the record is dead-lettered for it. */
 	boolean ofOutage(Attempt attempt, boolean isOverLimit, Throwable cause, long nowNanos) {
@@ -49,17 +57,34 @@ record Blame(FailureRule rule, Dispatcher<Delivery> dispatcher, Pace pace) {
 			return false;
 		}
 		circuit.unanswered(-1);
+		this.keys.deadLettered(orderKey(attempt), nowNanos);
 		return true;
 	}
 
 	/**
-	 * Whether a timeout counts like an outage, because many new records time out. A copy
-	 * knows only when it was moved, and not when it first failed.
+	 * Notes a timeout, and returns whether it counts like an outage, because many records
+	 * time out.
 	 */
-	static boolean isPartialOutage(Attempt attempt, Duration failing, long nowNanos) {
-		TimeoutShare timeouts = attempt.circuit().timeouts();
-		return (attempt.delivery().history().attempts() > 0) ? timeouts.highSince(nowNanos) != null
-				: timeouts.isHighAfter(nowNanos - failing.toNanos(), nowNanos);
+	boolean isPartialOutage(Attempt attempt, long nowNanos) {
+		Delivery delivery = attempt.delivery();
+		Circuit circuit = attempt.circuit();
+		long took = nowNanos - attempt.startedNanos();
+		FailedAttempts failures = delivery.failed();
+		// Bad records are moved together, so only copies from an outage count once more.
+		if (failures.isEmpty() ? failures.isCounted() && !failures.hasOutage() : failures.hasTimedOut()) {
+			circuit.timeouts()
+				.timedOutAgain(this.dispatcher.waitingForTurn() > 0, took, circuit.workingNanos(nowNanos));
+		}
+		else {
+			int weight = this.keys.hangsAgain(orderKey(attempt), attempt.startedNanos(), nowNanos) ? SAME_KEY_WEIGHT
+					: 1;
+			circuit.timeouts().timedOut(delivery.startNumber(), weight, took, circuit.workingNanos(nowNanos));
+		}
+		return circuit.partialOutage() != null;
+	}
+
+	private @Nullable Object orderKey(Attempt attempt) {
+		return this.dispatcher.isOrdered() ? attempt.delivery().orderKey() : null;
 	}
 
 }

@@ -70,11 +70,17 @@ public final class Interventions {
 		// A retry may have started since the record was chosen.
 		Predicate<Attempt> isSlow = (attempt) -> attempt.isHalfOver(this.time.nanoTime());
 		return take(delivery, true, isSlow, blocking.error(), () -> {
+			Attempt last = delivery.attempt();
+			if (last != null && !delivery.hasFailed()) {
+				last.circuit().timeouts().mayHang(last.circuit().workingNanos(this.time.nanoTime()));
+			}
 			if (!destination.kind().isRead()) {
 				return publish(delivery, destination, blocking);
 			}
 			Failure failure = (delivery.attempt() != null) ? withRetry(delivery, blocking) : Failure.NONE;
-			delivery.waits(WaitReason.MOVE, Delivery.NOT_KNOWN);
+			// Without the schedule topic, it runs here at its time.
+			delivery.waits(WaitReason.MOVE,
+					(destination.kind() == Destination.Kind.SCHEDULED) ? destination.dueNanos() : Delivery.NOT_KNOWN);
 			return publish(delivery, destination, failure);
 		});
 	}

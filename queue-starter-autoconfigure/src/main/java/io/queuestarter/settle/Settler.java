@@ -111,7 +111,7 @@ public final class Settler implements Answers {
 		this.outcomes = outcomes;
 		this.time = time;
 		this.retries = new Retries(queue, backoff, room, pace, outcomes, time);
-		this.blame = new Blame(rule, dispatcher, pace);
+		this.blame = new Blame(rule, dispatcher, pace, new HangingKeys());
 		this.slowdown = new Slowdown(queue, pace, time);
 		this.outOfMemory = new LogLimit(time::nanoTime);
 		this.failedStarts = new LogLimit(time::nanoTime);
@@ -136,6 +136,9 @@ public final class Settler implements Answers {
 				long now = this.time.nanoTime();
 				this.pace.succeeded(attempt.startedNanos(), now);
 				attempt.circuit().succeeded(attempt.startedNanos(), now);
+				if (attempt.delivery().hasFailed() && attempt.delivery().failed().hasTimedOut()) {
+					attempt.circuit().timeouts().recovered(attempt.delivery().startNumber());
+				}
 				attempt.concluded(AttemptOutcome.ACKED, null);
 			});
 		}
@@ -192,6 +195,7 @@ public final class Settler implements Answers {
 		this.decisions.answer(attempt, () -> {
 			this.slowdown.after(attempt, cause);
 			this.retries.retryAlone(attempt, "failed in a batch with " + Errors.describe(cause), cause);
+			storeRequestedDelay(attempt.delivery(), cause);
 		});
 	}
 
@@ -279,6 +283,7 @@ public final class Settler implements Answers {
 					this.outcomes.timedOut();
 					attempt.concluded(AttemptOutcome.TIMED_OUT, cause);
 					if (attempt.isShared()) {
+						attempt.circuit().timeouts().mayHang(attempt.circuit().workingNanos(nowNanos));
 						this.slowdown.after(attempt, cause);
 						this.retries.retryAlone(attempt, "timed out" + missingCall(attempt), cause);
 					}
@@ -334,9 +339,7 @@ public final class Settler implements Answers {
 			circuit.failed(attempt.startedNanos(), now, cause,
 					reason == DeadLetterReason.OUTAGE || reason == DeadLetterReason.TIMEOUT);
 		}
-		if (reason == DeadLetterReason.TIMEOUT && attempt.attempt() == 1 && !merged) {
-			circuit.timeouts().timedOut(attempt.startedNanos(), now);
-		}
+		boolean isSpared = reason == DeadLetterReason.TIMEOUT && !merged && this.blame.isPartialOutage(attempt, now);
 		failures.timedOut(reason == DeadLetterReason.TIMEOUT);
 		boolean paused = circuit.isPaused() && !merged;
 		long working = circuit.workingNanos(now);
@@ -348,8 +351,6 @@ public final class Settler implements Answers {
 		// A trial of a pause may time out after another has ended the pause.
 		boolean wasPaused = paused || (!merged && circuit.workingSince(now) < now - attempt.startedNanos());
 		Duration failing = Duration.ofNanos(working - failures.firstNanos());
-		boolean isSpared = reason == DeadLetterReason.TIMEOUT && !merged
-				&& Blame.isPartialOutage(attempt, failing, now);
 		DeadLetterReason counted = isSpared ? DeadLetterReason.OUTAGE : reason;
 		int attempts = (wasPaused || isOverloaded) ? 0 : failures.count(counted == DeadLetterReason.OUTAGE);
 		boolean givenUp = this.rule.isGivenUp(counted, attempts, failing, paused);
@@ -364,9 +365,7 @@ public final class Settler implements Answers {
 		Destination destination = givenUp ? this.routes.deadLetter(delivery) : null;
 		if (destination == null) {
 			this.retries.retry(attempt, givenUp ? what + " and has no dead-letter topic" : what, cause);
-			if (cause instanceof QueueRetryException && !merged && !this.dispatcher.isOrdered()) {
-				this.interventions.storeLongDelay(delivery);
-			}
+			storeRequestedDelay(delivery, cause);
 			return;
 		}
 		if (delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING)) {
@@ -378,6 +377,13 @@ public final class Settler implements Answers {
 			// Only for a record that leaves: one that stays would be tried again without
 			// a break.
 			this.room.tryNext(circuit);
+		}
+	}
+
+	private void storeRequestedDelay(Delivery delivery, Throwable cause) {
+		if (cause instanceof QueueRetryException && !delivery.assignment().stage().isSecondChance()
+				&& !this.dispatcher.isOrdered()) {
+			this.interventions.storeLongDelay(delivery);
 		}
 	}
 

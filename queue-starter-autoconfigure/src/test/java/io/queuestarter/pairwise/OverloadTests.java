@@ -95,19 +95,24 @@ class OverloadTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "1, 5", "1, 45", "2, 20" })
-	void recordsThatAlwaysHangDoNotSlowTheRest(int instances, int hanging) {
+	@CsvSource(textBlock = """
+			1, 5, 3
+			# These look like a partial outage, until later records have succeeded.
+			1, 45, 6
+			2, 20, 6
+			""")
+	void recordsThatAlwaysHangDoNotSlowTheRest(int instances, int hanging, int mostAttempts) {
 		World world = idle(new Setup(), instances);
 		SmallService never = new SmallService(UNLIMITED, () -> 60 * MINUTE);
 		List<Trip> bad = world.send(hanging, (trip, number) -> trip.service = never);
 
-		for (int second = 0; second < 100; second += 2) {
+		for (int second = 0; second < 200; second += 2) {
 			List<Trip> good = world.send(60, (trip, number) -> trip.millis = 200);
 			world.run(2_000);
 			assertThat(good).allMatch((trip) -> trip.processed < trip.sent + 700);
 		}
 
-		assertThat(bad).allMatch((trip) -> trip.letter != null && trip.starts.size() == 3);
+		assertThat(bad).allMatch((trip) -> trip.letter != null && trip.starts.size() <= mostAttempts);
 	}
 
 	@Test

@@ -5,8 +5,13 @@ import java.util.SplittableRandom;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,6 +19,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * The service behind some records hangs or fails, with default settings.
  */
 @Tag("slow")
+@ExtendWith(Quiet.class)
 class PartialOutageTests {
 
 	private static final long MINUTE = 60_000;
@@ -29,12 +35,11 @@ class PartialOutageTests {
 				() -> (world.millis() > MINUTE && world.millis() < MINUTE + 1_000L * seconds) ? 60 * MINUTE : 100);
 
 		flow(world, 60 + seconds, percent, service);
-		assertThat(world.instances)
-			.allMatch((instance) -> instance.queue.isPaused() || !instance.queue.partialOutages().isEmpty());
+		assertThat(world.instances).allMatch(PartialOutageTests::showsOutage);
 		flow(world, 60, percent, service);
 		world.finish(3 * MINUTE);
 
-		assertThat(world.trips.stream().filter((trip) -> trip.letter != null).count()).isLessThanOrEqualTo(10);
+		assertThat(letters(world)).isLessThanOrEqualTo(10);
 		// Beyond that, their first attempts alone need the slots.
 		if (percent <= 25) {
 			assertThat(world.trips.stream()
@@ -43,6 +48,105 @@ class PartialOutageTests {
 				.max()
 				.orElseThrow()).isLessThan(1_000);
 		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "200, 10", "1000, 5", "1000, 10", "1000, 50", "20000, 10" })
+	void serviceThatHangsCostsNoneOfABacklog(int count, int percent) {
+		World world = start(new Setup());
+		SmallService service = hangingUntil(world, 10 * MINUTE);
+
+		send(world, count, percent, service);
+		world.run(9 * MINUTE);
+		assertThat(world.instances).allMatch(PartialOutageTests::showsOutage);
+		world.finish(10 * MINUTE);
+
+		assertThat(world.trips).noneMatch((trip) -> trip.letter != null);
+		assertThat(world.instances.get(0).queue.partialOutages()).isEmpty();
+	}
+
+	@Test
+	void nextOwnerSparesRecordsThatWereMoved() {
+		World world = start(new Setup().with("ledger.capacity", 2_000));
+		flow(world, 300, 10, hangingUntil(world, 20 * MINUTE));
+		world.send(2_000, (trip, number) -> trip.millis = 20);
+		world.run(2 * MINUTE);
+		assertThat(world.kafka.records(World.SIDE)).hasSizeGreaterThan(500);
+
+		world.leave(world.instances.get(0));
+		world.join();
+		world.finish(30 * MINUTE);
+
+		assertThat(letters(world)).isZero();
+	}
+
+	@Test
+	void outageOutlastsTheTraffic() {
+		World world = start(new Setup());
+		SmallService service = hangingUntil(world, 10 * MINUTE);
+
+		flow(world, 120, 10, service);
+		world.finish(20 * MINUTE);
+
+		assertThat(letters(world)).isZero();
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 10, 60 })
+	void recordsOfTheServiceMayArriveInBursts(int seconds) {
+		World world = start(new Setup());
+		SmallService service = hangingUntil(world, 5 * MINUTE);
+
+		while (world.millis() < 6 * MINUTE) {
+			send(world, 2 * seconds, 100, service);
+			flow(world, seconds, 0, service);
+		}
+		world.finish(10 * MINUTE);
+
+		assertThat(letters(world)).isZero();
+	}
+
+	@ParameterizedTest
+	@EnumSource(Feature.class)
+	void itCostsHardlyAnyWithEachFeature(Feature feature) {
+		World world = start(feature.configure(new Setup().on(2, 2), this.random));
+		SmallService service = hangingUntil(world, 170_000);
+
+		flow(world, 200, 10, service);
+		world.finish(20 * MINUTE);
+
+		assertThat(letters(world)).isLessThanOrEqualTo(10);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "100, 170", "100, 900", "500, 170", "2000, 170", "20000, 600" })
+	void serviceThatHangsForSomeKeysCostsHardlyAny(int keys, int seconds) {
+		World world = start(new Setup().with("ordering", "key"));
+		SmallService service = hangingUntil(world, 1_000L * seconds);
+
+		while (world.millis() < 1_000L * seconds + MINUTE) {
+			world.send(20, (trip, number) -> {
+				int key = this.random.nextInt(keys);
+				trip.key = "card" + key;
+				trip.service = (key % 10 == 0) ? service : null;
+			});
+			world.run(1_000);
+		}
+		world.finish(10 * MINUTE);
+
+		assertThat(letters(world)).isLessThanOrEqualTo(10);
+	}
+
+	@Test
+	void oneInAHundredOfABacklogGetsThreeAttempts() {
+		World world = start(new Setup());
+
+		send(world, 3_000, 1, hangingUntil(world, 60 * MINUTE));
+		world.finish(2 * MINUTE);
+
+		assertThat(world.trips).filteredOn((trip) -> trip.service != null)
+			.isNotEmpty()
+			.allMatch((trip) -> trip.letter != null && trip.starts.size() == 3);
 	}
 
 	@Test
@@ -68,14 +172,17 @@ class PartialOutageTests {
 			.allMatch((trip) -> trip.letter != null);
 	}
 
-	@Test
-	void recordsOfTwoServicesRunWithoutANewOneOnceBothAreBack() {
+	@ParameterizedTest
+	@ValueSource(ints = { 10, 50, 90 })
+	void recordsOfTwoServicesRunWithoutANewOneAsEachIsBack(int percent) {
 		World world = start(new Setup().with("circuit-breaker.key-header", "tenant"));
 		world.down.addAll(List.of("a", "b"));
-		world.send(45_000, (trip, number) -> trip.tenant = (number % 2 == 0) ? "a" : "b");
+		int count = Effort.of(45_000, 150_000);
+		world.send(count, (trip, number) -> trip.tenant = (number * percent % 100 < percent) ? "a" : "b");
 		world.run(2 * MINUTE);
 		world.down.remove("a");
-		world.run(MINUTE);
+		world.run(5 * MINUTE);
+		assertThat(world.trips.stream().filter(Trip::isFinished).count()).isEqualTo(count * percent / 100);
 
 		world.down.clear();
 		world.finish(2 * MINUTE);
@@ -93,12 +200,29 @@ class PartialOutageTests {
 	/** Twenty records a second, of which some call a service. */
 	private void flow(World world, int seconds, int percent, SmallService service) {
 		for (int step = 0; step < 10 * seconds; step++) {
-			world.send(2, (trip, number) -> {
-				trip.millis = 20;
-				trip.service = (this.random.nextInt(100) < percent) ? service : null;
-			});
+			send(world, 2, percent, service);
 			world.run(100);
 		}
+	}
+
+	private void send(World world, int count, int percent, SmallService service) {
+		world.send(count, (trip, number) -> {
+			trip.millis = 20;
+			trip.key = "card" + this.random.nextInt(1_000);
+			trip.service = (this.random.nextInt(100) < percent) ? service : null;
+		});
+	}
+
+	private static SmallService hangingUntil(World world, long millis) {
+		return new SmallService(100_000, () -> (world.millis() < millis) ? 60 * MINUTE : 100);
+	}
+
+	private static boolean showsOutage(Instance instance) {
+		return instance.queue.isPaused() || !instance.queue.partialOutages().isEmpty();
+	}
+
+	private static long letters(World world) {
+		return world.trips.stream().filter((trip) -> trip.letter != null).count();
 	}
 
 }
