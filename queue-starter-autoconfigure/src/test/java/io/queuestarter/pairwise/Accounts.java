@@ -19,9 +19,13 @@ import io.queuestarter.queue.Command;
 final class Accounts {
 
 	/**
-	 * Crashes after which failures.md, "Records that kill the process", blames a record.
+	 * Hanging records of an instance and lane that are sure to count as an outage:
+	 * failures.md, "A service hangs for some records".
 	 */
-	private static final int CRASHES_UNTIL_BLAME = 5;
+	private static final int HANGING_UNTIL_OUTAGE = 14;
+
+	/** One crash names a record, and in two more it runs alone. */
+	private static final int CRASHES_IN_ONE_RECORD = 3;
 
 	/** Age of a snapshot of a partition, at most. */
 	private static final long SNAPSHOT_MILLIS = 200;
@@ -87,6 +91,8 @@ final class Accounts {
 
 	void settled(Trip trip, Instance instance) {
 		this.recent.add(new Settled(trip, instance, this.polls));
+		// Row "Kafka was unreachable".
+		trip.causesToRepeat += (instance.member.isCutOff || !instance.member.isMember()) ? 1 : 0;
 	}
 
 	/** Row "an instance crashed": records settled within the commit interval. */
@@ -94,6 +100,14 @@ final class Accounts {
 		this.recent.stream()
 			.filter((settled) -> settled.instance() == instance)
 			.forEach((settled) -> settled.trip().causesToRepeat++);
+	}
+
+	/** An attempt is about to time out, because its service hangs. */
+	void hung(Handler.Run run) {
+		if (!run.isOver()) {
+			run.trip().hungOn = (run.trip().hungOn != null) ? run.trip().hungOn : run.instance();
+			run.trip().lastHungOn = run.instance();
+		}
 	}
 
 	/** Row "an unclean leader election". */
@@ -107,11 +121,20 @@ final class Accounts {
 		// failures.md, rule 3: an outage of an hour, while other records succeed.
 		boolean isGivenUp = trip.unreachable != Trip.NEVER && this.world.millis()
 				- trip.unreachable >= this.world.settings.properties().retry().giveUpAfter().toMillis();
-		boolean isBlamed = reason.equals("crash") && this.world.crashes >= CRASHES_UNTIL_BLAME;
+		// failures.md, "Records that kill the process": it looks like one in every way.
+		boolean isBlamed = reason.equals("crash") && trip.interruptions >= CRASHES_IN_ONE_RECORD;
+		boolean isOneOfFew = reason.equals("timeout") && trip.hungOn != null
+				&& hangingWith(trip) < HANGING_UNTIL_OUTAGE;
 		// troubleshooting.md, "Act on one record".
 		boolean isCommanded = trip.command == Command.Action.DEAD_LETTER;
-		this.rules.require(trip.hasFailed || isGivenUp || isBlamed || isCommanded, "Healthy: %s is dead-lettered as %s",
-				trip, reason);
+		this.rules.require(trip.hasFailed || isGivenUp || isBlamed || isOneOfFew || isCommanded,
+				"Healthy: %s is dead-lettered as %s", trip, reason);
+	}
+
+	private long hangingWith(Trip trip) {
+		return this.world.trips.stream()
+			.filter((other) -> !other.isFinished() && other.hungOn == trip.lastHungOn && other.lane.equals(trip.lane))
+			.count();
 	}
 
 	/**

@@ -3,6 +3,7 @@ package io.queuestarter.pairwise;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -17,14 +18,18 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
+import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.OffsetCommitCallback;
+import org.apache.kafka.common.Metric;
+import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.springframework.util.ClassUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -40,6 +45,9 @@ final class FakeConsumer implements InvocationHandler {
 
 	private static final int MOST_POLLED = 500;
 
+	private static final MetricName HEARTBEATS = new MetricName("heartbeat-total", "consumer-coordinator-metrics", "",
+			Map.of());
+
 	Set<String> subscription = Set.of();
 
 	/** Whether the queue is handing over partitions. */
@@ -47,6 +55,12 @@ final class FakeConsumer implements InvocationHandler {
 
 	/** Whether its process has died, so that the cluster hears no more of it. */
 	boolean isDead;
+
+	/** Whether its instance reaches no broker. */
+	boolean isCutOff;
+
+	/** Lets time pass while a call waits. */
+	java.util.function.Consumer<Duration> blocks;
 
 	int commitCount;
 
@@ -59,6 +73,8 @@ final class FakeConsumer implements InvocationHandler {
 	private ConsumerRebalanceListener listener;
 
 	private int turn;
+
+	private double heartbeats;
 
 	FakeConsumer(FakeKafka kafka) {
 		this.kafka = kafka;
@@ -83,15 +99,7 @@ final class FakeConsumer implements InvocationHandler {
 					(args[1] instanceof OffsetAndMetadata offset) ? validated((TopicPartition) first, offset)
 							: (long) args[1]);
 			case "seekToBeginning" -> assigned(first).forEach((partition) -> this.positions.put(partition, 0L));
-			case "commitSync", "commitAsync" -> {
-				Map<TopicPartition, OffsetAndMetadata> offsets = (Map<TopicPartition, OffsetAndMetadata>) first;
-				assertThat(this.kafka.members).as("Members, which may commit").contains(this);
-				this.commitCount++;
-				this.kafka.commits.putAll(this.isDead ? Map.of() : offsets);
-				if (args[1] instanceof OffsetCommitCallback callback) {
-					callback.onComplete(offsets, null);
-				}
-			}
+			case "commitSync", "commitAsync" -> commit((Map<TopicPartition, OffsetAndMetadata>) first, args[1]);
 			case "close", "unsubscribe" -> leave();
 			default -> {
 				return answer(method.getName(), first);
@@ -107,7 +115,7 @@ final class FakeConsumer implements InvocationHandler {
 			case "assignment" -> Set.copyOf(this.positions.keySet());
 			case "subscription" -> this.subscription;
 			case "paused" -> Set.copyOf(this.paused);
-			case "metrics" -> Map.of();
+			case "metrics" -> Map.of(HEARTBEATS, new Heartbeats());
 			case "partitionsFor" -> this.kafka.describe((String) first);
 			case "position" -> position((TopicPartition) first);
 			case "currentLag" ->
@@ -117,6 +125,25 @@ final class FakeConsumer implements InvocationHandler {
 				each((Collection<TopicPartition>) first, (partition) -> (long) this.kafka.log(partition).size());
 			default -> throw new UnsupportedOperationException(question);
 		};
+	}
+
+	private void commit(Map<TopicPartition, OffsetAndMetadata> offsets, Object option) {
+		assertThat(this.listener).as("Only members commit").isNotNull();
+		RuntimeException error = this.isCutOff ? new TimeoutException("No answer")
+				: isMember() ? null : new CommitFailedException();
+		this.commitCount++;
+		this.kafka.commits.putAll((this.isDead || error != null) ? Map.of() : offsets);
+		if (option instanceof OffsetCommitCallback callback) {
+			callback.onComplete(offsets, error);
+		}
+		else if (error != null) {
+			this.blocks.accept(this.isCutOff ? (Duration) option : Duration.ZERO);
+			throw error;
+		}
+	}
+
+	boolean isMember() {
+		return this.kafka.members.contains(this);
 	}
 
 	private static <T> Map<TopicPartition, T> each(Collection<TopicPartition> partitions,
@@ -181,6 +208,9 @@ final class FakeConsumer implements InvocationHandler {
 
 	@SuppressWarnings("deprecation")
 	private ConsumerRecords<byte[], byte[]> poll() {
+		if (this.isCutOff) {
+			return ConsumerRecords.empty();
+		}
 		if (this.listener != null) {
 			rebalance();
 		}
@@ -210,6 +240,12 @@ final class FakeConsumer implements InvocationHandler {
 	}
 
 	private void rebalance() {
+		if (!isMember()) {
+			List<TopicPartition> lost = List.copyOf(this.positions.keySet());
+			this.listener.onPartitionsLost(lost);
+			assign(List.of());
+			subscribe(this.subscription, this.listener);
+		}
 		revoke(this.positions.keySet().stream().filter((owned) -> this.kafka.targets.get(owned) != this).toList());
 		List<TopicPartition> added = new ArrayList<>();
 		this.kafka.targets.forEach((partition, target) -> {
@@ -231,8 +267,24 @@ final class FakeConsumer implements InvocationHandler {
 			this.isDraining = false;
 			partitions.forEach(this.positions::remove);
 			partitions.forEach(this.paused::remove);
-			partitions.forEach(this.kafka.owners::remove);
+			partitions.forEach((partition) -> this.kafka.owners.remove(partition, this));
 		}
+	}
+
+	/** The group answers as often as it is asked. */
+	private final class Heartbeats implements Metric {
+
+		@Override
+		public MetricName metricName() {
+			return HEARTBEATS;
+		}
+
+		@Override
+		public Object metricValue() {
+			FakeConsumer.this.heartbeats += (!FakeConsumer.this.isCutOff && isMember()) ? 1 : 0;
+			return FakeConsumer.this.heartbeats;
+		}
+
 	}
 
 }

@@ -142,18 +142,19 @@ final class FakeKafka {
 
 	/** Stores a record at once, and answers with {@link #answer()}. */
 	@SuppressWarnings("unchecked")
-	Producer<byte[], byte[]> producer(java.util.function.Consumer<byte[]> stored) {
+	Producer<byte[], byte[]> producer(FakeConsumer member, java.util.function.Consumer<byte[]> stored) {
 		return (Producer<byte[], byte[]>) Proxy.newProxyInstance(getClass().getClassLoader(),
 				new Class<?>[] { Producer.class }, (proxy, method, args) -> switch (method.getName()) {
 					case "partitionsFor" -> describe((String) args[0]);
-					case "send" -> send((ProducerRecord<byte[], byte[]>) args[0], (Callback) args[1], stored);
+					case "send" ->
+						send((ProducerRecord<byte[], byte[]>) args[0], (Callback) args[1], stored, member.isCutOff);
 					default -> throw new UnsupportedOperationException(method.getName());
 				});
 	}
 
 	private Future<?> send(ProducerRecord<byte[], byte[]> record, Callback callback,
-			java.util.function.Consumer<byte[]> stored) {
-		boolean isRefused = this.refuses.test(record.topic());
+			java.util.function.Consumer<byte[]> stored, boolean isCutOff) {
+		boolean isRefused = isCutOff || this.refuses.test(record.topic());
 		if (!isRefused) {
 			append(record);
 			stored.accept(record.value());

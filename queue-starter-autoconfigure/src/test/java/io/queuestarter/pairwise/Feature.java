@@ -6,12 +6,12 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * Features that the simulation combines.
+ * Features and faults that the simulation combines.
  */
 enum Feature {
 
 	ORDERING, BATCHES, LANES, ZONES, CIRCUIT_KEYS, DELAY, SCHEDULE, PRIORITY, RATE, TENANTS, ADAPTIVE, ASYNCHRONOUS,
-	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST;
+	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT;
 
 	/** Whether startup refuses the combination. */
 	boolean excludes(Feature other) {
@@ -22,7 +22,7 @@ enum Feature {
 			.contains(pair);
 	}
 
-	/** Features without a setting change only the traffic. */
+	/** Features without a setting change only the traffic or the events. */
 	Setup configure(Setup setup, SplittableRandom random) {
 		boolean variant = random.nextBoolean();
 		return switch (this) {
@@ -44,7 +44,7 @@ enum Feature {
 			case SMALL_BUFFER ->
 				setup.with("buffer.max-size", variant ? "20KB" : "60KB").with("buffer.max-records", 100);
 			case FRESH_FIRST -> setup.with("fresh-first.after", variant ? "1s" : "3s");
-			case SCHEDULE, ASYNCHRONOUS -> setup;
+			case SCHEDULE, ASYNCHRONOUS, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT -> setup;
 		};
 	}
 

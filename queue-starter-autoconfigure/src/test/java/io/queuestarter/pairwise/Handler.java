@@ -48,7 +48,12 @@ final class Handler {
 			return;
 		}
 		long millis = runs.stream().mapToLong((run) -> run.trip().millis).max().orElseThrow();
-		boolean hangs = runs.stream().anyMatch((run) -> run.trip().hangs);
+		boolean isUnanswered = runs.stream().anyMatch((run) -> this.world.hanging.contains(run.trip().tenant));
+		boolean hangs = isUnanswered || runs.stream().anyMatch((run) -> run.trip().hangs);
+		if (isUnanswered && runs.size() == 1) {
+			this.instance.timer.schedule(() -> this.world.rules.accounts.hung(runs.get(0)),
+					runs.get(0).attempt().remaining().toMillis() - this.world.step, TimeUnit.MILLISECONDS);
+		}
 		for (Run run : runs) {
 			Trip trip = run.trip();
 			trip.hasFailed |= trip.hangs || trip.isDeadly || trip.millis >= run.attempt().remaining().toMillis();
@@ -92,8 +97,10 @@ final class Handler {
 			Exception error = failure(run.trip());
 			if (error != null) {
 				run.trip().hasFailed |= !(error instanceof IOException);
-				run.trip().failed = (error instanceof QueueRetryException && !run.isOver()) ? this.world.millis()
-						: Trip.NEVER;
+				run.trip().failed = Trip.NEVER;
+				if (error instanceof QueueRetryException && !run.isOver()) {
+					this.world.rules.delayed(run.trip());
+				}
 				call.failed((call instanceof Attempt) ? error
 						: new BatchListenerFailedException("Fails", error, run.record()));
 				return;

@@ -7,6 +7,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.LongStream;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -71,8 +72,10 @@ final class Instance {
 		this.timer = new ManualTimer(world.clock);
 		this.handler = new Handler(world, this);
 		this.member = new FakeConsumer(world.kafka);
-		Producer<byte[], byte[]> producer = world.kafka
-			.producer((copy) -> world.rules.accounts.settled(world.tripOf(copy), this));
+		this.member.blocks = (time) -> LongStream.rangeClosed(0, time.toMillis() / world.step)
+			.forEach((step) -> world.work());
+		Producer<byte[], byte[]> producer = world.kafka.producer(this.member,
+				(copy) -> world.rules.accounts.settled(world.tripOf(copy), this));
 		QueueRuntime runtime = ManualRuntime.of(world, this.timer, this::execute,
 				new DefaultKafkaProducerFactory<>(Map.of()) {
 
@@ -85,6 +88,7 @@ final class Instance {
 		this.queue = new Queue(world.settings, World.GROUP, world.sources, Map.of(), runtime);
 		this.queue.engines().forEach(this::bind);
 		this.queue.bind(CONTAINER, 1);
+		this.queue.longestSilence(Duration.ofMillis(World.SESSION_MILLIS * 4 / 5));
 		this.queue.starting();
 		QueueControls.follow(this.queue, world.pauses);
 		Consumer<byte[], byte[]> kafka = this.member.proxy();

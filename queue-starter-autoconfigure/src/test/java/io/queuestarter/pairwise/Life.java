@@ -14,6 +14,9 @@ final class Life {
 
 	private static final long MILLIS = 30_000;
 
+	/** In an ordered partition, long delays follow each other. */
+	private static final long LONGEST_MILLIS = 6_000_000;
+
 	/** Features that were drawn. */
 	final Set<Feature> features = EnumSet.noneOf(Feature.class);
 
@@ -23,11 +26,17 @@ final class Life {
 
 	private final SplittableRandom random;
 
-	private final Setup setup = new Setup();
+	private Setup setup = new Setup();
+
+	/** The setup without features. */
+	private final Setup plain;
 
 	private final List<String> story = new ArrayList<>();
 
 	private World world;
+
+	/** End of the last fault that may outlast the traffic. */
+	private long faultsUntil;
 
 	/**
 	 * A further feature changes what a seed draws, so a life names the last one to draw.
@@ -45,6 +54,7 @@ final class Life {
 			.with("dispatch.max-in-flight", oneOf(8, 20, 250))
 			.with("timeout", "3s")
 			.with("shutdown.drain-timeout", "1s");
+		this.plain = this.setup.copy();
 		this.features.forEach((feature) -> feature.configure(this.setup, this.random));
 	}
 
@@ -60,12 +70,17 @@ final class Life {
 			if (has(Feature.FRESH_FIRST)) {
 				fallBehind();
 			}
+			sometime(Feature.PARTIAL_HANGS, this::hang);
+			sometime(Feature.KILLS, () -> kill(oneOf(2, 3, 4, 8), oneOf(1_500, 3_000)));
+			sometime(Feature.CUT_OFF, this::cutOff);
+			sometime(Feature.DEPLOYMENT, this::deploy);
 			this.world.run(MILLIS);
-			this.world.finish(600_000);
+			this.world.runUntil(LONGEST_MILLIS, () -> this.world.millis() > this.faultsUntil);
+			this.world.finish(LONGEST_MILLIS);
 			if (this.world.trips.stream().anyMatch((trip) -> trip.letter != null)) {
 				send();
 				this.world.merge(anyInstance());
-				this.world.finish(600_000);
+				this.world.finish(LONGEST_MILLIS);
 			}
 		}
 		catch (RuntimeException | AssertionError ex) {
@@ -92,7 +107,8 @@ final class Life {
 			trip.due = (due > 0 && happens(scheduled)) ? due + oneOf(0, 0, 0, 700) : 0;
 			trip.millis = has(Feature.ASYNCHRONOUS) ? oneOf(1, 100, 300) : 0;
 			trip.isPoison = happens(troubled);
-			trip.retryAfter = (happens(troubled) && happens(50)) ? oneOf(200, 2_500, 14_000) : 0;
+			trip.retryAfter = (happens(troubled) && happens(50))
+					? oneOf(200, 2_500, has(Feature.LONG_DELAYS) ? 70_000 : 14_000) : 0;
 			trip.hangs = happens(troubled) && happens(20);
 		});
 	}
@@ -131,6 +147,65 @@ final class Life {
 		}
 	}
 
+	private void sometime(Feature fault, Runnable event) {
+		if (has(fault)) {
+			this.world.later(this.random.nextLong(MILLIS), event);
+		}
+	}
+
+	/** Tenant d has a fifth of all records. */
+	private void hang() {
+		long millis = oneOf(5_000, 25_000, 40_000);
+		note("the service of d hangs for %d", millis);
+		this.world.hanging.add("d");
+		this.world.rules.disturbed(millis + this.world.settings.properties().timeout().toMillis());
+		lasts(millis, this.world.hanging::clear);
+		send();
+	}
+
+	/** A bad liveness probe kills the newest instance soon after each start. */
+	private void kill(int count, long lifeMillis) {
+		if (count > 0) {
+			note("an instance is killed");
+			send();
+			this.world.crash(this.world.instances.get(this.world.instances.size() - 1));
+			this.world.join();
+			this.world.rules.killed();
+			lasts(World.SESSION_MILLIS + lifeMillis, () -> kill(count - 1, lifeMillis));
+		}
+	}
+
+	private void cutOff() {
+		long millis = oneOf(2_000, 2_800, 5_000, 25_000);
+		note("an instance is cut off for %d", millis);
+		send();
+		Instance instance = anyInstance();
+		lasts(oneOf(100, 300, 1_000), () -> {
+			this.world.cutOff(instance, millis);
+			lasts(millis, () -> this.world.reconnect(instance));
+		});
+	}
+
+	private void lasts(long millis, Runnable end) {
+		this.faultsUntil = Math.max(this.faultsUntil, this.world.millis() + millis + 1_000);
+		this.world.later(millis, end);
+	}
+
+	/** All instances stop, and start with some features more or less. */
+	private void deploy() {
+		for (Feature feature : EnumSet.range(Feature.values()[0], this.last)) {
+			// Priorities have topics of their own; only a broker tells of removed ones.
+			if (feature != Feature.PRIORITY && happens(25) && !this.features.remove(feature)
+					&& this.features.stream().noneMatch(feature::excludes)) {
+				this.features.add(feature);
+			}
+		}
+		note("%s is replaced", this.setup);
+		this.setup = this.plain.copy();
+		this.features.forEach((feature) -> feature.configure(this.setup, this.random));
+		this.world.deploy(this.setup, this.random);
+	}
+
 	private void pause(String target, long millis) {
 		note("'%s' is paused for %d", target, millis);
 		this.world.pause(target);
@@ -150,7 +225,7 @@ final class Life {
 	private void refuseWrites(long millis) {
 		note("writes are refused for %d", millis);
 		this.world.kafka.refuses = (topic) -> true;
-		this.world.rules.disturbed(2 * millis);
+		this.world.rules.writesFail(millis);
 		this.world.later(millis, () -> this.world.kafka.refuses = (topic) -> false);
 	}
 

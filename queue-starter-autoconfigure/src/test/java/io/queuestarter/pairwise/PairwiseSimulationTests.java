@@ -65,6 +65,25 @@ class PairwiseSimulationTests {
 			8814, FRESH_FIRST
 			# Failed copies fill the memory of a side partition.
 			5546, FRESH_FIRST
+			# Healthy records of the same burst do not end a partial outage.
+			159, DEPLOYMENT
+			# Nor do records that may still time out, or that were moved before they did.
+			346, DEPLOYMENT
+			1325, DEPLOYMENT
+			# The next owner learns of the outage from copies.
+			172, DEPLOYMENT
+			173, DEPLOYMENT
+			388, DEPLOYMENT
+			# Records that fail do not keep a crash search at one record at a time.
+			534, DEPLOYMENT
+			# Each kill interrupts the same hanging record.
+			23, DEPLOYMENT
+			147, DEPLOYMENT
+			816, DEPLOYMENT
+			# A fault or a row of long delays outlasts the traffic.
+			129, DEPLOYMENT
+			228, DEPLOYMENT
+			272, DEPLOYMENT
 			""")
 	void rulesHoldInLivesThatOnceFailed(long seed, Feature last) {
 		assertThatCode(new Life(seed, last)::run).doesNotThrowAnyException();

@@ -41,6 +41,11 @@ final class Rules {
 
 	private static final long RATE_MILLIS = 4_000;
 
+	/**
+	 * Time until a crash search is wide: failures.md, "Records that kill the process".
+	 */
+	private static final long SEARCH_MILLIS = 30_000;
+
 	final Accounts accounts;
 
 	private final World world;
@@ -59,6 +64,10 @@ final class Rules {
 
 	private long disturbed;
 
+	private long writesFailUntil = -1;
+
+	private long deployed = -1;
+
 	private String broken;
 
 	Rules(World world) {
@@ -72,8 +81,33 @@ final class Rules {
 	}
 
 	void crashed(Instance instance) {
+		// Also if it has just ended, because the commit names it until the next one.
+		this.running.stream().filter((run) -> run.instance() == instance).forEach((run) -> run.trip().interruptions++);
 		this.accounts.crashed(instance);
 		this.crashed = this.world.millis();
+	}
+
+	void killed() {
+		disturbed(SEARCH_MILLIS);
+	}
+
+	void cutOff(Instance instance, long millis) {
+		crashed(instance);
+		writesFail(millis);
+	}
+
+	/** The queue repeats a write after up to as long as writes have failed. */
+	void writesFail(long millis) {
+		this.writesFailUntil = Math.max(this.writesFailUntil, this.world.millis() + 2 * millis);
+		disturbed(2 * millis);
+	}
+
+	void deployed(QueueSettings before) {
+		this.deployed = this.world.millis();
+		this.starts.clear();
+		if (before.properties().ordering() != this.world.settings.properties().ordering()) {
+			this.world.trips.forEach((trip) -> trip.hadOtherOrder = true);
+		}
 	}
 
 	/** Records may be late from now on, for some time. */
@@ -109,6 +143,7 @@ final class Rules {
 			requireDue(trip);
 			requireRate(trip);
 			require(!this.world.isPaused(trip), "Paused: %s starts", trip);
+			require(run.instance().member.isMember(), "Owner: %s starts outside of the group", trip);
 			if (orderKey(trip) != null) {
 				requireOrder(trip, before);
 			}
@@ -127,17 +162,25 @@ final class Rules {
 				&& run.attempt().id().equals(trip.id), "Origin: %s has lost its place, lane or id", trip);
 	}
 
+	/** A handler has asked for a delay. */
+	void delayed(Trip trip) {
+		trip.failed = this.world.millis();
+		trip.isDelayStored = trip.retryAfter > 60_000 && trip.failed > this.writesFailUntil && !trip.isMerged
+				&& this.world.settings.properties().ordering() == Ordering.UNORDERED;
+	}
+
 	/**
 	 * A retry delay that was only in memory ends with the instance's assignment. After a
 	 * crash, a moved record may have a second copy, which knows no delay of the first.
-	 * See failures.md, "What happens when".
+	 * See failures.md, "What happens when". A deployment may shorten {@code delay}.
 	 */
 	private void requireDue(Trip trip) {
 		long now = this.world.millis();
-		require(now >= due(trip), "Never early: %s starts", trip);
-		require(trip.failed == Trip.NEVER || trip.failed <= this.regrouped + RECOVERY_MILLIS
-				|| trip.sent <= this.crashed || now >= trip.failed + trip.retryAfter, "Never early: %s is retried",
-				trip);
+		require(now >= ((trip.sent > this.deployed) ? due(trip) : trip.due), "Never early: %s starts", trip);
+		boolean mayBeForgotten = trip.isDelayStored ? trip.causesToRepeat > 0
+				: trip.failed <= this.regrouped + RECOVERY_MILLIS || trip.sent <= this.crashed;
+		require(trip.failed == Trip.NEVER || mayBeForgotten || now >= trip.failed + trip.retryAfter,
+				"Never early: %s is retried", trip);
 		trip.failed = Trip.NEVER;
 	}
 
@@ -177,15 +220,17 @@ final class Rules {
 
 	/**
 	 * A merged record runs between any two: ordering-and-batches.md, "When a record
-	 * fails".
+	 * fails". So does one that was moved before the queue had its order. A handler
+	 * outlives the session of its instance: failures.md, "What happens when".
 	 */
 	private void requireOrder(Trip trip, Set<Trip> sameCall) {
 		List<Object> key = orderKey(trip);
-		this.running.forEach((other) -> require(!key.equals(orderKey(other.trip())), "Order: %s runs beside %s", trip,
-				other.trip()));
-		for (Trip other : trip.isMerged ? List.<Trip>of() : this.world.trips) {
-			require(other.isFinished() || other.isMerged || !goesFirst(other, trip) || sameCall.contains(other)
-					|| !key.equals(orderKey(other)), "Order: %s passes %s", trip, other);
+		this.running
+			.forEach((other) -> require(!key.equals(orderKey(other.trip())) || !other.instance().member.isMember(),
+					"Order: %s runs beside %s", trip, other.trip()));
+		for (Trip other : (trip.isMerged || trip.hadOtherOrder) ? List.<Trip>of() : this.world.trips) {
+			require(other.isFinished() || other.isMerged || other.hadOtherOrder || !goesFirst(other, trip)
+					|| sameCall.contains(other) || !key.equals(orderKey(other)), "Order: %s passes %s", trip, other);
 		}
 	}
 
@@ -227,7 +272,8 @@ final class Rules {
 				}
 			}
 		}
-		if (this.world.millis() > this.regrouped + RECOVERY_MILLIS) {
+		if (this.world.millis() > this.regrouped + RECOVERY_MILLIS
+				&& this.world.instances.stream().noneMatch((instance) -> instance.member.isCutOff)) {
 			LongSummaryStatistics shares = this.world.instances.stream()
 				.mapToLong(Instance::sourcePartitions)
 				.summaryStatistics();
@@ -317,7 +363,6 @@ final class Rules {
 	void atRest() {
 		for (Trip trip : this.world.trips) {
 			require(trip.isFinished(), "Accounted for: %s is not finished", trip);
-
 		}
 		require(this.world.kafka.lag() == 0, "Accounted for: the lag is %d", this.world.kafka.lag());
 		for (Instance instance : this.world.instances) {

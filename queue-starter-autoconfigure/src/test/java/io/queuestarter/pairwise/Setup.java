@@ -46,6 +46,14 @@ final class Setup {
 		return this;
 	}
 
+	Setup copy() {
+		Setup copy = new Setup().on(this.instances, this.partitions);
+		copy.keys.putAll(this.keys);
+		copy.topics = this.topics;
+		copy.hasNarrowSide = this.hasNarrowSide;
+		return copy;
+	}
+
 	World start() {
 		return new World(this, new SplittableRandom(1));
 	}

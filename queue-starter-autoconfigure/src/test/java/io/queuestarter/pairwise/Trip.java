@@ -80,6 +80,9 @@ final class Trip {
 	/** Time of the last request for a retry. */
 	long failed = NEVER;
 
+	/** Whether the delay of that request must survive its instance. */
+	boolean isDelayStored;
+
 	/** Result of {@code QueueContext.id()}. */
 	String id;
 
@@ -88,6 +91,18 @@ final class Trip {
 
 	/** Time at which it first found its service down. */
 	long unreachable = NEVER;
+
+	/** Where it first timed out alone because its service hung, or null. */
+	Instance hungOn;
+
+	/** Where it last did. */
+	Instance lastHungOn;
+
+	/** Whether it was sent before a deployment that changed the order. */
+	boolean hadOtherOrder;
+
+	/** Attempts that a crash has ended. */
+	int interruptions;
 
 	/** Successes that came in time. */
 	int successes;

@@ -49,13 +49,13 @@ final class World implements TimeSource {
 	static final String SIDE = "trips-billing-retry";
 
 	/** Time after which the group notices a crash. */
-	private static final long SESSION_MILLIS = 3_000;
+	static final long SESSION_MILLIS = 3_000;
 
 	final ManualClock clock = new ManualClock();
 
 	final FakeKafka kafka = new FakeKafka(this);
 
-	final QueueSettings settings;
+	QueueSettings settings;
 
 	final List<String> sources;
 
@@ -68,6 +68,9 @@ final class World implements TimeSource {
 
 	/** Tenants whose service is down. */
 	final Set<String> down = new HashSet<>();
+
+	/** Tenants whose service does not answer. */
+	final Set<String> hanging = new HashSet<>();
 
 	final Rules rules = new Rules(this);
 
@@ -90,7 +93,7 @@ final class World implements TimeSource {
 	private long looked;
 
 	World(Setup setup, SplittableRandom random) {
-		this.settings = seeded(Settings.of(setup.keys, setup.keys.containsKey("batch.size")), random);
+		this.settings = settings(setup, random);
 		this.sources = setup.topics;
 		for (String source : this.sources) {
 			this.kafka.create(source, setup.partitions);
@@ -101,6 +104,10 @@ final class World implements TimeSource {
 		for (int count = 0; count < setup.instances; count++) {
 			join();
 		}
+	}
+
+	private static QueueSettings settings(Setup setup, SplittableRandom random) {
+		return seeded(Settings.of(setup.keys, setup.keys.containsKey("batch.size")), random);
 	}
 
 	/** The retry delays follow from the seed, too. */
@@ -207,6 +214,41 @@ final class World implements TimeSource {
 		remove(instance);
 		this.rules.crashed(instance);
 		later(SESSION_MILLIS, () -> this.kafka.remove(instance.member));
+	}
+
+	/** An instance reaches no broker for some time, but its handlers go on. */
+	void cutOff(Instance instance, long millis) {
+		if (instance.isGone) {
+			return;
+		}
+		instance.member.isCutOff = true;
+		this.rules.cutOff(instance, millis);
+		if (millis > SESSION_MILLIS) {
+			later(SESSION_MILLIS, () -> {
+				this.kafka.remove(instance.member);
+				this.rules.regrouped();
+			});
+		}
+	}
+
+	void reconnect(Instance instance) {
+		instance.member.isCutOff = false;
+		this.rules.regrouped();
+	}
+
+	/** Replaces all instances by as many with other settings. */
+	void deploy(Setup setup, SplittableRandom random) {
+		int count = this.instances.size();
+		List.copyOf(this.instances).forEach(this::leave);
+		QueueSettings before = this.settings;
+		this.settings = settings(setup, random);
+		if (!setup.keys.containsKey("lanes.header")) {
+			this.trips.forEach((trip) -> trip.lane = "default");
+		}
+		this.rules.deployed(before);
+		for (int started = 0; started < count; started++) {
+			join();
+		}
 	}
 
 	private void remove(Instance instance) {
