@@ -18,6 +18,8 @@ import org.springframework.kafka.support.KafkaHeaders;
 import reactor.core.publisher.Mono;
 
 import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.observe.Doctor;
+import io.queuestarter.observe.Finding;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
@@ -34,6 +36,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("threads")
 @Tag("broker")
 class TimeoutTests {
+
+	@Test
+	void manyTimeoutsAreAFindingInsteadOfDeadLetters() {
+		String topic = Broker.newTopic("timeout-many", 1);
+		for (int count = 0; count < 20; count++) {
+			Broker.send(topic, null, "blocks");
+			Broker.send(topic, null, "good");
+		}
+
+		try (QueueApp app = app(Blocking.class, topic)) {
+			Queue queue = app.queue("timeout");
+			QueueApp.eventually().until(() -> queue.outcomes().timedOutCount() >= 4 * 20);
+
+			assertThat(app.bean(Doctor.class).findings(queue)).extracting(Finding::kind)
+				.contains(Finding.Kind.PARTIAL_OUTAGE);
+			assertThat(Broker.committedOffset("timeouts", topic, 0)).isLessThanOrEqualTo(0);
+		}
+	}
 
 	@Test
 	void blockingHandlerIsInterruptedTriedAgainAndDeadLettered() {

@@ -45,6 +45,7 @@ final class Defragmentation {
 	private static boolean isScattered(Delivery delivery) {
 		WaitReason reason = delivery.waitsFor();
 		return (reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE) && delivery.context().isServed()
+				&& !delivery.isAwaited()
 				&& (delivery.isDropped() ? delivery.assignment().dropped().isScattered() : delivery.attempt() != null);
 	}
 

@@ -1,9 +1,12 @@
 package io.queuestarter.crash;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
@@ -25,7 +28,12 @@ final class Lineup implements Phase {
 	/** The crashes may have had another cause, so {@link Widening} follows. */
 	private static final long SINGLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-	/** Crashes before the first single record. One more stands for one while widening. */
+	/**
+	 * Left by a crash while widening past failing records; no other step has no crash.
+	 */
+	private static final CrashMark WIDENED = new CrashMark(Step.SINGLE, 0);
+
+	/** Crashes before the first single record. */
 	private static final int USUAL_CRASHES = 3;
 
 	/** With slow handlers, one more crash costs less than hours at this pace. */
@@ -51,8 +59,9 @@ final class Lineup implements Phase {
 
 	/**
 	 * The next owner runs a failed record again, so only settled ones bring it closer.
+	 * They count for their own stretch.
 	 */
-	private int settled;
+	private final Map<Assignment, Integer> settled = new HashMap<>();
 
 	private @Nullable Delivery named;
 
@@ -87,7 +96,7 @@ final class Lineup implements Phase {
 			return this;
 		}
 		if (this.named != null) {
-			this.settled += this.named.isEnded() ? 1 : 0;
+			this.settled.merge(this.named.assignment(), this.named.isEnded() ? 1 : 0, Integer::sum);
 			this.passed += (this.named.isEnded() || this.named.attempt() != this.before) ? 1 : 0;
 			this.named = null;
 			this.suspects.allow(null);
@@ -156,12 +165,14 @@ final class Lineup implements Phase {
 				|| nowNanos - this.startNanos >= LONGEST_NANOS) {
 			return Probation.wary(this.host, this.partition, nowNanos);
 		}
-		boolean getsCloser = this.settled >= 2;
-		boolean mayTry = this.passed >= 2 && this.plan.crashes() <= USUAL_CRASHES;
+		boolean getsCloser = this.passed >= 2 && this.settled.entrySet()
+			.stream()
+			.allMatch((stretch) -> stretch.getValue() >= 2 || stretch.getKey().outstanding() == 0);
+		boolean mayTry = this.passed >= 2 && !this.plan.equals(WIDENED);
 		if ((getsCloser || mayTry) && nowNanos - this.startNanos >= SINGLE_NANOS) {
 			// The next owner would meet the same failing records, so it must not try
 			// again.
-			this.suspects.mark(getsCloser ? this.plan : new CrashMark(Step.SINGLE, USUAL_CRASHES + 1));
+			this.suspects.mark(getsCloser ? this.plan : WIDENED);
 			return new Widening(this.host, this.partition, this.plan, this.passed, this.startNanos);
 		}
 		// The backlog and new records take turns, because the deadly one may be in
@@ -182,7 +193,7 @@ final class Lineup implements Phase {
 			this.named = suspect;
 			this.before = suspect.attempt();
 			this.isChosen = false;
-			int crashes = isAlone() ? this.plan.crashes() : Math.min(this.plan.crashes(), USUAL_CRASHES);
+			int crashes = this.plan.equals(WIDENED) ? USUAL_CRASHES : this.plan.crashes();
 			this.suspects.mark(new CrashMark(this.plan.step(), crashes, suspect.offset()));
 		}
 	}

@@ -131,6 +131,14 @@ public abstract class PolledRecord {
 	}
 
 	/**
+	 * Whether an action waits for the content.
+	 * @return {@code true} if a further one would replace it
+	 */
+	public synchronized boolean isAwaited() {
+		return this.onRestore != null;
+	}
+
+	/**
 	 * Whether the content must be fetched before the record can run.
 	 * @return {@code false} also if the record has ended
 	 */

@@ -310,6 +310,14 @@ public final class Circuit {
 	}
 
 	/**
+	 * Reports that a slow attempt has ended without a result of its own: it was moved or
+	 * cancelled, or was part of a batch.
+	 */
+	public void mayHang() {
+		this.timeouts.mayHang(workingNanos(this.nanoTime.getAsLong()));
+	}
+
+	/**
 	 * Since when many records time out, without a pause.
 	 * @return {@code null} if they do not
 	 */

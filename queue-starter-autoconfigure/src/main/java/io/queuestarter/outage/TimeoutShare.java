@@ -99,12 +99,8 @@ public final class TimeoutShare {
 		assess();
 	}
 
-	/**
-	 * Notes that a slow first attempt has ended without a result of its own: it was
-	 * moved, or was part of a batch.
-	 * @param nowNanos the time
-	 */
-	public synchronized void mayHang(long nowNanos) {
+	/** Starts the run of records without a timeout anew. */
+	synchronized void mayHang(long nowNanos) {
 		this.runFrom = this.started.get();
 		this.hasLongRun = false;
 		this.forgetNanos = nowNanos + this.timeoutNanos + FORGET_NANOS;
@@ -145,7 +141,7 @@ public final class TimeoutShare {
 
 	private synchronized void forgetIfDue(long nowNanos) {
 		if (this.since != null && !this.hasLongRun && !this.blocksOthers
-				&& this.started.get() - this.runFrom > LONG_RUN * this.usualRun) {
+				&& this.started.get() - this.runFrom > Math.max(ONE_IN, LONG_RUN * this.usualRun)) {
 			this.hasLongRun = true;
 			// Its records may still time out.
 			this.forgetNanos = Math.min(this.forgetNanos - nowNanos, this.timeoutNanos * 3 / 2) + nowNanos;

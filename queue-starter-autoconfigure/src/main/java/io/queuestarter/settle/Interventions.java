@@ -35,6 +35,9 @@ public final class Interventions {
 
 	private static final long LONG_DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+	/** After a failed write, none is tried for a record that is due already. */
+	private static final long LEAST_WRITE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
 	private final Routes routes;
 
 	private final DeadLetters deadLetters;
@@ -72,17 +75,22 @@ public final class Interventions {
 		return take(delivery, true, isSlow, blocking.error(), () -> {
 			Attempt last = delivery.attempt();
 			if (last != null && !delivery.hasFailed()) {
-				last.circuit().timeouts().mayHang(last.circuit().workingNanos(this.time.nanoTime()));
+				last.circuit().mayHang();
 			}
 			if (!destination.kind().isRead()) {
 				return publish(delivery, destination, blocking);
 			}
 			Failure failure = (delivery.attempt() != null) ? withRetry(delivery, blocking) : Failure.NONE;
-			// Without the schedule topic, it runs here at its time.
-			delivery.waits(WaitReason.MOVE,
-					(destination.kind() == Destination.Kind.SCHEDULED) ? destination.dueNanos() : Delivery.NOT_KNOWN);
+			delivery.waits(WaitReason.MOVE, fallbackNanos(destination));
 			return publish(delivery, destination, failure);
 		});
+	}
+
+	/** Without the schedule topic, a record runs here at its time. */
+	private long fallbackNanos(Destination destination) {
+		long now = this.time.nanoTime();
+		return (destination.kind() == Destination.Kind.SCHEDULED)
+				? now + Math.max(destination.dueNanos() - now, LEAST_WRITE_NANOS) : Delivery.NOT_KNOWN;
 	}
 
 	/**

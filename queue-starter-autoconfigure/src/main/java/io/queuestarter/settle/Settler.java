@@ -257,6 +257,7 @@ public final class Settler implements Answers {
 		attempt.run(() -> this.decisions.conclude(attempt, () -> {
 			this.outcomes.abandoned();
 			this.pace.cancelled();
+			attempt.circuit().mayHang();
 			attempt.concluded(AttemptOutcome.CANCELLED, null);
 		}));
 		this.overstays.add(attempt, this.time.nanoTime());
@@ -283,7 +284,7 @@ public final class Settler implements Answers {
 					this.outcomes.timedOut();
 					attempt.concluded(AttemptOutcome.TIMED_OUT, cause);
 					if (attempt.isShared()) {
-						attempt.circuit().timeouts().mayHang(attempt.circuit().workingNanos(nowNanos));
+						attempt.circuit().mayHang();
 						this.slowdown.after(attempt, cause);
 						this.retries.retryAlone(attempt, "timed out" + missingCall(attempt), cause);
 					}

@@ -17,6 +17,7 @@ import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.dispatch.TaskQueue;
 import io.queuestarter.outage.Circuit;
 
 /**
@@ -79,9 +80,14 @@ public final class RetrySlots {
 		this.admitted.entrySet().removeIf((entry) -> {
 			Delivery delivery = entry.getKey();
 			boolean isAboutToRun = delivery.attempt() == entry.getValue()
-					&& (isParked(delivery) || delivery.state() == DeliveryState.QUEUED);
+					&& (isParked(delivery) || (delivery.state() == DeliveryState.QUEUED && !isPaused(delivery)));
 			return !isAboutToRun && delivery.state() != DeliveryState.IN_FLIGHT;
 		});
+	}
+
+	private static boolean isPaused(Delivery delivery) {
+		TaskQueue<Delivery> queue = delivery.queue();
+		return queue != null && queue.isPaused();
 	}
 
 	private static boolean isParked(Delivery delivery) {

@@ -131,7 +131,7 @@ class FailureMatrixTests {
 		FailingService queue = new FailingService((number) -> number >= 60,
 				(number) -> (number < 60) ? Outcome.HANGS : Outcome.SUCCEEDS);
 
-		queue.send(60).run(Duration.ofSeconds(90), 1).run(Duration.ofMinutes(2), 0);
+		queue.send(60).run(Duration.ofSeconds(90), 1).run(Duration.ofMinutes(3), 0);
 
 		assertThat(queue.handled).hasSize(90);
 		assertThat(queue.deadLetters).hasSize(60);

@@ -379,4 +379,19 @@ class FreshFirstTests {
 		assertThat(shop.world.trips.stream().filter((trip) -> trip.letter != null)).containsExactly(deadly);
 	}
 
+	@Test
+	void newRecordsDoNotHideADeadlyOneBehindOneThatHangs() {
+		Shop shop = new Shop(Shop.setup(1, 1, 20).with("fresh-first.after", "110s"), 5_000, Shop.taking(100));
+		shop.sell(5, 10);
+		shop.old.get(3_000).millis = 60 * Shop.MINUTE;
+		Trip deadly = shop.old.get(3_001);
+		deadly.isDeadly = true;
+
+		for (int round = 0; round < 60 && deadly.letter == null; round++) {
+			shop.sell(5, 10);
+		}
+
+		assertThat(deadly.letter).isNotNull();
+	}
+
 }

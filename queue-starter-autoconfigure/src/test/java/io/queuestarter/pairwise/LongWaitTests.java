@@ -8,6 +8,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.consumer.OpenRecord;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -26,6 +28,10 @@ class LongWaitTests {
 		World world = new Setup().start();
 		Trip trip = sendDelayed(world, 5);
 		assertThat(world.kafka.commits.get(trip.source()).offset()).isOne();
+		assertThat(world.instances.get(0).queue.records().stream().flatMap((records) -> records.first(1).stream()))
+			.singleElement()
+			.extracting(OpenRecord::attempt)
+			.isEqualTo(1);
 
 		for (int restart = 0; restart < 2; restart++) {
 			Consumer<Instance> end = isKilled ? world::crash : world::leave;

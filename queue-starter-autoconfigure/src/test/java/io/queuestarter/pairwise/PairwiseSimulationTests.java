@@ -70,6 +70,8 @@ class PairwiseSimulationTests {
 			# Nor do records that may still time out, or that were moved before they did.
 			346, DEPLOYMENT
 			1325, DEPLOYMENT
+			# Nor do a few healthy ones behind the hanging records of the last owner.
+			643, DEPLOYMENT
 			# The next owner learns of the outage from copies.
 			172, DEPLOYMENT
 			173, DEPLOYMENT

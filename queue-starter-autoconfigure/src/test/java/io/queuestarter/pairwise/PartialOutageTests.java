@@ -190,6 +190,40 @@ class PartialOutageTests {
 		assertThat(world.trips).allMatch((trip) -> trip.letter == null);
 	}
 
+	@Test
+	void recordsOfAServiceThatIsBackRunAlsoAfterWritesHaveFailed() {
+		World world = start(new Setup().with("circuit-breaker.key-header", "tenant"));
+		world.down.addAll(List.of("a", "b"));
+		world.send(45_000, (trip, number) -> trip.tenant = (number % 2 == 0) ? "a" : "b");
+		world.run(MINUTE);
+		world.kafka.refuses = (topic) -> true;
+		world.down.remove("a");
+		world.run(MINUTE);
+
+		world.kafka.refuses = (topic) -> false;
+		world.run(5 * MINUTE);
+
+		assertThat(world.trips.stream().filter(Trip::isFinished).count()).isEqualTo(22_500);
+	}
+
+	@Test
+	void copiesOfAPausedPartitionKeepNoSlotsForRetries() {
+		World world = start(new Setup().on(1, 2).with("ledger.capacity", 1_000));
+		SmallService service = hangingUntil(world, 60 * MINUTE);
+		flow(world, 400, 10, service);
+		world.leave(world.instances.get(0));
+		world.join();
+		flow(world, 75, 10, service);
+
+		world.pause(World.SIDE + "-0");
+		flow(world, 180, 10, service);
+		int before = world.started.size();
+		flow(world, 60, 10, service);
+
+		assertThat(world.started.stream().skip(before).filter((trip) -> trip.starts.size() > 2).count())
+			.isGreaterThan(50);
+	}
+
 	private static World start(Setup setup) {
 		World world = setup.start();
 		world.isWatched = false;
