@@ -62,9 +62,10 @@ class PressureTests {
 			QueueApp app = trial.start("kafka-queue.defaults.dispatch.max-in-flight=1000",
 					"kafka-queue.defaults.buffer.max-records=1000", "spring.kafka.consumer.max-poll-records=4000");
 			Queue queue = Trial.queue(app);
-			Stall stall = new Stall(queue);
 			for (int round = 1; round <= rounds; round++) {
 				trial.send(4, records);
+				// Nobody has looked while the records were sent.
+				Stall stall = new Stall(queue);
 				long expected = (long) round * records;
 				QueueApp.eventually().atMost(Duration.ofSeconds(60L + records / 1000)).until(() -> {
 					stall.look();

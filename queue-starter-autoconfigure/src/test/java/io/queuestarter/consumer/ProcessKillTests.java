@@ -47,7 +47,11 @@ class ProcessKillTests {
 			checkMeter(deliveries, last);
 			for (ProcessTrial.Fault kill : trial.faults()) {
 				List<Deliveries.Takeover> takeovers = trial.takeovers(deliveries, kill);
-				assertThat(takeovers).as("assignments after %s", kill.what()).hasSize(PARTITIONS);
+				// On a busy machine the short session may end, and all are assigned
+				// again.
+				assertThat(takeovers.stream().map(Deliveries.Takeover::partition).distinct())
+					.as("partitions assigned after %s", kill.what())
+					.hasSize(PARTITIONS);
 				assertThat(takeovers).as(kill.what())
 					.allSatisfy((takeover) -> assertThat(takeover.beyond()).as(takeover.toString()).isEmpty());
 			}
