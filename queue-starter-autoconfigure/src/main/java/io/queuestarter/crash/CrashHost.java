@@ -40,6 +40,15 @@ public record CrashHost(String queue, int slots, long commitNanos, Solo solo, Bi
 				|| (nanos >= least && passed >= mostSuspects() * (partition.stretches().isSplit() ? 2 : 1));
 	}
 
+	/**
+	 * Keeps further records out of the ledger while enough suspects wait. These take no
+	 * room in the buffer, but would fill it many times over when the search ends.
+	 */
+	void limitSuspects(Watched partition) {
+		partition.admit(mostSuspects() - partition.suspects().waiting()
+				- partition.stretches().sum((stretch) -> stretch.queues().waiting()));
+	}
+
 	/** Those in flight or waiting at the last commit, and one portion more. */
 	private long mostSuspects() {
 		return this.slots + 2L * portion();

@@ -91,6 +91,9 @@ final class Lineup implements Phase {
 
 	@Override
 	public @Nullable Phase look(long nowNanos) {
+		if (!isAlone() || this.named != null || theOne() != null) {
+			this.host.limitSuspects(this.partition);
+		}
 		if (this.named != null && isBusy(this.named)) {
 			this.busyNanos = nowNanos;
 			return this;
@@ -143,7 +146,7 @@ final class Lineup implements Phase {
 			this.host.solo().leave(this.partition);
 			return Probation.cleared(this.host, this.partition, nowNanos);
 		}
-		Delivery suspect = this.suspects.first((offset) -> offset == this.plan.offset());
+		Delivery suspect = theOne();
 		if (suspect != null) {
 			this.host.solo().want(this.partition);
 			name(suspect, nowNanos);
@@ -155,6 +158,10 @@ final class Lineup implements Phase {
 			}
 		}
 		return this;
+	}
+
+	private @Nullable Delivery theOne() {
+		return this.suspects.first((offset) -> offset == this.plan.offset());
 	}
 
 	private Phase lookForAny(long nowNanos) {

@@ -47,6 +47,7 @@ final class Widening implements Phase {
 
 	@Override
 	public @Nullable Phase look(long nowNanos) {
+		this.host.limitSuspects(this.partition);
 		int before = this.running.size();
 		this.running.values().removeIf((delivery) -> !Lineup.isRunning(delivery));
 		this.passed += before - this.running.size();

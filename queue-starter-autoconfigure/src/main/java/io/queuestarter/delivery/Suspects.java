@@ -116,6 +116,14 @@ public final class Suspects {
 		return this.parked.stream().map(Parked::delivery).filter(Suspects::isParked).limit(Math.max(0, most)).toList();
 	}
 
+	/**
+	 * Counts the suspects that wait.
+	 * @return the number
+	 */
+	public long waiting() {
+		return this.parked.stream().map(Parked::delivery).filter(Suspects::isParked).count();
+	}
+
 	private static boolean isParked(Delivery delivery) {
 		return delivery.state() == DeliveryState.BACKOFF && delivery.waitedFor(WaitReason.SUSPECT);
 	}

@@ -24,8 +24,8 @@ final class Accounts {
 	 */
 	private static final int HANGING_UNTIL_OUTAGE = 14;
 
-	/** One crash names a record, and in two more it runs alone. */
-	private static final int CRASHES_IN_ONE_RECORD = 3;
+	/** Crashes in which a record runs alone before it is dead-lettered. */
+	private static final int CRASHES_IN_ONE_RECORD = 2;
 
 	/** Age of a snapshot of a partition, at most. */
 	private static final long SNAPSHOT_MILLIS = 200;
@@ -100,6 +100,16 @@ final class Accounts {
 		this.recent.stream()
 			.filter((settled) -> settled.instance() == instance)
 			.forEach((settled) -> settled.trip().causesToRepeat++);
+	}
+
+	/**
+	 * Notes a write, and returns what follows from its answer. Row "a rebalance or
+	 * shutdown": that may come after the drain.
+	 */
+	Runnable written(Trip trip, Instance instance) {
+		settled(trip, instance);
+		boolean isInDrain = instance.member.isDraining;
+		return () -> trip.causesToRepeat += (isInDrain && (instance.isGone || !instance.member.isDraining)) ? 1 : 0;
 	}
 
 	/** An attempt is about to time out, because its service hangs. */

@@ -255,6 +255,18 @@ class DeadlyRecordTests {
 	}
 
 	@Test
+	void searchReadsNoFurtherAheadThanItNeeds() {
+		World world = killed(new Setup().on(1, 2), 2, 3_000);
+		world.runUntil(MINUTE, () -> world.instances.get(0).queue.inFlight() == 250);
+		int before = world.started.size();
+
+		world.run(10_000);
+
+		assertThat(world.instances.get(0).queue.buffered()).isLessThanOrEqualTo(1_000);
+		assertThat(world.started.stream().skip(before).map((trip) -> trip.partition).distinct()).hasSize(2);
+	}
+
+	@Test
 	void operatorEndsASearch() {
 		World world = killed(new Setup(), 2, 3_000);
 		world.run(1_000);

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -142,7 +143,7 @@ final class FakeKafka {
 
 	/** Stores a record at once, and answers with {@link #answer()}. */
 	@SuppressWarnings("unchecked")
-	Producer<byte[], byte[]> producer(FakeConsumer member, java.util.function.Consumer<byte[]> stored) {
+	Producer<byte[], byte[]> producer(FakeConsumer member, Function<byte[], Runnable> stored) {
 		return (Producer<byte[], byte[]>) Proxy.newProxyInstance(getClass().getClassLoader(),
 				new Class<?>[] { Producer.class }, (proxy, method, args) -> switch (method.getName()) {
 					case "partitionsFor" -> describe((String) args[0]);
@@ -152,12 +153,12 @@ final class FakeKafka {
 				});
 	}
 
-	private Future<?> send(ProducerRecord<byte[], byte[]> record, Callback callback,
-			java.util.function.Consumer<byte[]> stored, boolean isCutOff) {
+	private Future<?> send(ProducerRecord<byte[], byte[]> record, Callback callback, Function<byte[], Runnable> stored,
+			boolean isCutOff) {
 		boolean isRefused = isCutOff || this.refuses.test(record.topic());
 		if (!isRefused) {
 			append(record);
-			stored.accept(record.value());
+			this.answers.add(stored.apply(record.value()));
 		}
 		this.answers
 			.add(() -> callback.onCompletion(null, isRefused ? new NotEnoughReplicasException("Refused") : null));

@@ -75,7 +75,7 @@ final class Instance {
 		this.member.blocks = (time) -> LongStream.rangeClosed(0, time.toMillis() / world.step)
 			.forEach((step) -> world.work());
 		Producer<byte[], byte[]> producer = world.kafka.producer(this.member,
-				(copy) -> world.rules.accounts.settled(world.tripOf(copy), this));
+				(copy) -> world.rules.accounts.written(world.tripOf(copy), this));
 		QueueRuntime runtime = ManualRuntime.of(world, this.timer, this::execute,
 				new DefaultKafkaProducerFactory<>(Map.of()) {
 

@@ -74,6 +74,7 @@ final class Life {
 			sometime(Feature.KILLS, () -> kill(oneOf(2, 3, 4, 8), oneOf(1_500, 3_000)));
 			sometime(Feature.CUT_OFF, this::cutOff);
 			sometime(Feature.DEPLOYMENT, this::deploy);
+			this.world.later(600_000, this::giveUpPaused);
 			this.world.run(MILLIS);
 			this.world.runUntil(LONGEST_MILLIS, () -> this.world.millis() > this.faultsUntil);
 			this.world.finish(LONGEST_MILLIS);
@@ -145,6 +146,14 @@ final class Life {
 				this.world.freshFirst(value);
 			});
 		}
+	}
+
+	/**
+	 * Only a success ends a pause, so bad records alone need an operator: failures.md,
+	 * "Pauses". The rules still object if a healthy record is among them.
+	 */
+	private void giveUpPaused() {
+		this.world.instances.forEach((instance) -> instance.queue.giveUpPaused(false));
 	}
 
 	private void sometime(Feature fault, Runnable event) {

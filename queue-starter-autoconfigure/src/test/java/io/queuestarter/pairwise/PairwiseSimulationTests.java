@@ -82,6 +82,11 @@ class PairwiseSimulationTests {
 			23, DEPLOYMENT
 			147, DEPLOYMENT
 			816, DEPLOYMENT
+			2696, DEPLOYMENT
+			# The answer to a write comes after the drain.
+			2701, DEPLOYMENT
+			# A bad record is all that a paused circuit has.
+			3979, DEPLOYMENT
 			# A fault or a row of long delays outlasts the traffic.
 			129, DEPLOYMENT
 			228, DEPLOYMENT
