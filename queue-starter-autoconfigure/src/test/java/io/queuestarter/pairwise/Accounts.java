@@ -114,10 +114,19 @@ final class Accounts {
 
 	/** An attempt is about to time out, because its service hangs. */
 	void hung(Handler.Run run) {
-		if (!run.isOver()) {
-			run.trip().hungOn = (run.trip().hungOn != null) ? run.trip().hungOn : run.instance();
-			run.trip().lastHungOn = run.instance();
+		if (run.isOver()) {
+			return;
 		}
+		Trip trip = run.trip();
+		long now = this.world.millis();
+		if (trip.hungOn == null) {
+			trip.hungOn = run.instance();
+			trip.hung = now;
+		}
+		trip.hungBeside = this.world.trips.stream()
+			.filter((other) -> other.hungOn == run.instance() && other.hung + 2 * this.world.step < now)
+			.filter((other) -> !other.isFinished() && other.lane.equals(trip.lane))
+			.count();
 	}
 
 	/** Row "an unclean leader election". */
@@ -133,18 +142,11 @@ final class Accounts {
 				- trip.unreachable >= this.world.settings.properties().retry().giveUpAfter().toMillis();
 		// failures.md, "Records that kill the process": it looks like one in every way.
 		boolean isBlamed = reason.equals("crash") && trip.interruptions >= CRASHES_IN_ONE_RECORD;
-		boolean isOneOfFew = reason.equals("timeout") && trip.hungOn != null
-				&& hangingWith(trip) < HANGING_UNTIL_OUTAGE;
+		boolean isOneOfFew = reason.equals("timeout") && trip.hungOn != null && trip.hungBeside < HANGING_UNTIL_OUTAGE;
 		// troubleshooting.md, "Act on one record".
 		boolean isCommanded = trip.command == Command.Action.DEAD_LETTER;
 		this.rules.require(trip.hasFailed || isGivenUp || isBlamed || isOneOfFew || isCommanded,
 				"Healthy: %s is dead-lettered as %s", trip, reason);
-	}
-
-	private long hangingWith(Trip trip) {
-		return this.world.trips.stream()
-			.filter((other) -> !other.isFinished() && other.hungOn == trip.lastHungOn && other.lane.equals(trip.lane))
-			.count();
 	}
 
 	/**

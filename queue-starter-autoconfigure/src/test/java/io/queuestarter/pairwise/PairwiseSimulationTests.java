@@ -85,6 +85,10 @@ class PairwiseSimulationTests {
 			2696, DEPLOYMENT
 			# The answer to a write comes after the drain.
 			2701, DEPLOYMENT
+			7582, DEPLOYMENT
+			# Only the timeouts before the last one of a record can spare it.
+			6143, DEPLOYMENT
+			7818, DEPLOYMENT
 			# A bad record is all that a paused circuit has.
 			3979, DEPLOYMENT
 			# A fault or a row of long delays outlasts the traffic.

@@ -95,8 +95,11 @@ final class Trip {
 	/** Where it first timed out alone because its service hung, or null. */
 	Instance hungOn;
 
-	/** Where it last did. */
-	Instance lastHungOn;
+	/** When it did. */
+	long hung;
+
+	/** Unfinished records of its lane that had done so there before its last timeout. */
+	long hungBeside;
 
 	/** Whether it was sent before a deployment that changed the order. */
 	boolean hadOtherOrder;
