@@ -83,6 +83,14 @@ record Blame(FailureRule rule, Dispatcher<Delivery> dispatcher, Pace pace, Hangi
 		return circuit.partialOutage() != null;
 	}
 
+	/** A record that succeeds after a timeout no longer speaks for an outage. */
+	void succeeded(Attempt attempt) {
+		Delivery delivery = attempt.delivery();
+		if (delivery.hasFailed() && delivery.failed().hasTimedOut()) {
+			attempt.circuit().timeouts().recovered(delivery.startNumber());
+		}
+	}
+
 	private @Nullable Object orderKey(Attempt attempt) {
 		return this.dispatcher.isOrdered() ? attempt.delivery().orderKey() : null;
 	}

@@ -10,6 +10,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.QueueRetryException;
 import io.queuestarter.deadletter.DeadLetterReason;
 import io.queuestarter.deadletter.DeadLetters;
 import io.queuestarter.deadletter.Destination;
@@ -48,15 +49,18 @@ public final class Interventions {
 
 	private final Overstays overstays;
 
+	private final boolean isOrdered;
+
 	private final TimeSource time;
 
 	Interventions(Routes routes, DeadLetters deadLetters, Decisions decisions, WaitingRoom room, Overstays overstays,
-			TimeSource time) {
+			boolean isOrdered, TimeSource time) {
 		this.routes = routes;
 		this.deadLetters = deadLetters;
 		this.decisions = decisions;
 		this.room = room;
 		this.overstays = overstays;
+		this.isOrdered = isOrdered;
 		this.time = time;
 	}
 
@@ -97,7 +101,11 @@ public final class Interventions {
 	 * Moves a record that has asked for a long delay to the side topic, where a restart
 	 * does not end it. If that cannot be written, it runs here at its time.
 	 */
-	void storeLongDelay(Delivery delivery) {
+	void storeLongDelay(Delivery delivery, Throwable cause) {
+		if (!(cause instanceof QueueRetryException) || this.isOrdered
+				|| delivery.assignment().stage().isSecondChance()) {
+			return;
+		}
 		long until = delivery.waitsUntil();
 		boolean isLong = until != Delivery.NOT_KNOWN && until - this.time.nanoTime() > LONG_DELAY_NANOS;
 		Destination destination = isLong ? this.routes.delayed(delivery, until) : null;

@@ -107,7 +107,8 @@ public final class Settler implements Answers {
 		this.pace = pace;
 		this.room = room;
 		this.overstays = overstays;
-		this.interventions = new Interventions(routes, deadLetters, this.decisions, room, overstays, time);
+		this.interventions = new Interventions(routes, deadLetters, this.decisions, room, overstays,
+				dispatcher.isOrdered(), time);
 		this.outcomes = outcomes;
 		this.time = time;
 		this.retries = new Retries(queue, backoff, room, pace, outcomes, time);
@@ -136,9 +137,7 @@ public final class Settler implements Answers {
 				long now = this.time.nanoTime();
 				this.pace.succeeded(attempt.startedNanos(), now);
 				attempt.circuit().succeeded(attempt.startedNanos(), now);
-				if (attempt.delivery().hasFailed() && attempt.delivery().failed().hasTimedOut()) {
-					attempt.circuit().timeouts().recovered(attempt.delivery().startNumber());
-				}
+				this.blame.succeeded(attempt);
 				attempt.concluded(AttemptOutcome.ACKED, null);
 			});
 		}
@@ -195,7 +194,7 @@ public final class Settler implements Answers {
 		this.decisions.answer(attempt, () -> {
 			this.slowdown.after(attempt, cause);
 			this.retries.retryAlone(attempt, "failed in a batch with " + Errors.describe(cause), cause);
-			storeRequestedDelay(attempt.delivery(), cause);
+			this.interventions.storeLongDelay(attempt.delivery(), cause);
 		});
 	}
 
@@ -366,7 +365,7 @@ public final class Settler implements Answers {
 		Destination destination = givenUp ? this.routes.deadLetter(delivery) : null;
 		if (destination == null) {
 			this.retries.retry(attempt, givenUp ? what + " and has no dead-letter topic" : what, cause);
-			storeRequestedDelay(delivery, cause);
+			this.interventions.storeLongDelay(delivery, cause);
 			return;
 		}
 		if (delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING)) {
@@ -378,13 +377,6 @@ public final class Settler implements Answers {
 			// Only for a record that leaves: one that stays would be tried again without
 			// a break.
 			this.room.tryNext(circuit);
-		}
-	}
-
-	private void storeRequestedDelay(Delivery delivery, Throwable cause) {
-		if (cause instanceof QueueRetryException && !delivery.assignment().stage().isSecondChance()
-				&& !this.dispatcher.isOrdered()) {
-			this.interventions.storeLongDelay(delivery);
 		}
 	}
 
