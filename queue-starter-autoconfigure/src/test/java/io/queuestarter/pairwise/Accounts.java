@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.deadletter.DeadLetterHeaders;
+import io.queuestarter.delivery.DeliveryState;
 import io.queuestarter.queue.Command;
 
 /**
@@ -119,12 +120,14 @@ final class Accounts {
 		}
 		Trip trip = run.trip();
 		long now = this.world.millis();
-		if (trip.hungOn == null) {
-			trip.hungOn = run.instance();
+		if (trip.hungIn == null) {
+			trip.hungIn = run;
 			trip.hung = now;
 		}
 		trip.hungBeside = this.world.trips.stream()
-			.filter((other) -> other.hungOn == run.instance() && other.hung + 2 * this.world.step < now)
+			.filter((other) -> other.hungIn != null && other.hung + 2 * this.world.step < now)
+			.filter((other) -> other.hungIn.instance() == run.instance()
+					&& other.hungIn.attempt().delivery().state() != DeliveryState.LET_GO)
 			.filter((other) -> !other.isFinished() && other.lane.equals(trip.lane))
 			.count();
 	}
@@ -142,7 +145,7 @@ final class Accounts {
 				- trip.unreachable >= this.world.settings.properties().retry().giveUpAfter().toMillis();
 		// failures.md, "Records that kill the process": it looks like one in every way.
 		boolean isBlamed = reason.equals("crash") && trip.interruptions >= CRASHES_IN_ONE_RECORD;
-		boolean isOneOfFew = reason.equals("timeout") && trip.hungOn != null && trip.hungBeside < HANGING_UNTIL_OUTAGE;
+		boolean isOneOfFew = reason.equals("timeout") && trip.hungIn != null && trip.hungBeside < HANGING_UNTIL_OUTAGE;
 		// troubleshooting.md, "Act on one record".
 		boolean isCommanded = trip.command == Command.Action.DEAD_LETTER;
 		this.rules.require(trip.hasFailed || isGivenUp || isBlamed || isOneOfFew || isCommanded,

@@ -89,6 +89,8 @@ class PairwiseSimulationTests {
 			# Only the timeouts before the last one of a record can spare it.
 			6143, DEPLOYMENT
 			7818, DEPLOYMENT
+			# An attempt that a rebalance cancels just before its timeout has none.
+			9902, DEPLOYMENT
 			# A bad record is all that a paused circuit has.
 			3979, DEPLOYMENT
 			# A fault or a row of long delays outlasts the traffic.

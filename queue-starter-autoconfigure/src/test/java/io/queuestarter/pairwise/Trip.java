@@ -92,13 +92,16 @@ final class Trip {
 	/** Time at which it first found its service down. */
 	long unreachable = NEVER;
 
-	/** Where it first timed out alone because its service hung, or null. */
-	Instance hungOn;
+	/** Its first attempt that timed out alone because its service hung, or null. */
+	Handler.Run hungIn;
 
 	/** When it did. */
 	long hung;
 
-	/** Unfinished records of its lane that had done so there before its last timeout. */
+	/**
+	 * Unfinished records of its lane that had done so on its instance before its last
+	 * timeout.
+	 */
 	long hungBeside;
 
 	/** Whether it was sent before a deployment that changed the order. */
