@@ -91,6 +91,8 @@ class PairwiseSimulationTests {
 			7818, DEPLOYMENT
 			# An attempt that a rebalance cancels just before its timeout has none.
 			9902, DEPLOYMENT
+			# A record that hangs holds the small window of a side partition.
+			3003, DEPLOYMENT
 			# A bad record is all that a paused circuit has.
 			3979, DEPLOYMENT
 			# A fault or a row of long delays outlasts the traffic.

@@ -332,13 +332,13 @@ final class Rules {
 	}
 
 	/**
-	 * Dropped records cannot move, and a paused majority does not: failures.md, "The side
-	 * topic".
+	 * Running and dropped records do not leave a small window, nor does a paused
+	 * majority: failures.md, "The side topic".
 	 */
 	private static boolean isWindowHeld(PartitionView side) {
 		boolean isPaused = side.head().waitsFor() == WaitReason.PAUSE || side.head().waitsFor() == WaitReason.OUTAGE;
-		return side.fill() >= 1
-				&& (side.head().record().value() == null || (isPaused && side.outstanding() > side.tracked() / 2));
+		return side.fill() >= 1 && (side.head().waitsFor() == null || side.head().record().value() == null
+				|| (isPaused && side.outstanding() > side.tracked() / 2));
 	}
 
 	/**
