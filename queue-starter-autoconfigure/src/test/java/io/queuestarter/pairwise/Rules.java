@@ -313,10 +313,13 @@ final class Rules {
 		for (Trip trip : this.world.trips) {
 			boolean couldRun = trip.starts.isEmpty() && due(trip) + IDLE_MILLIS < now && !this.world.isPaused(trip)
 					&& !blocked.contains(orderKey(trip)) && !isCircuitPaused(trip)
-					&& (this.world.settings.properties().ordering() == Ordering.UNORDERED || !isCramped())
-					&& !isBehindFullSidePartition(trip);
+					&& (this.world.settings.properties().ordering() == Ordering.UNORDERED || !isCramped());
 			if (couldRun) {
 				Instance owner = owner(trip);
+				if (isBehindFullSidePartition(trip)) {
+					// The time counts from when the partition has room.
+					this.busy.put(List.of(owner, trip.lane), now);
+				}
 				require(this.busy.getOrDefault(List.of(owner, trip.lane), 0L) + IDLE_MILLIS > now,
 						"No idle slot: %s waits", trip);
 			}
