@@ -79,6 +79,8 @@ class OutageTests {
 			QueueApp.eventually().until(() -> services.handled.size() == sent);
 			// Half of a timeout. FailureMatrixTests checks the wait in simulated time.
 			assertThat(services.longestWaitMillis).hasValueLessThan(15_000);
+			// Their first timeouts look like a partial outage, and do not count.
+			Awaitility.await().atMost(MINUTE.multipliedBy(3)).until(() -> DeadLetter.count(topic + "-dlq") >= 60);
 			assertThat(DeadLetter.await(topic, 60)).hasSize(60)
 				.allSatisfy((letter) -> assertThat(letter.value()).startsWith("hangs"));
 		}
