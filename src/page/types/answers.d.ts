@@ -48,6 +48,8 @@ interface QueueDetail {
   };
 }
 
+interface Tenant { name: Maybe<string>; lane: string; inFlight: number; waiting: number; instances: string[] }
+
 interface Sample { time: string; processed: number; failed: number; deadLettered: number; backlog: number; waitingSeconds: number }
 
 interface QueueHistory { samples: Sample[]; catchUp: Maybe<string> }

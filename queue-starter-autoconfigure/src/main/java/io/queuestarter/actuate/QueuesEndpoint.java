@@ -97,10 +97,11 @@ public class QueuesEndpoint {
 	}
 
 	/**
-	 * Shows the polled and unsettled records of a partition, or the last hour of the
-	 * queue.
+	 * Shows the polled and unsettled records of a partition, or the tenants or the last
+	 * hour of the queue.
 	 * @param id id of the queue
-	 * @param partition name of the partition, such as {@code trips-0}; or {@code history}
+	 * @param partition name of the partition, such as {@code trips-0}; or
+	 * {@code tenants}, or {@code history}
 	 * @param securityContext the user
 	 * @return the {@link PartitionRecords} or the {@link LastHour}; {@code null} if no
 	 * instance reports on the partition
@@ -109,10 +110,11 @@ public class QueuesEndpoint {
 	public @Nullable Object records(@Selector String id, @Selector String partition,
 			@Nullable SecurityContext securityContext) {
 		Contents contents = this.access.contents(id, securityContext, LONGEST_CONTENT);
-		return this.queues.find(id)
-			.map((queue) -> partition.equals("history") ? this.reports.history(queue)
-					: PartitionRecords.of(queue, partition, contents, this.reports.of(queue)))
-			.orElse(null);
+		return this.queues.find(id).map((queue) -> switch (partition) {
+			case "history" -> this.reports.history(queue);
+			case "tenants" -> new TenantList(TenantDetail.largest(queue, this.reports.of(queue), contents));
+			default -> PartitionRecords.of(queue, partition, contents, this.reports.of(queue));
+		}).orElse(null);
 	}
 
 	/**
@@ -186,6 +188,15 @@ public class QueuesEndpoint {
 	 * @param queues the queues
 	 */
 	public record QueueList(String instance, String scope, List<QueueSummary> queues) {
+
+	}
+
+	/**
+	 * Response for the tenants of a queue.
+	 *
+	 * @param tenants the five with most slots, on all instances
+	 */
+	public record TenantList(List<TenantDetail> tenants) {
 
 	}
 

@@ -35,6 +35,8 @@ public final class Admission {
 
 	private final DeadLetters copies;
 
+	private final SurplusRule surplus;
+
 	private final LongAdder skipped = new LongAdder();
 
 	/** The rules for each kind of topic, in their order. */
@@ -53,6 +55,7 @@ public final class Admission {
 		this.copies = copies;
 		QueueProperties settings = policy.settings();
 		boolean isOrdered = settings.isOrdered();
+		this.surplus = new SurplusRule(new SlowLanes(lanes, policy.defaultLane(), time), isOrdered, copies::isFailing);
 		// @formatter:off
 		add(policy.neighbours(),                                                 Kind.SOURCE);
 		add(new OtherGroupRule(policy.group()),                                  Kind.SIDE, Kind.SCHEDULED);
@@ -65,7 +68,7 @@ public final class Admission {
 		add(new DueRule(false, time),                                            Kind.SCHEDULED, Kind.DEAD_LETTER);
 		add(new OwnerRule(() -> true, !isOrdered, time),                         Kind.SCHEDULED);
 		add(new OwnerRule(() -> isOrdered || policy.hasNoRate().getAsBoolean(), false, time), Kind.DEAD_LETTER);
-		add(new TenantRule(copies::isFailing, time),                             Kind.SOURCE);
+		add(this.surplus,                                                        Kind.SOURCE);
 		// @formatter:on
 	}
 
@@ -89,9 +92,7 @@ public final class Admission {
 		}
 		// Records of other lanes get no further than the rule for them.
 		Lane lane = this.lanes.get(Math.max(0, delivery.context().index()));
-		if (lane.tenants() != null) {
-			lane.tenants().label(delivery);
-		}
+		lane.label(delivery, record);
 		for (Rule rule : Objects.requireNonNull(this.rules.get(delivery.assignment().stage().kind()))) {
 			Verdict verdict = rule.check(delivery, record, lane);
 			if (verdict != null) {
@@ -122,7 +123,8 @@ public final class Admission {
 	 * @return the relief
 	 */
 	public Relief relief(Shelf shelf, LogLimit moves, long nowNanos) {
-		return new Relief(this.lanes, this.policy.settings().isOrdered(), shelf, moves, nowNanos);
+		return new Relief(this.lanes, this.policy.settings().isOrdered(), shelf, moves,
+				new QueuedSurplus(this.lanes, this.surplus, this.copies, nowNanos), nowNanos);
 	}
 
 	/**

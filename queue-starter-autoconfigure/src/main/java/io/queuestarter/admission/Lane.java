@@ -1,9 +1,12 @@
 package io.queuestarter.admission;
 
 import java.time.Duration;
+import java.util.Objects;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.context.TypedHeaders;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.outage.Circuits;
@@ -20,10 +23,12 @@ import io.queuestarter.waiting.WaitingRoom;
  * @param routes topics to which they can move
  * @param settler settles them
  * @param timeout maximum duration of an attempt
- * @param tenants counts its records by tenant, or {@code null} without tenants
+ * @param sharingHeader header by which its records share the slots, or {@code null}
+ * @param tenants finds the surplus of its tenants, or {@code null} without
+ * {@code tenant-header}
  */
 public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, WaitingRoom room, Routes routes, Settler settler,
-		Duration timeout, @Nullable Tenants tenants) {
+		Duration timeout, @Nullable String sharingHeader, @Nullable Tenants tenants) {
 
 	/**
 	 * Whether an operator or an outage keeps all its records from starting, so that
@@ -32,6 +37,14 @@ public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, WaitingRo
 	 */
 	public boolean isPaused() {
 		return this.dispatcher.isPaused() || this.circuits.isPausedForAll();
+	}
+
+	/** Reads the tenant of a record that was just polled. */
+	void label(Delivery delivery, ConsumerRecord<?, ?> record) {
+		if (this.sharingHeader != null) {
+			String tenant = TypedHeaders.text(record.headers(), this.sharingHeader);
+			delivery.tenant(Objects.requireNonNullElse(tenant, ""), this.tenants != null);
+		}
 	}
 
 }

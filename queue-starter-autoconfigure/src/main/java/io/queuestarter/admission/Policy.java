@@ -13,7 +13,8 @@ import io.queuestarter.waiting.Routes;
  * @param foreignRoutes dead-letter topic of the records of lanes that are not served
  * @param hasNoRate whether this instance has no share of the group's rate now
  * @param neighbours the rule for its topic pattern
+ * @param defaultLane index of its default lane, or -1 if this instance does not serve it
  */
 public record Policy(String group, QueueProperties settings, Routes foreignRoutes, BooleanSupplier hasNoRate,
-		NeighbourRule neighbours) {
+		NeighbourRule neighbours, int defaultLane) {
 }

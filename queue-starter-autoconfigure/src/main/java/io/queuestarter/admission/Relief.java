@@ -47,6 +47,8 @@ public final class Relief {
 
 	private final Defragmentation defragmentation;
 
+	private final @Nullable QueuedSurplus surplus;
+
 	private final LogLimit moves;
 
 	private long lookedNanos;
@@ -55,7 +57,7 @@ public final class Relief {
 	private long shelvedNanos;
 
 	/**
-	 * Creates a relief.
+	 * Creates a relief that leaves the surplus of tenants and lanes alone.
 	 * @param lanes lanes by index
 	 * @param isOrdered whether the queue is ordered
 	 * @param shelf takes records that cannot move
@@ -63,6 +65,12 @@ public final class Relief {
 	 * @param nowNanos current time
 	 */
 	public Relief(List<Lane> lanes, boolean isOrdered, Shelf shelf, LogLimit moves, long nowNanos) {
+		this(lanes, isOrdered, shelf, moves, null, nowNanos);
+	}
+
+	Relief(List<Lane> lanes, boolean isOrdered, Shelf shelf, LogLimit moves, @Nullable QueuedSurplus surplus,
+			long nowNanos) {
+		this.surplus = surplus;
 		this.lanes = lanes.stream().map((lane) -> new LaneWatch(lane, nowNanos)).toList();
 		this.isOrdered = isOrdered;
 		this.shelving = new Shelving(lanes, isOrdered, shelf);
@@ -95,6 +103,9 @@ public final class Relief {
 	 * @param nowNanos current time
 	 */
 	public void lookIfDue(Iterable<Assignment> assignments, long nowNanos) {
+		if (this.surplus != null) {
+			this.surplus.lookIfDue(assignments, nowNanos);
+		}
 		boolean isBusy = nowNanos - this.shelvedNanos < INTERVAL_NANOS;
 		if (nowNanos - this.lookedNanos < (isBusy ? BUSY_INTERVAL_NANOS : INTERVAL_NANOS)) {
 			return;
@@ -144,8 +155,10 @@ public final class Relief {
 			move(assignment, held.stream().filter(isBlocking).toList(), isFull, nowNanos);
 		}
 		if (shelves && anyRuns) {
+			Predicate<Delivery> isOfSlowLane = (delivery) -> this.surplus != null
+					&& this.surplus.isOfSlowLane(delivery, nowNanos);
 			for (Delivery delivery : held.stream()
-				.filter(isBlocking.or(this.shelving.surplus(assignment, held)))
+				.filter(isBlocking.or(this.shelving.surplus(assignment, held, isOfSlowLane)))
 				.toList()) {
 				this.shelvedNanos = this.shelving.shelve(delivery) ? nowNanos : this.shelvedNanos;
 			}

@@ -44,18 +44,19 @@ final class Shelving {
 	}
 
 	/**
-	 * In a side partition, a large tenant or a slow lane must not hide the others. Each
-	 * keeps its first records in memory.
+	 * In a side partition or an ordered queue, a large tenant or a slow lane must not
+	 * hide the others. Each keeps its first records in memory.
 	 */
-	Predicate<Delivery> surplus(Assignment assignment, List<Delivery> held) {
-		if (!Relief.isMoved(assignment) || (this.lanes.size() == 1 && this.lanes.get(0).tenants() == null)) {
+	Predicate<Delivery> surplus(Assignment assignment, List<Delivery> held, Predicate<Delivery> isOfSlowLane) {
+		if (this.lanes.size() == 1 && this.lanes.get(0).tenants() == null) {
 			return (delivery) -> false;
 		}
-		Function<Delivery, Object> line = (delivery) -> Map.entry(delivery.context().index(), delivery.tenant());
+		Function<Delivery, Object> line = (delivery) -> Map.entry(delivery.context().index(), delivery.waitingTenant());
 		Portion kept = this.shelf.kept().divide(held.stream().map(line).distinct().count());
 		Map<Object, LongSummaryStatistics> sizes = new HashMap<>();
 		return (delivery) -> {
-			if (delivery.state() != DeliveryState.QUEUED || delivery.waitedFor(WaitReason.FETCH)) {
+			if (delivery.state() != DeliveryState.QUEUED || delivery.waitedFor(WaitReason.FETCH)
+					|| !(Relief.isMoved(assignment) || isOfSlowLane.test(delivery))) {
 				return false;
 			}
 			LongSummaryStatistics before = sizes.computeIfAbsent(line.apply(delivery),

@@ -18,6 +18,7 @@ import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.actuate.PartitionRecords;
 import io.queuestarter.actuate.QueueSearchEndpoint;
+import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.context.ContextInterceptor;
 import io.queuestarter.jobs.JobView;
 import io.queuestarter.listener.CommitRelay;
@@ -50,7 +51,7 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 				.registerType(type, MemberCategory.INVOKE_PUBLIC_CONSTRUCTORS, MemberCategory.INVOKE_DECLARED_METHODS));
 		new BindingReflectionHintsRegistrar().registerReflectionHints(hints.reflection(), KafkaQueueProperties.class,
 				Status.class, Sample.class, JobView.class, LastHour.class, PartitionRecords.class,
-				QueueSearchEndpoint.Found.class);
+				QueuesEndpoint.TenantList.class, QueueSearchEndpoint.Found.class);
 		field(hints, DefaultKafkaConsumerFactory.class, "configureDeserializers");
 		field(hints, DefaultKafkaConsumerFactory.class, "bootstrapServersSupplier");
 		field(hints, AbstractFilteringMessageListener.class, "recordFilterStrategy");

@@ -51,6 +51,8 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 
 	private static final String TENANT_HEADER = "dispatch.tenant-header";
 
+	private static final String TENANT_LIMIT = "dispatch.tenant-max-in-flight";
+
 	private static final String TOPIC = "[a-zA-Z0-9._-]+";
 
 	private static final Pattern INBOX_HEADER = Pattern.compile("(?i)header\\s*[:=](.*)");
@@ -85,13 +87,38 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		refuseBatchOfOne(lookup, definition);
 		QueueSettings queue = settings(lookup, definition, definition.id(), lookup.origins());
 		checkQueue(lookup, queue);
-		return queue.with(new LaneResolver(lookup, queue).resolve((name, lane) -> {
+		QueueSettings resolved = queue.with(new LaneResolver(lookup, queue).resolve((name, lane) -> {
 			SettingLookup own = lookup.lane(name, lane);
 			refuseSettingsOfQueue(own);
 			QueueSettings ofLane = settings(own, definition, queue.id() + "-" + name, queue.origins());
+			if (!own.laneThatSets(TENANT_LIMIT).isEmpty()) {
+				checkTenantLimit(own, ofLane);
+			}
 			lookup.note(own);
 			return ofLane;
 		}));
+		checkTenantLimit(lookup, resolved);
+		return resolved;
+	}
+
+	/** A default may be meant for other queues, and a queue's value for its lanes. */
+	private static void checkTenantLimit(SettingLookup lookup, QueueSettings settings) {
+		boolean hasTenants = settings.properties().sharingHeader() != null || settings.lanes()
+			.served()
+			.values()
+			.stream()
+			.anyMatch((lane) -> lane.properties().sharingHeader() != null);
+		if (hasTenants || settings.properties().dispatch().tenantMaxInFlight() == null) {
+			return;
+		}
+		if (!lookup.isFromDefaults(TENANT_LIMIT)) {
+			throw lookup.superfluous(TENANT_LIMIT, "no header names the tenant",
+					"Set " + (settings.properties().isOrdered() ? "circuit-breaker.key-header" : TENANT_HEADER)
+							+ ", or remove the limit.");
+		}
+		LOGGER.warn(
+				"Queue '{}' ignores kafka-queue.defaults.{}, because it has neither {} nor circuit-breaker.key-header",
+				settings.id(), TENANT_LIMIT, TENANT_HEADER);
 	}
 
 	/** Settings of a queue, or of a lane, which has a circuit breaker of its own. */

@@ -310,6 +310,11 @@ final class SettingLookup {
 						? this.lane : "";
 	}
 
+	/** Whether a key is set neither for the lane nor for the queue. */
+	boolean isFromDefaults(String key) {
+		return EnumSet.range(Level.LANE, Level.ANNOTATION).stream().allMatch((level) -> set(level, keyOf(key)) == null);
+	}
+
 	boolean isOfLane() {
 		return this.lane != null;
 	}

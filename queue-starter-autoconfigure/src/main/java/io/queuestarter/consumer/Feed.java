@@ -208,7 +208,7 @@ final class Feed {
 
 	/** Records that count towards the partition's limit. */
 	private static int waiting(Reading partition) {
-		return partition.isBuffered() ? partition.assignment().queues().waiting() : 0;
+		return partition.isBuffered() ? partition.assignment().queues().buffered() : 0;
 	}
 
 	private boolean isFull(Reading partition) {

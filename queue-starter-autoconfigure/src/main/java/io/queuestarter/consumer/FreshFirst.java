@@ -99,7 +99,8 @@ final class FreshFirst {
 	private void watch(boolean isOn, Instant now, long nowNanos) {
 		this.watched.keySet()
 			.removeIf((partition) -> this.intake.partition(partition.id()) != partition
-					|| !(isOn || partition.stretches().isSplit() || partition.reading().isHeld()));
+					|| !(isOn || partition.stretches().isFreshFirst() || partition.stretches().isSplit()
+							|| partition.reading().isHeld()));
 
 		for (OwnedPartition partition : isOn ? this.intake.partitions() : this.intake.split()) {
 			if (this.queue.mayHaveGaps(partition.id().topic())) {
@@ -111,6 +112,7 @@ final class FreshFirst {
 	}
 
 	private void order(OwnedPartition partition, boolean isFreshFirst) {
+		partition.stretches().freshFirst(isFreshFirst, false);
 		partition.reading().hold(!isFreshFirst && !partition.stretches().gaps().isEmpty());
 		partition.stretches()
 			.all()
@@ -138,6 +140,7 @@ final class FreshFirst {
 		if (!cut.fits()) {
 			// It fits once the waiting records have run, unless further ones keep coming.
 			reading.hold(reading.assignment().queues().isMoving());
+			partition.stretches().freshFirst(true, reading.isHeld());
 		}
 		else if (catchUp.hasMovedOn(cut)
 				&& (reading.nextPending() != null || cut.from() < reading.ledger().next() - 1)) {

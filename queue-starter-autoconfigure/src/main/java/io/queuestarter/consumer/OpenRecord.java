@@ -60,7 +60,7 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 	 */
 	boolean isStuck() {
 		return this.waitsFor == null || switch (this.waitsFor) {
-			case SLOT, RATE, KEY, FETCH -> this.error != null;
+			case SLOT, RATE, TENANT, KEY, FETCH -> this.error != null;
 			case OUTAGE, PAUSE, RETRY_AFTER, SCHEDULE, ZONE -> false;
 			case RETRY, MOVE, DEAD_LETTER, FOREIGN_LANE, SUSPECT, UNREADABLE, UNKNOWN -> true;
 		};

@@ -181,7 +181,8 @@ final class Probation implements Phase {
 			return false;
 		}
 		WaitReason reason = delivery.waitsFor();
-		return reason == WaitReason.SLOT || reason == WaitReason.RATE || reason == WaitReason.PAUSE;
+		return reason == WaitReason.SLOT || reason == WaitReason.RATE || reason == WaitReason.TENANT
+				|| reason == WaitReason.PAUSE;
 	}
 
 	private long stepNanos() {

@@ -23,6 +23,8 @@ public final class Assignment {
 
 	private static final double NEARLY = 0.9;
 
+	private static final double TIGHT = 0.75;
+
 	/** Size of a record that each partition may always hold. */
 	private static final int SMALL_BYTES = 16 * 1024;
 
@@ -429,6 +431,15 @@ public final class Assignment {
 	 */
 	public boolean isNearlyFull() {
 		return this.ledger.tracked() >= NEARLY * window();
+	}
+
+	/**
+	 * Whether window or memory will soon be full. Consumer thread only.
+	 * @return {@code true} while there is still room for the records that move
+	 */
+	public boolean isTight() {
+		return this.own.isSpent(TIGHT) || this.common.isSpent(TIGHT) || isCrowded() || this.stretches.awaitsCut()
+				|| this.ledger.tracked() >= TIGHT * this.ledger.capacity();
 	}
 
 	/**

@@ -61,11 +61,6 @@ public final class Delivery extends PolledRecord {
 	/** Volatile; end of that wait. */
 	private volatile long untilNanos;
 
-	/**
-	 * Set before the first attempt starts; its number among the records of its circuit.
-	 */
-	private long startNumber;
-
 	Delivery(Assignment assignment, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
 		super(assignment, record, context, size, admittedNanos);
@@ -91,7 +86,7 @@ public final class Delivery extends PolledRecord {
 			return null;
 		}
 		if (before == null) {
-			this.startNumber = circuit.timeouts().started();
+			numberStart(circuit.partialOutage());
 		}
 		Attempt next = new Attempt(this, current, number, answers, slot, time, timeout.toNanos(), circuit);
 		this.attempt = next;
@@ -105,14 +100,6 @@ public final class Delivery extends PolledRecord {
 			restore(current);
 		}
 		return next;
-	}
-
-	/**
-	 * Place of the first attempt among those of its circuit breaker.
-	 * @return the number; valid once an attempt has started
-	 */
-	public long startNumber() {
-		return this.startNumber;
 	}
 
 	/** Lets a queued record wait until its content is fetched again. */

@@ -9,7 +9,7 @@ import java.util.Base64;
  * Replaces long values that are only compared. A record that waits in its log keeps its
  * key and tenant in memory.
  */
-final class Digests {
+public final class Digests {
 
 	/** In bytes or characters. */
 	private static final int LONGEST = 64;
@@ -26,7 +26,11 @@ final class Digests {
 				? Base64.getEncoder().encodeToString(sha256().digest(value.getBytes(StandardCharsets.UTF_8))) : value;
 	}
 
-	static MessageDigest sha256() {
+	/**
+	 * Creates a digest.
+	 * @return one for SHA-256
+	 */
+	public static MessageDigest sha256() {
 		try {
 			return MessageDigest.getInstance("SHA-256");
 		}

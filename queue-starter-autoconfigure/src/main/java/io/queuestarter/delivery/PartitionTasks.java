@@ -1,6 +1,7 @@
 package io.queuestarter.delivery;
 
 import java.util.List;
+import java.util.function.ToIntFunction;
 
 import org.jspecify.annotations.Nullable;
 
@@ -31,9 +32,21 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 	 * @return the number, without records of other zones
 	 */
 	public int waiting() {
+		return fewest(TaskQueue::waiting);
+	}
+
+	/**
+	 * The same without the records of tenants at their limit.
+	 * @return the number that counts towards the buffer
+	 */
+	public int buffered() {
+		return fewest(TaskQueue::buffered);
+	}
+
+	private int fewest(ToIntFunction<TaskQueue<Delivery>> count) {
 		int fewest = Integer.MAX_VALUE;
 		for (TaskQueue<Delivery> queue : this.own) {
-			fewest = Math.min(fewest, queue.waiting());
+			fewest = Math.min(fewest, count.applyAsInt(queue));
 		}
 		return fewest;
 	}

@@ -1,5 +1,6 @@
 package io.queuestarter.delivery;
 
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -9,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.context.RecordContext;
 import io.queuestarter.dispatch.TaskQueue;
+import io.queuestarter.outage.PartialOutage;
 
 /**
  * What is known of a record once it is polled: place, origin, lane and content. While the
@@ -45,7 +47,16 @@ public abstract class PolledRecord {
 	private @Nullable Object orderKey;
 
 	/** Set once by the consumer thread, before the delivery is dispatched. */
-	private String tenant = "";
+	private @Nullable String tenant;
+
+	/** Set with the tenant. */
+	private boolean isTenantApart;
+
+	/** Set before the first attempt starts. */
+	private long startNumber;
+
+	/** Set at the same time. */
+	private long tenantStartNumber;
 
 	/** Volatile; null once the record has ended, and while it is dropped. */
 	private volatile @Nullable ConsumerRecord<byte[], byte[]> record;
@@ -241,8 +252,10 @@ public abstract class PolledRecord {
 	/**
 	 * Sets the tenant. Must be called before the record is dispatched.
 	 * @param name its name
+	 * @param isApart whether the tenant also decides where the record waits
 	 */
-	public void tenant(String name) {
+	public void tenant(String name, boolean isApart) {
+		this.isTenantApart = isApart;
 		this.tenant = Digests.ifLong(name);
 	}
 
@@ -251,7 +264,44 @@ public abstract class PolledRecord {
 	 * @return its name; empty if it has none
 	 */
 	public String tenant() {
+		return Objects.requireNonNullElse(this.tenant, "");
+	}
+
+	/**
+	 * The same if its lane has tenants.
+	 * @return the tenant, or {@code null} if the lane has no such header
+	 */
+	public @Nullable String tenantOrNull() {
 		return this.tenant;
+	}
+
+	/**
+	 * Tenant with whose records this one is dropped and fetched again.
+	 * @return the tenant, or an empty text if tenants only share the slots
+	 */
+	public String waitingTenant() {
+		return this.isTenantApart ? tenant() : "";
+	}
+
+	final void numberStart(PartialOutage outage) {
+		this.startNumber = outage.ofAll().started();
+		this.tenantStartNumber = (this.tenant != null) ? outage.of(this.tenant).started() : 0;
+	}
+
+	/**
+	 * Place of the first attempt among those of its circuit breaker.
+	 * @return the number; valid once an attempt has started
+	 */
+	public long startNumber() {
+		return this.startNumber;
+	}
+
+	/**
+	 * The same among those of its tenant.
+	 * @return the number, or 0 without tenants
+	 */
+	public long tenantStartNumber() {
+		return this.tenantStartNumber;
 	}
 
 	@Override

@@ -46,6 +46,10 @@ public final class Stretches {
 
 	private boolean isTruncated;
 
+	private boolean isFreshFirst;
+
+	private boolean awaitsCut;
+
 	/**
 	 * Begins a partition.
 	 * @param codec encodes settled offsets for commits
@@ -227,6 +231,29 @@ public final class Stretches {
 		this.isTruncated = metadata.truncated();
 		int epoch = leaderEpoch();
 		return new OffsetAndMetadata(watermark, (epoch >= 0) ? Optional.of(epoch) : Optional.empty(), metadata.text());
+	}
+
+	/**
+	 * Notes the state of {@code fresh-first}.
+	 * @param isOn whether new records go first
+	 * @param isWaiting whether nothing is read, because waiting records keep a
+	 * {@link Cut} from fitting into the commit metadata
+	 */
+	public void freshFirst(boolean isOn, boolean isWaiting) {
+		this.isFreshFirst = isOn;
+		this.awaitsCut = isWaiting;
+	}
+
+	/**
+	 * Whether new records go first.
+	 * @return {@code true} if they must not follow older ones to the side topic
+	 */
+	public boolean isFreshFirst() {
+		return this.isFreshFirst;
+	}
+
+	boolean awaitsCut() {
+		return this.awaitsCut;
 	}
 
 	/**

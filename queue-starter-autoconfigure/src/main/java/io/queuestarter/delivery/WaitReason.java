@@ -16,6 +16,9 @@ public enum WaitReason {
 	/** The limit per second is used up. */
 	RATE("the rate limit", false),
 
+	/** Its tenant has as many slots as one may have. */
+	TENANT("the limit of its tenant", false),
+
 	/** An attempt has failed. */
 	RETRY("its next attempt", false),
 
@@ -68,6 +71,7 @@ public enum WaitReason {
 		return switch (obstacle) {
 			case PAUSE -> PAUSE;
 			case KEY -> KEY;
+			case TENANT -> TENANT;
 			case RATE -> RATE;
 			case SLOT -> SLOT;
 		};

@@ -165,11 +165,11 @@ final class Batches<T> {
 		for (int member = 0; member < batch.size(); member++) {
 			follow(batch, batch.get(member).task());
 		}
-		TaskQueue<T> queue = hasPlace(batch) ? this.roster.queues.nextCounted() : null;
+		TaskQueue<T> queue = hasPlace(batch) ? this.roster.queues.next(true) : null;
 		while (queue != null) {
 			room |= take(queue, batch);
 			follow(batch, batch.get(batch.size() - 1).task());
-			queue = hasPlace(batch) ? this.roster.queues.nextCounted() : null;
+			queue = hasPlace(batch) ? this.roster.queues.next(true) : null;
 		}
 		return room;
 	}

@@ -1,8 +1,8 @@
 package io.queuestarter.dispatch;
 
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 
 import org.jspecify.annotations.Nullable;
@@ -11,8 +11,8 @@ import io.queuestarter.dispatch.TaskQueue.Buffer;
 
 /**
  * Runs tasks of several queues on worker threads, with a fixed maximum in flight. Queues
- * take turns, one task each, so a long queue does not delay the others.
- * <em>Thread-safe.</em>
+ * take turns, one task each, so a long queue does not delay the others. With a
+ * {@link Tenancy}, tenants share the slots instead. <em>Thread-safe.</em>
  *
  * @param <T> type of the tasks
  */
@@ -27,6 +27,8 @@ public final class Dispatcher<T> {
 
 	private final Share retries;
 
+	private final Share none = new Share(0);
+
 	/**
 	 * Creates a dispatcher for unordered tasks without batches.
 	 * @param maxInFlight number of slots
@@ -36,7 +38,7 @@ public final class Dispatcher<T> {
 	 * @param roomListener called when the number of waiting tasks drops to a low mark
 	 */
 	public Dispatcher(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable roomListener) {
-		this(maxInFlight, lowMark, workers, runner, roomListener, null, null);
+		this(maxInFlight, lowMark, workers, runner, roomListener, null, null, null);
 	}
 
 	/**
@@ -53,13 +55,14 @@ public final class Dispatcher<T> {
 	 * may share a batch
 	 * @param batching batch settings, which replace {@code runner}; or {@code null} to
 	 * run each task alone
+	 * @param tenancy tenants of the tasks, or {@code null}
 	 */
 	public Dispatcher(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable roomListener,
-			@Nullable TaskOrder<T> order, @Nullable Batching<T> batching) {
+			@Nullable TaskOrder<T> order, @Nullable Batching<T> batching, @Nullable Tenancy<T> tenancy) {
 		if (maxInFlight < 1) {
 			throw new IllegalArgumentException("'maxInFlight' must be at least 1: " + maxInFlight);
 		}
-		this.roster = new Roster<>(maxInFlight, lowMark, workers, runner, roomListener, order, batching);
+		this.roster = new Roster<>(maxInFlight, lowMark, workers, runner, roomListener, order, batching, tenancy);
 		this.retries = new Share(Math.max(1, maxInFlight / RETRY_SHARE));
 	}
 
@@ -111,11 +114,19 @@ public final class Dispatcher<T> {
 	}
 
 	/**
-	 * Lets the tasks of each queue take turns by group. Call it before a queue is opened.
-	 * @param groupOf the group of a task; called under the lock
+	 * Tenants that were recently active.
+	 * @return all that have a slot, and a limited number of others
 	 */
-	public void groupBy(Function<? super T, Object> groupOf) {
-		this.roster.change(() -> this.roster.queues.groupBy(groupOf));
+	public List<TenantLoad> tenants() {
+		return this.roster.ofTenants(TenantsInTurn::loads, List.of());
+	}
+
+	/**
+	 * Number of free slots that are kept for small tenants.
+	 * @return the number, 0 without tenants
+	 */
+	public int reserved() {
+		return this.roster.ofTenants((tenants) -> tenants.used().reserved(), 0);
 	}
 
 	/**
@@ -123,7 +134,7 @@ public final class Dispatcher<T> {
 	 * @param task a task that has a slot
 	 */
 	public void refund(T task) {
-		this.roster.slots.refund(task);
+		this.roster.refund(task);
 	}
 
 	/**
@@ -134,7 +145,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openAside(int share) {
-		return new TaskQueue<>(this.roster, -1, false, Buffer.NONE, new Share(share), 0);
+		return new TaskQueue<>(this.roster, -1, false, Buffer.NONE, (share > 0) ? new Share(share) : this.none, 0);
 	}
 
 	/**
@@ -175,12 +186,12 @@ public final class Dispatcher<T> {
 	}
 
 	/**
-	 * Starts workers that could not be started before. Call it regularly:
-	 * {@link #release(int)} hides such failures, because it may run on a thread of the
-	 * handler.
+	 * Updates the reserve for small tenants, and starts workers that could not be started
+	 * before. Call it regularly: {@link #release(int)} hides such failures, because it
+	 * may run on a thread of the handler.
 	 */
 	public void catchUp() {
-		this.roster.workers.start(this.roster.locked(this.roster::reserve));
+		this.roster.workers.start(this.roster.locked(this.roster::look));
 	}
 
 	/**

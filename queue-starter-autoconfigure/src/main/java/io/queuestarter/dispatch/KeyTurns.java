@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
 
@@ -24,14 +25,14 @@ final class KeyTurns<T> {
 	private final TaskOrder<T> order;
 
 	/** Receives the tasks that may run. */
-	private final QueuesInTurn<T> queues;
+	private final WaitingTasks<T> queues;
 
 	private final Map<Object, Turn<T>> turns = new HashMap<>();
 
 	/** Number of tasks that wait for their key. */
 	private int waiting;
 
-	KeyTurns(TaskOrder<T> order, QueuesInTurn<T> queues) {
+	KeyTurns(TaskOrder<T> order, WaitingTasks<T> queues) {
 		this.order = order;
 		this.queues = queues;
 	}
@@ -92,7 +93,7 @@ final class KeyTurns<T> {
 	 * @param task a task that has a slot and does not run yet
 	 * @return the task that joined, or null if none may
 	 */
-	@Nullable Follower<T> join(T task) {
+	@Nullable Follower<T> join(T task, Predicate<T> mayStart) {
 		Turn<T> turn = turnOf(task);
 		if (turn == null || turn.followers == null || !turn.isAboutToRun()) {
 			return null;
@@ -102,7 +103,7 @@ final class KeyTurns<T> {
 			turn.followers.remove();
 			next = turn.followers.peek();
 		}
-		if (next == null || !next.queue().counted || next.queue().paused) {
+		if (next == null || !next.queue().counted || next.queue().paused || !mayStart.test(next.task())) {
 			return null;
 		}
 		turn.followers.remove();

@@ -11,6 +11,9 @@ public enum Obstacle {
 	/** An earlier task with its key is not finished. */
 	KEY,
 
+	/** Its tenant has as many slots as one may have. */
+	TENANT,
+
 	/** The limit per second is used up. */
 	RATE,
 

@@ -3,6 +3,7 @@ package io.queuestarter.dispatch;
 import java.util.Collection;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.ObjIntConsumer;
 import java.util.function.ToIntFunction;
@@ -30,7 +31,10 @@ final class Roster<T> {
 
 	final ReentrantLock lock = new BriefLock();
 
-	final QueuesInTurn<T> queues;
+	final WaitingTasks<T> queues;
+
+	/** The same object if tasks have tenants, otherwise null. */
+	private final @Nullable TenantsInTurn<T> tenants;
 
 	final Slots<T> slots;
 
@@ -51,10 +55,11 @@ final class Roster<T> {
 	private final @Nullable Batches<T> batches;
 
 	Roster(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable roomListener,
-			@Nullable TaskOrder<T> order, @Nullable Batching<T> batching) {
+			@Nullable TaskOrder<T> order, @Nullable Batching<T> batching, @Nullable Tenancy<T> tenancy) {
 		BacklogShare backlog = new BacklogShare();
 		this.slots = new Slots<>(maxInFlight, backlog);
-		this.queues = new QueuesInTurn<>(lowMark, backlog);
+		this.tenants = (tenancy != null) ? new TenantsInTurn<>(lowMark, backlog, this.slots, tenancy) : null;
+		this.queues = (this.tenants != null) ? this.tenants : new QueuesInTurn<>(lowMark, backlog);
 		this.roomListener = roomListener;
 		this.turns = (order != null) ? new KeyTurns<>(order, this.queues) : null;
 		this.batches = (batching != null) ? new Batches<>(this, batching, this.lock.newCondition()) : null;
@@ -130,6 +135,7 @@ final class Roster<T> {
 	/** Drops the waiting tasks of a queue; running tasks continue. Takes the lock. */
 	void close(TaskQueue<T> queue) {
 		boolean room;
+		int start;
 		this.lock.lock();
 		try {
 			if (this.turns != null) {
@@ -137,13 +143,13 @@ final class Roster<T> {
 			}
 			queue.closed = true;
 			room = this.queues.clear(queue);
+			// Its rank may have kept others out of the reserve.
+			start = (this.tenants != null) ? reserve() : 0;
 		}
 		finally {
 			this.lock.unlock();
 		}
-		if (room) {
-			this.roomListener.run();
-		}
+		tell(room, start);
 	}
 
 	/** Adds tasks. */
@@ -183,7 +189,45 @@ final class Roster<T> {
 		if (this.turns != null && this.turns.isFollower(task)) {
 			return Obstacle.KEY;
 		}
-		return this.slots.isThrottled() ? Obstacle.RATE : Obstacle.SLOT;
+		if (this.tenants != null && this.tenants.isAtLimit(this.tenants.tenantOf(task))) {
+			return Obstacle.TENANT;
+		}
+		return (this.slots.isThrottled() && mayStart(task)) ? Obstacle.RATE : Obstacle.SLOT;
+	}
+
+	private boolean mayStart(T task) {
+		return this.tenants == null || this.tenants.mayStart(task);
+	}
+
+	/** Asks the tenants, if there are any. Takes the lock. */
+	<R> R ofTenants(Function<TenantsInTurn<T>, R> question, R otherwise) {
+		if (this.tenants == null) {
+			return otherwise;
+		}
+		this.lock.lock();
+		try {
+			return question.apply(this.tenants);
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** A task has a slot, but does not start after all. Takes the lock. */
+	void refund(T task) {
+		this.slots.refund(task);
+		TenantsInTurn<T> all = this.tenants;
+		if (all != null) {
+			locked(() -> all.used().change(all.tenantOf(task), 0, -1));
+		}
+	}
+
+	/** Updates what depends on time, and reserves workers. */
+	int look() {
+		if (this.tenants != null) {
+			this.tenants.used().look();
+		}
+		return reserve();
 	}
 
 	/** Reads a number under the lock. */
@@ -249,7 +293,7 @@ final class Roster<T> {
 	 * Takes the next task with the same key, if it may join the batch of the given task.
 	 */
 	int takeBehind(T task) {
-		KeyTurns.Follower<T> next = (this.turns != null) ? this.turns.join(task) : null;
+		KeyTurns.Follower<T> next = (this.turns != null) ? this.turns.join(task, this::mayStart) : null;
 		return (next != null) ? occupy(next.queue(), next.task()) : Slots.NONE;
 	}
 
@@ -260,6 +304,9 @@ final class Roster<T> {
 
 	private int occupy(TaskQueue<T> queue, T task) {
 		int slot = this.slots.occupy(queue, task);
+		if (this.tenants != null) {
+			this.tenants.occupied(task, 1);
+		}
 		if (this.turns != null) {
 			this.turns.taken(task);
 		}
@@ -268,6 +315,9 @@ final class Roster<T> {
 
 	private void free(int slot) {
 		T task = this.slots.free(slot);
+		if (this.tenants != null) {
+			this.tenants.occupied(task, -1);
+		}
 		if (this.turns != null) {
 			this.turns.freed(task);
 		}
@@ -280,15 +330,19 @@ final class Roster<T> {
 
 	private int workersWanted() {
 		int free = this.slots.available();
+		if (free == 0) {
+			return 0;
+		}
+		int counted = this.queues.startable(true);
+		int uncounted = this.queues.startable(false);
 		Batches<T> together = this.batches;
 		if (together == null) {
-			return Math.min(this.queues.waiting(), free);
+			return Math.min(counted + uncounted, free);
 		}
-		int counted = this.queues.counted();
-		if (counted > 0 && free > 0) {
+		if (counted > 0) {
 			together.signal();
 		}
-		return together.workers(this.queues.waiting() - counted, counted, free);
+		return together.workers(uncounted, counted, free);
 	}
 
 }

@@ -81,9 +81,19 @@ final class Slots<T> {
 		return size() - this.free;
 	}
 
+	/** Number of free slots below the limit. */
+	int unused() {
+		return Math.max(0, this.limit - occupied());
+	}
+
+	/** Whether the rate runs out before the slots do. */
+	boolean isRateScarcer() {
+		return available() < unused();
+	}
+
 	/** Number of slots that may be occupied now. */
 	int available() {
-		int available = Math.max(0, this.limit - occupied());
+		int available = unused();
 		Throttle<T> limits = this.throttle;
 		return (limits != null) ? Math.min(available, limits.left()) : available;
 	}

@@ -1,5 +1,6 @@
 package io.queuestarter.dispatch;
 
+import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,7 +18,8 @@ public final class TaskQueue<T> {
 
 	private final Roster<T> roster;
 
-	final java.util.Queue<T> tasks;
+	/** Empty if the dispatcher has tenants. */
+	final ArrayDeque<T> tasks = new ArrayDeque<>();
 
 	/** Number of waiting tasks at which the room listener is called. */
 	final int lowMark;
@@ -65,7 +67,6 @@ public final class TaskQueue<T> {
 
 	TaskQueue(Roster<T> roster, int lowMark, boolean counted, Buffer buffer, Share share, int rank) {
 		this.roster = roster;
-		this.tasks = roster.queues.newTasks();
 		this.lowMark = lowMark;
 		this.counted = counted;
 		this.buffer = buffer;
@@ -132,7 +133,7 @@ public final class TaskQueue<T> {
 	public @Nullable T first() {
 		this.roster.lock.lock();
 		try {
-			return this.tasks.peek();
+			return this.roster.queues.first(this);
 		}
 		finally {
 			this.roster.lock.unlock();
@@ -140,11 +141,19 @@ public final class TaskQueue<T> {
 	}
 
 	/**
-	 * Number of tasks that wait for a slot.
+	 * Number of tasks that wait for a slot, or for the limit of their tenant.
 	 * @return the number of tasks
 	 */
 	public int waiting() {
-		return this.roster.locked(this.tasks::size);
+		return this.roster.locked(() -> this.roster.queues.size(this));
+	}
+
+	/**
+	 * Number of tasks that take room in a buffer.
+	 * @return the waiting tasks, without those of tenants at their limit
+	 */
+	public int buffered() {
+		return this.roster.locked(() -> this.roster.queues.sizeBelowLimit(this));
 	}
 
 	/**
@@ -167,7 +176,7 @@ public final class TaskQueue<T> {
 	 * @param over selects the tasks to drop; called under the lock
 	 */
 	public void drop(Predicate<? super T> over) {
-		this.roster.locked(() -> this.roster.queues.drop(this, over));
+		this.roster.change(() -> this.roster.queues.drop(this, over));
 	}
 
 	/**

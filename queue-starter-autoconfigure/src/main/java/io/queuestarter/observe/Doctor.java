@@ -226,12 +226,13 @@ public final class Doctor implements AutoCloseable {
 		List<Finding> findings = new ArrayList<>(this.sourceFindings.getOrDefault(queue.id(), List.of()));
 		findings.addAll(this.loadFindings.getOrDefault(queue.id(), List.of()));
 		findings.addAll(StuckHandlerCheck.findings(queue));
+		findings.addAll(SlowRecordCheck.findings(queue));
 		queue.partialOutages()
 			.stream()
 			.min(Comparator.naturalOrder())
 			.ifPresent((since) -> findings.add(new Finding(Kind.PARTIAL_OUTAGE, null, null, null, since,
 					"many records time out, so a service may hang. They are retried for as long as new ones time out, up to retry.give-up-after. "
-							+ "If they delay the others, set circuit-breaker.key-header or a shorter timeout")));
+							+ "If they delay the others, set dispatch.tenant-header, circuit-breaker.key-header or a shorter timeout")));
 		Instant now = Instant.now();
 		for (PartitionView view : queue.partitions()) {
 			examine(view, this.settings, now, findings);

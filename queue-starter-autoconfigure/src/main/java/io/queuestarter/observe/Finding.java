@@ -95,7 +95,13 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		CUT_OFF,
 
 		/** Records wait for a source topic that the queue no longer has. */
-		SOURCE_REMOVED;
+		SOURCE_REMOVED,
+
+		/**
+		 * Slow records hold most slots while quick ones wait, and no header names the
+		 * tenant.
+		 */
+		SLOW_RECORDS;
 
 		/**
 		 * Value of the meter tag {@code kind}.

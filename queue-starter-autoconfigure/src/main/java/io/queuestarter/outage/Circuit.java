@@ -58,7 +58,7 @@ public final class Circuit {
 
 	private final Silence silence = new Silence();
 
-	private final TimeoutShare timeouts = new TimeoutShare();
+	private final PartialOutage partialOutage;
 
 	/** Volatile; exception of the last failed record. */
 	private volatile @Nullable Throwable lastError;
@@ -90,6 +90,7 @@ public final class Circuit {
 		this.pauses = pauses;
 		this.faults = faults;
 		this.onChange = onChange;
+		this.partialOutage = new PartialOutage(this::isPaused, () -> workingNanos(nanoTime.getAsLong()));
 		this.lastUsed = nanoTime.getAsLong();
 		this.seen = new Sight(0, nanoTime.getAsLong(), new CircuitState(breaker.getName(), false, null, null));
 	}
@@ -126,6 +127,7 @@ public final class Circuit {
 	public void succeeded(long startedNanos, long nowNanos) {
 		this.lastUsed = nowNanos;
 		this.silence.end();
+		this.partialOutage.succeeded(startedNanos);
 		if (!isPaused()) {
 			if (this.failedInARow.get() != 0) {
 				this.failedInARow.set(0);
@@ -303,26 +305,10 @@ public final class Circuit {
 
 	/**
 	 * The records that time out.
-	 * @return their share
+	 * @return their shares
 	 */
-	public TimeoutShare timeouts() {
-		return this.timeouts;
-	}
-
-	/**
-	 * Reports that a slow attempt has ended without a result of its own: it was moved or
-	 * cancelled, or was part of a batch.
-	 */
-	public void mayHang() {
-		this.timeouts.mayHang(workingNanos(this.nanoTime.getAsLong()));
-	}
-
-	/**
-	 * Since when many records time out, without a pause.
-	 * @return {@code null} if they do not
-	 */
-	public @Nullable Instant partialOutage() {
-		return isPaused() ? null : this.timeouts.highSince(workingNanos(this.nanoTime.getAsLong()));
+	public PartialOutage partialOutage() {
+		return this.partialOutage;
 	}
 
 	/** Excludes a time in which no record could run. */

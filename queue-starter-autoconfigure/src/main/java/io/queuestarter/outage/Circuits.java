@@ -244,7 +244,7 @@ public final class Circuits {
 	 */
 	public Stream<Instant> partialOutages() {
 		return Stream.concat(Stream.of(this.common), this.keyed.values().stream())
-			.flatMap((circuit) -> Stream.ofNullable(circuit.partialOutage()));
+			.flatMap((circuit) -> Stream.ofNullable(circuit.partialOutage().since()));
 	}
 
 }

@@ -99,6 +99,15 @@ public final class TimeoutShare {
 		assess();
 	}
 
+	/**
+	 * Whether a record has timed out, and has not succeeded since.
+	 * @param number its number
+	 * @return {@code false} also if that is long ago
+	 */
+	public synchronized boolean hasTimedOut(long number) {
+		return this.numbers.containsKey(number);
+	}
+
 	/** Starts the run of records without a timeout anew. */
 	synchronized void mayHang(long nowNanos) {
 		this.runFrom = this.started.get();

@@ -1,5 +1,6 @@
 package io.queuestarter.queue;
 
+import java.time.Instant;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -19,6 +20,7 @@ import io.queuestarter.delivery.DeliveryOrder;
 import io.queuestarter.dispatch.Batching;
 import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.dispatch.Pace;
+import io.queuestarter.dispatch.Tenancy;
 import io.queuestarter.handler.AttemptOpener;
 import io.queuestarter.handler.Runners;
 import io.queuestarter.outage.Circuits;
@@ -112,7 +114,7 @@ public final class QueueEngine {
 		this.turnstile = runtime.turnstile(settings);
 		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),
 				settings.limits().records() / 2, (worker) -> this.workers.execute(() -> runIn(group, worker)),
-				this::run, roomListener, order, batching());
+				this::run, roomListener, order, batching(), tenancy());
 		this.rates = rates;
 		this.limits = Limits.of(settings, runtime.shares());
 		this.refill = rates.limit(this.dispatcher, this.limits);
@@ -127,20 +129,17 @@ public final class QueueEngine {
 		this.settler = new Settler(settings.id(), retry.rule(), retry.backoff(), routes, deadLetters, this.dispatcher,
 				this.pace, this.room, this.overstays, this.outcomes, runtime.time(), fatal);
 		this.parts = new Lane(this.dispatcher, this.circuits, this.room, routes, this.settler,
-				settings.properties().timeout(), tenants());
+				settings.properties().timeout(), settings.properties().sharingHeader(),
+				Tenants.of(settings.properties(), this.dispatcher, runtime.time()));
 		this.gate = new StartGate(this.dispatcher, this.circuits, this.room, order, this.standstill);
 		if (this.limits.maxInFlight() < this.dispatcher.size()) {
 			resize(this.limits.maxInFlight());
 		}
 	}
 
-	private @Nullable Tenants tenants() {
-		String header = this.settings.properties().dispatch().tenantHeader();
-		if (header == null) {
-			return null;
-		}
-		this.dispatcher.groupBy(Delivery::tenant);
-		return new Tenants(header, this.settings.properties().dispatch().maxInFlight());
+	private @Nullable Tenancy<Delivery> tenancy() {
+		return (this.settings.properties().sharingHeader() != null) ? new Tenancy<>(Delivery::tenant,
+				Tenants.limitOf(this.settings.properties()), this.runtime.time()::nanoTime) : null;
 	}
 
 	private @Nullable Batching<Delivery> batching() {
@@ -194,6 +193,14 @@ public final class QueueEngine {
 	 */
 	public QueueSettings settings() {
 		return this.settings;
+	}
+
+	/**
+	 * Since when slow records hold most slots, while quick ones wait.
+	 * @return the time, or {@code null} if they do not
+	 */
+	public @Nullable Instant slowRecordsSince() {
+		return this.settler.slowRecords().since();
 	}
 
 	Overstays overstays() {

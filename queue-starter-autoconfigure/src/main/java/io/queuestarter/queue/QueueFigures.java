@@ -160,7 +160,8 @@ public abstract class QueueFigures {
 		return lanes().engines()
 			.stream()
 			.anyMatch((engine) -> engine.dispatcher().waiting() > 0 && !engine.dispatcher().isPaused()
-					&& engine.dispatcher().inFlight() >= FULL * engine.limits().maxInFlight());
+					&& engine.dispatcher().inFlight() + engine.dispatcher().reserved() >= FULL
+							* engine.limits().maxInFlight());
 	}
 
 	/**

@@ -64,9 +64,11 @@ final class QueueLanes {
 			this.engines.add(new QueueEngine(lane.getKey(), lane.getValue(), group, own, this.deadLetters, runtime,
 					roomListener, this.rates, fatal));
 		}
-		this.admission = new Admission(this.engines.stream().map(QueueEngine::parts).toList(), new Policy(group,
-				settings.properties(), routes(settings, sideTopics), this.rates::hasNoShare, neighbours), deadLetters,
-				runtime.time());
+		int defaultLane = this.engines.stream().map(QueueEngine::lane).toList().indexOf(settings.lanes().defaultLane());
+		this.admission = new Admission(
+				this.engines.stream().map(QueueEngine::parts).toList(), new Policy(group, settings.properties(),
+						routes(settings, sideTopics), this.rates::hasNoShare, neighbours, defaultLane),
+				deadLetters, runtime.time());
 		this.outcomes = new Outcomes(this.engines.stream().map(QueueEngine::outcomes).toList());
 	}
 

@@ -193,7 +193,8 @@ final class Reporter {
 					.toList(),
 				new Status.Followed(own.commands().followed().stream().map(Command::id).toList(),
 						own.commands().errands().results(), own.giveUpPaused(true)),
-				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age());
+				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
+				TenantStatus.largest(own));
 	}
 
 	private Status.Load load(List<PartitionView> views) {

@@ -32,11 +32,13 @@ import io.queuestarter.queue.RateShare;
  * @param deadLetters unresolved dead letters of the group, or {@code null} without a
  * count
  * @param deadLettersAge age of that count
+ * @param tenants its tenants with most slots
  */
 public record Status(String instance, QueueState state, Load load, LimitReason limitReason,
 		Map<WaitReason, Integer> waiting, List<Finding> findings, List<String> errors, List<String> outages,
 		Map<String, Integer> sources, List<PartitionStatus> partitions, List<Lane> lanes, Followed commands,
-		Map<String, RateShare.Use> rates, @Nullable Long deadLetters, Duration deadLettersAge) {
+		Map<String, RateShare.Use> rates, @Nullable Long deadLetters, Duration deadLettersAge,
+		List<TenantStatus> tenants) {
 
 	/**
 	 * Records of a queue, on one instance or on all.

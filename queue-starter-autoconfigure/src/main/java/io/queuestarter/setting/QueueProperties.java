@@ -74,6 +74,16 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	}
 
 	/**
+	 * Header by which records share the slots.
+	 * @return that of the tenant, or else that of the circuit key, or {@code null}
+	 */
+	public @Nullable String sharingHeader() {
+		String header = (this.dispatch.tenantHeader() != null) ? this.dispatch.tenantHeader()
+				: this.circuitBreaker.keyHeader();
+		return (header == null || header.isEmpty()) ? null : header;
+	}
+
+	/**
 	 * Thread type of handlers.
 	 */
 	public enum Mode {
@@ -101,17 +111,19 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * to a quarter of 'max-in-flight'.
 	 * @param grace Time that a cancelled handler has to return. After that, its slot is
 	 * released.
-	 * @param tenantHeader Header that names the tenant of a record. A tenant with more
-	 * unfinished records than there are slots lets the others pass: its further records
-	 * wait in the side topic.
+	 * @param tenantHeader Header that names the tenant of a record. Tenants share the
+	 * slots fairly, and the surplus of a large or slow one waits in the side topic.
+	 * @param tenantMaxInFlight Maximum number of records of one tenant processed at the
+	 * same time, for each instance and lane. Needs 'tenant-header' or
+	 * 'circuit-breaker.key-header'.
 	 * @param rate Limits of the records that start per second.
 	 * @param adaptive Search for the best number of records in flight.
 	 */
 	public record Dispatch(@Setting(builtIn = "auto") Mode mode,
 			@Setting(builtIn = "250", min = "1", max = "100000", attribute = "maxInFlight") Integer maxInFlight,
 			@Setting(min = "0", max = "100000") Integer maxLeaked,
-			@Setting(builtIn = "5s", min = "0ms", max = "1d") Duration grace, @Nullable String tenantHeader, Rate rate,
-			Adaptive adaptive) {
+			@Setting(builtIn = "5s", min = "0ms", max = "1d") Duration grace, @Nullable String tenantHeader,
+			@Setting(min = "1", max = "100000") @Nullable Integer tenantMaxInFlight, Rate rate, Adaptive adaptive) {
 
 	}
 

@@ -2,15 +2,21 @@ package io.queuestarter.settle;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.FailedAttempts;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.dispatch.Dispatcher;
+import io.queuestarter.dispatch.Obstacle;
 import io.queuestarter.dispatch.Pace;
 import io.queuestarter.outage.Circuit;
+import io.queuestarter.outage.PartialOutage;
+import io.queuestarter.outage.TimeoutShare;
 
 /**
  * Spares a record that has reached its limit if the others fail, too. If all do, the
@@ -69,26 +75,71 @@ record Blame(FailureRule rule, Dispatcher<Delivery> dispatcher, Pace pace, Hangi
 		Delivery delivery = attempt.delivery();
 		Circuit circuit = attempt.circuit();
 		long took = nowNanos - attempt.startedNanos();
+		long working = circuit.workingNanos(nowNanos);
+		PartialOutage outage = circuit.partialOutage();
+		String tenant = delivery.tenantOrNull();
 		FailedAttempts failures = delivery.failed();
 		// Bad records are moved together, so only copies from an outage count once more.
 		if (failures.isEmpty() ? failures.isCounted() && !failures.hasOutage() : failures.hasTimedOut()) {
-			circuit.timeouts()
-				.timedOutAgain(this.dispatcher.waitingForTurn() > 0, took, circuit.workingNanos(nowNanos));
+			boolean blocks = this.dispatcher.waitingForTurn() > 0;
+			outage.ofAll().timedOutAgain(blocks, took, working);
+			if (tenant != null) {
+				outage.of(tenant).timedOutAgain(false, took, working);
+			}
 		}
 		else {
 			int weight = this.keys.hangsAgain(orderKey(attempt), attempt.startedNanos(), nowNanos) ? SAME_KEY_WEIGHT
 					: 1;
-			circuit.timeouts().timedOut(delivery.startNumber(), weight, took, circuit.workingNanos(nowNanos));
+			outage.ofAll().timedOut(delivery.startNumber(), weight, took, working);
+			if (tenant != null) {
+				TimeoutShare own = outage.of(tenant);
+				own.timedOut(delivery.tenantStartNumber(), hangsAgainAtLimit(delivery, own) ? SAME_KEY_WEIGHT : 1, took,
+						working);
+			}
 		}
-		return circuit.partialOutage() != null;
+		return outage.affects(tenant);
+	}
+
+	/** A tenant with a low limit starts as few records as a key does. */
+	private static boolean hangsAgainAtLimit(Delivery delivery, TimeoutShare ofTenant) {
+		long number = delivery.tenantStartNumber();
+		return (ofTenant.hasTimedOut(number - 1) || ofTenant.hasTimedOut(number + 1))
+				&& Objects.requireNonNull(delivery.queue()).obstacle(delivery) == Obstacle.TENANT;
+	}
+
+	/** Whether a failure must not open the circuit breaker that other tenants share. */
+	boolean isOfOneTenant(Attempt attempt, Throwable cause, long nowNanos) {
+		return attempt.circuit().partialOutage().sparesOtherTenants(attempt.startedNanos(), nowNanos)
+				&& Timeouts.isAmongCauses(cause);
+	}
+
+	/** A slow attempt has ended without a result of its own. */
+	void mayHang(Attempt attempt) {
+		attempt.circuit().partialOutage().mayHang(attempt.delivery().tenantOrNull());
 	}
 
 	/** A record that succeeds after a timeout no longer speaks for an outage. */
 	void succeeded(Attempt attempt) {
 		Delivery delivery = attempt.delivery();
 		if (delivery.hasFailed() && delivery.failed().hasTimedOut()) {
-			attempt.circuit().timeouts().recovered(delivery.startNumber());
+			PartialOutage outage = attempt.circuit().partialOutage();
+			outage.ofAll().recovered(delivery.startNumber());
+			if (delivery.tenantOrNull() != null) {
+				outage.of(delivery.tenant()).recovered(delivery.tenantStartNumber());
+			}
 		}
+	}
+
+	/**
+	 * Time that a record from a side topic has already been failing, without pauses.
+	 */
+	static long nanosAside(Attempt attempt, TimeSource time, long nowNanos) {
+		Delivery delivery = attempt.delivery();
+		boolean aside = delivery.history().attempts() > 0;
+		long age = time.now().toEpochMilli() - Math.max(0, delivery.failed().firstMoved(delivery.timestamp()));
+		return aside
+				? Math.min(TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)), attempt.circuit().workingSince(nowNanos))
+				: 0;
 	}
 
 	private @Nullable Object orderKey(Attempt attempt) {

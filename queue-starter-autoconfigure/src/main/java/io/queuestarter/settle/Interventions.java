@@ -79,7 +79,7 @@ public final class Interventions {
 		return take(delivery, true, isSlow, blocking.error(), () -> {
 			Attempt last = delivery.attempt();
 			if (last != null && !delivery.hasFailed()) {
-				last.circuit().mayHang();
+				last.circuit().partialOutage().mayHang(delivery.tenantOrNull());
 			}
 			if (!destination.kind().isRead()) {
 				return publish(delivery, destination, blocking);

@@ -3,7 +3,6 @@ package io.queuestarter.settle;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
@@ -73,6 +72,8 @@ public final class Settler implements Answers {
 
 	private final Slowdown slowdown;
 
+	private final SlowRecordWatch slowRecords;
+
 	private final LogLimit outOfMemory;
 
 	private final LogLimit failedStarts;
@@ -114,6 +115,7 @@ public final class Settler implements Answers {
 		this.retries = new Retries(queue, backoff, room, pace, outcomes, time);
 		this.blame = new Blame(rule, dispatcher, pace, new HangingKeys());
 		this.slowdown = new Slowdown(queue, pace, time);
+		this.slowRecords = new SlowRecordWatch(dispatcher, time);
 		this.outOfMemory = new LogLimit(time::nanoTime);
 		this.failedStarts = new LogLimit(time::nanoTime);
 		this.failedAnswered = new LogLimit(time::nanoTime);
@@ -137,6 +139,7 @@ public final class Settler implements Answers {
 				long now = this.time.nanoTime();
 				this.pace.succeeded(attempt.startedNanos(), now);
 				attempt.circuit().succeeded(attempt.startedNanos(), now);
+				this.slowRecords.succeeded(now - attempt.startedNanos());
 				this.blame.succeeded(attempt);
 				attempt.concluded(AttemptOutcome.ACKED, null);
 			});
@@ -256,7 +259,7 @@ public final class Settler implements Answers {
 		attempt.run(() -> this.decisions.conclude(attempt, () -> {
 			this.outcomes.abandoned();
 			this.pace.cancelled();
-			attempt.circuit().mayHang();
+			this.blame.mayHang(attempt);
 			attempt.concluded(AttemptOutcome.CANCELLED, null);
 		}));
 		this.overstays.add(attempt, this.time.nanoTime());
@@ -283,7 +286,7 @@ public final class Settler implements Answers {
 					this.outcomes.timedOut();
 					attempt.concluded(AttemptOutcome.TIMED_OUT, cause);
 					if (attempt.isShared()) {
-						attempt.circuit().mayHang();
+						this.blame.mayHang(attempt);
 						this.slowdown.after(attempt, cause);
 						this.retries.retryAlone(attempt, "timed out" + missingCall(attempt), cause);
 					}
@@ -299,6 +302,15 @@ public final class Settler implements Answers {
 		});
 		this.overstays.look(nowNanos);
 		this.room.look();
+		this.slowRecords.look(nowNanos);
+	}
+
+	/**
+	 * Whether slow records delay quick ones.
+	 * @return the watch
+	 */
+	public SlowRecordWatch slowRecords() {
+		return this.slowRecords;
 	}
 
 	private static String missingCall(Attempt attempt) {
@@ -335,7 +347,7 @@ public final class Settler implements Answers {
 		boolean isUnreadable = FailureRule.isUnreadable(reason);
 		boolean isOverloaded = !isUnreadable && this.slowdown.after(attempt, cause);
 		if (!failures.isCounted() && delivery.history().attempts() == 0 && !Retries.isWish(cause) && !merged
-				&& !isUnreadable) {
+				&& !isUnreadable && !this.blame.isOfOneTenant(attempt, cause, now)) {
 			circuit.failed(attempt.startedNanos(), now, cause,
 					reason == DeadLetterReason.OUTAGE || reason == DeadLetterReason.TIMEOUT);
 		}
@@ -343,7 +355,7 @@ public final class Settler implements Answers {
 		failures.timedOut(reason == DeadLetterReason.TIMEOUT);
 		boolean paused = circuit.isPaused() && !merged;
 		long working = circuit.workingNanos(now);
-		failures.add(cause, working - nanosAside(attempt, now));
+		failures.add(cause, working - Blame.nanosAside(attempt, this.time, now));
 		RequestState request = attempt.request();
 		if (request != null && request.isRetry()) {
 			failures.countRetry();
@@ -378,18 +390,6 @@ public final class Settler implements Answers {
 			// a break.
 			this.room.tryNext(circuit);
 		}
-	}
-
-	/**
-	 * Time that a record from a side topic has already been failing, without pauses.
-	 */
-	private long nanosAside(Attempt attempt, long nowNanos) {
-		Delivery delivery = attempt.delivery();
-		boolean aside = delivery.history().attempts() > 0;
-		long age = this.time.now().toEpochMilli() - Math.max(0, delivery.failed().firstMoved(delivery.timestamp()));
-		return aside
-				? Math.min(TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)), attempt.circuit().workingSince(nowNanos))
-				: 0;
 	}
 
 }

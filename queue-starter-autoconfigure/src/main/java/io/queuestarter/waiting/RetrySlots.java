@@ -53,7 +53,7 @@ public final class RetrySlots {
 	public boolean lets(Delivery delivery, Circuit circuit) {
 		// A copy does not tell how it has failed.
 		boolean mayHang = delivery.hasFailed() ? delivery.failed().hasTimedOut() : delivery.history().attempts() > 0;
-		return !mayHang || circuit.partialOutage() == null || admitOrPark(delivery, circuit);
+		return !mayHang || !circuit.partialOutage().affects(delivery.tenantOrNull()) || admitOrPark(delivery, circuit);
 	}
 
 	private boolean admitOrPark(Delivery delivery, Circuit circuit) {
@@ -97,7 +97,7 @@ public final class RetrySlots {
 	/** Dispatches the records whose turn it is, and all whose outage has ended. */
 	void look() {
 		Set<Circuit> ended = circuits();
-		ended.removeIf((circuit) -> circuit.partialOutage() != null);
+		ended.removeIf((circuit) -> circuit.partialOutage().since() != null);
 		takeDue(ended, most()).forEach(this.dispatch);
 	}
 

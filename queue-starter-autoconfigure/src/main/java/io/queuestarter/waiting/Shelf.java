@@ -197,7 +197,7 @@ public final class Shelf {
 	private record Key(Assignment assignment, int lane, String tenant) {
 
 		static Key of(Delivery delivery) {
-			return new Key(delivery.assignment(), delivery.context().index(), delivery.tenant());
+			return new Key(delivery.assignment(), delivery.context().index(), delivery.waitingTenant());
 		}
 
 	}

@@ -188,9 +188,8 @@ final class FailingService {
 		this.intake = new Intake(new IntakeLimits(Integer.MAX_VALUE, 1_000, 10 << 20, 500, 5 << 20),
 				this.sideTopics::stage, new LaneSorter(this.dispatcher), bytes, new IntakeCounts(), this.clock, () -> {
 				});
-		this.relief = new Relief(List
-			.of(new Lane(this.dispatcher, this.circuits, room, routes, this.settler, Duration.ofSeconds(30), null)),
-				false, Shelf.none(), new LogLimit(this.clock::nanoTime), 0);
+		this.relief = new Relief(List.of(new Lane(this.dispatcher, this.circuits, room, routes, this.settler,
+				Duration.ofSeconds(30), null, null)), false, Shelf.none(), new LogLimit(this.clock::nanoTime), 0);
 		for (String topic : List.of(TOPIC, TOPIC + "-retry")) {
 			IntStream.range(0, PARTITIONS)
 				.mapToObj((partition) -> new TopicPartition(topic, partition))

@@ -339,7 +339,7 @@ class DeliveryTests {
 			attempt.leave();
 			return attempt.freeSlot();
 		}, () -> {
-		}, DeliveryOrder.of(Ordering.PARTITION), null);
+		}, DeliveryOrder.of(Ordering.PARTITION), null, null);
 		Assignment own = Records.assignment(dispatcher);
 		List<Delivery> deliveries = IntStream.range(0, 3)
 			.mapToObj((offset) -> own.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT, 0))

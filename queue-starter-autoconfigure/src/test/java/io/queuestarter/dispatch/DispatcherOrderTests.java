@@ -176,7 +176,7 @@ class DispatcherOrderTests {
 			this.running.put(slot, task);
 			return false;
 		}, () -> {
-		}, KeyedTask.ORDER, null);
+		}, KeyedTask.ORDER, null, null);
 	}
 
 	private KeyedTask submit(@Nullable String key, int number) {
@@ -243,7 +243,7 @@ class DispatcherOrderTests {
 		Model(SplittableRandom random) {
 			this.random = random;
 			this.dispatcher = new Dispatcher<>(1 + random.nextInt(4), 0, this.workers::add, this::run, () -> {
-			}, KeyedTask.ORDER, null);
+			}, KeyedTask.ORDER, null, null);
 			for (int partition = 0; partition < 2; partition++) {
 				this.queues.add(this.dispatcher.open(0));
 				this.tasks.add(new ArrayList<>());

@@ -223,7 +223,7 @@ class KeyTurnsLincheckTests {
 		Dispatcher<Task> dispatcher() {
 			return new Dispatcher<>(2, 0, this.workers::add,
 					(task, slot) -> !run(List.of(new Taken<>(task, slot))).isEmpty(), () -> {
-					}, Task.ORDER, null);
+					}, Task.ORDER, null, null);
 		}
 
 	}
@@ -234,7 +234,7 @@ class KeyTurnsLincheckTests {
 		@Override
 		Dispatcher<Task> dispatcher() {
 			return new Dispatcher<>(3, 0, this.workers::add, (task, slot) -> true, () -> {
-			}, Task.ORDER, new Batching<>(2, 0, this::run));
+			}, Task.ORDER, new Batching<>(2, 0, this::run), null);
 		}
 
 	}

@@ -40,7 +40,7 @@ class ResizeTests {
 			return batch;
 		});
 		Dispatcher<Integer> dispatcher = new Dispatcher<>(4, 0, threads, this::run, () -> {
-		}, null, isBatched ? batching : null);
+		}, null, isBatched ? batching : null, null);
 		Pace pace = new Pace(dispatcher, isAdaptive, 0);
 		TaskQueue<Integer> queue = dispatcher.open(0);
 		Random random = new Random(1);

@@ -107,6 +107,7 @@ final class Life {
 			trip.zone = has(Feature.ZONES) ? any(List.of("east", "west")) : null;
 			trip.due = (due > 0 && happens(scheduled)) ? due + oneOf(0, 0, 0, 700) : 0;
 			trip.millis = has(Feature.ASYNCHRONOUS) ? oneOf(1, 100, 300) : 0;
+			trip.millis = (has(Feature.SLOW_TENANT) && trip.tenant.equals("a")) ? 1_000 : trip.millis;
 			trip.isPoison = happens(troubled);
 			trip.retryAfter = (happens(troubled) && happens(50))
 					? oneOf(200, 2_500, has(Feature.LONG_DELAYS) ? 70_000 : 14_000) : 0;

@@ -151,6 +151,7 @@ final class Rules {
 			this.busy.put(List.of(run.instance(), trip.lane), this.world.millis());
 		}
 		this.running.addAll(call);
+		FairSlots.require(this, this.world, call, this.running);
 	}
 
 	private void requireOrigin(Handler.Run run) {
@@ -206,7 +207,7 @@ final class Rules {
 		}
 	}
 
-	private QueueSettings lane(Trip trip) {
+	QueueSettings lane(Trip trip) {
 		return this.world.settings.lanes().served().getOrDefault(trip.lane, this.world.settings);
 	}
 
@@ -295,6 +296,7 @@ final class Rules {
 				case SCHEDULE -> trip.due > 0;
 				case KEY -> orderKey(trip) != null;
 				case RATE -> lane(trip).properties().dispatch().rate().records() != null;
+				case TENANT -> lane(trip).properties().dispatch().tenantMaxInFlight() != null;
 				case RETRY, RETRY_AFTER -> !trip.starts.isEmpty();
 				case FOREIGN_LANE, UNREADABLE -> false;
 				default -> true;

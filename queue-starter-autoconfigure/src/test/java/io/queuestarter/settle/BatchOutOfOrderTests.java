@@ -47,7 +47,7 @@ class BatchOutOfOrderTests {
 	private @Nullable BatchHandlerRunner runner;
 
 	private final Dispatcher<Delivery> dispatcher = new Dispatcher<>(2, 0, this::work, (task, slot) -> true, () -> {
-	}, null, new Batching<>(2, 0, (batch) -> Objects.requireNonNull(this.runner).run(batch)));
+	}, null, new Batching<>(2, 0, (batch) -> Objects.requireNonNull(this.runner).run(batch)), null);
 
 	private final Assignment assignment = Records.assignment(this.dispatcher);
 

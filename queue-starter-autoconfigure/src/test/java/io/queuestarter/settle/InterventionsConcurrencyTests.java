@@ -76,7 +76,7 @@ class InterventionsConcurrencyTests {
 		Settler[] settler = new Settler[1];
 		Dispatcher<Delivery> dispatcher = new Dispatcher<>(4, 0, pool,
 				(delivery, slot) -> run(settler[0], delivery, slot), () -> {
-				}, DeliveryOrder.of(Ordering.KEY), null);
+				}, DeliveryOrder.of(Ordering.KEY), null, null);
 		settler[0] = new Settler("orders",
 				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
 				new Backoff(Duration.ofMillis(1), 1, Duration.ofMillis(1), () -> 1),

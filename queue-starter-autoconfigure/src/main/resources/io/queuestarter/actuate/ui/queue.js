@@ -5,6 +5,7 @@ import { charts } from './charts.js';
 import { giveUp, limits, pause } from './controls.js';
 import { bar, h, legend, link, quiet, show, table, withCommands } from './dom.js';
 import { describe, head, missing, verdict } from './parts.js';
+import { tenants } from './tenants.js';
 import { duration, number, plain, seconds, some, time, upTo, waits } from './words.js';
 
 /** @type {Record<string, string>} */
@@ -128,6 +129,6 @@ export function queue(id) {
       h('div', { className: 'buttons' }, detail.pauses.filter(({ target }) => target && !detail.all.lanes.some((lane) => lane.name === target)).map(({ target }) => pause(id, detail.pauses, target))),
       detail.all.toGiveUp > 0 && giveUp(id, detail.all.toGiveUp), figures(detail, history), freshFirst(all.load.freshFirst));
     plots.draw(history.samples);
-    show(bottom, tables(id, detail, committed));
+    show(bottom, await tenants(detail), tables(id, detail, committed));
   } };
 }

@@ -1,0 +1,78 @@
+package io.queuestarter.actuate;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.dispatch.TenantLoad;
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueEngine;
+import io.queuestarter.report.Group;
+import io.queuestarter.report.Report;
+import io.queuestarter.report.TenantStatus;
+
+/**
+ * A tenant on all instances.
+ *
+ * @param name value of its header, hidden and masked like any header; empty for records
+ * without it, and {@code null} if only other instances know it
+ * @param lane its lane
+ * @param inFlight its records in flight
+ * @param waiting its records that wait for a slot in memory
+ * @param instances the instances that report it
+ */
+public record TenantDetail(@Nullable String name, String lane, int inFlight, int waiting, List<String> instances) {
+
+	private static final int SHOWN = 5;
+
+	/** The tenants with most slots. */
+	static List<TenantDetail> largest(Queue queue, Group group, Contents contents) {
+		Map<Key, TenantDetail> sums = new LinkedHashMap<>();
+		for (Report report : group.fresh()) {
+			for (TenantStatus tenant : report.status().tenants()) {
+				sums.merge(new Key(tenant.lane(), tenant.id()), new TenantDetail(null, tenant.lane(), tenant.inFlight(),
+						tenant.waiting(), List.of(group.nameOf(report))), TenantDetail::plus);
+			}
+		}
+		Map<Key, Supplier<Excerpt>> names = contents.shown() ? names(queue, contents) : Map.of();
+		Excerpt unknown = contents.shown() ? Excerpt.NOTHING : Excerpt.HIDDEN;
+		return sums.entrySet()
+			.stream()
+			.sorted(Comparator.comparingInt((sum) -> -sum.getValue().inFlight))
+			.limit(SHOWN)
+			.map((sum) -> sum.getValue().named(names.getOrDefault(sum.getKey(), () -> unknown).get()))
+			.toList();
+	}
+
+	private static Map<Key, Supplier<Excerpt>> names(Queue queue, Contents contents) {
+		Map<Key, Supplier<Excerpt>> names = new HashMap<>();
+		for (QueueEngine lane : queue.engines()) {
+			String part = "header:" + lane.settings().properties().sharingHeader();
+			for (TenantLoad tenant : lane.dispatcher().tenants()) {
+				names.put(new Key(lane.lane(), TenantStatus.idOf(queue, tenant.name())),
+						() -> contents.of(part, tenant.name()));
+			}
+		}
+		return names;
+	}
+
+	private TenantDetail named(Excerpt shown) {
+		return new TenantDetail(shown.text(), this.lane, this.inFlight, this.waiting, this.instances);
+	}
+
+	private TenantDetail plus(TenantDetail other) {
+		return new TenantDetail(this.name, this.lane, this.inFlight + other.inFlight, this.waiting + other.waiting,
+				Stream.concat(this.instances.stream(), other.instances.stream()).sorted().toList());
+	}
+
+	private record Key(String lane, String id) {
+
+	}
+
+}

@@ -1,0 +1,16 @@
+package io.queuestarter.dispatch;
+
+/**
+ * What a tenant that was recently active asks of a {@link Dispatcher}.
+ *
+ * @param name name of the tenant
+ * @param inFlight its occupied slots
+ * @param waiting its tasks without a slot, in queues that are not paused
+ * @param slots slots that it has occupied on average, over the last seconds
+ * @param nanosPerTask time for which its recent tasks have kept their slot; exact only up
+ * to about a second
+ * @param isNew whether it is too early to tell that time
+ */
+public record TenantLoad(String name, int inFlight, int waiting, double slots, double nanosPerTask, boolean isNew) {
+
+}

@@ -1,0 +1,39 @@
+package io.queuestarter.observe;
+
+import java.time.Instant;
+import java.util.List;
+
+import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueEngine;
+import io.queuestarter.queue.QueueSettings;
+
+/**
+ * Names the setting that keeps slow records from delaying quick ones, if it is missing.
+ */
+final class SlowRecordCheck {
+
+	private SlowRecordCheck() {
+	}
+
+	static List<Finding> findings(Queue queue) {
+		for (QueueEngine lane : queue.engines()) {
+			Instant since = lane.slowRecordsSince();
+			if (since != null && lane.settings().properties().dispatch().tenantHeader() == null) {
+				String where = queue.servedLanes().isEmpty() ? "" : " of lane '" + lane.lane() + "'";
+				return List.of(new Finding(Finding.Kind.SLOW_RECORDS, null, null, null, since,
+						"slow records hold most slots" + where + ", while quick ones wait. " + advice(lane.settings())
+								+ ", or raise dispatch.max-in-flight"));
+			}
+		}
+		return List.of();
+	}
+
+	private static String advice(QueueSettings settings) {
+		if (settings.properties().isOrdered()) {
+			return "Give each provider a lane with lanes.header";
+		}
+		return "Name the header of their provider or tenant in dispatch.tenant-header"
+				+ ((settings.retry().sideTopic() == null) ? " and allow a retry.side-topic" : "");
+	}
+
+}

@@ -1,0 +1,58 @@
+package io.queuestarter.pairwise;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+import io.queuestarter.admission.Tenants;
+import io.queuestarter.consumer.OpenRecord;
+import io.queuestarter.consumer.OpenRecords;
+import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * The rule that tenants share the slots, judged by the handlers that run.
+ */
+final class FairSlots {
+
+	private FairSlots() {
+	}
+
+	/** Checks a call that has just started. It is among those that run. */
+	static void require(Rules rules, World world, List<Handler.Run> call, List<Handler.Run> running) {
+		Handler.Run first = call.get(0);
+		QueueProperties settings = rules.lane(first.trip()).properties();
+		if (settings.sharingHeader() == null) {
+			return;
+		}
+		Map<String, Long> slots = running.stream()
+			.filter((run) -> run.instance() == first.instance() && run.trip().lane.equals(first.trip().lane))
+			.collect(Collectors.groupingBy((run) -> run.trip().tenant, Collectors.counting()));
+		rules.require(Collections.max(slots.values()) <= Tenants.limitOf(settings), "Fair slots: %s exceed the limit", slots);
+		// While a rate binds, tenants take turns by starts: sharing.md, "With other features".
+		if (call.size() > 1 || settings.dispatch().rate().records() != null || !isNew(first.trip())) {
+			return;
+		}
+		long before = slots.get(first.trip().tenant) - 1;
+		for (OpenRecords partition : (before > 0) ? first.instance().queue.records() : List.<OpenRecords>of()) {
+			for (OpenRecord open : partition.first(30)) {
+				Trip other = (open.waitsFor() == WaitReason.SLOT && open.record().value() != null) ? world.tripOf(open.record().value()) : null;
+				rules.require(other == null || !areEqual(first.trip(), other, world) || slots.getOrDefault(other.tenant, 0L) >= before,
+						"Fair slots: %s passes %s with %s", first.trip(), other, slots);
+			}
+		}
+	}
+
+	/** Priority, zone, fresh-first and the share of retries decide first. */
+	private static boolean areEqual(Trip one, Trip other, World world) {
+		return isNew(other) && one.lane.equals(other.lane) && one.topic.equals(other.topic) && Objects.equals(one.zone, other.zone)
+				&& world.instances.stream().allMatch((instance) -> instance.queue.engines().get(0).limits().freshFirst() == null);
+	}
+
+	private static boolean isNew(Trip trip) {
+		return trip.starts.isEmpty();
+	}
+
+}
