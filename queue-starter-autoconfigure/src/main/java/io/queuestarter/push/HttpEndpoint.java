@@ -101,6 +101,9 @@ final class HttpEndpoint implements Endpoint {
 						(error.getCause() != null) ? error.getCause() : error));
 			}
 		});
+		// The client would complete it in the common pool. With two processors or fewer,
+		// that starts a thread for each request before Java 25.
+		unused = answer.thenRun(() -> response.complete(null));
 		this.connections.onCancel(answer, client, request.attempt(), () -> response.cancel(true));
 		return answer;
 	}
