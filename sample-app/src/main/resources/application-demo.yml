@@ -85,6 +85,22 @@ kafka-queue:
               topic: "{topic}-test-dlq"
 
 ---
+# --rush activates this profile
+spring:
+  config:
+    activate:
+      on-profile: rush
+
+demo:
+  rate: 1000
+
+kafka-queue:
+  listeners:
+    billing-fair:
+      dispatch:
+        tenant-header: provider
+
+---
 # --page activates this profile
 spring:
   config:

@@ -115,6 +115,17 @@ final class Console {
 				phase.perSecond(), precise(phase.p99()), precise(phase.worst()), phase.quiet(), phase.slices().size()));
 	}
 
+	void rushColumns() {
+		this.out.println("       |          without a header           |   dispatch.tenant-header: provider");
+		this.out.println("       |       Visa       |    Mastercard    |       Visa       |    Mastercard");
+		this.out.println("  time | charges  p95 wait| charges  p95 wait| charges  p95 wait| charges  p95 wait");
+	}
+
+	void rushLine(Duration time, Duration window, List<Tally.Waits> cells) {
+		this.out.println(String.format("%6s |", time(time))
+				+ cells.stream().map((waits) -> " " + lane(waits, window)).collect(Collectors.joining(" |")));
+	}
+
 	void promises(List<Promise> promises) {
 		this.out.println("   kept   promise");
 		for (Promise promise : promises) {

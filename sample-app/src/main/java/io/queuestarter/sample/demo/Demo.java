@@ -17,9 +17,9 @@ import io.queuestarter.sample.SampleApplication;
 
 /**
  * Plays a demo as soon as the example service has started: {@code --outage},
- * {@code --lanes}, {@code --page}, or else the comparison of three listeners, after which
- * the service keeps running unless there is {@code --once}. The exit code is 0 if the
- * demo succeeded.
+ * {@code --rush}, {@code --lanes}, {@code --page}, or else the comparison of three
+ * listeners, after which the service keeps running unless there is {@code --once}. The
+ * exit code is 0 if the demo succeeded.
  * <p>
  * Registered in {@code META-INF/spring.factories}, so that the service does not know of
  * it. Does nothing in tests.
@@ -36,11 +36,14 @@ final class Demo implements SpringApplicationRunListener {
 
 	private final boolean page;
 
+	private final boolean rush;
+
 	Demo(SpringApplication application, String[] args) {
 		this.application = application;
 		this.enabled = application.getMainApplicationClass() == SampleApplication.class;
 		this.lanes = new DefaultApplicationArguments(args).containsOption("lanes");
 		this.page = new DefaultApplicationArguments(args).containsOption("page");
+		this.rush = new DefaultApplicationArguments(args).containsOption("rush");
 	}
 
 	@Override
@@ -50,6 +53,9 @@ final class Demo implements SpringApplicationRunListener {
 			profiles.add("demo");
 			if (this.lanes) {
 				profiles.add("lanes");
+			}
+			if (this.rush) {
+				profiles.add("rush");
 			}
 			if (this.page) {
 				profiles.add("page");
@@ -72,6 +78,9 @@ final class Demo implements SpringApplicationRunListener {
 			}
 			if (this.lanes) {
 				exit(context, context.getBean(LanesStory.class).tell().good());
+			}
+			if (this.rush) {
+				exit(context, context.getBean(RushStory.class).tell());
 			}
 			String port = context.getEnvironment().getProperty("local.server.port");
 			if (this.page) {
