@@ -6,6 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntUnaryOperator;
 import java.util.zip.CRC32;
 
 /**
@@ -50,7 +51,15 @@ final class Probe {
 
 	private final LongAdder duplicates = new LongAdder();
 
+	/** Time that the handler waits, by number of the record. */
+	private final IntUnaryOperator millis;
+
 	Probe(Scenario scenario) {
+		this(scenario, scenario.handlers()::millisOf);
+	}
+
+	Probe(Scenario scenario, IntUnaryOperator millis) {
+		this.millis = millis;
 		this.handlers = scenario.handlers();
 		this.backlog = scenario.load().backlog();
 		this.soundFrom = Math.max(this.backlog / 10 * 9, this.backlog - SOUND);
@@ -86,7 +95,7 @@ final class Probe {
 		if (number >= this.backlog) {
 			this.delays.compareAndSet(number - this.backlog, 0, Math.max(1, System.nanoTime() - buffer.getLong()));
 		}
-		int millis = this.handlers.millisOf(number);
+		int millis = this.millis.applyAsInt(number);
 		for (int i = 0; millis > 0 && i < this.handlers.waits(); i++) {
 			Thread.sleep(millis);
 		}
@@ -159,6 +168,15 @@ final class Probe {
 
 	long duplicates() {
 		return this.duplicates.sum();
+	}
+
+	/** Nanoseconds until a paced record started, or 0 if it has not. */
+	long delayOf(int number) {
+		return this.delays.get(number - this.backlog);
+	}
+
+	boolean hasEnded(int number) {
+		return this.attempts.get(number) > 0;
 	}
 
 	/** Delays of the paced records, shortest first. */
