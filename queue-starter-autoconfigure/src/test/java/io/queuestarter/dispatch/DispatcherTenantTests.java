@@ -56,7 +56,8 @@ class DispatcherTenantTests {
 
 		IntStream.range(0, 8).forEach((round) -> end(""));
 
-		assertThat(String.join("", this.started.stream().map(DispatcherTenantTests::tenantOf).toList())).isEqualTo("abcabcabc");
+		assertThat(String.join("", this.started.stream().map(DispatcherTenantTests::tenantOf).toList()))
+			.isEqualTo("abcabcabc");
 	}
 
 	@Test
@@ -154,12 +155,17 @@ class DispatcherTenantTests {
 			for (int step = 0; step < 200; step++) {
 				change(queues.get(random.nextInt(queues.size())), waiting, random);
 				forgetStarted(waiting);
-				long counted = waiting.entrySet().stream()
-					.filter((task) -> task.getValue().counted && !task.getValue().isPaused() && inFlight(tenantOf(task.getKey())) < limit)
+				long counted = waiting.entrySet()
+					.stream()
+					.filter((task) -> task.getValue().counted && !task.getValue().isPaused()
+							&& inFlight(tenantOf(task.getKey())) < limit)
 					.count();
 				assertThat(this.dispatcher.waiting()).as("seed %d", seed).isEqualTo(counted);
-				assertThat(this.running.keySet()).as("seed %d", seed).allMatch((task) -> inFlight(tenantOf(task)) <= limit);
-				assertThat(counted == 0 || this.running.size() + this.dispatcher.reserved() == this.dispatcher.limit()).as("only the reserve is idle, seed %d", seed).isTrue();
+				assertThat(this.running.keySet()).as("seed %d", seed)
+					.allMatch((task) -> inFlight(tenantOf(task)) <= limit);
+				assertThat(counted == 0 || this.running.size() + this.dispatcher.reserved() == this.dispatcher.limit())
+					.as("only the reserve is idle, seed %d", seed)
+					.isTrue();
 			}
 			queues.forEach((queue) -> queue.pause(false));
 			work();
@@ -212,7 +218,12 @@ class DispatcherTenantTests {
 	}
 
 	private void end(String tenant) {
-		this.running.keySet().stream().filter((task) -> task.startsWith(tenant)).findFirst().map(this.running::remove).ifPresent(this.dispatcher::release);
+		this.running.keySet()
+			.stream()
+			.filter((task) -> task.startsWith(tenant))
+			.findFirst()
+			.map(this.running::remove)
+			.ifPresent(this.dispatcher::release);
 		work();
 	}
 

@@ -30,25 +30,42 @@ final class FairSlots {
 		Map<String, Long> slots = running.stream()
 			.filter((run) -> run.instance() == first.instance() && run.trip().lane.equals(first.trip().lane))
 			.collect(Collectors.groupingBy((run) -> run.trip().tenant, Collectors.counting()));
-		rules.require(Collections.max(slots.values()) <= Tenants.limitOf(settings), "Fair slots: %s exceed the limit", slots);
-		// While a rate binds, tenants take turns by starts: sharing.md, "With other features".
-		if (call.size() > 1 || settings.dispatch().rate().records() != null || !isNew(first.trip())) {
+		rules.require(Collections.max(slots.values()) <= Tenants.limitOf(settings), "Fair slots: %s exceed the limit",
+				slots);
+		// While a rate binds, tenants take turns by starts: sharing.md, "With other
+		// features". A batch takes slots for records that its handler may not get.
+		if (settings.batch() != null || settings.dispatch().rate().records() != null || !isNew(first.trip())) {
 			return;
 		}
 		long before = slots.get(first.trip().tenant) - 1;
 		for (OpenRecords partition : (before > 0) ? first.instance().queue.records() : List.<OpenRecords>of()) {
 			for (OpenRecord open : partition.first(30)) {
-				Trip other = (open.waitsFor() == WaitReason.SLOT && open.record().value() != null) ? world.tripOf(open.record().value()) : null;
-				rules.require(other == null || !areEqual(first.trip(), other, world) || slots.getOrDefault(other.tenant, 0L) >= before,
+				Trip other = (open.waitsFor() == WaitReason.SLOT && open.record().value() != null)
+						? world.tripOf(open.record().value()) : null;
+				rules.require(
+						other == null || !areEqual(first.trip(), other, world)
+								|| slots.getOrDefault(other.tenant, 0L) >= before,
 						"Fair slots: %s passes %s with %s", first.trip(), other, slots);
 			}
 		}
 	}
 
+	/**
+	 * A slow lane holds a tiny window or buffer with records that do not move:
+	 * sharing.md, "Limits".
+	 */
+	static boolean mayWait(Rules rules, World world, Trip trip) {
+		boolean hasLimit = world.settings.properties().dispatch().tenantMaxInFlight() != null;
+		return rules.isCramped() && world.trips.stream()
+			.anyMatch((other) -> !other.isFinished() && !other.lane.equals(trip.lane)
+					&& (hasLimit || other.millis >= 1_000));
+	}
+
 	/** Priority, zone, fresh-first and the share of retries decide first. */
 	private static boolean areEqual(Trip one, Trip other, World world) {
-		return isNew(other) && one.lane.equals(other.lane) && one.topic.equals(other.topic) && Objects.equals(one.zone, other.zone)
-				&& world.instances.stream().allMatch((instance) -> instance.queue.engines().get(0).limits().freshFirst() == null);
+		return isNew(other) && one.lane.equals(other.lane) && one.topic.equals(other.topic)
+				&& Objects.equals(one.zone, other.zone) && world.instances.stream()
+					.allMatch((instance) -> instance.queue.engines().get(0).limits().freshFirst() == null);
 	}
 
 	private static boolean isNew(Trip trip) {

@@ -11,7 +11,8 @@ import java.util.SplittableRandom;
 enum Feature {
 
 	ORDERING, BATCHES, LANES, ZONES, CIRCUIT_KEYS, DELAY, SCHEDULE, PRIORITY, RATE, TENANTS, ADAPTIVE, ASYNCHRONOUS,
-	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT, TENANT_LIMIT;
+	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT,
+	TENANT_LIMIT;
 
 	/** Whether startup refuses the combination. */
 	boolean excludes(Feature other) {
@@ -44,7 +45,9 @@ enum Feature {
 			case SMALL_BUFFER ->
 				setup.with("buffer.max-size", variant ? "20KB" : "60KB").with("buffer.max-records", 100);
 			case FRESH_FIRST -> setup.with("fresh-first.after", variant ? "1s" : "3s");
-			case TENANT_LIMIT -> (setup.keys.containsKey("dispatch.tenant-header") ? setup : CIRCUIT_KEYS.configure(setup, random)).with("dispatch.tenant-max-in-flight", variant ? 3 : 12);
+			case TENANT_LIMIT ->
+				(setup.keys.containsKey("dispatch.tenant-header") ? setup : CIRCUIT_KEYS.configure(setup, random))
+					.with("dispatch.tenant-max-in-flight", variant ? 3 : 12);
 			case SCHEDULE, ASYNCHRONOUS, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT -> setup;
 		};
 	}

@@ -99,6 +99,9 @@ class PairwiseSimulationTests {
 			129, DEPLOYMENT
 			228, DEPLOYMENT
 			272, DEPLOYMENT
+			# A slow lane holds a tiny window: in a side partition, or with running records.
+			10, TENANT_LIMIT
+			811, TENANT_LIMIT
 			""")
 	void rulesHoldInLivesThatOnceFailed(long seed, Feature last) {
 		assertThatCode(new Life(seed, last)::run).doesNotThrowAnyException();

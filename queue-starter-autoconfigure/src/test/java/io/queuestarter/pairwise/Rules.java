@@ -252,7 +252,7 @@ final class Rules {
 	 * A full window or memory stops an ordered partition: ordering-and-batches.md, "What
 	 * order costs".
 	 */
-	private boolean isCramped() {
+	boolean isCramped() {
 		IntakeLimits limits = this.world.settings.limits();
 		return limits.capacity() < this.world.trips.size()
 				|| limits.partitionBytes() < 1_000L * this.world.trips.size();
@@ -318,7 +318,7 @@ final class Rules {
 					&& (this.world.settings.properties().ordering() == Ordering.UNORDERED || !isCramped());
 			if (couldRun) {
 				Instance owner = owner(trip);
-				if (isBehindFullSidePartition(trip)) {
+				if (isBehindFullSidePartition(trip) || FairSlots.mayWait(this, this.world, trip)) {
 					// The time counts from when the partition has room.
 					this.busy.put(List.of(owner, trip.lane), now);
 				}

@@ -1,0 +1,104 @@
+package io.queuestarter.actuate;
+
+import java.util.List;
+import java.util.concurrent.Callable;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.assertions.PlaywrightAssertions;
+import com.microsoft.playwright.options.AriaRole;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.Checkout;
+import io.queuestarter.testkit.CompanyRig;
+import io.queuestarter.testkit.Http;
+import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.RigService;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Slow records on the secured cluster, and what the page says of them.
+ */
+@Tag("slow")
+class TenantPageTests extends BrowserVisits {
+
+	private static final String MARKUP = "<img src=x onerror=console.error(1)>";
+
+	private static final String DISPATCH = "kafka-queue.defaults.dispatch.";
+
+	private final RigService service = RigService.on(CompanyRig.standard()).grantAll();
+
+	@Test
+	void healthyTenantPassesOneThatHangsOnBothInstances() {
+		try (QueueApp first = withTenants().start();
+				QueueApp second = withTenants().with("kafka-queue.dlq.show-payloads", "never").start()) {
+			RigService.patiently()
+				.until(() -> first.queue(Charges.ID).partitions().size() == 1
+						&& second.queue(Charges.ID).partitions().size() == 1);
+			List<Checkout> handlers = List.of(first.bean(Checkout.class), second.bean(Checkout.class));
+			Callable<Long> processed = () -> handlers.stream()
+				.flatMap((each) -> each.processed.stream())
+				.distinct()
+				.count();
+
+			send("stuck", 3_000, MARKUP);
+			send("fine", 200, "mastercard");
+
+			RigService.patiently().until(processed, (count) -> count == 200);
+			assertThat(handlers).allSatisfy((each) -> assertThat(each.hold.arrived()).isEqualTo(20));
+			visit(first, "", null, (page) -> {
+				link(page, Charges.ID).click();
+				Locator largest = page.getByRole(AriaRole.ROW).filter(new Locator.FilterOptions().setHasText(MARKUP));
+				PlaywrightAssertions.assertThat(largest).containsText("40");
+				PlaywrightAssertions.assertThat(page.getByText("waits for the limit of its tenant").first())
+					.isVisible();
+				largest.scrollIntoViewIfNeeded();
+				look(page, "tenants");
+			});
+			assertThat(Http.actuator(second).get("queues/charges/tenants").at("/tenants/0/name")).isEqualTo("***");
+			handlers.forEach((each) -> each.hold.release());
+			RigService.patiently().until(processed, (count) -> count == 3_200);
+		}
+	}
+
+	@Test
+	void withoutAHeaderThePageNamesTheSetting() {
+		try (QueueApp app = Checkout.exposed(this.service.app(Checkout.class))
+			.with(DISPATCH + "max-in-flight", "8")
+			.start()) {
+			Checkout handler = app.bean(Checkout.class);
+			send("stuck", 6, "visa");
+			handler.hold.awaitArrived(6);
+			RigService.patiently().until(() -> app.queue(Charges.ID).headAge().toSeconds() >= 2);
+			send("fine", 100, "mastercard");
+			RigService.patiently().until(() -> handler.processed.size() == 100);
+
+			send("stuck", 10, "visa");
+			send("fine", 100, "mastercard");
+
+			visit(app, "", null, (page) -> {
+				link(page, Charges.ID).click();
+				PlaywrightAssertions.assertThat(page.getByText("in dispatch.tenant-header")).isVisible();
+				look(page, "slow-records");
+			});
+			handler.hold.release();
+		}
+	}
+
+	private QueueApp.Builder withTenants() {
+		return Checkout.exposed(this.service.app(Checkout.class))
+			.with(DISPATCH + "tenant-header", "provider")
+			.with(DISPATCH + "tenant-max-in-flight", "20");
+	}
+
+	private void send(String prefix, int count, String provider) {
+		this.service.send(prefix, count, (record) -> {
+			record.headers().add("provider", Broker.bytes(provider));
+			return record;
+		});
+	}
+
+}

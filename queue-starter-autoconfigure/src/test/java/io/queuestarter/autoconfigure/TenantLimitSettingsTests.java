@@ -1,0 +1,49 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.Map;
+
+import org.junit.jupiter.api.Test;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.queue.QueueSettings;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+/**
+ * Which settings {@code dispatch.tenant-max-in-flight} needs.
+ */
+class TenantLimitSettingsTests {
+
+	private static final String LIMIT = "dispatch.tenant-max-in-flight";
+
+	@Test
+	void limitWithoutAHeaderNamesTheMissingSetting() {
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> Settings.of(Map.of(LIMIT, "5"), false))
+			.withMessageContainingAll(LIMIT + " is 5", "no header names the tenant");
+	}
+
+	@Test
+	void limitOfALaneNeedsAHeaderToo() {
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> Settings.of(Map.of("lanes.header", "lane", "lanes.named.test." + LIMIT, "5"), false))
+			.withMessageContainingAll("lane 'test'", "no header names the tenant");
+	}
+
+	@Test
+	void laneWithAHeaderInheritsTheLimit() {
+		QueueSettings settings = Settings
+			.of(Map.of(LIMIT, "5", "lanes.header", "lane", "lanes.named.test.dispatch.tenant-header", "tenant"), false);
+
+		assertThat(settings.lanes().served().get("test").properties().dispatch().tenantMaxInFlight()).isEqualTo(5);
+	}
+
+	@Test
+	void limitOfZeroIsRefused() {
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> Settings.of(Map.of(LIMIT, "0", "dispatch.tenant-header", "tenant"), false))
+			.withMessageContaining(LIMIT + " is 0");
+	}
+
+}
