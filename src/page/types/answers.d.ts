@@ -48,7 +48,7 @@ interface QueueDetail {
   };
 }
 
-interface Tenant { name: Maybe<string>; lane: string; inFlight: number; waiting: number; instances: string[] }
+interface Tenant { name: Maybe<string>; lane: string; inFlight: number; instances: string[] }
 
 interface Sample { time: string; processed: number; failed: number; deadLettered: number; backlog: number; waitingSeconds: number }
 

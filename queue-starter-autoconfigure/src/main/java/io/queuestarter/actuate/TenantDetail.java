@@ -24,10 +24,9 @@ import io.queuestarter.report.TenantStatus;
  * without it, and {@code null} if only other instances know it
  * @param lane its lane
  * @param inFlight its records in flight
- * @param waiting its records that wait for a slot in memory
  * @param instances the instances that report it
  */
-public record TenantDetail(@Nullable String name, String lane, int inFlight, int waiting, List<String> instances) {
+public record TenantDetail(@Nullable String name, String lane, int inFlight, List<String> instances) {
 
 	private static final int SHOWN = 5;
 
@@ -36,11 +35,12 @@ public record TenantDetail(@Nullable String name, String lane, int inFlight, int
 		Map<Key, TenantDetail> sums = new LinkedHashMap<>();
 		for (Report report : group.fresh()) {
 			for (TenantStatus tenant : report.status().tenants()) {
-				sums.merge(new Key(tenant.lane(), tenant.id()), new TenantDetail(null, tenant.lane(), tenant.inFlight(),
-						tenant.waiting(), List.of(group.nameOf(report))), TenantDetail::plus);
+				sums.merge(new Key(tenant.lane(), tenant.id()),
+						new TenantDetail(null, tenant.lane(), tenant.inFlight(), List.of(group.nameOf(report))),
+						TenantDetail::plus);
 			}
 		}
-		Map<Key, Supplier<Excerpt>> names = contents.shown() ? names(queue, contents) : Map.of();
+		Map<Key, Supplier<Excerpt>> names = names(queue, contents);
 		Excerpt unknown = contents.shown() ? Excerpt.NOTHING : Excerpt.HIDDEN;
 		return sums.entrySet()
 			.stream()
@@ -54,20 +54,22 @@ public record TenantDetail(@Nullable String name, String lane, int inFlight, int
 		Map<Key, Supplier<Excerpt>> names = new HashMap<>();
 		for (QueueEngine lane : queue.engines()) {
 			String part = "header:" + lane.settings().properties().sharingHeader();
-			for (TenantLoad tenant : lane.dispatcher().tenants()) {
+			for (TenantLoad tenant : contents.shown() ? lane.dispatcher().tenants() : List.<TenantLoad>of()) {
 				names.put(new Key(lane.lane(), TenantStatus.idOf(queue, tenant.name())),
 						() -> contents.of(part, tenant.name()));
 			}
+			// A missing header is no secret, and may be a misspelt setting.
+			names.put(new Key(lane.lane(), TenantStatus.idOf(queue, "")), () -> new Excerpt("", null, false));
 		}
 		return names;
 	}
 
 	private TenantDetail named(Excerpt shown) {
-		return new TenantDetail(shown.text(), this.lane, this.inFlight, this.waiting, this.instances);
+		return new TenantDetail(shown.text(), this.lane, this.inFlight, this.instances);
 	}
 
 	private TenantDetail plus(TenantDetail other) {
-		return new TenantDetail(this.name, this.lane, this.inFlight + other.inFlight, this.waiting + other.waiting,
+		return new TenantDetail(this.name, this.lane, this.inFlight + other.inFlight,
 				Stream.concat(this.instances.stream(), other.instances.stream()).sorted().toList());
 	}
 

@@ -16,6 +16,9 @@ final class LaneLoad {
 	/** Quicker calls free the memory about as soon as a move would. */
 	private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+	/** Less than one in this many records is a trickle. */
+	private static final int TRICKLE = 50;
+
 	private final Lane lane;
 
 	private final SlotUsage usage;
@@ -81,11 +84,18 @@ final class LaneLoad {
 	/** Whether its calls are slow, or its records in memory need more than a second. */
 	boolean isSlow(long nowNanos) {
 		return nowNanos - this.idleNanos >= NEW_NANOS
-				&& (this.usage.nanosPerTask() >= SLOW_NANOS || unfinished() > this.usage.perSecond());
+				&& (this.usage.callTime().recentNanos() >= SLOW_NANOS || unfinished() > this.usage.perSecond());
 	}
 
 	boolean isQuickerThan(LaneLoad other) {
-		return QuickBacklog.isQuicker(this.usage.nanosPerTask(), other.usage.nanosPerTask());
+		return this.usage.callTime().isQuickerThan(other.usage.callTime());
+	}
+
+	/**
+	 * Whether it has only a trickle of the traffic of another lane, and no quicker calls.
+	 */
+	boolean isNegligibleBeside(LaneLoad other) {
+		return this.usage.perSecond() * TRICKLE < other.usage.perSecond() && !isQuickerThan(other);
 	}
 
 }

@@ -17,12 +17,6 @@ import io.queuestarter.delivery.TimeSource;
  */
 final class QuickBacklog {
 
-	/** Calls are quick beside others that take this many times as long. */
-	private static final int FACTOR = 4;
-
-	/** Differences among shorter calls are mostly noise. */
-	private static final long LEAST_SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
 	/** Lag that a backlog may add while a third party is active. */
 	private static final long SHORT_LAG_MILLIS = 5_000;
 
@@ -39,10 +33,6 @@ final class QuickBacklog {
 
 	QuickBacklog(TimeSource time) {
 		this.time = time;
-	}
-
-	static boolean isQuicker(double nanos, double otherNanos) {
-		return otherNanos >= LEAST_SLOW_NANOS && nanos * FACTOR < otherNanos;
 	}
 
 	/**

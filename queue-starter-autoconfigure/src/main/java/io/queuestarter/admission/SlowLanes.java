@@ -85,7 +85,9 @@ final class SlowLanes {
 		List<State> active = others.stream().filter((other) -> nowNanos - other.polledNanos < RECENT_NANOS).toList();
 		// Records of an idle lane may lie behind a flood. Only the default lane ignores
 		// that.
-		List<State> delayed = (active.isEmpty() && !isDefault) ? others : active;
+		List<State> delayed = isDefault
+				? active.stream().filter((other) -> !other.load.isNegligibleBeside(load)).toList()
+				: active.isEmpty() ? others : active;
 		boolean isLarge = load.isBehind()
 				|| others.stream().allMatch((other) -> other.isMoving(nowNanos) || other.load.size() <= load.size());
 		List<State> slower = others.stream()

@@ -1,21 +1,24 @@
 package io.queuestarter.admission;
 
-import java.util.DoubleSummaryStatistics;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
+import io.queuestarter.dispatch.CallTime;
 import io.queuestarter.dispatch.TenantLoad;
 
 /**
- * Which of the active tenants of a lane are large, slow or quick at one moment.
- * <em>Immutable.</em>
+ * Which of the active tenants of a lane are slow or quick at one moment.
+ * <em>Thread-safe.</em>
  */
 final class TenantComparison {
 
-	/** A tenant with less than one in this many of the used slots is never large. */
+	/** A tenant with one in this many of the used slots is large. */
 	private static final int PARTS = 50;
 
 	private final Map<String, TenantLoad> loads;
@@ -24,27 +27,28 @@ final class TenantComparison {
 
 	private final double largeSlots;
 
-	private final boolean hasSmall;
+	private final Optional<CallTime> quickest;
 
-	private final double quickestNanos;
-
-	/** Large tenants that have more records than slots. */
+	/** Tenants that have more records than slots. */
 	private final List<TenantLoad> overloaded;
 
+	private final double mostOverloadedSlots;
+
+	/** Results of {@link #slowerThan}. */
+	private final Map<CallTime, Long> slower = new ConcurrentHashMap<>();
+
 	TenantComparison(List<TenantLoad> all, Set<String> moving, long nowNanos) {
-		DoubleSummaryStatistics slots = all.stream().mapToDouble(TenantLoad::slots).summaryStatistics();
 		this.loads = all.stream().collect(Collectors.toMap(TenantLoad::name, Function.identity()));
 		this.takenNanos = nowNanos;
-		this.largeSlots = slots.getSum() / Math.min(PARTS, 2 * Math.max(1, all.size()));
-		this.hasSmall = slots.getMin() < this.largeSlots;
-		this.quickestNanos = all.stream()
+		this.largeSlots = all.stream().mapToDouble(TenantLoad::slots).sum() / PARTS;
+		this.quickest = all.stream()
 			.filter((load) -> !load.isNew() || load.inFlight() == 0)
-			.mapToDouble(TenantLoad::nanosPerTask)
-			.min()
-			.orElse(Double.MAX_VALUE);
+			.map(TenantLoad::callTime)
+			.min(Comparator.comparingDouble((time) -> time.recentNanos() + time.usualNanos()));
 		this.overloaded = all.stream()
-			.filter((load) -> moving.contains(load.name()) || (isLarge(load) && load.waiting() > 0))
+			.filter((load) -> moving.contains(load.name()) || load.waiting() > (isLarge(load) ? 0 : load.inFlight()))
 			.toList();
+		this.mostOverloadedSlots = this.overloaded.stream().mapToDouble(TenantLoad::slots).max().orElse(0);
 	}
 
 	long takenNanos() {
@@ -54,21 +58,23 @@ final class TenantComparison {
 	/** A tenant that has not had a slot lately counts as new. */
 	TenantLoad of(String tenant) {
 		TenantLoad load = this.loads.get(tenant);
-		return (load != null) ? load : new TenantLoad(tenant, 0, 0, 0, 0, true);
+		return (load != null) ? load : new TenantLoad(tenant, 0, 0, 0, CallTime.NONE, true);
 	}
 
 	private boolean isLarge(TenantLoad load) {
-		return load.slots() > 0 && load.slots() >= this.largeSlots;
+		return load.slots() > this.largeSlots;
 	}
 
 	/** Whether the calls of another tenant are much quicker. */
 	boolean isSlow(TenantLoad load) {
-		return QuickBacklog.isQuicker(this.quickestNanos, load.nanosPerTask());
+		return this.quickest.filter((time) -> time.isQuickerThan(load.callTime())).isPresent();
 	}
 
-	/** Whether a tenant is large, and a smaller or quicker one is active. */
+	/**
+	 * Whether a slow tenant takes room, with waiting records or with many running ones.
+	 */
 	boolean delaysOthers(TenantLoad load) {
-		return isLarge(load) && (this.hasSmall || isSlow(load));
+		return isSlow(load) && (load.waiting() > 0 || isLarge(load));
 	}
 
 	/** Whether a tenant may yet turn out to be quicker than an overloaded one. */
@@ -78,18 +84,16 @@ final class TenantComparison {
 	}
 
 	/** Number of overloaded tenants whose calls are much slower. */
-	int slowerThan(TenantLoad load) {
-		return (int) this.overloaded.stream()
-			.filter((other) -> QuickBacklog.isQuicker(load.nanosPerTask(), other.nanosPerTask()))
-			.count();
+	long slowerThan(TenantLoad load) {
+		return this.slower.computeIfAbsent(load.callTime(),
+				(time) -> this.overloaded.stream().filter((other) -> time.isQuickerThan(other.callTime())).count());
 	}
 
 	/**
 	 * Whether more of its records wait than run, although it has its share of the slots.
 	 */
 	boolean isBehind(TenantLoad load) {
-		return load.waiting() > load.inFlight()
-				&& this.overloaded.stream().allMatch((other) -> other.slots() <= 2 * load.slots());
+		return load.waiting() > load.inFlight() && this.mostOverloadedSlots <= 2 * load.slots();
 	}
 
 	int size() {

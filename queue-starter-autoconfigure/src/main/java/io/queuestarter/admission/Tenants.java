@@ -115,7 +115,7 @@ public final class Tenants {
 		if (!isOwn && !isOfSlowLane) {
 			return false;
 		}
-		int slower = all.slowerThan(load);
+		long slower = all.slowerThan(load);
 		if (slower > 0 && this.quick.stays(tenant, delivery, all.isBehind(load), all.size() > slower + 1, nowNanos)) {
 			return false;
 		}

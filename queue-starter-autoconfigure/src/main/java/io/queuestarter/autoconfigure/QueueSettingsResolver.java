@@ -179,7 +179,8 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		QueueProperties values = queue.properties();
 		lookup.require(
 				values.dispatch().tenantHeader() == null || (!values.isOrdered() && queue.retry().sideTopic() != null),
-				TENANT_HEADER, "unset or empty if ordering is not 'unordered', or if there is no side topic");
+				TENANT_HEADER,
+				"unset or empty if ordering is not 'unordered', or if there is no side topic. With ordering, use lanes instead");
 		String why = values.isOrdered()
 				? "ordering is " + values.ordering() + ", because new records would pass older ones that must run first"
 				: "delay is " + values.delay() + ", because the delay holds back the newest records on purpose";

@@ -145,7 +145,8 @@ final class Batches<T> {
 	}
 
 	private boolean waits(List<Taken<T>> batch, long nanos) {
-		return nanos > 0 && batch.size() < this.size && !this.roster.isStopped();
+		return nanos > 0 && batch.size() < this.size && !this.roster.isStopped()
+				&& !this.roster.isWithheldFrom(batch.get(0).task());
 	}
 
 	/** Returns the remaining time; zero or less if the wait is over. */

@@ -199,6 +199,11 @@ final class Roster<T> {
 		return this.tenants == null || this.tenants.mayStart(task);
 	}
 
+	/** Whether a slot is free, but not for the tenant of a task. */
+	boolean isWithheldFrom(T task) {
+		return this.slots.unused() > 0 && !mayStart(task);
+	}
+
 	/** Asks the tenants, if there are any. Takes the lock. */
 	<R> R ofTenants(Function<TenantsInTurn<T>, R> question, R otherwise) {
 		if (this.tenants == null) {

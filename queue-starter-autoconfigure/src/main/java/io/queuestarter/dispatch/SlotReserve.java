@@ -7,10 +7,11 @@ package io.queuestarter.dispatch;
  * @param large number of tenants that use an equal share of the slots, or want to
  * @param hasSmall whether any other tenant was recently active
  * @param usedBySmall slots that those use together, on average
+ * @param isSlow whether the calls of the largest tenant are slow
  */
-record SlotReserve(int large, boolean hasSmall, double usedBySmall) {
+record SlotReserve(int large, boolean hasSmall, double usedBySmall, boolean isSlow) {
 
-	static final SlotReserve NONE = new SlotReserve(1, false, 0);
+	static final SlotReserve NONE = new SlotReserve(1, false, 0, false);
 
 	/** At least one in this many slots is reserved. */
 	private static final int PARTS = 16;
@@ -27,15 +28,16 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall) {
 	 * @param used average slots of each tenant, in ascending order
 	 * @param usedByOthers average slots of all small tenants that are not listed
 	 * @param limit number of slots
+	 * @param isSlow whether the calls of the largest tenant are slow
 	 */
-	static SlotReserve of(double[] used, double usedByOthers, int limit) {
+	static SlotReserve of(double[] used, double usedByOthers, int limit, boolean isSlow) {
 		double sum = usedByOthers;
 		int small = 0;
 		while (small < used.length - 1
 				&& isSmall(used[small], used[used.length - 1], (limit - sum) / (used.length - small))) {
 			sum += used[small++];
 		}
-		return new SlotReserve(Math.max(1, used.length - small), small > 0, sum);
+		return new SlotReserve(Math.max(1, used.length - small), small > 0, sum, isSlow);
 	}
 
 	private static boolean isSmall(double used, double largest, double share) {
@@ -44,6 +46,9 @@ record SlotReserve(int large, boolean hasSmall, double usedBySmall) {
 
 	/** Number of slots for the small tenants, used or not. */
 	int slots(int limit) {
+		if (this.hasSmall && !this.isSlow) {
+			return limit / PARTS;
+		}
 		if (!this.hasSmall || limit < LEAST_SLOTS) {
 			return 0;
 		}

@@ -3,18 +3,16 @@ package io.queuestarter.dispatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The recent use of slots by a tenant or lane. Each figure fades within a few seconds.
- * <em>Not thread-safe.</em>
+ * The use of slots by a tenant or lane, as averages that fade with time. <em>Not
+ * thread-safe.</em>
  */
 public final class SlotUsage {
 
-	private static final double FADING_NANOS = TimeUnit.SECONDS.toNanos(2);
+	private final Average recent = new Average(TimeUnit.SECONDS.toNanos(2));
+
+	private final Average usual = new Average(TimeUnit.SECONDS.toNanos(30));
 
 	private int inFlight;
-
-	private double slots;
-
-	private double starts;
 
 	private long updatedNanos;
 
@@ -33,9 +31,9 @@ public final class SlotUsage {
 	 * @param nowNanos current time
 	 */
 	public void update(int occupied, long started, long nowNanos) {
-		double kept = Math.exp(-Math.max(0, nowNanos - this.updatedNanos) / FADING_NANOS);
-		this.slots = this.slots * kept + this.inFlight * (1 - kept);
-		this.starts = this.starts * kept + started;
+		long nanos = Math.max(0, nowNanos - this.updatedNanos);
+		this.recent.add(nanos, this.inFlight, started);
+		this.usual.add(nanos, this.inFlight, started);
 		this.inFlight = occupied;
 		this.updatedNanos = nowNanos;
 	}
@@ -46,8 +44,8 @@ public final class SlotUsage {
 		return this;
 	}
 
-	void add(SlotUsage other) {
-		this.slots += other.slots;
+	void addSlots(double slots) {
+		this.recent.slots += slots;
 	}
 
 	/**
@@ -59,27 +57,52 @@ public final class SlotUsage {
 	}
 
 	/**
-	 * Occupied slots on average.
+	 * Occupied slots on average, over the last seconds.
 	 * @return the number
 	 */
 	public double slots() {
-		return this.slots;
+		return this.recent.slots;
 	}
 
 	/**
-	 * Time for which a task keeps its slot, by Little's law. Running tasks count, too.
-	 * @return the nanoseconds; exact only up to about a second
+	 * Time for which a task keeps its slot. Running tasks count, too.
+	 * @return the time
 	 */
-	public double nanosPerTask() {
-		return this.slots * FADING_NANOS / Math.max(Double.MIN_NORMAL, Math.max(this.starts, this.slots));
+	public CallTime callTime() {
+		return new CallTime(this.recent.nanosPerTask(), this.usual.nanosPerTask());
 	}
 
 	/**
-	 * Recent rate of starts.
+	 * Rate of starts, over the last seconds.
 	 * @return the tasks per second
 	 */
 	public double perSecond() {
-		return this.starts * TimeUnit.SECONDS.toNanos(1) / FADING_NANOS;
+		return this.recent.starts * TimeUnit.SECONDS.toNanos(1) / this.recent.fadingNanos;
+	}
+
+	private static final class Average {
+
+		private final long fadingNanos;
+
+		private double slots;
+
+		private double starts;
+
+		Average(long fadingNanos) {
+			this.fadingNanos = fadingNanos;
+		}
+
+		void add(long nanos, int inFlight, long started) {
+			double kept = Math.exp(-(double) nanos / this.fadingNanos);
+			this.slots = this.slots * kept + inFlight * (1 - kept);
+			this.starts = this.starts * kept + started;
+		}
+
+		/** Little's law. */
+		double nanosPerTask() {
+			return this.slots * this.fadingNanos / Math.max(Double.MIN_NORMAL, Math.max(this.starts, this.slots));
+		}
+
 	}
 
 }

@@ -7,10 +7,9 @@ package io.queuestarter.dispatch;
  * @param inFlight its occupied slots
  * @param waiting its tasks without a slot, in queues that are not paused
  * @param slots slots that it has occupied on average, over the last seconds
- * @param nanosPerTask time for which its recent tasks have kept their slot; exact only up
- * to about a second
+ * @param callTime time for which its tasks keep their slot
  * @param isNew whether it is too early to tell that time
  */
-public record TenantLoad(String name, int inFlight, int waiting, double slots, double nanosPerTask, boolean isNew) {
+public record TenantLoad(String name, int inFlight, int waiting, double slots, CallTime callTime, boolean isNew) {
 
 }

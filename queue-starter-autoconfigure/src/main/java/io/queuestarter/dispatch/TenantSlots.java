@@ -1,6 +1,7 @@
 package io.queuestarter.dispatch;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -23,6 +24,9 @@ final class TenantSlots {
 	/** The first calls of a tenant may be slow, because they connect. */
 	private static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+	/** Beside quicker calls, a slot is soon free anyway. */
+	private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
 	/** Of further tenants without a task, only the sum of their usage is kept. */
 	private static final int MOST_IDLE = 256;
 
@@ -36,6 +40,9 @@ final class TenantSlots {
 	private final Map<String, Long> idle = new LinkedHashMap<>();
 
 	private final SlotUsage forgotten;
+
+	/** Call time of the largest tenant at the last look. */
+	private double largestNanos;
 
 	private SlotReserve reserve = SlotReserve.NONE;
 
@@ -65,7 +72,7 @@ final class TenantSlots {
 		}
 		if (wasAlone && this.tenants.size() > 1) {
 			// A slow tenant could take all slots before the next look.
-			this.reserve = new SlotReserve(1, true, 0);
+			this.reserve = new SlotReserve(1, true, 0, false);
 		}
 		return usage.inFlight();
 	}
@@ -77,8 +84,8 @@ final class TenantSlots {
 			if (this.idle.size() <= MOST_IDLE && nowNanos - next.getValue() < RECENT_NANOS) {
 				return;
 			}
-			this.forgotten.at(nowNanos)
-				.add(Objects.requireNonNull(this.tenants.remove(next.getKey())).usage.at(nowNanos));
+			SlotUsage usage = Objects.requireNonNull(this.tenants.remove(next.getKey())).usage;
+			this.forgotten.at(nowNanos).addSlots(needOf(usage.at(nowNanos)));
 			longest.remove();
 		}
 	}
@@ -87,9 +94,26 @@ final class TenantSlots {
 	void look() {
 		long now = this.nanoTime.getAsLong();
 		forgetIdle(now);
-		this.reserve = SlotReserve.of(
-				this.tenants.values().stream().mapToDouble((tenant) -> tenant.usage.at(now).slots()).sorted().toArray(),
-				this.forgotten.at(now).slots(), this.slots.limit());
+		List<SlotUsage> all = this.tenants.values().stream().map((tenant) -> tenant.usage.at(now)).toList();
+		this.largestNanos = all.stream()
+			.max(Comparator.comparingDouble(SlotUsage::slots))
+			.map((usage) -> usage.callTime().recentNanos())
+			.orElse(0.0);
+		this.reserve = SlotReserve.of(all.stream().mapToDouble(this::needOf).sorted().toArray(),
+				this.forgotten.at(now).slots(), this.slots.limit(), this.largestNanos >= SLOW_NANOS);
+	}
+
+	/**
+	 * Only beside slow calls does a quicker tenant need its slots kept between two
+	 * bursts.
+	 */
+	private double needOf(SlotUsage usage) {
+		boolean isKept = this.largestNanos >= SLOW_NANOS && 2 * usage.callTime().recentNanos() < this.largestNanos;
+		if (isKept) {
+			return usage.slots();
+		}
+		// Slow calls end in waves, which do not make their tenant small.
+		return (usage.inFlight() > 0) ? Math.max(usage.inFlight(), usage.slots()) : 0;
 	}
 
 	/** A tenant may take a free slot if it has fewer than this number. */
@@ -107,8 +131,8 @@ final class TenantSlots {
 		List<TenantLoad> loads = new ArrayList<>(this.tenants.size());
 		this.tenants.forEach((name, tenant) -> {
 			SlotUsage usage = tenant.usage.at(now);
-			loads.add(new TenantLoad(name, usage.inFlight(), waiting.applyAsInt(name), usage.slots(),
-					usage.nanosPerTask(), now - tenant.firstNanos < NEW_NANOS));
+			loads.add(new TenantLoad(name, usage.inFlight(), waiting.applyAsInt(name), usage.slots(), usage.callTime(),
+					now - tenant.firstNanos < NEW_NANOS));
 		});
 		return loads;
 	}

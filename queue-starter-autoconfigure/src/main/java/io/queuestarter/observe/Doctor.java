@@ -227,12 +227,14 @@ public final class Doctor implements AutoCloseable {
 		findings.addAll(this.loadFindings.getOrDefault(queue.id(), List.of()));
 		findings.addAll(StuckHandlerCheck.findings(queue));
 		findings.addAll(SlowRecordCheck.findings(queue));
+		String isolation = (queue.settings().properties().sharingHeader() != null) ? "dispatch.tenant-max-in-flight"
+				: "circuit-breaker.key-header";
 		queue.partialOutages()
 			.stream()
 			.min(Comparator.naturalOrder())
 			.ifPresent((since) -> findings.add(new Finding(Kind.PARTIAL_OUTAGE, null, null, null, since,
 					"many records time out, so a service may hang. They are retried for as long as new ones time out, up to retry.give-up-after. "
-							+ "If they delay the others, set dispatch.tenant-header, circuit-breaker.key-header or a shorter timeout")));
+							+ "If they delay the others, set " + isolation + " or a shorter timeout")));
 		Instant now = Instant.now();
 		for (PartitionView view : queue.partitions()) {
 			examine(view, this.settings, now, findings);

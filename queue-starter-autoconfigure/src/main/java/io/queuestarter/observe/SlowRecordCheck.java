@@ -8,7 +8,8 @@ import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueSettings;
 
 /**
- * Names the setting that keeps slow records from delaying quick ones, if it is missing.
+ * Names the setting that keeps slow records from delaying quick ones, if it is missing or
+ * wrong.
  */
 final class SlowRecordCheck {
 
@@ -18,7 +19,7 @@ final class SlowRecordCheck {
 	static List<Finding> findings(Queue queue) {
 		for (QueueEngine lane : queue.engines()) {
 			Instant since = lane.slowRecordsSince();
-			if (since != null && lane.settings().properties().dispatch().tenantHeader() == null) {
+			if (since != null && !hasTenants(lane)) {
 				String where = queue.servedLanes().isEmpty() ? "" : " of lane '" + lane.lane() + "'";
 				return List.of(new Finding(Finding.Kind.SLOW_RECORDS, null, null, null, since,
 						"slow records hold most slots" + where + ", while quick ones wait. " + advice(lane.settings())
@@ -28,7 +29,16 @@ final class SlowRecordCheck {
 		return List.of();
 	}
 
+	private static boolean hasTenants(QueueEngine lane) {
+		return lane.settings().properties().dispatch().tenantHeader() != null
+				&& lane.dispatcher().tenants().stream().anyMatch((tenant) -> !tenant.name().isEmpty());
+	}
+
 	private static String advice(QueueSettings settings) {
+		String header = settings.properties().dispatch().tenantHeader();
+		if (header != null) {
+			return "None has the header '" + header + "'. Correct the name in dispatch.tenant-header";
+		}
 		if (settings.properties().isOrdered()) {
 			return "Give each provider a lane with lanes.header";
 		}

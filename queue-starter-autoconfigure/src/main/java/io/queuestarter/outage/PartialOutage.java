@@ -17,12 +17,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartialOutage {
 
-	/** Limits memory. Tenants with the same remainder of their hash count as one. */
-	private static final int SHARES = 4093;
+	/**
+	 * Limits memory. So many tenants have a share each, and further ones share as many by
+	 * their hash.
+	 */
+	private static final int SHARES = 251;
 
 	private final TimeoutShare all = new TimeoutShare();
 
-	private final Map<Integer, TimeoutShare> tenants = new ConcurrentHashMap<>();
+	private final Map<Object, TimeoutShare> tenants = new ConcurrentHashMap<>();
 
 	private final BooleanSupplier isPaused;
 
@@ -52,7 +55,9 @@ public final class PartialOutage {
 	 * @return their share
 	 */
 	public TimeoutShare of(String tenant) {
-		return this.tenants.computeIfAbsent(Math.floorMod(tenant.hashCode(), SHARES), (same) -> new TimeoutShare());
+		boolean hasOwn = this.tenants.size() < SHARES || this.tenants.containsKey(tenant);
+		return this.tenants.computeIfAbsent(hasOwn ? tenant : Math.floorMod(tenant.hashCode(), SHARES),
+				(same) -> new TimeoutShare());
 	}
 
 	private Stream<TimeoutShare> sharesOf(@Nullable String tenant) {

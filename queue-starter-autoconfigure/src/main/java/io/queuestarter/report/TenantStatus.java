@@ -16,9 +16,8 @@ import io.queuestarter.queue.Queue;
  * @param id short hash of group, queue and name
  * @param lane its lane
  * @param inFlight its records in flight
- * @param waiting its records that wait for a slot in memory
  */
-public record TenantStatus(String id, String lane, int inFlight, int waiting) {
+public record TenantStatus(String id, String lane, int inFlight) {
 
 	/** More than the page shows, so that their sums are nearly complete. */
 	private static final int REPORTED = 10;
@@ -34,8 +33,7 @@ public record TenantStatus(String id, String lane, int inFlight, int waiting) {
 				.stream()
 				.sorted(Comparator.comparingInt(TenantLoad::inFlight).thenComparingDouble(TenantLoad::slots).reversed())
 				.limit(REPORTED)
-				.map((load) -> new TenantStatus(idOf(queue, load.name()), lane.lane(), load.inFlight(),
-						load.waiting())))
+				.map((load) -> new TenantStatus(idOf(queue, load.name()), lane.lane(), load.inFlight())))
 			.sorted(Comparator.comparingInt(TenantStatus::inFlight).reversed())
 			.limit(REPORTED)
 			.toList();

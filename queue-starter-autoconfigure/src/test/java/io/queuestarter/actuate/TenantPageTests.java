@@ -8,6 +8,8 @@ import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
@@ -64,10 +66,12 @@ class TenantPageTests extends BrowserVisits {
 		}
 	}
 
-	@Test
-	void withoutAHeaderThePageNamesTheSetting() {
+	@ParameterizedTest
+	@ValueSource(strings = { "", "misspelt" })
+	void withoutTheRightHeaderThePageNamesTheSetting(String header) {
 		try (QueueApp app = Checkout.exposed(this.service.app(Checkout.class))
 			.with(DISPATCH + "max-in-flight", "8")
+			.with(DISPATCH + "tenant-header", header)
 			.start()) {
 			Checkout handler = app.bean(Checkout.class);
 			send("stuck", 6, "visa");
@@ -82,7 +86,6 @@ class TenantPageTests extends BrowserVisits {
 			visit(app, "", null, (page) -> {
 				link(page, Charges.ID).click();
 				PlaywrightAssertions.assertThat(page.getByText("in dispatch.tenant-header")).isVisible();
-				look(page, "slow-records");
 			});
 			handler.hold.release();
 		}

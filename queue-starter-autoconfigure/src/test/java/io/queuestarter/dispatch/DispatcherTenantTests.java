@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 import io.queuestarter.testkit.Effort;
 
@@ -141,6 +142,22 @@ class DispatcherTenantTests {
 		assertThat(this.dispatcher.buffered()).isZero();
 		assertThat(queue.waiting()).isEqualTo(9);
 		assertThat(queue.obstacle("a:last")).isEqualTo(Obstacle.TENANT);
+	}
+
+	@Test
+	@Timeout(60)
+	void batchDoesNotLingerForSlotsThatItsTenantCannotHave() {
+		List<Integer> sizes = new ArrayList<>();
+		Batching<String> batching = new Batching<>(100, TimeUnit.HOURS.toNanos(1), (batch) -> {
+			sizes.add(batch.size());
+			return batch;
+		});
+		this.dispatcher = new Dispatcher<>(100, 0, this.workers::add, (task, slot) -> true, () -> {
+		}, null, batching, new Tenancy<>(DispatcherTenantTests::tenantOf, 30, () -> 0));
+
+		submit(this.dispatcher.open(0), "a", 60);
+
+		assertThat(sizes).containsExactly(30, 30);
 	}
 
 	@Test

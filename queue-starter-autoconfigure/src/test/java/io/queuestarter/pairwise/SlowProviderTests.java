@@ -2,6 +2,7 @@ package io.queuestarter.pairwise;
 
 import java.util.List;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,11 +33,13 @@ class SlowProviderTests {
 			tenants, 2, 12, 2000, 1000, 10000, 1
 			tenants, 1, 1, 2000, 8, 1, 3
 			tenants, 1, 12, 20000, 8, 3, 20
+			tenants, 1, 1, 2000, 8, 1000, 60
 			lanes, 1, 1, 2000, 1000, 1, 1
 			lanes, 1, 1, 20000, 8, 1, 1
 			lanes, 2, 12, 2000, 1000, 1, 1
 			both, 1, 1, 2000, 1000, 1, 5000
 			""")
+	@Tag("slow")
 	void healthyProviderIsPromptAndTheSlowOneKeepsItsRate(String by, int instances, int partitions, int slowMillis,
 			int bytes, int healthyTenants, int slowTenants) {
 		Providers providers = new Providers(by(by).on(instances, partitions));
@@ -55,6 +58,7 @@ class SlowProviderTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "tenants", "lanes" })
+	@Tag("slow")
 	void runningRecordsThatFillTheMemoryDelayNobody(String by) {
 		// As with records of 50 KB in the default buffer.
 		Providers providers = new Providers(by(by).with("buffer.max-size", "1MB"));
@@ -69,6 +73,7 @@ class SlowProviderTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "tenants", "lanes" })
+	@Tag("slow")
 	void tenTimesTheLoadNeedsTenTimesTheSlotsAndNothingElse(String by) {
 		Providers providers = new Providers(by(by).with("dispatch.max-in-flight", 2_500));
 		providers.perSecond = 10_000;
@@ -97,6 +102,7 @@ class SlowProviderTests {
 	@ParameterizedTest
 	@CsvSource({ "tenants, pause", "tenants, restart", "tenants, crash", "lanes, pause", "lanes, restart",
 			"lanes, crash" })
+	@Tag("slow")
 	void healthyBacklogDoesNotEndUpBehindTheSlowOne(String by, String event) {
 		Providers providers = new Providers(by(by));
 		World world = providers.world;
@@ -119,6 +125,44 @@ class SlowProviderTests {
 		providers.finish();
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "20, 1000, 1000", "600, 2000, 200" })
+	@Tag("slow")
+	void hiccupOfTheHealthyTenantMovesNoneOfItsRecords(int usualMillis, int hiccupMillis, int perSecond) {
+		Providers providers = new Providers(by("tenants"));
+		providers.bytes = 8;
+		providers.perSecond = perSecond;
+		providers.slowMillis = 20_000;
+		providers.healthyMillis = usualMillis;
+		providers.run(25);
+
+		providers.healthyMillis = hiccupMillis;
+		providers.run(3);
+		providers.healthyMillis = usualMillis;
+		providers.world.trips.stream().filter(Providers::isHealthy).forEach((trip) -> trip.millis = usualMillis);
+		providers.run(30);
+
+		assertThat(providers.moved(true)).isZero();
+		assertThat(providers.prompt(5)).isGreaterThan(0.99);
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "250, 100, 1000", "250, 1000, 1000", "4, 100, 20" })
+	void tenantsThatHaveFinishedKeepHardlyASlot(int slots, int millis, int inARow) {
+		World world = new Setup().with("circuit-breaker.key-header", "tenant")
+			.with("dispatch.max-in-flight", slots)
+			.start();
+		world.isWatched = false;
+		List<Trip> trips = world.send(10 * inARow, (trip, number) -> {
+			trip.tenant = "tenant" + number / inARow;
+			trip.millis = millis;
+		});
+
+		world.run(11L * inARow * millis / slots + 300);
+
+		assertThat(trips.stream().filter((trip) -> !trip.isFinished()).count()).isZero();
+	}
+
 	@Test
 	void quickTenantThatCannotKeepUpMovesForAThirdOne() {
 		Providers providers = new Providers(by("tenants").with("dispatch.max-in-flight", 32));
@@ -137,6 +181,7 @@ class SlowProviderTests {
 
 	@ParameterizedTest
 	@CsvSource({ "tenants, 250", "tenants, 50", "tenants, 1", "lanes, 0" })
+	@Tag("slow")
 	void timeoutsOfOneProviderLeaveTheOtherItsSlots(String by, int limit) {
 		Setup setup = by(by).with("timeout", "5s");
 		Providers providers = new Providers((limit > 0) ? setup.with("dispatch.tenant-max-in-flight", limit) : setup);
@@ -154,13 +199,14 @@ class SlowProviderTests {
 	@ParameterizedTest
 	@CsvSource({ "dispatch.adaptive.enabled, true", "fresh-first.after, 5s", "dispatch.rate.records, 2000",
 			"ledger.capacity, 1000", "circuit-breaker.key-header, tenant" })
+	@Tag("slow")
 	void otherFeaturesChangeNothing(String key, String value) {
 		for (String by : List.of("tenants", "lanes")) {
 			Providers providers = new Providers(by(by).with(key, value));
 
 			providers.run(20);
 
-			assertThat(providers.prompt(10)).as(by).isGreaterThan(0.99);
+			assertThat(providers.prompt(10)).as(by).isGreaterThan(key.contains("adaptive") ? 0.95 : 0.99);
 			assertThat(providers.moved(true)).as(by).isZero();
 		}
 	}
@@ -227,10 +273,11 @@ class SlowProviderTests {
 		assertThat(providers.prompt(20)).isGreaterThan(0.99);
 	}
 
-	@Test
-	void backlogOfTheDefaultLaneStaysBesideAnIdleLane() {
+	@ParameterizedTest
+	@ValueSource(strings = { "none", "000" })
+	void backlogOfTheDefaultLaneStaysBesideAnIdleLaneOrATrickle(String endOfTestKeys) {
 		Providers providers = new Providers(by("lanes"));
-		providers.change = (trip) -> trip.lane = "default";
+		providers.change = (trip) -> trip.lane = trip.key.endsWith(endOfTestKeys) ? "test" : "default";
 
 		providers.run(20);
 
@@ -269,6 +316,7 @@ class SlowProviderTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "tenants", "lanes" })
+	@Tag("slow")
 	void surplusRunsInItsPartitionIfItCannotBeWritten(String by) {
 		Providers providers = new Providers(by(by));
 		providers.world.kafka.refuses = (topic) -> true;

@@ -34,8 +34,8 @@ export async function tenants({ summary, settings, all: { lanes } }) {
     const { limit } = lane ?? summary.all.load;
     return [[nameOf(tenant), lane && quiet('lane ' + lane.name)],
       bar(`${number(tenant.inFlight)} of ${number(limit)} slots`, [['busy', tenant.inFlight], ['rest', Math.max(0, limit - tenant.inFlight)]]),
-      number(tenant.inFlight), number(tenant.waiting)];
+      number(tenant.inFlight)];
   });
-  return rows.length > 0 && [h('h2', {}, 'Tenants with most slots'), table('Tenants', ['Tenant', 'Share of the slots', '#Running', '#Waiting in memory'], rows),
-    largest.every(({ name }) => name === '***') && quiet('Names are hidden like other headers. See kafka-queue.dlq.show-payloads.')];
+  return rows.length > 0 && [h('h2', {}, 'Tenants with most slots'), table('Tenants', ['Tenant', 'Share of the slots', '#Running'], rows),
+    largest.some(({ name }) => name === '***') && quiet('Names are hidden like other headers. See kafka-queue.dlq.show-payloads.')];
 }
