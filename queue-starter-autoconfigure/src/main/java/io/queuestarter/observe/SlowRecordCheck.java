@@ -19,7 +19,7 @@ final class SlowRecordCheck {
 	static List<Finding> findings(Queue queue) {
 		for (QueueEngine lane : queue.engines()) {
 			Instant since = lane.slowRecordsSince();
-			if (since != null && !hasTenants(lane)) {
+			if (since != null && !lane.hasTenants()) {
 				String where = queue.servedLanes().isEmpty() ? "" : " of lane '" + lane.lane() + "'";
 				return List.of(new Finding(Finding.Kind.SLOW_RECORDS, null, null, null, since,
 						"slow records hold most slots" + where + ", while quick ones wait. " + advice(lane.settings())
@@ -27,11 +27,6 @@ final class SlowRecordCheck {
 			}
 		}
 		return List.of();
-	}
-
-	private static boolean hasTenants(QueueEngine lane) {
-		return lane.settings().properties().dispatch().tenantHeader() != null
-				&& lane.dispatcher().tenants().stream().anyMatch((tenant) -> !tenant.name().isEmpty());
 	}
 
 	private static String advice(QueueSettings settings) {

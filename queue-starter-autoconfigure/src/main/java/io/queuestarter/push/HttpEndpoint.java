@@ -102,7 +102,7 @@ final class HttpEndpoint implements Endpoint {
 			}
 		});
 		// The client would complete it in the common pool. With two processors or fewer,
-		// that starts a thread for each request before Java 25.
+		// Java 17 then starts a thread for each request.
 		unused = answer.thenRun(() -> response.complete(null));
 		this.connections.onCancel(answer, client, request.attempt(), () -> response.cancel(true));
 		return answer;

@@ -203,6 +203,15 @@ public final class QueueEngine {
 		return this.settler.slowRecords().since();
 	}
 
+	/**
+	 * Whether {@code tenant-header} tells records apart.
+	 * @return {@code false} if it is not set, or if no recent record had that header
+	 */
+	public boolean hasTenants() {
+		return this.parts.tenants() != null
+				&& this.dispatcher.tenants().stream().anyMatch((tenant) -> !tenant.name().isEmpty());
+	}
+
 	Overstays overstays() {
 		return this.overstays;
 	}

@@ -4,9 +4,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 import io.queuestarter.admission.Tenants;
+import io.queuestarter.consumer.IntakeLimits;
 import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.OpenRecords;
 import io.queuestarter.delivery.WaitReason;
@@ -54,11 +56,14 @@ final class FairSlots {
 	 * A slow lane holds a tiny window or buffer with records that do not move:
 	 * sharing.md, "Limits".
 	 */
-	static boolean mayWait(Rules rules, World world, Trip trip) {
+	static Set<String> lanesThatHoldOthers(World world) {
 		boolean hasLimit = world.settings.properties().dispatch().tenantMaxInFlight() != null;
-		return rules.isCramped() && world.trips.stream()
-			.anyMatch((other) -> !other.isFinished() && !other.lane.equals(trip.lane)
-					&& (hasLimit || other.millis >= 1_000));
+		IntakeLimits limits = world.settings.limits();
+		boolean isTiny = limits.capacity() <= 100 || limits.bytes() <= 100_000;
+		return world.trips.stream()
+			.filter((trip) -> isTiny && !trip.isFinished() && (hasLimit || trip.millis >= 1_000))
+			.map((trip) -> trip.lane)
+			.collect(Collectors.toSet());
 	}
 
 	/** Priority, zone, fresh-first and the share of retries decide first. */

@@ -252,7 +252,7 @@ final class Rules {
 	 * A full window or memory stops an ordered partition: ordering-and-batches.md, "What
 	 * order costs".
 	 */
-	boolean isCramped() {
+	private boolean isCramped() {
 		IntakeLimits limits = this.world.settings.limits();
 		return limits.capacity() < this.world.trips.size()
 				|| limits.partitionBytes() < 1_000L * this.world.trips.size();
@@ -312,13 +312,14 @@ final class Rules {
 			.filter((trip) -> !trip.isFinished() && (!trip.starts.isEmpty() || this.world.down.contains(trip.tenant)))
 			.forEach((trip) -> blocked.add(orderKey(trip)));
 		blocked.remove(null);
+		Set<String> slowLanes = FairSlots.lanesThatHoldOthers(this.world);
 		for (Trip trip : this.world.trips) {
 			boolean couldRun = trip.starts.isEmpty() && due(trip) + IDLE_MILLIS < now && !this.world.isPaused(trip)
 					&& !blocked.contains(orderKey(trip)) && !isCircuitPaused(trip)
 					&& (this.world.settings.properties().ordering() == Ordering.UNORDERED || !isCramped());
 			if (couldRun) {
 				Instance owner = owner(trip);
-				if (isBehindFullSidePartition(trip) || FairSlots.mayWait(this, this.world, trip)) {
+				if (isBehindFullSidePartition(trip) || !Set.of(trip.lane).containsAll(slowLanes)) {
 					// The time counts from when the partition has room.
 					this.busy.put(List.of(owner, trip.lane), now);
 				}

@@ -71,7 +71,7 @@ class ReportTextTests {
 						List.of(new PartitionStatus.Gap(0, 5)))),
 				List.of(), new Status.Followed(List.of(), Map.of(text, 0), 0),
 				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))), 0L, Duration.ZERO,
-				List.of(new TenantStatus("0a1b2c3d", text, 235)));
+				List.of(new TenantStatus("0a1b2c3d", "test", 235)));
 	}
 
 	@Test
