@@ -82,9 +82,12 @@ class MissingPermissionTests {
 
 			this.service.grantAll();
 			RigService.patiently().until(() -> Charges.findings(app).isEmpty());
+			// No record of a tenant moves before one of them has run.
+			this.service.send("first", 1);
+			Charges.awaitHandled(1, app);
 			this.service.send("good", 500);
 
-			Charges.awaitHandled(500, app);
+			Charges.awaitHandled(501, app);
 			assertThat(this.rig.records(this.service.side())).isPositive();
 		}
 	}
