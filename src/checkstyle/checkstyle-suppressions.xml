@@ -7,6 +7,8 @@
 	<suppress files="[\\/](src[\\/]test|sample-app|benchmarks)[\\/]" checks="SpringJavadoc" />
 	<!-- Public for the engine's other packages only, so no @since -->
 	<suppress files="queuestarter[\\/](?!autoconfigure)\w+[\\/]" checks="SpringJavadoc" message="@since" />
+	<!-- There, a sentence may stand without @param and @return -->
+	<suppress files="queuestarter[\\/]internal[\\/]" checks="JavadocMethod" message="Expected @param|@return tag should be present" />
 	<suppress files="[\\/](src[\\/]test|sample-app|benchmarks)[\\/]" checks="JavadocMethod" />
 	<!-- Classes with static members only that a framework creates -->
 	<suppress files="(Application|ArchitectureTests)\.java$" checks="SpringHideUtilityClassConstructor" />

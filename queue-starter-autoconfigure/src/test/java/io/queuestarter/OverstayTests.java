@@ -12,9 +12,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 
+import io.queuestarter.finding.Finding;
 import io.queuestarter.observe.Doctor;
-import io.queuestarter.observe.Finding;
 import io.queuestarter.queue.Command;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.settle.Outcomes;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Checkout;
@@ -76,7 +77,7 @@ class OverstayTests {
 			.with("kafka-queue.defaults.shutdown.drain-timeout", "0")
 			.start()) {
 			Stubborn handler = app.bean(Stubborn.class);
-			app.queue("stubborn")
+			QueueControl.of(app.queue("stubborn"))
 				.commands()
 				.give(new Command(Command.Action.LIMIT, "/max-in-flight", Instant.now(), null, "ops", "INC-7", "8"));
 			QueueApp.eventually().until(() -> app.queue("stubborn").mostInFlight() == 8);

@@ -18,8 +18,8 @@ import org.springframework.kafka.support.KafkaHeaders;
 import reactor.core.publisher.Mono;
 
 import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.finding.Finding;
 import io.queuestarter.observe.Doctor;
-import io.queuestarter.observe.Finding;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;

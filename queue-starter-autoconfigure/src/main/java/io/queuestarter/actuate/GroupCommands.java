@@ -1,7 +1,6 @@
 package io.queuestarter.actuate;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -12,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.queue.Command;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.QueueState;
 import io.queuestarter.report.Group;
 import io.queuestarter.report.Report;
@@ -37,7 +37,7 @@ record GroupCommands(Reports reports) {
 			.filter((id) -> id.endsWith("Z " + target))
 			.toList()
 			.equals(Stream.ofNullable(command).map(Command::id).toList());
-		BooleanSupplier isOver = () -> command != null && command.isOver(Instant.now());
+		BooleanSupplier isOver = () -> command != null && command.isOver(queue.time().now());
 		Group group = this.reports.await(queue,
 				(current) -> isOver.getAsBoolean() || current.fresh().stream().allMatch(follows));
 		if (isOver.getAsBoolean()) {
@@ -64,7 +64,7 @@ record GroupCommands(Reports reports) {
 
 	/** Gives a command that one instance carries out, and waits for that one. */
 	Group askOne(Queue queue, Command command) {
-		queue.commands().give(command);
+		QueueControl.of(queue).commands().give(command);
 		return this.reports.await(queue, (group) -> !results(group, command).isEmpty());
 	}
 
@@ -73,7 +73,7 @@ record GroupCommands(Reports reports) {
 	 * partitions.
 	 */
 	Group askAll(Queue queue, Command command) {
-		queue.commands().give(command);
+		QueueControl.of(queue).commands().give(command);
 		return this.reports.await(queue, (group) -> haveAnswered(group, command));
 	}
 

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.queue.Command;
 import io.queuestarter.queue.LiveSetting;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.QueueEngine;
 
 /**
@@ -41,7 +42,8 @@ public record LimitDetail(String setting, String lane, @Nullable String configur
 	}
 
 	private static @Nullable Command change(Queue queue, String target) {
-		return queue.commands()
+		return QueueControl.of(queue)
+			.commands()
 			.limits()
 			.stream()
 			.filter((command) -> command.target().equals(target))

@@ -24,6 +24,7 @@ import io.queuestarter.queue.Command;
 import io.queuestarter.queue.Command.Action;
 import io.queuestarter.queue.LiveSetting;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueLane;
 import io.queuestarter.queue.UnconfirmedException;
@@ -65,13 +66,13 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			Function<CommandResult, Object> answer) {
 		String place = request.place();
 		if (RESUME.equals(name)) {
-			if (!isInForce(queue.commands().pauses(), place)) {
+			if (!isInForce(QueueControl.of(queue).commands().pauses(), place)) {
 				requirePlace(queue, place);
 			}
-			audited(() -> queue.commands().resume(place), () -> this.audit.commanded("QUEUE_RESUMED", queue.id(), place,
-					request.by(), request.reason(), null));
+			audited(() -> QueueControl.of(queue).commands().resume(place), () -> this.audit.commanded("QUEUE_RESUMED",
+					queue.id(), place, request.by(), request.reason(), null));
 			CommandResult result = this.group.confirmed(queue, place, null);
-			String rest = queue.commands().container().targets().isEmpty() ? ""
+			String rest = queue.pausesAndLimits().container().targets().isEmpty() ? ""
 					: " The application still pauses its listener container.";
 			return new WebEndpointResponse<>(
 					answer.apply(new CommandResult(result.carriedOut(), result.detail() + rest)));
@@ -81,7 +82,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			.findAny()
 			.orElseThrow(() -> new InvalidParameterException("action", (name != null) ? name : "", ACTIONS));
 		String reason = request.requiredReason();
-		Instant now = Instant.now();
+		Instant now = queue.time().now();
 		if (action == Action.END_SEARCH) {
 			return new WebEndpointResponse<>(answer.apply(endSearch(queue, request, now)));
 		}
@@ -91,8 +92,8 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		}
 		Command pause = new Command(action, place, now, end(now, request.duration()), request.by(), reason);
 		requirePlace(queue, place);
-		audited(() -> queue.commands().give(pause), () -> this.audit.commanded("QUEUE_PAUSED", queue.id(), place,
-				request.by(), reason, request.duration()));
+		audited(() -> QueueControl.of(queue).commands().give(pause), () -> this.audit.commanded("QUEUE_PAUSED",
+				queue.id(), place, request.by(), reason, request.duration()));
 		return new WebEndpointResponse<>(answer.apply(this.group.confirmed(queue, place, pause)));
 	}
 
@@ -124,7 +125,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		List<Integer> results = GroupCommands.results(asked, command);
 		if (!results.isEmpty() && !results.contains(1)) {
 			// Otherwise the next owner of the partition would try it again.
-			queue.commands().resume(command.target());
+			QueueControl.of(queue).commands().resume(command.target());
 			return noSuchRecord(command, "It is finished." + MOVED).response();
 		}
 		event.run();
@@ -177,19 +178,21 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 				: List.of();
 		String target = setting.target(request.place());
 		String text = (value != null) ? value.trim() : "";
-		boolean ends = text.equalsIgnoreCase(CONFIGURED) && isInForce(queue.commands().limits(), target);
+		boolean ends = text.equalsIgnoreCase(CONFIGURED)
+				&& isInForce(QueueControl.of(queue).commands().limits(), target);
 		if (!request.place().isEmpty() && !lanes.contains(request.place()) && !ends) {
 			throw new InvalidParameterException("target", request.place(),
 					Stream.concat(Stream.of("none, for the whole queue"), lanes.stream()).toList());
 		}
-		Instant now = Instant.now();
+		Instant now = queue.time().now();
 		Command change = text.equalsIgnoreCase(CONFIGURED) ? null : new Command(Action.LIMIT, target, now,
 				end(now, request.duration()), request.by(), request.requiredReason(), stored(queue, setting, text));
 		if (change != null && setting == LiveSetting.RATE && sharesRate(queue, request.place())) {
 			throw new InvalidParameterException("target", request.place(), List
 				.of("none, or a lane with a rate of its own; this lane shares the rate of the queue, and would add to it"));
 		}
-		audited((change != null) ? () -> queue.commands().give(change) : () -> queue.commands().resume(target),
+		audited((change != null) ? () -> QueueControl.of(queue).commands().give(change)
+				: () -> QueueControl.of(queue).commands().resume(target),
 				() -> this.audit.limited(queue.id(), setting.id(), (change != null) ? change.value() : null, request));
 		return this.group.confirmed(queue, target, change);
 	}
@@ -241,7 +244,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		boolean isMissing = isOwn && partition != null
 				&& partition.partition() >= queue.sourcePartitions()
 					.getOrDefault(partition.topic(), queue.topics().hasPattern() ? 0 : Integer.MAX_VALUE)
-				&& !isInForce(queue.commands().pauses(), place)
+				&& !isInForce(QueueControl.of(queue).commands().pauses(), place)
 				&& !queue.cluster().topics().state(partition.topic()).partitions().contains(partition);
 		if (!place.isEmpty() && (!isOwn || isMissing) && !lanes.contains(place)) {
 			throw new InvalidParameterException("target", place,

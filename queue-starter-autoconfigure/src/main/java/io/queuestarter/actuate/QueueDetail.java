@@ -7,12 +7,13 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
+import io.queuestarter.finding.Finding;
 import io.queuestarter.jobs.GroupPartition;
-import io.queuestarter.observe.Finding;
 import io.queuestarter.observe.QueuesHealth;
 import io.queuestarter.outage.CircuitState;
 import io.queuestarter.queue.Command;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.QueueLane;
 import io.queuestarter.queue.QueueSettings.Origin;
 import io.queuestarter.queue.QueueState;
@@ -48,7 +49,7 @@ public record QueueDetail(QueueSummary summary, @Nullable String failure, @Nulla
 	static QueueDetail of(Queue queue, QueueSummary summary, List<Finding> findings,
 			@Nullable List<GroupPartition> group, GroupDetail all, @Nullable CommandResult command) {
 		return new QueueDetail(summary, QueuesHealth.failure(queue), queue.deadLetters().problem(), queue.pollProblem(),
-				queue.commitProblem(), queue.commands().pauses(), findings, queue.circuitStates(),
+				queue.commitProblem(), QueueControl.of(queue).commands().pauses(), findings, queue.circuitStates(),
 				queue.servedLanes().stream().map(LaneDetail::of).toList(), queue.leaked(), queue.settings().origins(),
 				queue.partitions()
 					.stream()

@@ -24,6 +24,7 @@ import io.queuestarter.browse.InvalidParameterException;
 import io.queuestarter.browse.LetterFilter;
 import io.queuestarter.browse.LetterPage;
 import io.queuestarter.browse.LetterSearch;
+import io.queuestarter.browse.LetterSource;
 import io.queuestarter.browse.SearchSettings;
 import io.queuestarter.browse.SourceOverview;
 import io.queuestarter.browse.TopicOverview;
@@ -71,7 +72,7 @@ public class QueueDlqEndpoint {
 	@ReadOperation
 	public WebEndpointResponse<Overview> overview() {
 		List<Queue> all = List.copyOf(this.queues.all());
-		List<SourceOverview> found = this.browser.overview(all.stream().map(Queue::letters).toList(), false);
+		List<SourceOverview> found = this.browser.overview(all.stream().map(LetterSource::of).toList(), false);
 		List<QueueOverview> overviews = new ArrayList<>();
 		for (int i = 0; i < all.size(); i++) {
 			SourceOverview overview = found.get(i);
@@ -118,7 +119,7 @@ public class QueueDlqEndpoint {
 			}
 			LetterFilter filter = LetterFilter.parse(conditions, rulesOf(queue));
 			LetterSearch search = new LetterSearch(filter, includes(resolved), pageSize(limit), given(cursor));
-			LetterPage<LetterDetail> page = this.browser.search(queue.letters(), search,
+			LetterPage<LetterDetail> page = this.browser.search(LetterSource.of(queue), search,
 					new LetterRenderer(this.access.contents(id, securityContext, SHORT), rulesOf(queue)));
 			return new WebEndpointResponse<>(new Found(filter.understood(), page.records(), page.scanned(),
 					page.records().size(), page.complete(), page.nextCursor(), page.stoppedBy().tag()));
@@ -148,7 +149,8 @@ public class QueueDlqEndpoint {
 			}
 			TopicPartition place = new TopicPartition((chosen != null) ? chosen : topics.iterator().next(),
 					(int) number("partition", partition, 9));
-			Optional<LetterDetail> letter = this.browser.find(queue.letters(), place, number("offset", offset, 18),
+			Optional<LetterDetail> letter = this.browser.find(LetterSource.of(queue), place,
+					number("offset", offset, 18),
 					new LetterRenderer(this.access.contents(id, securityContext, LONG), rulesOf(queue)));
 			return letter.<WebEndpointResponse<?>>map(WebEndpointResponse::new)
 				.orElseGet(() -> Problem

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 import org.springframework.boot.actuate.endpoint.Access;
@@ -84,7 +83,7 @@ public class QueueJobsEndpoint {
 	}
 
 	private Optional<JobView> reportedSoon(String id) {
-		LockSupport.parkNanos(REPORT.toNanos());
+		this.reports.time().sleep(REPORT);
 		return this.reports.jobs().find(id);
 	}
 
@@ -125,7 +124,7 @@ public class QueueJobsEndpoint {
 		if (before == null) {
 			return unknown(id);
 		}
-		Instant now = Instant.now();
+		Instant now = this.reports.time().now();
 		Command command = new Command(action, JobCommands.target(id), now, now.plus(GroupCommands.BRIEF),
 				DeadLetterActions.nameOf(user), "");
 		Queue queue = this.queues.find(before.queue()).orElseThrow();

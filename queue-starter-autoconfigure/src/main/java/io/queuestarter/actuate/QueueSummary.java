@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.report.Group;
 import io.queuestarter.report.GroupSummary;
 
@@ -53,7 +54,7 @@ public record QueueSummary(String id, Collection<String> topics, String group, S
 				queue.limitReason(), queue.buffered(), queue.waitingForTurn(), queue.retryWaiting(),
 				queue.deadLetters().waiting(), dlqDepth, queue.headAge().toString(),
 				queue.outcomes().acknowledgedCount(), queue.deadLetters().published(), queue.admission().skipped(),
-				GroupSummary.of(group, queue.commands().pauses()));
+				GroupSummary.of(group, QueueControl.of(queue).commands().pauses()));
 	}
 
 }

@@ -1,7 +1,7 @@
 package io.queuestarter.admission;
 
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongConsumer;
 
 import io.queuestarter.delivery.TimeSource;
 
@@ -29,8 +29,6 @@ public final class Standstill {
 
 	private final TimeSource time;
 
-	private final LongConsumer pause;
-
 	private volatile long lastTick;
 
 	private volatile long heldUntil;
@@ -41,11 +39,9 @@ public final class Standstill {
 	/**
 	 * Starts to watch.
 	 * @param time clock
-	 * @param pause blocks the calling worker for some nanoseconds
 	 */
-	public Standstill(TimeSource time, LongConsumer pause) {
+	public Standstill(TimeSource time) {
 		this.time = time;
-		this.pause = pause;
 		restart();
 	}
 
@@ -79,7 +75,7 @@ public final class Standstill {
 		if (nanos <= 0) {
 			return;
 		}
-		this.pause.accept(nanos);
+		this.time.sleep(Duration.ofNanos(nanos));
 		this.heldFor = tick;
 	}
 

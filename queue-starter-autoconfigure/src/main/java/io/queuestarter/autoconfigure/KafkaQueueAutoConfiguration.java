@@ -30,8 +30,10 @@ import org.springframework.util.function.SingletonSupplier;
 import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueMonitor;
+import io.queuestarter.background.BackgroundTasks;
 import io.queuestarter.browse.DeadLetterBrowser;
 import io.queuestarter.browse.LetterScanner;
+import io.queuestarter.cluster.ClientFactory;
 import io.queuestarter.cluster.Clusters;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.compat.DeprecatedAttributes;
@@ -47,13 +49,10 @@ import io.queuestarter.listener.Expressions;
 import io.queuestarter.listener.QueueDefinitions;
 import io.queuestarter.listener.QueueListenerContainerFactory;
 import io.queuestarter.listener.QueueSettingsSource;
-import io.queuestarter.observe.BrokerLoadCheck;
 import io.queuestarter.observe.DeadLetterWatch;
 import io.queuestarter.observe.Doctor;
 import io.queuestarter.observe.QueueSnapshots;
 import io.queuestarter.observe.QueuesHealth;
-import io.queuestarter.observe.SourceCheck;
-import io.queuestarter.queue.LogWatch;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.Queues;
 import io.queuestarter.report.Reports;
@@ -163,8 +162,9 @@ public final class KafkaQueueAutoConfiguration {
 	QueueRuntime queueStarterRuntime(ApplicationLookup application, ObjectProvider<CircuitBreakerRegistry> breakers,
 			ObjectProvider<QueueCircuitKey> circuitKeys, ConfigurableListableBeanFactory beanFactory) {
 		QueueThreads threads = new QueueThreads(beanFactory.getBeanClassLoader());
-		return new QueueRuntime(TimeSource.SYSTEM, threads,
-				new Clusters(application::consumerProperties, application::producerProperties, threads),
+		return new QueueRuntime(
+				new Clusters(application::consumerProperties, application::producerProperties,
+						new ClientFactory(threads, TimeSource.SYSTEM)),
 				SingletonSupplier.of(() -> breakers.getIfUnique(CircuitBreakerRegistry::ofDefaults))::obtain,
 				circuitKeys::getIfUnique);
 	}
@@ -183,18 +183,16 @@ public final class KafkaQueueAutoConfiguration {
 
 	@Bean
 	@ConditionalOnMissingBean
-	DeadLetterJobs queueStarterDeadLetterJobs(KafkaQueueProperties properties, ObjectProvider<JobListener> listeners) {
+	DeadLetterJobs queueStarterDeadLetterJobs(KafkaQueueProperties properties, ObjectProvider<JobListener> listeners,
+			QueueRuntime runtime) {
 		return new DeadLetterJobs(KafkaCluster::newConsumer, ManagementFactory.getRuntimeMXBean().getName(),
-				properties.dlq().rules(), listeners.orderedStream().toList());
+				properties.dlq().rules(), listeners.orderedStream().toList(), runtime.time());
 	}
 
-	@Bean(initMethod = "start")
-	@Lazy(false)
+	@Bean
 	@ConditionalOnMissingBean
-	// With the runtime as a parameter, the checks end before their clients close.
 	Doctor queueStarterDoctor(Queues queues, QueueRuntime runtime, KafkaQueueProperties properties) {
-		return new Doctor(queues, new SourceCheck(), new BrokerLoadCheck(), new LogWatch(),
-				properties.doctor().settings(), runtime.threads());
+		return new Doctor(queues, properties.doctor().settings(), runtime.time());
 	}
 
 	@Bean
@@ -208,7 +206,7 @@ public final class KafkaQueueAutoConfiguration {
 	@ConditionalOnMissingBean
 	Reports queueStarterReports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
 			QueueRuntime runtime) {
-		return new Reports(queues, doctor, deadLetters, jobs, runtime);
+		return new Reports(queues, doctor, deadLetters, jobs, runtime.time());
 	}
 
 	@Bean
@@ -218,25 +216,30 @@ public final class KafkaQueueAutoConfiguration {
 				properties.dlq().search().settings(), runtime.time()::nanoTime);
 	}
 
-	@Bean(initMethod = "start")
-	@Lazy(false)
+	@Bean
 	@ConditionalOnMissingBean
 	DeadLetterWatch queueStarterDeadLetterWatch(Queues queues, DeadLetterBrowser browser,
 			KafkaQueueProperties properties, QueueRuntime runtime) {
 		return new DeadLetterWatch(queues, browser, properties.metrics().validDlqDepthInterval(),
-				properties.inbox().retention(), runtime.threads());
+				properties.inbox().retention(), runtime.time());
 	}
 
 	@Bean
+	@ConditionalOnMissingBean
+	CommitRenewal queueStarterCommitRenewal() {
+		return new CommitRenewal(ManagementFactory.getRuntimeMXBean().getName());
+	}
+
+	/** The tasks end before the beans that they use. */
+	@Bean
 	@Lazy(false)
 	@ConditionalOnMissingBean
-	CommitRenewal queueStarterCommitRenewal(Queues queues, QueueRuntime runtime) {
-		CommitRenewal renewal = new CommitRenewal(ManagementFactory.getRuntimeMXBean().getName());
-		if (runtime.hasBroker()) {
-			queues.forEach((queue) -> renewal.add(queue, runtime.chores("renewal")));
-			queues.onRemoval(renewal::remove);
-		}
-		return renewal;
+	BackgroundTasks queueStarterBackgroundTasks(QueueRuntime runtime, Queues queues, CommitRenewal renewal,
+			Doctor doctor, DeadLetterWatch deadLetters, Reports reports) {
+		BackgroundTasks tasks = new BackgroundTasks(runtime);
+		tasks.startControl(queues, renewal);
+		tasks.startView(doctor, deadLetters, reports);
+		return tasks;
 	}
 
 	@Bean

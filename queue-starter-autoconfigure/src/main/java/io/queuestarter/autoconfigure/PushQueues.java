@@ -1,6 +1,5 @@
 package io.queuestarter.autoconfigure;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -29,6 +28,7 @@ import io.queuestarter.listener.QueueDefinitions;
 import io.queuestarter.listener.QueueListenerContainerFactory;
 import io.queuestarter.listener.QueueSettingsSource;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.queue.Queues;
@@ -41,8 +41,6 @@ import io.queuestarter.queue.Queues;
  */
 public final class PushQueues implements KafkaListenerConfigurer, DisposableBean {
 
-	private static final Duration RELIEF = Duration.ofSeconds(10);
-
 	private final PushConfiguration first;
 
 	private final QueueDefinitions definitions;
@@ -53,9 +51,6 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 
 	@GuardedBy("this")
 	private final Map<String, PushQueue> running = new TreeMap<>();
-
-	@GuardedBy("this")
-	private boolean isRelieving;
 
 	PushQueues(PushConfiguration first, QueueDefinitions definitions, ConfigurableListableBeanFactory beans) {
 		this.first = first;
@@ -117,7 +112,7 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 			coming.forEach((queue) -> queue.connect(this.handlers.create(queue.queue(), next), this.beans));
 		}
 		catch (RuntimeException ex) {
-			coming.forEach((queue) -> queue.queue().discard());
+			coming.forEach((queue) -> QueueControl.of(queue.queue()).discard());
 			runtime().shares().queues(this.running.keySet());
 			throw ex;
 		}
@@ -170,10 +165,6 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 		QueueRuntime runtime = runtime();
 		runtime.shares().queues(ids);
 		runtime.spread().queues(ids);
-		if (!this.isRelieving && runtime.hasBroker()) {
-			this.isRelieving = true;
-			runtime.chores("spread").repeat(RELIEF, runtime.spread()::relieve);
-		}
 	}
 
 	/** All drain at the same time. */

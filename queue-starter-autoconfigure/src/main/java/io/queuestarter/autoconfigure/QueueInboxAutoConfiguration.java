@@ -32,6 +32,7 @@ import org.springframework.transaction.jta.JtaTransactionManager;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueInbox;
+import io.queuestarter.background.BackgroundTasks;
 import io.queuestarter.inbox.Inbox;
 import io.queuestarter.inbox.InboxTable;
 import io.queuestarter.inbox.IsolationGuard;
@@ -58,10 +59,13 @@ public final class QueueInboxAutoConfiguration {
 	@ConditionalOnBean(QueueInbox.class)
 	Inbox queueStarterInboxTransactions(QueueInbox store, KafkaQueueProperties properties,
 			ObjectProvider<DataSource> databases, ObjectProvider<PlatformTransactionManager> managers,
-			QueueRuntime runtime, IsolationGuard isolation) {
+			QueueRuntime runtime, BackgroundTasks tasks, IsolationGuard isolation) {
 		isolation.enable();
 		DataSource database = (store instanceof JdbcInbox) ? databases.getIfUnique() : null;
-		return new Inbox(store, managerOf(database, managers), properties.inbox().validRetention(), runtime.threads());
+		Inbox inbox = new Inbox(store, managerOf(database, managers), properties.inbox().validRetention(),
+				runtime.time());
+		tasks.startInbox(inbox);
+		return inbox;
 	}
 
 	@Bean

@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.queue.Queue;
 
 /**
  * The dead letters of a queue. Other queues may write to the same topics.
@@ -17,6 +18,11 @@ import io.queuestarter.cluster.KafkaCluster;
  */
 public record LetterSource(KafkaCluster cluster, Set<String> topics, String group, String queue,
 		Predicate<String> consumes) {
+
+	public static LetterSource of(Queue queue) {
+		return new LetterSource(queue.cluster(), queue.topics().deadLetters(), queue.group(), queue.id(),
+				queue.topics()::consumes);
+	}
 
 	/**
 	 * Whether a record is a dead letter of this queue. It stays one if either the queue's

@@ -9,7 +9,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.thread.QueueThreads;
+import io.queuestarter.delivery.TimeSource;
 
 /**
  * The admin client of one user. It is created on first use and replaced when it cannot
@@ -25,7 +25,7 @@ final class AdminConnection {
 
 	private final Supplier<Map<String, Object>> user;
 
-	private final QueueThreads threads;
+	private final ClientFactory clients;
 
 	@GuardedBy("this")
 	private @Nullable Admin client;
@@ -40,9 +40,13 @@ final class AdminConnection {
 	@GuardedBy("this")
 	private @Nullable KafkaException failure;
 
-	AdminConnection(Supplier<Map<String, Object>> user, QueueThreads threads) {
-		this.threads = threads;
+	AdminConnection(Supplier<Map<String, Object>> user, ClientFactory clients) {
+		this.clients = clients;
 		this.user = user;
+	}
+
+	TimeSource time() {
+		return this.clients.time();
 	}
 
 	synchronized Admin client() {
@@ -52,10 +56,10 @@ final class AdminConnection {
 			}
 			Map<String, Object> properties = this.user.get();
 			this.login = ClientProperties.login(properties);
-			this.createdNanos = System.nanoTime();
+			this.createdNanos = this.clients.time().nanoTime();
 			this.failure = null;
 			try {
-				this.client = this.threads.withClassLoader(() -> Admin.create(ClientProperties.admin(properties)));
+				this.client = this.clients.admin(ClientProperties.admin(properties));
 			}
 			catch (KafkaException ex) {
 				this.failure = ex;
@@ -74,7 +78,7 @@ final class AdminConnection {
 
 	@GuardedBy("this")
 	private boolean isOlderThan(Duration age) {
-		return System.nanoTime() - this.createdNanos > age.toNanos();
+		return this.clients.time().nanoTime() - this.createdNanos > age.toNanos();
 	}
 
 	/** Closes the client. The next request creates another. */

@@ -7,13 +7,11 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
@@ -65,8 +63,7 @@ final class ClusterProducers implements CopyProducers {
 		}
 		// A producer without an id would ask for one again and again.
 		close((other) -> !other.equals(variant(other.user(), other.compression())));
-		return this.producers.computeIfAbsent(wanted,
-				(variant) -> variant.user().threads().withClassLoader(() -> create(variant)));
+		return this.producers.computeIfAbsent(wanted, this::create);
 	}
 
 	private Variant variant(User user, Compression compression) {
@@ -122,7 +119,7 @@ final class ClusterProducers implements CopyProducers {
 				&& Boolean.parseBoolean(String.valueOf(properties.get(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG)))) {
 			properties.remove(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION);
 		}
-		return new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer());
+		return variant.user().clients().producer(properties);
 	}
 
 	@Override

@@ -7,8 +7,6 @@ import java.util.function.Supplier;
 
 import org.apache.kafka.clients.CommonClientConfigs;
 
-import io.queuestarter.thread.QueueThreads;
-
 /**
  * The clusters of an application. Queues that connect in the same way share one
  * {@link KafkaCluster}. <em>Thread-safe.</em>
@@ -19,30 +17,25 @@ public final class Clusters implements AutoCloseable {
 
 	private final Supplier<Map<String, Object>> producer;
 
-	private final QueueThreads threads;
+	private final ClientFactory clients;
 
 	private final Map<Key, KafkaCluster> clusters = new ConcurrentHashMap<>();
-
-	/**
-	 * Creates clusters whose clients need no class of an application.
-	 * @param consumer current properties of the application's consumers
-	 * @param producer current properties of its producers
-	 */
-	public Clusters(Supplier<Map<String, Object>> consumer, Supplier<Map<String, Object>> producer) {
-		this(consumer, producer, QueueThreads.SHARED);
-	}
 
 	/**
 	 * Creates the clusters, without connecting.
 	 * @param consumer current properties of the application's consumers
 	 * @param producer current properties of its producers
-	 * @param threads has the class loader for their clients
+	 * @param clients creates their clients
 	 */
 	public Clusters(Supplier<Map<String, Object>> consumer, Supplier<Map<String, Object>> producer,
-			QueueThreads threads) {
-		this.threads = threads;
+			ClientFactory clients) {
+		this.clients = clients;
 		this.consumer = consumer;
 		this.producer = producer;
+	}
+
+	public ClientFactory clients() {
+		return this.clients;
 	}
 
 	/**
@@ -58,7 +51,7 @@ public final class Clusters implements AutoCloseable {
 			properties.putAll(own);
 			return properties;
 		};
-		User user = new User(current.get(), current, this.threads);
+		User user = new User(current.get(), current, this.clients);
 		return this.clusters.computeIfAbsent(new Key(user.address(), own),
 				(key) -> new KafkaCluster(new Users(user, () -> ClientProperties.tuned(this.producer.get(), own),
 						own.containsKey(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG))));

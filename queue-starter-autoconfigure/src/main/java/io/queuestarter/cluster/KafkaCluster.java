@@ -4,10 +4,9 @@ import java.util.Map;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.IsolationLevel;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.thread.QueueThreads;
 
 /**
@@ -91,8 +90,7 @@ public final class KafkaCluster {
 	public Consumer<byte[], byte[]> newConsumer(Map<String, Object> overrides) {
 		Map<String, Object> properties = ClientProperties.reader(this.users.consumer().properties());
 		properties.putAll(overrides);
-		return threads().withClassLoader(
-				() -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+		return this.users.consumer().clients().consumer(properties);
 	}
 
 	/**
@@ -100,7 +98,11 @@ public final class KafkaCluster {
 	 * @return the factory
 	 */
 	public QueueThreads threads() {
-		return this.users.consumer().threads();
+		return this.users.consumer().clients().threads();
+	}
+
+	public TimeSource time() {
+		return this.users.consumer().clients().time();
 	}
 
 	/**

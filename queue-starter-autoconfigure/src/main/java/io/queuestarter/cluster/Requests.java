@@ -55,7 +55,7 @@ record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, M
 	}
 
 	Denials denials(String kind) {
-		return this.denials.computeIfAbsent(kind, (key) -> new Denials(System::nanoTime));
+		return this.denials.computeIfAbsent(kind, (key) -> new Denials(this.connection.time()::nanoTime));
 	}
 
 	/** Runs a request for one resource, unless a recent denial answers it. */

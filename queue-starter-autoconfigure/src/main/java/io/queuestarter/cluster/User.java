@@ -8,8 +8,6 @@ import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.thread.QueueThreads;
-
 /**
  * A user at fixed bootstrap servers. It follows the application's properties while they
  * name these servers. <em>Thread-safe.</em>
@@ -22,7 +20,7 @@ final class User {
 
 	private final Requests requests;
 
-	private final QueueThreads threads;
+	private final ClientFactory clients;
 
 	/** When the cluster first denied this user a producer id. */
 	private final AtomicReference<@Nullable Long> idempotenceDenied = new AtomicReference<>();
@@ -33,12 +31,12 @@ final class User {
 	/** Volatile; set once. */
 	private volatile boolean isClosed;
 
-	User(Map<String, Object> first, Supplier<Map<String, Object>> application, QueueThreads threads) {
+	User(Map<String, Object> first, Supplier<Map<String, Object>> application, ClientFactory clients) {
 		this.address = ClientProperties.address(first);
 		this.properties = new HashMap<>(first);
 		this.application = application;
-		this.threads = threads;
-		this.requests = new Requests(new AdminConnection(this::properties, threads));
+		this.clients = clients;
+		this.requests = new Requests(new AdminConnection(this::properties, clients));
 	}
 
 	boolean isIdempotenceDenied() {
@@ -48,16 +46,16 @@ final class User {
 	/** Whether writes from before that denial may still fail. */
 	boolean isDenialRecent() {
 		Long nanos = this.idempotenceDenied.get();
-		return nanos != null && System.nanoTime() - nanos < TimeUnit.SECONDS.toNanos(30);
+		return nanos != null && this.clients.time().nanoTime() - nanos < TimeUnit.SECONDS.toNanos(30);
 	}
 
 	/** Returns whether that is new. */
 	boolean denyIdempotence() {
-		return this.idempotenceDenied.compareAndSet(null, System.nanoTime());
+		return this.idempotenceDenied.compareAndSet(null, this.clients.time().nanoTime());
 	}
 
-	QueueThreads threads() {
-		return this.threads;
+	ClientFactory clients() {
+		return this.clients;
 	}
 
 	String address() {

@@ -58,7 +58,7 @@ final class Users {
 		}
 		return Optional
 			.of(this.producers.computeIfAbsent(address,
-					(key) -> new User(properties, this.producerProperties, this.consumer.threads())))
+					(key) -> new User(properties, this.producerProperties, this.consumer.clients())))
 			.filter(this::isOnSameCluster);
 	}
 

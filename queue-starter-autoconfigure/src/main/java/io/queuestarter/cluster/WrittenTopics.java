@@ -7,8 +7,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 import org.apache.kafka.clients.admin.NewTopic;
@@ -16,6 +14,8 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
 
 /**
  * Describes and creates topics that queues write to. If the consumers' user lacks a
@@ -145,14 +145,15 @@ public final class WrittenTopics {
 	}
 
 	private TopicState awaitVisible(String topic) {
-		long limit = System.nanoTime() + PROPAGATION.toNanos();
+		TimeSource time = this.users.consumer().clients().time();
+		long limit = time.nanoTime() + PROPAGATION.toNanos();
 		TopicState state = state(topic);
 		while (!state.exists()) {
-			if (System.nanoTime() - limit > 0) {
+			if (time.nanoTime() - limit > 0) {
 				throw new ClusterException("describe the new topic '" + topic + "'",
 						new UnknownTopicOrPartitionException("The brokers do not know it yet"));
 			}
-			LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+			time.sleep(Duration.ofMillis(20));
 			state = state(topic);
 		}
 		return state;

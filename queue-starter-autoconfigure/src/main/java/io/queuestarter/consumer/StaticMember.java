@@ -16,6 +16,8 @@ import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.delivery.TimeSource;
+
 /**
  * A consumer with a {@code group.instance.id}, which is unique within a group.
  * <em>Consumer thread only</em>, except the consumer's {@code wakeup}.
@@ -52,7 +54,11 @@ final class StaticMember implements InvocationHandler {
 
 	private long refusedNanos;
 
-	StaticMember(StaticMembers members, String instanceId, Supplier<Consumer<byte[], byte[]>> consumers) {
+	private final TimeSource time;
+
+	StaticMember(StaticMembers members, String instanceId, Supplier<Consumer<byte[], byte[]>> consumers,
+			TimeSource time) {
+		this.time = time;
 		this.members = members;
 		this.instanceId = instanceId;
 		this.consumers = consumers;
@@ -95,7 +101,7 @@ final class StaticMember implements InvocationHandler {
 	}
 
 	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) throws Throwable {
-		if (this.refused && System.nanoTime() - this.refusedNanos >= PAUSE.toNanos()) {
+		if (this.refused && this.time.nanoTime() - this.refusedNanos >= PAUSE.toNanos()) {
 			replace();
 		}
 		if (this.fenced || this.refused) {
@@ -111,7 +117,7 @@ final class StaticMember implements InvocationHandler {
 		}
 		catch (UnreleasedInstanceIdException ex) {
 			this.refused = true;
-			this.refusedNanos = System.nanoTime();
+			this.refusedNanos = this.time.nanoTime();
 			this.members.refused(this.instanceId, ex);
 		}
 		return ConsumerRecords.empty();

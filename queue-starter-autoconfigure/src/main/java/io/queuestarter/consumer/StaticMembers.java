@@ -12,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
 
 /**
  * Consumers of a queue with a {@code group.instance.id}, and why the group refuses them.
@@ -32,13 +33,17 @@ public final class StaticMembers {
 	/** Why the group refuses members, by their {@code group.instance.id}. */
 	private final Map<String, QueueException> refused = new ConcurrentHashMap<>();
 
+	private final TimeSource time;
+
 	/**
 	 * Creates an empty list.
 	 * @param queue id of the queue
 	 * @param group its consumer group
 	 * @param stop stops the queue
+	 * @param time the clock
 	 */
-	public StaticMembers(String queue, String group, java.util.function.Consumer<Throwable> stop) {
+	public StaticMembers(String queue, String group, java.util.function.Consumer<Throwable> stop, TimeSource time) {
+		this.time = time;
 		this.queue = queue;
 		this.group = group;
 		this.stop = stop;
@@ -59,7 +64,7 @@ public final class StaticMembers {
 	 * @return the consumer
 	 */
 	public Consumer<byte[], byte[]> member(String instanceId, Supplier<Consumer<byte[], byte[]>> consumers) {
-		return new StaticMember(this, instanceId, consumers).proxy();
+		return new StaticMember(this, instanceId, consumers, this.time).proxy();
 	}
 
 	/** Another instance replaced a member: stops the queue, once. */

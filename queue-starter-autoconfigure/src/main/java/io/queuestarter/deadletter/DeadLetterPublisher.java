@@ -12,7 +12,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,6 +31,7 @@ import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.cluster.WriteWindow;
 import io.queuestarter.deadletter.Letter.Form;
 import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.log.Errors;
 import io.queuestarter.log.LogLimit;
@@ -81,7 +81,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 
 	private final LogLimit refusals;
 
-	private final LongSupplier nanoTime;
+	private final TimeSource time;
 
 	/** By topic; only the publisher thread adds entries. */
 	private final Map<String, TopicBacklog> backlogs = new ConcurrentHashMap<>();
@@ -97,11 +97,11 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 	 * @param settings the queue's settings
 	 * @param producers supplies the producer; called on the publisher thread
 	 * @param topics checks and creates topics
-	 * @param nanoTime monotonic clock
+	 * @param time the clock
 	 */
 	public DeadLetterPublisher(DeadLetterSettings settings, CopyProducers producers, DeadLetterTopics topics,
-			LongSupplier nanoTime) {
-		this(settings, producers, topics, nanoTime, QueueThreads.SHARED, null);
+			TimeSource time) {
+		this(settings, producers, topics, time, QueueThreads.SHARED, null);
 	}
 
 	/**
@@ -109,18 +109,18 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 	 * @param settings the queue's settings
 	 * @param producers supplies the producer
 	 * @param topics checks and creates topics
-	 * @param nanoTime monotonic clock
+	 * @param time the clock
 	 * @param threads creates its own thread
 	 * @param timer runs its tasks one after the other, or {@code null} for an own thread
 	 */
 	public DeadLetterPublisher(DeadLetterSettings settings, CopyProducers producers, DeadLetterTopics topics,
-			LongSupplier nanoTime, QueueThreads threads, @Nullable ScheduledExecutorService timer) {
+			TimeSource time, QueueThreads threads, @Nullable ScheduledExecutorService timer) {
 		this.settings = settings;
 		this.producers = producers;
 		this.topics = topics;
-		this.nanoTime = nanoTime;
-		this.moved = new LogLimit(nanoTime);
-		this.refusals = new LogLimit(nanoTime);
+		this.time = time;
+		this.moved = new LogLimit(time::nanoTime);
+		this.refusals = new LogLimit(time::nanoTime);
 		this.thread = (timer != null) ? timer
 				: newThread(threads.named("queue-" + settings.listener() + "-dead-letters"));
 		this.stop = (timer != null) ? () -> {
@@ -186,7 +186,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 
 	private void send(Letter letter, Form form, Compression compression) {
 		Delivery delivery = letter.delivery();
-		if (isFailing(letter.destination().topic()) && letter.isDue(this.nanoTime.getAsLong())) {
+		if (isFailing(letter.destination().topic()) && letter.isDue(this.time.nanoTime())) {
 			letter.takeBack();
 			return;
 		}
@@ -205,7 +205,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 			ensure(delivery.assignment().stage().source(), topic, letter.destination().kind());
 			Producer<byte[], byte[]> producer = this.producers.of(topic, compression);
 			ProducerRecord<byte[], byte[]> written = letter.write(record, form, this.settings,
-					() -> producer.partitionsFor(topic).size(), this.nanoTime.getAsLong());
+					() -> producer.partitionsFor(topic).size(), this.time);
 			write(producer, written, letter, form, compression);
 		}
 		catch (Throwable ex) {
@@ -254,7 +254,8 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 	}
 
 	private TopicBacklog backlog(Letter letter) {
-		return this.backlogs.computeIfAbsent(letter.destination().topic(), (topic) -> new TopicBacklog(this.nanoTime));
+		return this.backlogs.computeIfAbsent(letter.destination().topic(),
+				(topic) -> new TopicBacklog(this.time::nanoTime));
 	}
 
 	/** Producer thread. */
@@ -401,7 +402,7 @@ public final class DeadLetterPublisher extends LetterCounts implements DeadLette
 		backlog.resume();
 		try {
 			renewSuspect();
-			backlog.takeBack(this.nanoTime.getAsLong());
+			backlog.takeBack(this.time.nanoTime());
 			for (int count = backlog.size(); count > 0 && !backlog.isPausing(); count--) {
 				send(backlog.remove());
 			}

@@ -16,6 +16,7 @@ import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.Provenance;
 import io.queuestarter.delivery.Schedule;
 import io.queuestarter.delivery.Stage;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.log.LogContext;
 
@@ -130,24 +131,24 @@ record Letter(Delivery delivery, Failure failure, Destination destination, LogCo
 	 * @param partitions number of partitions of the topic
 	 */
 	ProducerRecord<byte[], byte[]> write(ConsumerRecord<byte[], byte[]> record, Form form, DeadLetterSettings settings,
-			IntSupplier partitions, long nowNanos) {
+			IntSupplier partitions, TimeSource time) {
 		WriterLabel label = this.destination.kind().isRead ? WriterLabel.internal(settings.group())
 				: new WriterLabel(settings.group(), this.delivery.source().topic());
-		return label.addTo(copy(record, form, settings, partitions, nowNanos));
+		return label.addTo(copy(record, form, settings, partitions, time));
 	}
 
 	private ProducerRecord<byte[], byte[]> copy(ConsumerRecord<byte[], byte[]> record, Form form,
-			DeadLetterSettings settings, IntSupplier partitions, long nowNanos) {
+			DeadLetterSettings settings, IntSupplier partitions, TimeSource time) {
 		Passage passage = new Passage(record, this.delivery.assignment().stage().marks() != Stage.Marks.NONE,
 				this.failure, this.delivery.history().mergesOf(record));
 		if (this.destination.kind() == Destination.Kind.FORWARD) {
 			return new Provenance(Origin.of(record, passage.isFromOwnTopic()), passage.merges()).copy(record,
-					this.destination.topic(), null, DeadLetterHeaders.forwarded(record));
+					this.destination.topic(), null, DeadLetterHeaders.forwarded(record), time.now());
 		}
 		Integer partition = this.destination.partition();
 		if (this.destination.kind() == Destination.Kind.SCHEDULED) {
 			partition = Schedule.spread(
-					Schedule.partition(TimeUnit.NANOSECONDS.toMillis(this.destination.dueNanos() - nowNanos)),
+					Schedule.partition(TimeUnit.NANOSECONDS.toMillis(this.destination.dueNanos() - time.nanoTime())),
 					this.delivery.source().partition(), partitions.getAsInt());
 		}
 		byte[] value = (form == Form.STUB) ? null : record.value();

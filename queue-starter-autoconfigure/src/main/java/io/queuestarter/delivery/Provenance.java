@@ -2,6 +2,7 @@ package io.queuestarter.delivery;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -81,11 +82,12 @@ public record Provenance(Origin origin, int merges) {
 	 * @param topic its topic
 	 * @param partition its partition, or {@code null} for any
 	 * @param headers its other headers; they are changed
+	 * @param time its timestamp
 	 * @return the copy
 	 */
 	public ProducerRecord<byte[], byte[]> copy(ConsumerRecord<byte[], byte[]> record, String topic,
-			@Nullable Integer partition, Headers headers) {
-		long now = System.currentTimeMillis();
+			@Nullable Integer partition, Headers headers, Instant time) {
+		long now = time.toEpochMilli();
 		if (this.merges > 0) {
 			set(headers, History.MERGES, Integer.toString(this.merges));
 		}

@@ -1,6 +1,8 @@
 package io.queuestarter.delivery;
 
+import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Clock of the queue; tests replace it. <em>Thread-safe.</em>
@@ -22,6 +24,14 @@ public interface TimeSource {
 			return Instant.now();
 		}
 
+		@Override
+		public void sleep(Duration duration) {
+			long end = nanoTime() + duration.toNanos();
+			while (end - nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
+				LockSupport.parkNanos(end - nanoTime());
+			}
+		}
+
 	};
 
 	/**
@@ -35,5 +45,13 @@ public interface TimeSource {
 	 * @return the instant
 	 */
 	Instant now();
+
+	/**
+	 * Waits until a time has passed or the thread is interrupted; it stays interrupted. A
+	 * clock that a test moves returns at once.
+	 * @param duration the time
+	 */
+	default void sleep(Duration duration) {
+	}
 
 }

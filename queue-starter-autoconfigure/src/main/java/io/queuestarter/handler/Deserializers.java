@@ -12,6 +12,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.delivery.TimeSource;
+
 /**
  * Lends deserializers to one thread at a time. Each instance has its own cache of
  * schemas, so there is only one, unless it stays slow or hangs. <em>Thread-safe.</em>
@@ -50,7 +52,7 @@ final class Deserializers {
 	private long usedNanos;
 
 	/** Time at which one was last lent. */
-	private final AtomicLong lentNanos = new AtomicLong(System.nanoTime());
+	private final AtomicLong lentNanos = new AtomicLong(TimeSource.SYSTEM.nanoTime());
 
 	Deserializers(Deserializer<?> first, @Nullable Supplier<Deserializer<?>> more) {
 		this.idle.add(first);
@@ -64,14 +66,14 @@ final class Deserializers {
 			deserializer = (this.more != null && needsAnother()) ? this.more.get()
 					: this.idle.pollFirst(LOOK_MILLIS, TimeUnit.MILLISECONDS);
 		}
-		this.lentNanos.set(System.nanoTime());
+		this.lentNanos.set(TimeSource.SYSTEM.nanoTime());
 		return deserializer;
 	}
 
 	/** Only one of the waiting threads is told so. */
 	private boolean needsAnother() {
 		long lent = this.lentNanos.get();
-		long now = System.nanoTime();
+		long now = TimeSource.SYSTEM.nanoTime();
 		return isSlowOnAverage() || (now - lent >= HANGING_NANOS && this.lentNanos.compareAndSet(lent, now));
 	}
 

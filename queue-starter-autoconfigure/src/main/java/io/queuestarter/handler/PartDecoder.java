@@ -21,6 +21,7 @@ import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.kafka.support.serializer.SerializationUtils;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
 
 /**
  * Deserializes keys or values on worker threads. Kafka deserializers need not be
@@ -118,12 +119,12 @@ public final class PartDecoder {
 			return (data != null) ? decode(this.first, topic, headers, data) : null;
 		}
 		Deserializer<?> deserializer = take(this.instances);
-		long start = System.nanoTime();
+		long start = TimeSource.SYSTEM.nanoTime();
 		try {
 			return decode(deserializer, topic, headers, data);
 		}
 		finally {
-			this.instances.giveBack(deserializer, System.nanoTime() - start);
+			this.instances.giveBack(deserializer, TimeSource.SYSTEM.nanoTime() - start);
 		}
 	}
 

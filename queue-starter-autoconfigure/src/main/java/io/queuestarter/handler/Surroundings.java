@@ -11,6 +11,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.context.CurrentContext;
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.IdentityRule;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.log.LogContext;
 import io.queuestarter.log.LogLimit;
 
@@ -36,7 +37,7 @@ public final class Surroundings {
 
 	private final @Nullable AttemptObserver observer;
 
-	private final LogLimit problems = new LogLimit(System::nanoTime);
+	private final LogLimit problems = new LogLimit(TimeSource.SYSTEM::nanoTime);
 
 	/**
 	 * Creates surroundings.

@@ -22,8 +22,9 @@ import io.queuestarter.QueueInbox;
 import io.queuestarter.delivery.Attempt;
 import io.queuestarter.delivery.HandlerCall;
 import io.queuestarter.delivery.IdentityRule;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.log.LogLimit;
-import io.queuestarter.thread.QueueThreads;
+import io.queuestarter.thread.RecurringTask;
 
 /**
  * Calls handlers in a transaction that also remembers their records. So a record has its
@@ -37,7 +38,7 @@ public final class Inbox implements AutoCloseable {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Inbox.class);
 
-	private final LogLimit unnamed = new LogLimit(System::nanoTime);
+	private final LogLimit unnamed;
 
 	private final QueueInbox store;
 
@@ -50,12 +51,17 @@ public final class Inbox implements AutoCloseable {
 	 * @param store remembers the records
 	 * @param manager manages the transactions of handlers and store
 	 * @param retention age at which records are removed
-	 * @param threads creates the thread that removes old ids
+	 * @param time the clock
 	 */
-	public Inbox(QueueInbox store, PlatformTransactionManager manager, Duration retention, QueueThreads threads) {
+	public Inbox(QueueInbox store, PlatformTransactionManager manager, Duration retention, TimeSource time) {
 		this.store = store;
 		this.manager = manager;
-		this.cleaner = new InboxCleaner(store, new TransactionTemplate(manager), retention, threads);
+		this.cleaner = new InboxCleaner(store, new TransactionTemplate(manager), retention, time);
+		this.unnamed = new LogLimit(time::nanoTime);
+	}
+
+	public RecurringTask removeOldIds() {
+		return this.cleaner.task();
 	}
 
 	/**

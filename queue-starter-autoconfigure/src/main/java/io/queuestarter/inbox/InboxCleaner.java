@@ -2,29 +2,22 @@ package io.queuestarter.inbox;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueInbox;
-import io.queuestarter.thread.QueueThreads;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.thread.RecurringTask;
 
 /**
- * Removes old records from the inbox, in its own thread. Age is the only safe sign: a
- * merge by another group or an offset reset can bring any record back.
- * <em>Thread-safe.</em>
+ * Removes old records from the inbox. Age is the only safe sign: a merge by another group
+ * or an offset reset can bring any record back. <em>Thread-safe.</em>
  */
 final class InboxCleaner {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(InboxCleaner.class);
-
-	/**
-	 * Short, because an instance may not live long.
-	 */
-	private static final Duration FIRST_DELAY = Duration.ofSeconds(2);
 
 	private static final Duration INTERVAL = Duration.ofSeconds(30);
 
@@ -42,46 +35,35 @@ final class InboxCleaner {
 
 	private final Duration retention;
 
-	private final Thread thread;
+	private final TimeSource time;
 
-	private final CountDownLatch closed = new CountDownLatch(1);
+	/** Volatile; set once. */
+	private volatile boolean isClosed;
 
 	/**
-	 * Cleaning thread only.
+	 * Confined to the task.
 	 */
 	private boolean failing;
 
-	/**
-	 * Creates a cleaner and starts its thread.
-	 * @param store the inbox
-	 * @param transactions its transactions
-	 * @param retention age at which records are removed
-	 * @param threads creates its thread
-	 */
-	InboxCleaner(QueueInbox store, TransactionTemplate transactions, Duration retention, QueueThreads threads) {
+	InboxCleaner(QueueInbox store, TransactionTemplate transactions, Duration retention, TimeSource time) {
 		this.store = store;
 		this.transactions = transactions;
 		this.retention = retention;
-		this.thread = threads.create("queue-inbox", this::run);
-		this.thread.start();
+		this.time = time;
 	}
 
-	private void run() {
-		try {
-			long pauseNanos = FIRST_DELAY.toNanos();
-			while (!this.closed.await(pauseNanos, TimeUnit.NANOSECONDS)) {
-				Instant time = Instant.now().minus(this.retention);
-				long start = System.nanoTime();
-				while (this.closed.getCount() > 0 && removeBatch(time)) {
-					start = System.nanoTime();
-				}
-				long rest = this.failing ? 0 : REST * (System.nanoTime() - start);
-				pauseNanos = Math.min(Math.max(rest, INTERVAL.toNanos()), LONGEST_INTERVAL.toNanos());
-			}
+	RecurringTask task() {
+		return new RecurringTask(this::clean, () -> this.isClosed);
+	}
+
+	private Duration clean() {
+		Instant limit = this.time.now().minus(this.retention);
+		long start = this.time.nanoTime();
+		while (!this.isClosed && removeBatch(limit)) {
+			start = this.time.nanoTime();
 		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-		}
+		long rest = this.failing ? 0 : REST * (this.time.nanoTime() - start);
+		return Duration.ofNanos(Math.min(Math.max(rest, INTERVAL.toNanos()), LONGEST_INTERVAL.toNanos()));
 	}
 
 	/**
@@ -94,7 +76,7 @@ final class InboxCleaner {
 			return removed != null && removed > 0;
 		}
 		catch (RuntimeException ex) {
-			if (!this.failing && this.closed.getCount() > 0) {
+			if (!this.failing && !this.isClosed) {
 				LOGGER.warn("Could not remove old records from the inbox; trying again every {} s: {}",
 						INTERVAL.toSeconds(), ex.toString());
 			}
@@ -104,7 +86,7 @@ final class InboxCleaner {
 	}
 
 	void close() {
-		this.closed.countDown();
+		this.isClosed = true;
 	}
 
 }

@@ -20,6 +20,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 import io.queuestarter.QueueInbox;
 import io.queuestarter.delivery.HiddenRollback;
+import io.queuestarter.delivery.TimeSource;
 
 /**
  * Remembers processed records in the table {@code kafka_queue_inbox}.
@@ -104,7 +105,7 @@ public final class JdbcInbox implements QueueInbox {
 				"SELECT CURRENT_TIMESTAMP, COUNT(*) FROM kafka_queue_inbox WHERE 1 = 0",
 				(row, number) -> row.getTimestamp(1));
 		Timestamp limit = Timestamp
-			.from(Objects.requireNonNull(now).toInstant().minus(Duration.between(time, Instant.now())));
+			.from(Objects.requireNonNull(now).toInstant().minus(Duration.between(time, TimeSource.SYSTEM.now())));
 		// MySQL would lock all rows that the DELETE reads, and so block handlers.
 		List<Object[]> rows = this.old
 			.queryForList("SELECT id FROM kafka_queue_inbox WHERE processed_at < ?", String.class, limit)

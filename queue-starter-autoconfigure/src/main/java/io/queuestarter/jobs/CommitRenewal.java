@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.cluster.ClusterException;
-import io.queuestarter.queue.Chores;
+import io.queuestarter.finding.Finding;
 import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.Trouble;
+import io.queuestarter.queue.QueueControl;
 
 /**
  * Keeps everything that queues store in commits from expiring: their offsets, the
@@ -24,7 +24,7 @@ public final class CommitRenewal implements AutoCloseable {
 	 * A third of the shortest {@code offsets.retention.minutes}. Reading the actual value
 	 * would need a permission for the whole cluster.
 	 */
-	private static final Duration INTERVAL = Duration.ofSeconds(20);
+	public static final Duration INTERVAL = Duration.ofSeconds(20);
 
 	private static final String CHECK = "renewal";
 
@@ -40,16 +40,11 @@ public final class CommitRenewal implements AutoCloseable {
 		this.instance = instance;
 	}
 
-	/**
-	 * Renews the commits of a queue from now on.
-	 * @param queue the queue
-	 * @param chores runs the renewal
-	 */
-	public void add(Queue queue, Chores chores) {
-		ResolvedKeeper keeper = new ResolvedKeeper(queue, this.instance);
-		if (this.keepers.putIfAbsent(queue, keeper) == null) {
-			chores.repeat(INTERVAL, () -> renew(queue, keeper), queue::isClosed);
-		}
+	/** Returns what renews the commits of a queue once. That waits for the broker. */
+	public Runnable add(Queue queue) {
+		ResolvedKeeper keeper = this.keepers.computeIfAbsent(queue,
+				(added) -> new ResolvedKeeper(queue, this.instance));
+		return () -> renew(queue, keeper);
 	}
 
 	/**
@@ -64,17 +59,17 @@ public final class CommitRenewal implements AutoCloseable {
 	}
 
 	private static void renew(Queue queue, ResolvedKeeper keeper) {
-		RuntimeException commands = failureOf(queue, queue::renewCommits);
+		RuntimeException commands = failureOf(queue, QueueControl.of(queue)::renewCommits);
 		RuntimeException letters = queue.topics().writesDeadLetters() ? failureOf(queue, keeper::keep) : null;
 		RuntimeException failure = (commands != null) ? commands : letters;
 		if (failure != null) {
-			queue.troubles()
+			queue.findings()
 				.unknown(CHECK,
 						"pauses or resolved dead letters could not be renewed, and Kafka forgets them after offsets.retention.minutes",
 						failure);
 		}
 		else {
-			queue.troubles().report(CHECK, List.of());
+			queue.findings().report(CHECK, List.of());
 		}
 	}
 
@@ -85,11 +80,7 @@ public final class CommitRenewal implements AutoCloseable {
 		}
 		catch (QueueException | KafkaException ex) {
 			boolean isReported = ex instanceof ClusterException cause && cause.isDenied()
-					&& queue.troubles()
-						.all()
-						.keySet()
-						.stream()
-						.anyMatch((trouble) -> trouble.kind() == Trouble.Kind.PERMISSION_MISSING);
+					&& queue.findings().has(Finding.Kind.PERMISSION_MISSING);
 			return (isReported || !queue.isStarted()) ? null : ex;
 		}
 	}

@@ -1,7 +1,6 @@
 package io.queuestarter.jobs;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -20,6 +19,7 @@ import io.queuestarter.browse.LetterSource;
 import io.queuestarter.browse.Resolved;
 import io.queuestarter.browse.UnreadableCommits;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.queue.Queue;
 
 /**
@@ -55,14 +55,19 @@ public final class DeadLetterJobs implements SmartLifecycle {
 
 	private volatile boolean running;
 
+	private final TimeSource time;
+
 	/**
 	 * Creates the job registry.
 	 * @param clients creates Kafka clients
 	 * @param instance name of this instance
 	 * @param rules which dead letters can be merged
 	 * @param listeners called when jobs start, are cancelled or end
+	 * @param time the clock
 	 */
-	public DeadLetterJobs(JobClients clients, String instance, MergeRules rules, List<JobListener> listeners) {
+	public DeadLetterJobs(JobClients clients, String instance, MergeRules rules, List<JobListener> listeners,
+			TimeSource time) {
+		this.time = time;
 		this.clients = clients;
 		this.instance = instance;
 		this.rules = rules;
@@ -126,7 +131,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 			if (!this.running) {
 				throw new JobFailedException("The application is shutting down", null);
 			}
-			job = new Job(newId(), queue.id(), this.instance, request, Instant.now(), this.totals);
+			job = new Job(newId(), queue.id(), this.instance, request, this.totals, this.time);
 			this.jobs.put(job.id(), job);
 		}
 		try {
@@ -143,18 +148,18 @@ public final class DeadLetterJobs implements SmartLifecycle {
 			}
 			throw ex;
 		}
-		return job.view(Instant.now());
+		return job.view();
 	}
 
 	private static void refuseUnreadable(Queue queue) {
 		KafkaCluster cluster = queue.cluster();
-		LetterSource source = queue.letters();
+		LetterSource source = LetterSource.of(queue);
 		UnreadableCommits.refuse(source, cluster.topics().states(source.topics()).values(),
 				cluster.groups().commits(Resolved.group(queue.group())));
 	}
 
 	private void begin(Job job, Queue queue) {
-		tell((listener) -> listener.started(job.view(Instant.now())));
+		tell((listener) -> listener.started(job.view()));
 		JobRun run = new JobRun(job, queue, this.clients, this.instance, this.rules);
 		Thread thread = queue.cluster().threads().create("queue-job-" + job.id(), () -> {
 			run.run();
@@ -176,7 +181,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 			this.jobs.values().stream().filter((other) -> other.status().isEnded()).map(Job::id).forEach(over::add);
 			over.stream().limit(Math.max(0, over.size() - HISTORY)).forEach(this.jobs::remove);
 		}
-		tell((listener) -> listener.ended(job.view(Instant.now())));
+		tell((listener) -> listener.ended(job.view()));
 	}
 
 	/** Exceptions of listeners, which are user code, do not affect the job. */
@@ -207,7 +212,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 		if (job == null || !job.cancel()) {
 			return false;
 		}
-		tell((listener) -> listener.cancelled(job.view(Instant.now()), by));
+		tell((listener) -> listener.cancelled(job.view(), by));
 		return true;
 	}
 
@@ -238,7 +243,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 	 * @return the job, if it is known
 	 */
 	public Optional<JobView> find(String id) {
-		return Optional.ofNullable(job(id)).map((job) -> job.view(Instant.now()));
+		return Optional.ofNullable(job(id)).map(Job::view);
 	}
 
 	/**
@@ -251,8 +256,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 			known = new ArrayList<>(this.jobs.values());
 		}
 		Collections.reverse(known);
-		Instant now = Instant.now();
-		return known.stream().map((job) -> job.view(now)).toList();
+		return known.stream().map(Job::view).toList();
 	}
 
 	@Override
@@ -269,10 +273,10 @@ public final class DeadLetterJobs implements SmartLifecycle {
 			this.threads.keySet().forEach((id) -> Optional.ofNullable(this.jobs.get(id)).ifPresent(Job::cancel));
 			left = new ArrayList<>(this.threads.values());
 		}
-		long limit = System.nanoTime() + STOP_LIMIT.toNanos();
+		long limit = this.time.nanoTime() + STOP_LIMIT.toNanos();
 		for (Thread thread : left) {
 			try {
-				thread.join(Math.max(1, (limit - System.nanoTime()) / 1_000_000));
+				thread.join(Math.max(1, (limit - this.time.nanoTime()) / 1_000_000));
 			}
 			catch (InterruptedException ex) {
 				Thread.currentThread().interrupt();

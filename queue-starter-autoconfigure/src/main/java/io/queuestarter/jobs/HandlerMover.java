@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.browse.DeadLetter;
 import io.queuestarter.delivery.Delivery;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.delivery.WaitReason;
 
 /**
@@ -28,9 +29,13 @@ final class HandlerMover implements Mover {
 	private final List<Pending> pending = new ArrayList<>();
 
 	/** Time of the last result, or at which none was expected. */
-	private long movedNanos = System.nanoTime();
+	private long movedNanos;
 
-	HandlerMover(Redelivery redelivery, @Nullable Edit edit) {
+	private final TimeSource time;
+
+	HandlerMover(Redelivery redelivery, @Nullable Edit edit, TimeSource time) {
+		this.time = time;
+		this.movedNanos = this.time.nanoTime();
 		this.redelivery = redelivery;
 		this.edit = edit;
 	}
@@ -42,7 +47,7 @@ final class HandlerMover implements Mover {
 
 	@Override
 	public @Nullable String holdUp() {
-		if (this.pending.isEmpty() || System.nanoTime() - this.movedNanos < HELD_UP_NANOS) {
+		if (this.pending.isEmpty() || this.time.nanoTime() - this.movedNanos < HELD_UP_NANOS) {
 			return null;
 		}
 		WaitReason reason = this.pending.get(0).delivery().waitsFor();
@@ -76,7 +81,7 @@ final class HandlerMover implements Mover {
 			}
 		}
 		if (before == 0 || this.pending.size() < before) {
-			this.movedNanos = System.nanoTime();
+			this.movedNanos = this.time.nanoTime();
 		}
 	}
 

@@ -16,6 +16,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.browse.DeadLetter;
+import io.queuestarter.delivery.TimeSource;
 
 /**
  * State and counters of a job. <em>Thread-safe.</em>
@@ -71,15 +72,22 @@ final class Job {
 
 	private final List<JobView.Skipped> listed = new ArrayList<>();
 
-	Job(String id, String queue, String instance, JobRequest request, Instant created, JobTotals totals) {
+	private final TimeSource time;
+
+	Job(String id, String queue, String instance, JobRequest request, JobTotals totals, TimeSource time) {
+		this.time = time;
 		this.id = id;
 		this.queue = queue;
 		this.instance = instance;
 		this.request = request;
-		this.created = created;
+		this.created = time.now();
 		for (JobTotals.Result result : JobTotals.Result.values()) {
 			this.totals.put(result, totals.counter(queue, request.action(), result));
 		}
+	}
+
+	TimeSource time() {
+		return this.time;
 	}
 
 	String id() {
@@ -193,7 +201,8 @@ final class Job {
 		}
 	}
 
-	synchronized JobView view(Instant now) {
+	synchronized JobView view() {
+		Instant now = this.time.now();
 		Map<String, Long> reasons = new TreeMap<>();
 		this.skipped.forEach((reason, count) -> reasons.put(reason.tag(), count));
 		boolean merges = this.request.action() != JobAction.PURGE;
@@ -209,7 +218,7 @@ final class Job {
 
 	/** Progress for the log, without the counts that are 0. */
 	String summary() {
-		JobView view = view(Instant.now());
+		JobView view = view();
 		StringJoiner text = new StringJoiner(", ");
 		text.add(view.moved()
 				+ ((this.request.action() == JobAction.PURGE) ? " dead letters purged" : " dead letters moved"));

@@ -57,7 +57,7 @@ final class JobRun implements Runnable {
 		this.job = job;
 		this.queue = queue;
 		this.clients = clients;
-		this.source = queue.letters();
+		this.source = LetterSource.of(queue);
 		this.cluster = this.source.cluster();
 		this.instance = instance;
 		this.rules = rules;
@@ -69,11 +69,11 @@ final class JobRun implements Runnable {
 		try {
 			work();
 			boolean isCancelled = this.job.isCancelled();
-			this.job.end(isCancelled ? JobStatus.CANCELLED : JobStatus.COMPLETED, Instant.now(), null);
+			this.job.end(isCancelled ? JobStatus.CANCELLED : JobStatus.COMPLETED, this.job.time().now(), null);
 			LOGGER.info("{} {}: {}", this.job, isCancelled ? "was cancelled" : "completed", this.job.summary());
 		}
 		catch (Throwable ex) {
-			this.job.end(JobStatus.FAILED, Instant.now(),
+			this.job.end(JobStatus.FAILED, this.job.time().now(),
 					(ex instanceof QueueException) ? ex.getMessage() : ex.toString());
 			LOGGER.error("{} failed: {}", this.job, this.job.summary(), ex);
 		}
@@ -150,7 +150,7 @@ final class JobRun implements Runnable {
 				this.job.request().isPurgeOfAll() ? begins : starts(consumer, ends, resolved), ends,
 				this.job.request().action() != JobAction.PURGE || this.job.request().max() < Long.MAX_VALUE);
 		LetterJudge judge = new LetterJudge(this.queue, this.job.request(), this.rules, this.source);
-		this.job.running(Instant.now(), feed.positions(), ends);
+		this.job.running(this.job.time().now(), feed.positions(), ends);
 		try (Mover mover = mover()) {
 			LetterLoop loop = new LetterLoop(this.job, batch(), ownership::check, feed, resolved, mover, judge);
 			try {
@@ -204,8 +204,8 @@ final class JobRun implements Runnable {
 			return new MarkMover();
 		}
 		return (request.target().kind() == JobTarget.Kind.HANDLER)
-				? new HandlerMover(new Redelivery(this.queue), request.edit())
-				: new TopicMover(this.cluster.newJobProducers(), request.target(), request.edit(), batch());
+				? new HandlerMover(new Redelivery(this.queue), request.edit(), this.job.time()) : new TopicMover(
+						this.cluster.newJobProducers(), request.target(), request.edit(), batch(), this.job.time());
 	}
 
 	private int batch() {

@@ -18,6 +18,7 @@ import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.Schedule;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 
 /**
  * Decides what a job does with each dead letter. A plan asks it, too, so that both agree.
@@ -50,7 +51,7 @@ final class LetterJudge {
 		this.rules = rules;
 		this.deletes = request.isPurgeOfAll();
 		this.source = source;
-		this.shared = queue.sharedDeadLetterTopics();
+		this.shared = QueueControl.of(queue).sharedDeadLetterTopics();
 	}
 
 	/**
@@ -133,7 +134,7 @@ final class LetterJudge {
 		}
 		Instant used = (letter.merges() > 0) ? Instant.ofEpochMilli(Origin.of(letter.record(), true).timestamp())
 				: letter.timestamp();
-		return used.plus(warnAge()).isBefore(Instant.now());
+		return used.plus(warnAge()).isBefore(this.queue.time().now());
 	}
 
 	Duration warnAge() {

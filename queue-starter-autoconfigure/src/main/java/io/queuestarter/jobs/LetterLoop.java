@@ -12,6 +12,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.browse.DeadLetter;
 import io.queuestarter.browse.ResolvedNotes;
+import io.queuestarter.delivery.TimeSource;
 
 /**
  * Main loop of a job: moves dead letters, oldest first, and commits which are resolved.
@@ -66,9 +67,11 @@ final class LetterLoop {
 
 	private boolean warnedOld;
 
-	private long nextCommit = System.nanoTime();
+	private long nextCommit;
 
-	private long nextLog = System.nanoTime() + LOG_INTERVAL.toNanos();
+	private long nextLog;
+
+	private final TimeSource time;
 
 	/**
 	 * Creates a loop.
@@ -82,6 +85,9 @@ final class LetterLoop {
 	 */
 	LetterLoop(Job job, int batch, Runnable lockCheck, LetterFeed feed, ResolvedLog resolved, Mover mover,
 			LetterJudge judge) {
+		this.time = job.time();
+		this.nextCommit = this.time.nanoTime();
+		this.nextLog = this.time.nanoTime() + LOG_INTERVAL.toNanos();
 		this.job = job;
 		this.batch = batch;
 		this.lockCheck = lockCheck;
@@ -133,9 +139,9 @@ final class LetterLoop {
 	 * poll.
 	 */
 	private boolean takeAll() {
-		long limit = System.nanoTime() + TAKE.toNanos();
+		long limit = this.time.nanoTime() + TAKE.toNanos();
 		while (this.begun < this.job.request().max()) {
-			if (System.nanoTime() - limit > 0) {
+			if (this.time.nanoTime() - limit > 0) {
 				return true;
 			}
 			ConsumerRecord<byte[], byte[]> record = this.feed.peek();
@@ -230,7 +236,7 @@ final class LetterLoop {
 	}
 
 	private void commitIfDue() {
-		long now = System.nanoTime();
+		long now = this.time.nanoTime();
 		if (now - this.nextCommit >= 0 || this.resolved.unsaved() >= this.batch / 2) {
 			this.nextCommit = now + COMMIT_INTERVAL.toNanos();
 			this.resolved.commit();
@@ -238,7 +244,7 @@ final class LetterLoop {
 	}
 
 	private void logIfDue() {
-		long now = System.nanoTime();
+		long now = this.time.nanoTime();
 		if (now - this.nextLog >= 0) {
 			this.nextLog = now + LOG_INTERVAL.toNanos();
 			LOGGER.info("{} so far: {}", this.job, this.job.summary());
@@ -252,9 +258,9 @@ final class LetterLoop {
 	void finish() {
 		this.finishing = true;
 		this.mover.stop();
-		long limit = System.nanoTime() + DRAIN.toNanos();
+		long limit = this.time.nanoTime() + DRAIN.toNanos();
 		collect();
-		while (this.mover.inFlight() > 0 && System.nanoTime() - limit < 0) {
+		while (this.mover.inFlight() > 0 && this.time.nanoTime() - limit < 0) {
 			this.feed.poll(BUSY_POLL, false);
 			collect();
 		}

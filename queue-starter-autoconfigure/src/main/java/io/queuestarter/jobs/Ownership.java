@@ -67,7 +67,7 @@ final class Ownership {
 	 * @return {@code false} if the job was cancelled
 	 */
 	boolean await(Consumer<byte[], byte[]> consumer) {
-		long limit = System.nanoTime() + LIMIT.toNanos();
+		long limit = this.job.time().nanoTime() + LIMIT.toNanos();
 		while (!this.lock.owns(this.partitions)) {
 			if (this.job.isCancelled()) {
 				return false;
@@ -78,7 +78,7 @@ final class Ownership {
 					throw lost(owner);
 				}
 			}
-			if (System.nanoTime() - limit > 0) {
+			if (this.job.time().nanoTime() - limit > 0) {
 				throw new JobFailedException(
 						"Group '" + this.group + "' did not assign the dead-letter topics within " + LIMIT, null);
 			}

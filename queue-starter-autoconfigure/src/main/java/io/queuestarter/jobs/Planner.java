@@ -46,10 +46,10 @@ public final class Planner {
 	 * @return the plan; its job covers the counted letters and no others
 	 */
 	public Plan plan(Queue queue, JobRequest request) {
-		LetterSource source = queue.letters();
+		LetterSource source = LetterSource.of(queue);
 		List<Object> key = List.of(queue.id(), request.action(), request.filter().understood(), request.target(),
 				request.rate(), request.max());
-		this.unfinished.values().removeIf((other) -> other.expires().isBefore(Instant.now()));
+		this.unfinished.values().removeIf((other) -> other.expires().isBefore(queue.time().now()));
 		Unfinished earlier = this.unfinished.remove(key);
 		PlanCount count = (earlier != null) ? earlier.count() : null;
 		if (count == null || !this.browser.advance(source, count.pass())) {
@@ -63,7 +63,7 @@ public final class Planner {
 		}
 		Plan plan = count.plan(obstacles);
 		if (!plan.complete() && request.edit() == null) {
-			this.unfinished.put(key, new Unfinished(count, Instant.now().plus(PATIENCE)));
+			this.unfinished.put(key, new Unfinished(count, queue.time().now().plus(PATIENCE)));
 		}
 		return plan;
 	}

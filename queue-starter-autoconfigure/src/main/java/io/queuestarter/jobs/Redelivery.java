@@ -70,7 +70,7 @@ final class Redelivery implements AutoCloseable {
 		if (state != QueueState.RUNNING && state != QueueState.STARTING && !paused) {
 			return "queue is " + state;
 		}
-		if (!this.queue.commands().areKnown()) {
+		if (!this.queue.pausesAndLimits().areKnown()) {
 			return "commands of operators are not read yet";
 		}
 		if (paused && assignments().anyMatch((assignment) -> assignment.outstanding() > 0)) {

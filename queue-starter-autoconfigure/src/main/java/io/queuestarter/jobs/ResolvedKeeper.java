@@ -20,6 +20,7 @@ import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.cluster.TopicAdmin;
 import io.queuestarter.cluster.TopicState;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 
 /**
  * A member of the group that stores a queue's resolved dead letters. It reads nothing,
@@ -58,7 +59,7 @@ final class ResolvedKeeper {
 	 * @throws KafkaException if the last member has failed; the next call starts another
 	 */
 	void keep() {
-		if (this.hadNoCommits && this.queue.rest().skips("keeper")) {
+		if (this.hadNoCommits && QueueControl.of(this.queue).rest().skips("keeper")) {
 			return;
 		}
 		KafkaCluster cluster = this.queue.cluster();

@@ -22,6 +22,7 @@ import io.queuestarter.browse.Resolved;
 import io.queuestarter.browse.ResolvedCommit;
 import io.queuestarter.browse.UnreadableCommits;
 import io.queuestarter.cluster.TopicState;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.OffsetRanges;
 import io.queuestarter.ledger.PartitionStamp;
@@ -69,13 +70,15 @@ final class ResolvedLog implements AutoCloseable {
 
 	private boolean inFlight;
 
-	private long nextCheck = System.nanoTime();
+	private long nextCheck;
 
 	private long firstFailureNanos;
 
 	private boolean failing;
 
 	private @Nullable RuntimeException fatal;
+
+	private final TimeSource time;
 
 	/**
 	 * Reads the offsets that earlier jobs resolved.
@@ -86,6 +89,8 @@ final class ResolvedLog implements AutoCloseable {
 	 */
 	ResolvedLog(LetterSource source, Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> starts,
 			Runnable check) {
+		this.time = source.cluster().time();
+		this.nextCheck = this.time.nanoTime();
 		this.consumer = consumer;
 		this.check = check;
 		Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(starts.keySet(), TIMEOUT);
@@ -148,7 +153,7 @@ final class ResolvedLog implements AutoCloseable {
 	}
 
 	private boolean hasFailedForLong() {
-		long now = System.nanoTime();
+		long now = this.time.nanoTime();
 		if (!this.failing) {
 			this.failing = true;
 			this.firstFailureNanos = now;
@@ -176,14 +181,14 @@ final class ResolvedLog implements AutoCloseable {
 
 	/** Checks only at intervals, because a check takes about as long as a commit. */
 	private boolean mayCommit() {
-		return System.nanoTime() - this.nextCheck < 0 || isChecked();
+		return this.time.nanoTime() - this.nextCheck < 0 || isChecked();
 	}
 
 	/** Returns false if the broker does not respond; nothing is committed then. */
 	private boolean isChecked() {
 		return succeeds(() -> {
 			this.check.run();
-			this.nextCheck = System.nanoTime() + CHECK_INTERVAL.toNanos();
+			this.nextCheck = this.time.nanoTime() + CHECK_INTERVAL.toNanos();
 		});
 	}
 
@@ -213,9 +218,9 @@ final class ResolvedLog implements AutoCloseable {
 	 * the records it polls.
 	 */
 	void save() {
-		long limit = System.nanoTime() + SAVE_LIMIT.toNanos();
+		long limit = this.time.nanoTime() + SAVE_LIMIT.toNanos();
 		while (!isChecked() || !saveAll()) {
-			if (System.nanoTime() - limit > 0) {
+			if (this.time.nanoTime() - limit > 0) {
 				throw new JobFailedException("Resolved offsets could not be committed within " + SAVE_LIMIT, null);
 			}
 			this.consumer.pause(this.consumer.assignment());

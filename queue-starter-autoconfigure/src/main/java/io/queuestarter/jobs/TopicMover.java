@@ -24,6 +24,7 @@ import io.queuestarter.deadletter.Refusals;
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.Provenance;
+import io.queuestarter.delivery.TimeSource;
 
 /**
  * Writes dead letters to a named topic or to their source topics. The result of each is
@@ -47,7 +48,7 @@ final class TopicMover implements Mover {
 	 */
 	private static final int MOST_TIMES = 5;
 
-	private final WriteWindow window = new WriteWindow(System::nanoTime);
+	private final WriteWindow window;
 
 	private final CopyProducers producers;
 
@@ -73,7 +74,11 @@ final class TopicMover implements Mover {
 	/** Repeated writes in flight. */
 	private int repeats;
 
-	TopicMover(CopyProducers producers, JobTarget target, @Nullable Edit edit, int most) {
+	private final TimeSource time;
+
+	TopicMover(CopyProducers producers, JobTarget target, @Nullable Edit edit, int most, TimeSource time) {
+		this.time = time;
+		this.window = new WriteWindow(this.time::nanoTime);
 		this.producers = producers;
 		this.target = target;
 		this.edit = edit;
@@ -103,7 +108,7 @@ final class TopicMover implements Mover {
 		ConsumerRecord<byte[], byte[]> record = (this.edit != null) ? this.edit.apply(letter.record())
 				: letter.record();
 		ProducerRecord<byte[], byte[]> copy = new Provenance(Origin.of(letter.record(), true), letter.merges() + 1)
-			.copy(record, topicOf(letter), partitionOf(letter), DeadLetterHeaders.original(record));
+			.copy(record, topicOf(letter), partitionOf(letter), DeadLetterHeaders.original(record), this.time.now());
 		send(letter, copy, Compression.CONFIGURED, 1);
 	}
 
@@ -111,14 +116,14 @@ final class TopicMover implements Mover {
 		int before = this.inFlight++;
 		this.window.sent(Assignment.sizeOf(letter.record()));
 		this.repeats += (time > 1) ? 1 : 0;
-		long start = System.nanoTime();
+		long start = this.time.nanoTime();
 		// The producer may accept the record, throw, and still run the callback later.
 		AtomicBoolean isEnded = new AtomicBoolean();
 		Consumer<@Nullable Exception> end = (error) -> {
 			if (!isEnded.getAndSet(true)) {
 				this.failures.addAndGet((error != null) ? 1 : 0);
-				this.ended
-					.add(new Ended(letter, copy, compression, time, start, System.nanoTime() - start, before, error));
+				this.ended.add(
+						new Ended(letter, copy, compression, time, start, this.time.nanoTime() - start, before, error));
 			}
 		};
 		try {

@@ -51,10 +51,11 @@ final class Interceptors implements Screening.Interception, AutoCloseable {
 	/** The last commits that they have not been told yet. */
 	private final Map<TopicPartition, OffsetAndMetadata> commits = new ConcurrentHashMap<>();
 
-	private final LogLimit failures = new LogLimit(System::nanoTime);
+	private final LogLimit failures;
 
 	@SuppressWarnings("unchecked")
 	Interceptors(ConsumerSettings settings, Queue queue, @Nullable Boolean seeBytes) {
+		this.failures = new LogLimit(queue.time()::nanoTime);
 		for (Object name : listOf(settings.get(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG))) {
 			Class<?> type = classOf(name, queue.id());
 			ResolvableType declared = ResolvableType.forClass(type).as(ConsumerInterceptor.class);

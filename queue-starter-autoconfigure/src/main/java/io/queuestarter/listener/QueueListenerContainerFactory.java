@@ -37,6 +37,7 @@ import io.queuestarter.handler.PayloadValidation;
 import io.queuestarter.handler.Signature;
 import io.queuestarter.handler.TypedRecords;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.queue.Queues;
@@ -156,7 +157,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		String group = checks.group(queueSettings, this.application.obtain().compatibility())
 				+ queueSettings.lanes().groupSuffix();
 		checks.consumer(queueSettings);
-		Queue queue = new Queue(queueSettings, group, checks.subscription(), checks.listenerProperties(), this.runtime);
+		Queue queue = this.queues
+			.prepare(new Queue(queueSettings, group, checks.subscription(), checks.listenerProperties(), this.runtime));
 		try {
 			definition.methods().forEach((method) -> MethodChecks.check(method, queueSettings));
 			checks.priorities(queueSettings);
@@ -167,7 +169,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 			return queue;
 		}
 		catch (RuntimeException ex) {
-			queue.discard();
+			QueueControl.of(queue).discard();
 			throw ex;
 		}
 	}

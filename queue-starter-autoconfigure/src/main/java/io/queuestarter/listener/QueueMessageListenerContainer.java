@@ -57,7 +57,7 @@ final class QueueMessageListenerContainer extends ConcurrentMessageListenerConta
 	@Override
 	public void pause() {
 		whileLocked(() -> {
-			this.queue.commands().container().pauseAll(true);
+			this.queue.pausesAndLimits().container().pauseAll(true);
 			super.pause();
 		});
 	}
@@ -66,7 +66,7 @@ final class QueueMessageListenerContainer extends ConcurrentMessageListenerConta
 	public void resume() {
 		whileLocked(() -> {
 			super.resume();
-			this.queue.commands().container().pauseAll(false);
+			this.queue.pausesAndLimits().container().pauseAll(false);
 		});
 	}
 

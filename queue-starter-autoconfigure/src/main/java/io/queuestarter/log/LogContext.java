@@ -6,6 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
+import io.queuestarter.delivery.TimeSource;
+
 /**
  * Snapshot of a thread's MDC. <em>Immutable.</em> Exceptions of the MDC adapter are
  * logged and never reach the caller.
@@ -14,7 +16,7 @@ public final class LogContext {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(LogContext.class);
 
-	private static final LogLimit PROBLEMS = new LogLimit(System::nanoTime);
+	private static final LogLimit PROBLEMS = new LogLimit(TimeSource.SYSTEM::nanoTime);
 
 	/**
 	 * An empty MDC.

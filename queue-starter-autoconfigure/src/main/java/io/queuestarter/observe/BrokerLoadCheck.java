@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.KafkaCluster;
-import io.queuestarter.observe.Finding.Kind;
+import io.queuestarter.finding.Finding;
+import io.queuestarter.finding.Finding.Kind;
 import io.queuestarter.queue.Queue;
 
 /**
@@ -32,7 +33,7 @@ import io.queuestarter.queue.Queue;
  * write grows with the number of partitions per consumer. With fetch.min.bytes above 1, a
  * fetch waits through many writes, not only through the first.
  */
-public final class BrokerLoadCheck {
+final class BrokerLoadCheck {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(BrokerLoadCheck.class);
 

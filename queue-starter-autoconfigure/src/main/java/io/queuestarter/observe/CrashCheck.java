@@ -7,7 +7,8 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.consumer.OpenRecords;
-import io.queuestarter.observe.Finding.Kind;
+import io.queuestarter.finding.Finding;
+import io.queuestarter.finding.Finding.Kind;
 import io.queuestarter.queue.Queue;
 
 /**

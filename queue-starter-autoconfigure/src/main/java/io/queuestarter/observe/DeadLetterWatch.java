@@ -7,10 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,20 +14,21 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.browse.DeadLetterBrowser;
+import io.queuestarter.browse.LetterSource;
 import io.queuestarter.browse.SourceOverview;
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.UnreadableException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.finding.Finding;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.Queues;
-import io.queuestarter.queue.Rest;
-import io.queuestarter.queue.Trouble;
-import io.queuestarter.thread.QueueThreads;
 
 /**
- * Counts the unresolved dead letters of each queue at regular intervals, in its own
- * thread. Reading the latest count sends no request to the broker. <em>Thread-safe.</em>
+ * Counts the unresolved dead letters of each queue at regular intervals. Reading the
+ * latest count sends no request to the broker. <em>Thread-safe.</em>
  */
-public final class DeadLetterWatch implements AutoCloseable {
+public final class DeadLetterWatch {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(DeadLetterWatch.class);
 
@@ -46,7 +43,7 @@ public final class DeadLetterWatch implements AutoCloseable {
 
 	private final InboxCheck inbox;
 
-	private final ScheduledExecutorService thread;
+	private final TimeSource time;
 
 	private final Map<String, SourceOverview> depths = new ConcurrentHashMap<>();
 
@@ -56,37 +53,35 @@ public final class DeadLetterWatch implements AutoCloseable {
 	private final Set<String> failing = new HashSet<>();
 
 	/**
-	 * Creates a watch; {@link #start()} starts it.
+	 * Creates a watch.
 	 * @param queues the queues
 	 * @param browser reads the dead letters
 	 * @param interval time between two counts
 	 * @param inboxRetention how long an inbox keeps ids
-	 * @param threads creates its thread
+	 * @param time the clock
 	 */
 	public DeadLetterWatch(Queues queues, DeadLetterBrowser browser, Duration interval, Duration inboxRetention,
-			QueueThreads threads) {
+			TimeSource time) {
 		this.inbox = new InboxCheck(inboxRetention);
 		this.queues = queues;
 		this.browser = browser;
 		this.interval = interval;
-		this.thread = Executors.newSingleThreadScheduledExecutor(threads.named("queue-dead-letter-watch"));
+		this.time = time;
+		queues.onRemoval((queue) -> this.depths.remove(queue.id()));
 	}
 
-	/**
-	 * Starts counting.
-	 */
-	public void start() {
-		this.queues.onRemoval((queue) -> this.depths.remove(queue.id()));
-		long nanos = this.interval.toNanos();
-		Future<?> unused = this.thread.scheduleWithFixedDelay(this::look, nanos, nanos, TimeUnit.NANOSECONDS);
+	/** Time between two calls of {@link #count()}. */
+	public Duration interval() {
+		return this.interval;
 	}
 
-	private void look() {
+	/** Counts for all queues. Waits for the broker. */
+	public void count() {
 		try {
-			boolean isCounting = !Rest.skips(this.queues.all(), "dead letters") || !this.failing.isEmpty();
-			while (isCounting && !this.thread.isShutdown()) {
+			boolean isCounting = !QueueControl.skips(this.queues.all(), "dead letters") || !this.failing.isEmpty();
+			while (isCounting && !Thread.currentThread().isInterrupted()) {
 				List<Queue> all = List.copyOf(this.queues.all());
-				List<SourceOverview> found = this.browser.overview(all.stream().map(Queue::letters).toList(), true);
+				List<SourceOverview> found = this.browser.overview(all.stream().map(LetterSource::of).toList(), true);
 				for (int index = 0; index < all.size(); index++) {
 					note(all.get(index), found.get(index));
 				}
@@ -94,7 +89,6 @@ public final class DeadLetterWatch implements AutoCloseable {
 			}
 		}
 		catch (Throwable ex) {
-			// An exception or error would end the schedule.
 			this.queues.all().forEach((queue) -> failed(queue, ex));
 		}
 	}
@@ -114,20 +108,16 @@ public final class DeadLetterWatch implements AutoCloseable {
 		}
 		else {
 			this.depths.put(queue.id(), overview);
-			this.counted = Instant.now();
+			this.counted = this.time.now();
 			this.inbox.check(queue, overview);
 		}
 	}
 
 	private void failed(Queue queue, Throwable error) {
 		this.depths.remove(queue.id());
-		boolean hasFinding = (error instanceof ClusterException cause && cause.isDenied()) || queue.troubles()
-			.all()
-			.keySet()
-			.stream()
-			.anyMatch((trouble) -> error instanceof UnreadableException
-					&& trouble.kind() == Trouble.Kind.STATE_UNREADABLE);
-		if (!hasFinding && !this.thread.isShutdown() && this.failing.add(queue.id())) {
+		boolean hasFinding = (error instanceof ClusterException cause && cause.isDenied())
+				|| (error instanceof UnreadableException && queue.findings().has(Finding.Kind.STATE_UNREADABLE));
+		if (!hasFinding && !Thread.currentThread().isInterrupted() && this.failing.add(queue.id())) {
 			LOGGER.warn("Counting the dead letters of queue '{}' failed: {}; next count in {}", queue.id(),
 					error.getMessage(), this.interval);
 		}
@@ -148,7 +138,7 @@ public final class DeadLetterWatch implements AutoCloseable {
 	 * @return the time since the last one was complete
 	 */
 	public Duration age() {
-		return Duration.between(this.counted, Instant.now()).abs();
+		return Duration.between(this.counted, this.time.now()).abs();
 	}
 
 	/**
@@ -162,21 +152,8 @@ public final class DeadLetterWatch implements AutoCloseable {
 			return null;
 		}
 		Instant oldest = depth.oldest().orElse(null);
-		Duration age = (oldest != null) ? Duration.between(oldest, Instant.now()) : Duration.ZERO;
+		Duration age = (oldest != null) ? Duration.between(oldest, this.time.now()) : Duration.ZERO;
 		return age.isNegative() ? Duration.ZERO : age;
-	}
-
-	@Override
-	public void close() {
-		this.thread.shutdownNow();
-		try {
-			if (!this.thread.awaitTermination(5, TimeUnit.SECONDS)) {
-				LOGGER.warn("Dead-letter count thread did not stop within 5 seconds");
-			}
-		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-		}
 	}
 
 }

@@ -10,7 +10,7 @@ import io.queuestarter.queue.Queue;
 
 /**
  * Estimates how many records a queue should process at a time, so that its backlog is
- * gone within a minute. <em>For one thread</em>, except {@link #wanted()}.
+ * gone within a minute. <em>Thread-safe.</em>
  */
 /*
  * Little's law: the number in flight is the rate times the time that each record takes.
@@ -56,14 +56,14 @@ final class Demand {
 	}
 
 	/** Notes how many records are in flight. Call it several times between two looks. */
-	void sample(int number, boolean isShortOfSlots) {
+	synchronized void sample(int number, boolean isShortOfSlots) {
 		this.inFlight += number;
 		this.samples++;
 		this.fullSamples += isShortOfSlots ? 1 : 0;
 	}
 
 	/** Estimates again. */
-	void look(Counts counts, long nowNanos) {
+	synchronized void look(Counts counts, long nowNanos) {
 		double seconds = (double) (nowNanos - this.lookedNanos) / TimeUnit.SECONDS.toNanos(1);
 		if (this.samples == 0 || seconds <= 0) {
 			return;

@@ -9,9 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,131 +16,100 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.delivery.CopyFormat;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.delivery.WaitReason;
-import io.queuestarter.observe.Finding.Kind;
+import io.queuestarter.finding.Finding;
+import io.queuestarter.finding.Finding.Kind;
 import io.queuestarter.outage.CircuitState;
 import io.queuestarter.queue.Command;
 import io.queuestarter.queue.LogWatch;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.Queues;
-import io.queuestarter.queue.Rest;
-import io.queuestarter.queue.Trouble;
-import io.queuestarter.thread.QueueThreads;
 
 /**
  * Checks queues for missing topics, stuck partitions, failing commits, records close to
  * expiry and load that the brokers may not bear. Each finding is logged once when it
  * appears and once when it clears. <em>Thread-safe.</em>
  * <p>
- * A background thread reads log offsets and retention from the broker. Findings are
- * computed from snapshots and need no request.
+ * Background tasks read log offsets and retention from the broker. Findings are computed
+ * from snapshots and need no request.
  */
-public final class Doctor implements AutoCloseable {
+public final class Doctor {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Doctor.class);
 
 	private final Queues queues;
 
-	/** Confined to the check thread. */
-	private final SourceCheck sources;
+	/** Confined to its task. */
+	private final SourceCheck sources = new SourceCheck();
 
-	/** Confined to the check thread. */
-	private final BrokerLoadCheck load;
-
-	/** Confined to the check thread. */
-	private final LogWatch logs;
+	/** Confined to its task. */
+	private final BrokerLoadCheck load = new BrokerLoadCheck();
 
 	private final DoctorSettings settings;
 
-	private final ScheduledExecutorService thread;
+	private final TimeSource time;
 
-	/** By queue id; replaced by the check thread. */
+	/** By queue id; replaced by each check. */
 	private volatile Map<String, List<Finding>> sourceFindings = Map.of();
 
-	/** By queue id; replaced by the check thread. */
+	/** By queue id; replaced by each check. */
 	private volatile Map<String, List<Finding>> loadFindings = Map.of();
 
 	/** By queue id. */
 	private final Map<String, Demand> demands = new ConcurrentHashMap<>();
 
-	/** Confined to the check thread. */
+	/** Confined to its task. */
 	private Map<String, String> known = Map.of();
 
-	/** Confined to the check thread; queues whose retention was asked for in vain. */
+	/** Confined to its task; queues whose retention was asked for in vain. */
 	private List<Queue> asked = List.of();
 
-	/**
-	 * Creates a doctor; {@link #start()} starts it.
-	 * @param queues the queues
-	 * @param sources asks the broker whether the queues have something to read
-	 * @param load looks for queues that can overload the brokers
-	 * @param logs reads log offsets and retention from the broker
-	 * @param settings interval and thresholds
-	 * @param threads creates its thread
-	 */
-	public Doctor(Queues queues, SourceCheck sources, BrokerLoadCheck load, LogWatch logs, DoctorSettings settings,
-			QueueThreads threads) {
+	public Doctor(Queues queues, DoctorSettings settings, TimeSource time) {
 		this.queues = queues;
-		this.sources = sources;
-		this.load = load;
-		this.logs = logs;
 		this.settings = settings;
-		this.thread = Executors.newSingleThreadScheduledExecutor(threads.named("queue-doctor"));
+		this.time = time;
+		queues.onRemoval((queue) -> this.demands.remove(queue.id()));
 	}
 
-	/**
-	 * Starts the regular checks.
-	 */
-	public void start() {
-		this.queues.onRemoval((queue) -> this.demands.remove(queue.id()));
-		long nanos = this.settings.interval().toNanos();
-		this.thread.scheduleWithFixedDelay(this::look, nanos, nanos, TimeUnit.NANOSECONDS);
-		this.thread.scheduleWithFixedDelay(this::lookAtNewGaps, 1, 1, TimeUnit.SECONDS);
-		this.thread.scheduleWithFixedDelay(this::sample, 0, 2, TimeUnit.SECONDS);
+	/** Time between two calls of {@link #check()}. */
+	public Duration interval() {
+		return this.settings.interval();
 	}
 
-	private void sample() {
+	public void sampleDemand() {
 		this.queues.all().forEach((queue) -> demand(queue).sample(queue.inFlight(), queue.isShortOfSlots()));
 	}
 
 	/** Retention may threaten a new gap, so it cannot wait for the next check. */
-	private void lookAtNewGaps() {
+	public void checkNewGaps() {
 		List<Queue> behind = this.queues.all()
 			.stream()
 			.filter((queue) -> queue.partitions()
 				.stream()
 				.anyMatch((view) -> view.old().records() > 0 && view.log().start() < 0))
 			.toList();
-		try {
-			if (!this.asked.containsAll(behind)) {
-				this.logs.look(behind);
-			}
-			this.asked = behind;
+		if (!this.asked.containsAll(behind)) {
+			LogWatch.look(behind);
 		}
-		catch (Throwable ex) {
-			// An exception or error would end the schedule.
-			LOGGER.warn("The retention of a backlog could not be read; next attempt in a second", ex);
-		}
+		this.asked = behind;
 	}
 
-	private void look() {
-		try {
-			if (!Rest.skips(this.queues.all(), "doctor") || !this.known.isEmpty()) {
-				this.sourceFindings = this.sources.look(this.queues.all());
-				this.logs.look(this.queues.all());
-				this.loadFindings = this.load.look(this.queues.all(), Instant.now());
-			}
-			this.queues.all().forEach((queue) -> demand(queue).look(Demand.Counts.of(queue), System.nanoTime()));
-			report();
+	/** Asks the broker, and logs the findings that have changed. */
+	public void check() {
+		if (!QueueControl.skips(this.queues.all(), "doctor") || !this.known.isEmpty()) {
+			this.sourceFindings = this.sources.look(this.queues.all());
+			LogWatch.look(this.queues.all());
+			this.loadFindings = this.load.look(this.queues.all(), this.time.now());
 		}
-		catch (Throwable ex) {
-			// An exception or error would end the schedule.
-			LOGGER.warn("Queue health check failed; next check in {}", this.settings.interval(), ex);
-		}
+		this.queues.all().forEach((queue) -> demand(queue).look(Demand.Counts.of(queue), this.time.nanoTime()));
+		report();
 	}
 
 	private Demand demand(Queue queue) {
-		return this.demands.computeIfAbsent(queue.id(), (id) -> new Demand(Demand.Counts.of(queue), System.nanoTime()));
+		return this.demands.computeIfAbsent(queue.id(),
+				(id) -> new Demand(Demand.Counts.of(queue), this.time.nanoTime()));
 	}
 
 	/** Number of records that a queue should have in flight on this instance. */
@@ -199,25 +165,24 @@ public final class Doctor implements AutoCloseable {
 								+ ((circuit.reason() != null) ? "; last failure: " + circuit.reason() : "")));
 			}
 		}
-		for (Command pause : queue.commands().pauses()) {
+		for (Command pause : QueueControl.of(queue).commands().pauses()) {
 			findings.add(new Finding(Kind.PAUSED, null, null, null, pause.since(), pause.toString()));
 		}
-		Set<String> paused = queue.commands().container().targets();
+		Set<String> paused = queue.pausesAndLimits().container().targets();
 		if (!paused.isEmpty()) {
-			findings.add(new Finding(Kind.PAUSED, null, null, null, queue.commands().container().since(),
+			findings.add(new Finding(Kind.PAUSED, null, null, null, queue.pausesAndLimits().container().since(),
 					"the application has paused " + (paused.contains("") ? "the queue" : "partitions")
 							+ " on one or more instances. Only the application can resume its listener container"));
 		}
 		findings.addAll(CrashCheck.findings(queue));
 		findings.addAll(unloggedFindings(queue));
 		// Without a broker, all state is unknown.
-		boolean hasBroker = findings.stream().noneMatch((finding) -> finding.kind() == Kind.BROKER);
-		queue.troubles().all().forEach((trouble, since) -> {
-			if (hasBroker || trouble.kind() != Trouble.Kind.STATE_UNKNOWN) {
-				findings.add(new Finding(Kind.valueOf(trouble.kind().name()), trouble.topic(), null, null, since,
-						trouble.text()));
-			}
-		});
+		boolean isConnected = findings.stream().noneMatch((finding) -> finding.kind() == Kind.BROKER);
+		queue.findings()
+			.all()
+			.stream()
+			.filter((finding) -> isConnected || finding.kind() != Kind.STATE_UNKNOWN)
+			.forEach(findings::add);
 		return findings;
 	}
 
@@ -235,7 +200,7 @@ public final class Doctor implements AutoCloseable {
 			.ifPresent((since) -> findings.add(new Finding(Kind.PARTIAL_OUTAGE, null, null, null, since,
 					"many records time out, so a service may hang. They are retried for as long as new ones time out, up to retry.give-up-after. "
 							+ "If they delay the others, set " + isolation + " or a shorter timeout")));
-		Instant now = Instant.now();
+		Instant now = this.time.now();
 		for (PartitionView view : queue.partitions()) {
 			examine(view, this.settings, now, findings);
 			OpenRecord head = view.head();
@@ -311,19 +276,6 @@ public final class Doctor implements AutoCloseable {
 		return "record is " + head.state() + ", attempt " + head.attempt()
 				+ ((head.error() != null) ? " after " + head.error() : "")
 				+ ((head.waitsFor() != null) ? "; it waits for " + head.waitsFor().text() : "");
-	}
-
-	@Override
-	public void close() {
-		this.thread.shutdownNow();
-		try {
-			if (!this.thread.awaitTermination(5, TimeUnit.SECONDS)) {
-				LOGGER.warn("Queue health check thread did not stop within 5 seconds");
-			}
-		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-		}
 	}
 
 }

@@ -17,8 +17,8 @@ import io.queuestarter.QueueException;
 import io.queuestarter.browse.SourceOverview;
 import io.queuestarter.browse.TopicOverview;
 import io.queuestarter.cluster.TopicAdmin;
+import io.queuestarter.finding.Finding;
 import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.Trouble;
 
 /**
  * Finds dead letters that outlive the ids of an inbox. Their merge can repeat work that
@@ -31,7 +31,7 @@ record InboxCheck(Duration retention) {
 	private static final String CHECK = "inbox";
 
 	/**
-	 * Reports the result as troubles of the queue. Waits for the broker.
+	 * Reports the result as findings of the queue. Waits for the broker.
 	 */
 	void check(Queue queue, SourceOverview letters) {
 		if (queue.settings().inbox() == null) {
@@ -40,24 +40,24 @@ record InboxCheck(Duration retention) {
 		try {
 			TopicAdmin admin = queue.cluster().topics().quietly();
 			Map<String, Config> configs = admin.configs(admin.states(queue.topics().deadLetters()).values());
-			List<Trouble> troubles = new ArrayList<>();
+			List<Finding> findings = new ArrayList<>();
 			for (TopicOverview topic : letters.topics()) {
-				excess(topic, configs.get(topic.topic())).ifPresent((excess) -> troubles.add(new Trouble(
-						Trouble.Kind.INBOX_OUTLIVED, topic.topic(),
-						"a merge of old dead letters can repeat work: the inbox keeps ids for " + text(this.retention)
-								+ ", but " + excess
-								+ ". Raise kafka-queue.inbox.retention above the topic's retention.ms, or lower that.")));
+				excess(topic, configs.get(topic.topic()), queue.time().now()).ifPresent((excess) -> findings
+					.add(Finding.of(Finding.Kind.INBOX_OUTLIVED, topic.topic(), queue.time().now(),
+							"a merge of old dead letters can repeat work: the inbox keeps ids for "
+									+ text(this.retention) + ", but " + excess
+									+ ". Raise kafka-queue.inbox.retention above the topic's retention.ms, or lower that.")));
 			}
-			queue.troubles().report(CHECK, troubles);
+			queue.findings().report(CHECK, findings);
 		}
 		catch (QueueException ex) {
-			queue.troubles().unknown(CHECK, "dead letters may outlive the ids of the inbox", ex);
+			queue.findings().unknown(CHECK, "dead letters may outlive the ids of the inbox", ex);
 		}
 	}
 
-	private Optional<String> excess(TopicOverview topic, @Nullable Config config) {
+	private Optional<String> excess(TopicOverview topic, @Nullable Config config, Instant now) {
 		Instant oldest = topic.oldest();
-		if (oldest != null && oldest.plus(this.retention).isBefore(Instant.now())) {
+		if (oldest != null && oldest.plus(this.retention).isBefore(now)) {
 			return Optional.of("the oldest letter is from " + oldest);
 		}
 		return Optional.ofNullable(config)

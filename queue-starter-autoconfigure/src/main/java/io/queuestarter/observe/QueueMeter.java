@@ -13,6 +13,7 @@ import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.observe.Measure.Kind;
 import io.queuestarter.outage.CircuitState;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 
 /**
  * Meters of a queue. Each has the tag {@code queue}, its id. Partition gauges cover the
@@ -57,11 +58,13 @@ public enum QueueMeter {
 	HEAD_AGE("head.age", Kind.GAUGE, "seconds", (queue) -> queue.headAge().toMillis() / 1000.0),
 
 	/** Longest time for which a fault has held a watermark; intended waiting is none. */
-	STUCK("stuck", Kind.GAUGE, "seconds", max((view) -> (double) view.stuckFor(Instant.now()).toSeconds())),
+	STUCK("stuck", Kind.GAUGE, "seconds",
+			(queue) -> max((view) -> (double) view.stuckFor(queue.time().now()).toSeconds()).applyAsDouble(queue)),
 
 	/** 1 while an operator has paused the whole queue. */
 	OPERATOR_PAUSED("operator.paused", Kind.GAUGE,
-			(queue) -> queue.commands().pauses().stream().anyMatch((pause) -> pause.target().isEmpty()) ? 1 : 0),
+			(queue) -> QueueControl.of(queue).commands().pauses().stream().anyMatch((pause) -> pause.target().isEmpty())
+					? 1 : 0),
 
 	/** Partitions assigned to this instance. */
 	PARTITIONS("partitions", Kind.GAUGE, (queue) -> queue.partitions().size()),
@@ -146,7 +149,7 @@ public enum QueueMeter {
 
 	/** NaN if no watermark record can expire. */
 	private static double secondsLeft(Queue queue) {
-		Instant now = Instant.now();
+		Instant now = queue.time().now();
 		return queue.partitions()
 			.stream()
 			.map(PartitionView::expiry)

@@ -13,6 +13,7 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import io.queuestarter.deadletter.DeadLetterReason;
 import io.queuestarter.deadletter.Destination.Kind;
 import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.finding.Finding;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.JobAction;
 import io.queuestarter.jobs.JobTotals;

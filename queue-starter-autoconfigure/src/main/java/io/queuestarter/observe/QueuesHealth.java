@@ -8,6 +8,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
+import io.queuestarter.finding.Finding;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueState;
 import io.queuestarter.queue.Queues;

@@ -3,6 +3,7 @@ package io.queuestarter.observe;
 import java.time.Instant;
 import java.util.List;
 
+import io.queuestarter.finding.Finding;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueSettings;

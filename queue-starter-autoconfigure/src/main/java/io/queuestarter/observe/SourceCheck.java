@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.KafkaCluster;
-import io.queuestarter.observe.Finding.Kind;
+import io.queuestarter.finding.Finding;
+import io.queuestarter.finding.Finding.Kind;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueState;
 
@@ -23,7 +24,7 @@ import io.queuestarter.queue.QueueState;
  * with a wrong topic name looks like one that has processed everything. <em>Confined to
  * the check thread.</em>
  */
-public final class SourceCheck {
+final class SourceCheck {
 
 	private Map<String, List<Finding>> last = Map.of();
 
@@ -102,7 +103,7 @@ public final class SourceCheck {
 			.filter((known) -> known.kind() == kind && Objects.equals(known.topic(), topic))
 			.map(Finding::since)
 			.findAny()
-			.orElseGet(Instant::now);
+			.orElseGet(queue.time()::now);
 		return new Finding(kind, topic, null, null, since, text);
 	}
 

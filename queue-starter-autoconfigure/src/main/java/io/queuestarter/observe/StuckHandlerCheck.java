@@ -4,7 +4,8 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 
-import io.queuestarter.observe.Finding.Kind;
+import io.queuestarter.finding.Finding;
+import io.queuestarter.finding.Finding.Kind;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.settle.Overstays.Blockage;
 

@@ -1,13 +1,11 @@
 package io.queuestarter.outage;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
@@ -15,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.lock.BriefLock;
 import io.queuestarter.log.Errors;
 import io.queuestarter.log.LogLimit;
@@ -45,7 +44,7 @@ public final class Circuit {
 
 	private final CircuitBreaker breaker;
 
-	private final LongSupplier nanoTime;
+	private final TimeSource time;
 
 	private final LogLimit pauses;
 
@@ -83,21 +82,20 @@ public final class Circuit {
 	 */
 	private final BriefLock entrance = new BriefLock();
 
-	Circuit(CircuitBreaker breaker, LongSupplier nanoTime, LogLimit pauses, LogLimit faults,
-			Consumer<Boolean> onChange) {
+	Circuit(CircuitBreaker breaker, TimeSource time, LogLimit pauses, LogLimit faults, Consumer<Boolean> onChange) {
 		this.breaker = breaker;
-		this.nanoTime = nanoTime;
+		this.time = time;
 		this.pauses = pauses;
 		this.faults = faults;
 		this.onChange = onChange;
-		this.partialOutage = new PartialOutage(this::isPaused, () -> workingNanos(nanoTime.getAsLong()));
-		this.lastUsed = nanoTime.getAsLong();
-		this.seen = new Sight(0, nanoTime.getAsLong(), new CircuitState(breaker.getName(), false, null, null));
+		this.partialOutage = new PartialOutage(this::isPaused, () -> workingNanos(time.nanoTime()), time);
+		this.lastUsed = time.nanoTime();
+		this.seen = new Sight(0, time.nanoTime(), new CircuitState(breaker.getName(), false, null, null));
 	}
 
 	/** Whether the breaker is closed and no attempt has ended for a while. */
 	boolean isIdle(long nanos) {
-		return !isPaused() && this.nanoTime.getAsLong() - this.lastUsed >= nanos;
+		return !isPaused() && this.time.nanoTime() - this.lastUsed >= nanos;
 	}
 
 	/**
@@ -108,7 +106,7 @@ public final class Circuit {
 		if (!isPaused()) {
 			return true;
 		}
-		long now = this.nanoTime.getAsLong();
+		long now = this.time.nanoTime();
 		long last = this.lastTrial.get();
 		boolean isTrial = now - last >= TRIAL_INTERVAL_NANOS && this.breaker.getState() != State.FORCED_OPEN
 				&& this.lastTrial.compareAndSet(last, now);
@@ -219,7 +217,7 @@ public final class Circuit {
 	 * service.
 	 */
 	public void repeatTrial() {
-		this.lastTrial.set(this.nanoTime.getAsLong() - TRIAL_INTERVAL_NANOS);
+		this.lastTrial.set(this.time.nanoTime() - TRIAL_INTERVAL_NANOS);
 	}
 
 	/**
@@ -267,9 +265,9 @@ public final class Circuit {
 	}
 
 	private void changed(boolean paused) {
-		long now = this.nanoTime.getAsLong();
+		long now = this.time.nanoTime();
 		Throwable error = this.lastError;
-		CircuitState next = new CircuitState(this.breaker.getName(), paused, paused ? Instant.now() : null,
+		CircuitState next = new CircuitState(this.breaker.getName(), paused, paused ? this.time.now() : null,
 				(paused && error != null) ? Errors.describe(error) : null);
 		Sight before;
 		this.changes.lock();

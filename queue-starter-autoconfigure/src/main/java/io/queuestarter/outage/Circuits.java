@@ -8,7 +8,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
@@ -21,6 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.context.TypedHeaders;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.log.Errors;
 import io.queuestarter.log.LogLimit;
 import io.queuestarter.log.Text;
@@ -70,7 +70,7 @@ public final class Circuits {
 	/** Volatile; whether records without a key use the common breaker. */
 	private volatile boolean commonUsed;
 
-	private final LongSupplier nanoTime;
+	private final TimeSource time;
 
 	private final LogLimit keyFaults;
 
@@ -87,17 +87,17 @@ public final class Circuits {
 	 * @param settings name and key header
 	 * @param registry where circuit breakers are looked up and registered
 	 * @param key returns the key of a record, or {@code null} to use the settings
-	 * @param nanoTime returns the current time
+	 * @param time returns the current time
 	 */
 	public Circuits(OutageSettings settings, CircuitBreakerRegistry registry,
-			@Nullable Function<ConsumerRecord<byte[], byte[]>, @Nullable String> key, LongSupplier nanoTime) {
+			@Nullable Function<ConsumerRecord<byte[], byte[]>, @Nullable String> key, TimeSource time) {
 		this.settings = settings;
 		this.registry = registry;
 		this.key = (key != null) ? key : (settings.keyHeader() != null) ? header(settings.keyHeader()) : null;
-		this.nanoTime = nanoTime;
-		this.keyFaults = new LogLimit(nanoTime);
-		this.outcomeFaults = new LogLimit(nanoTime);
-		this.pauses = new LogLimit(nanoTime);
+		this.time = time;
+		this.keyFaults = new LogLimit(time::nanoTime);
+		this.outcomeFaults = new LogLimit(time::nanoTime);
+		this.pauses = new LogLimit(time::nanoTime);
 		this.common = create(null);
 	}
 
@@ -111,13 +111,13 @@ public final class Circuits {
 			// Not from the registry, where the application may use the same name.
 			CircuitBreaker disabled = CircuitBreaker.of(name, DEFAULT);
 			disabled.transitionToDisabledState();
-			return new Circuit(disabled, this.nanoTime, this.pauses, this.outcomeFaults, this::changed);
+			return new Circuit(disabled, this.time, this.pauses, this.outcomeFaults, this::changed);
 		}
 		CircuitBreaker breaker = this.registry.find(name).orElseGet(() -> {
 			this.created.add(name);
 			return this.registry.circuitBreaker(name, config());
 		});
-		return new Circuit(breaker, this.nanoTime, this.pauses, this.outcomeFaults, this::changed);
+		return new Circuit(breaker, this.time, this.pauses, this.outcomeFaults, this::changed);
 	}
 
 	private CircuitBreakerConfig config() {

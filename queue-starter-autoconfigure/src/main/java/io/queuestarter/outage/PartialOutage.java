@@ -10,6 +10,8 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.delivery.TimeSource;
+
 /**
  * Whether many records of a circuit breaker time out, of all or of one tenant. A tenant
  * whose calls hang starts few records, so its timeouts hardly show in the share of all.
@@ -23,7 +25,7 @@ public final class PartialOutage {
 	 */
 	private static final int SHARES = 251;
 
-	private final TimeoutShare all = new TimeoutShare();
+	private final TimeoutShare all;
 
 	private final Map<Object, TimeoutShare> tenants = new ConcurrentHashMap<>();
 
@@ -36,7 +38,11 @@ public final class PartialOutage {
 	 */
 	private volatile @Nullable Long succeededNanos;
 
-	PartialOutage(BooleanSupplier isPaused, LongSupplier workingNanos) {
+	private final TimeSource time;
+
+	PartialOutage(BooleanSupplier isPaused, LongSupplier workingNanos, TimeSource time) {
+		this.time = time;
+		this.all = new TimeoutShare(time);
 		this.isPaused = isPaused;
 		this.workingNanos = workingNanos;
 	}
@@ -57,7 +63,7 @@ public final class PartialOutage {
 	public TimeoutShare of(String tenant) {
 		boolean hasOwn = this.tenants.size() < SHARES || this.tenants.containsKey(tenant);
 		return this.tenants.computeIfAbsent(hasOwn ? tenant : Math.floorMod(tenant.hashCode(), SHARES),
-				(same) -> new TimeoutShare());
+				(same) -> new TimeoutShare(this.time));
 	}
 
 	private Stream<TimeoutShare> sharesOf(@Nullable String tenant) {

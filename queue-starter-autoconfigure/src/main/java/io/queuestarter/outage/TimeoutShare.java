@@ -11,6 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.delivery.TimeSource;
+
 /**
  * The share of records that time out. If it is high, the service behind some records
  * hangs, although others succeed. <em>Thread-safe.</em>
@@ -72,6 +74,12 @@ public final class TimeoutShare {
 
 	/** Volatile, so that a queue without timeouts needs no lock. */
 	private volatile @Nullable Instant since;
+
+	private final TimeSource time;
+
+	TimeoutShare(TimeSource time) {
+		this.time = time;
+	}
 
 	/**
 	 * Counts a record that starts for the first time.
@@ -173,7 +181,7 @@ public final class TimeoutShare {
 				this.usualRun = records / timeouts + 1;
 			}
 		}
-		this.since = (mostExcess > MARGIN * ONE_IN) ? Objects.requireNonNullElseGet(this.since, Instant::now) : null;
+		this.since = (mostExcess > MARGIN * ONE_IN) ? Objects.requireNonNullElseGet(this.since, this.time::now) : null;
 	}
 
 }

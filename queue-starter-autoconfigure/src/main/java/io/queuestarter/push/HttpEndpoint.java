@@ -9,7 +9,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.ResponseInfo;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -24,6 +23,7 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueContext;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.push.Answer.Verdict;
 
 /**
@@ -151,7 +151,7 @@ final class HttpEndpoint implements Endpoint {
 			default -> (status >= 200 && status < 300) ? Verdict.DONE : Verdict.FAILED;
 		};
 		return new Answer(verdict, this.text + " answered " + status + (body.isBlank() ? "" : ": " + body),
-				(wait != null) ? RetryAfter.of(wait, Instant.now()) : null)
+				(wait != null) ? RetryAfter.of(wait, TimeSource.SYSTEM.now()) : null)
 			.with(head.headers().firstValue(Answer.ACTION).orElse(null), verdict);
 	}
 

@@ -22,6 +22,7 @@ import org.springframework.security.oauth2.client.registration.ClientRegistratio
 import org.springframework.security.oauth2.client.registration.ClientRegistrationRepository;
 import org.springframework.security.oauth2.core.OAuth2AccessToken;
 
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.log.LogLimit;
 import io.queuestarter.log.Text;
 
@@ -51,7 +52,7 @@ public final class OAuth2Token implements RequestAddition {
 
 	private final RestClientClientCredentialsTokenResponseClient server = new RestClientClientCredentialsTokenResponseClient();
 
-	private final LogLimit failures = new LogLimit(System::nanoTime);
+	private final LogLimit failures = new LogLimit(TimeSource.SYSTEM::nanoTime);
 
 	private final ClientRegistrationRepository repository;
 
@@ -64,7 +65,7 @@ public final class OAuth2Token implements RequestAddition {
 	private @Nullable CompletableFuture<Token> next;
 
 	@GuardedBy("this")
-	private long endedNanos = System.nanoTime() - PAUSE_NANOS;
+	private long endedNanos = TimeSource.SYSTEM.nanoTime() - PAUSE_NANOS;
 
 	/**
 	 * Creates an addition.
@@ -98,7 +99,7 @@ public final class OAuth2Token implements RequestAddition {
 	}
 
 	private synchronized CompletableFuture<Token> current(List<?> client) {
-		long now = System.nanoTime();
+		long now = TimeSource.SYSTEM.nanoTime();
 		Token known = this.token;
 		if (known != null && !known.client().equals(client)) {
 			known = null;
@@ -147,7 +148,7 @@ public final class OAuth2Token implements RequestAddition {
 				"The registration was removed");
 		OAuth2AccessToken issued = this.server.getTokenResponse(new OAuth2ClientCredentialsGrantRequest(client))
 			.getAccessToken();
-		long now = System.nanoTime();
+		long now = TimeSource.SYSTEM.nanoTime();
 		Duration stated = Duration.between(Objects.requireNonNull(issued.getIssuedAt()),
 				Objects.requireNonNull(issued.getExpiresAt()));
 		// Spring Security reports a missing 'expires_in' as one second.
@@ -161,7 +162,7 @@ public final class OAuth2Token implements RequestAddition {
 	private synchronized void ended(@Nullable Token obtained) {
 		this.token = (obtained != null) ? obtained : this.token;
 		this.next = null;
-		this.endedNanos = System.nanoTime();
+		this.endedNanos = TimeSource.SYSTEM.nanoTime();
 	}
 
 	/** Other requests may already use a new token. */

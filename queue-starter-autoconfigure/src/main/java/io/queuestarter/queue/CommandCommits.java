@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -23,6 +22,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.GroupAdmin;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.ledger.AckedSetCodec;
 
 /**
@@ -47,15 +47,15 @@ final class CommandCommits {
 
 	private final CommandPlaces places;
 
-	private final LongSupplier nanoTime;
+	private final TimeSource time;
 
 	/** As last read or written. */
 	private final Map<TopicPartition, Stored> stored = new HashMap<>();
 
-	CommandCommits(String group, CommandPlaces places, LongSupplier nanoTime) {
+	CommandCommits(String group, CommandPlaces places, TimeSource time) {
 		this.group = group;
 		this.places = places;
-		this.nanoTime = nanoTime;
+		this.time = time;
 	}
 
 	private KafkaCluster cluster() {
@@ -79,14 +79,14 @@ final class CommandCommits {
 
 	private void note(TopicPartition place, OffsetAndMetadata commit, CommandSheet sheet) {
 		Stored last = this.stored.get(place);
-		long since = (last != null && last.sheet().equals(sheet)) ? last.sinceNanos() : this.nanoTime.getAsLong();
+		long since = (last != null && last.sheet().equals(sheet)) ? last.sinceNanos() : this.time.nanoTime();
 		this.stored.put(place, new Stored(commit, sheet, since));
 	}
 
 	/** Whether this instance has seen a sheet unchanged for some time. */
 	boolean isUnchangedFor(TopicPartition place, Duration time) {
 		Stored last = this.stored.get(place);
-		return last != null && this.nanoTime.getAsLong() - last.sinceNanos() >= time.toNanos();
+		return last != null && this.time.nanoTime() - last.sinceNanos() >= time.toNanos();
 	}
 
 	/**
@@ -167,7 +167,7 @@ final class CommandCommits {
 
 	/** Corrects all offsets, and keeps the sheets with content from expiring. */
 	void renew(Map<TopicPartition, Long> ends) {
-		recommit(ends, (last, end) -> last.commit().offset() != end || !last.sheet().isEmpty());
+		recommit(ends, (last, end) -> last.commit().offset() != end || !last.sheet().isEmpty(this.time.now()));
 	}
 
 	private void recommit(Map<TopicPartition, Long> ends, BiPredicate<Stored, Long> isDue) {
@@ -177,7 +177,7 @@ final class CommandCommits {
 			if (!isDue.test(last, offset)) {
 				return;
 			}
-			if (last.sheet().queue() != null || !last.sheet().isEmpty()) {
+			if (last.sheet().queue() != null || !last.sheet().isEmpty(this.time.now())) {
 				due.put(place, new OffsetAndMetadata(offset, last.commit().metadata()));
 			}
 			else if (isUnchangedFor(place, SETTLED)) {

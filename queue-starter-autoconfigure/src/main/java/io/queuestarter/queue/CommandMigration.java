@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongSupplier;
 
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.cluster.ClusterException;
+import io.queuestarter.delivery.TimeSource;
 
 /**
  * Moves commands from the commits of source topics to those of side topics, and deletes
@@ -35,14 +35,14 @@ final class CommandMigration {
 
 	private final CommandPlaces places;
 
-	private final LongSupplier nanoTime;
+	private final TimeSource time;
 
 	private @Nullable Long deniedNanos;
 
-	CommandMigration(CommandStore store, CommandPlaces places, LongSupplier nanoTime) {
+	CommandMigration(CommandStore store, CommandPlaces places, TimeSource time) {
 		this.store = store;
 		this.places = places;
-		this.nanoTime = nanoTime;
+		this.time = time;
 	}
 
 	/**
@@ -54,10 +54,10 @@ final class CommandMigration {
 			return;
 		}
 		Map<TopicPartition, CommandSheet> empty = onSources(CommandStore.WATCH);
-		empty.values().removeIf((sheet) -> !sheet.isEmpty());
+		empty.values().removeIf((sheet) -> !sheet.isEmpty(this.time.now()));
 		delete(empty.keySet());
 		if (this.places.sideTopics().exist()) {
-			onSources(CommandCommits.SETTLED).forEach((place, sheet) -> sheet.inForce()
+			onSources(CommandCommits.SETTLED).forEach((place, sheet) -> sheet.inForce(this.time.now())
 				.stream()
 				.filter((command) -> command.action().lasts())
 				.forEach((command) -> move(place, command)));
@@ -113,12 +113,12 @@ final class CommandMigration {
 	}
 
 	private List<Command> commandsAt(TopicPartition place) {
-		return this.store.sheets().getOrDefault(place, CommandSheet.EMPTY).inForce();
+		return this.store.sheets().getOrDefault(place, CommandSheet.EMPTY).inForce(this.time.now());
 	}
 
 	private void delete(Set<TopicPartition> empty) {
 		Long denied = this.deniedNanos;
-		if (empty.isEmpty() || (denied != null && this.nanoTime.getAsLong() - denied < AFTER_DENIAL.toNanos())) {
+		if (empty.isEmpty() || (denied != null && this.time.nanoTime() - denied < AFTER_DENIAL.toNanos())) {
 			return;
 		}
 		try {
@@ -128,7 +128,7 @@ final class CommandMigration {
 			if (!ex.isDenied() && !ex.isUnsupported()) {
 				throw ex;
 			}
-			this.deniedNanos = this.nanoTime.getAsLong();
+			this.deniedNanos = this.time.nanoTime();
 			if (denied == null) {
 				LOGGER.info(
 						"Queue '{}' may not delete the empty commits of group '{}'. They show lag while no instance runs. To delete them, run:\n{}",

@@ -214,18 +214,17 @@ record CommandSheet(@Nullable String queue, @Nullable Source source, Map<String,
 		return kept + CUT;
 	}
 
-	List<Command> inForce() {
-		Instant now = Instant.now();
+	List<Command> inForce(Instant now) {
 		return this.commands.stream().filter((command) -> !command.isOver(now)).toList();
 	}
 
 	/** Whether a command for a target is in force. */
-	boolean has(String target) {
-		return inForce().stream().anyMatch((command) -> command.target().equals(target));
+	boolean has(String target, Instant now) {
+		return inForce(now).stream().anyMatch((command) -> command.target().equals(target));
 	}
 
-	boolean isEmpty() {
-		return inForce().isEmpty() && this.unreadable.isEmpty();
+	boolean isEmpty(Instant now) {
+		return inForce(now).isEmpty() && this.unreadable.isEmpty();
 	}
 
 	/**
@@ -238,8 +237,8 @@ record CommandSheet(@Nullable String queue, @Nullable Source source, Map<String,
 	}
 
 	/** Replaces the commands for a target, and drops those that are over. */
-	CommandSheet with(String target, List<Command> added) {
-		Stream<Command> others = inForce().stream().filter((other) -> !other.target().equals(target));
+	CommandSheet with(String target, List<Command> added, Instant now) {
+		Stream<Command> others = inForce(now).stream().filter((other) -> !other.target().equals(target));
 		return with(Stream.concat(others, added.stream()).toList());
 	}
 

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 import org.apache.kafka.common.TopicPartition;
@@ -21,6 +20,7 @@ import org.springframework.util.StringUtils;
 import io.queuestarter.QueueException;
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.UnreadableException;
+import io.queuestarter.delivery.TimeSource;
 
 /**
  * Stores operators' commands as the commit metadata of a consumer group that nobody
@@ -43,7 +43,7 @@ final class CommandStore {
 
 	private final CommandCommits commits;
 
-	private final LongSupplier nanoTime;
+	private final TimeSource time;
 
 	private final String writer = Integer.toUnsignedString(UUID.randomUUID().hashCode(), Character.MAX_RADIX);
 
@@ -65,10 +65,10 @@ final class CommandStore {
 
 	private long readNanos;
 
-	CommandStore(String group, CommandPlaces places, LongSupplier nanoTime) {
+	CommandStore(String group, CommandPlaces places, TimeSource time) {
 		this.places = places;
-		this.commits = new CommandCommits(groupOf(group), places, nanoTime);
-		this.nanoTime = nanoTime;
+		this.commits = new CommandCommits(groupOf(group), places, time);
+		this.time = time;
 	}
 
 	/** The group that stores the commands for a queue's group. */
@@ -90,7 +90,7 @@ final class CommandStore {
 		Map<String, Command> latest = new LinkedHashMap<>();
 		this.known.values()
 			.stream()
-			.flatMap((sheet) -> sheet.inForce().stream())
+			.flatMap((sheet) -> sheet.inForce(this.time.now()).stream())
 			.sorted(Comparator.comparing(Command::since))
 			.forEach((command) -> latest.put(command.target(), command));
 		return List.copyOf(latest.values());
@@ -126,7 +126,7 @@ final class CommandStore {
 	}
 
 	private void read(boolean isQuiet) {
-		long start = this.nanoTime.getAsLong();
+		long start = this.time.nanoTime();
 		Map<TopicPartition, CommandSheet> stored = this.commits.read(isQuiet);
 		Map<TopicPartition, CommandSheet> sheets = new HashMap<>(stored);
 		restoreOverwritten(sheets);
@@ -150,13 +150,13 @@ final class CommandStore {
 		});
 		this.watched.stream()
 			.filter((change) -> !at(sheets, change.place()).follows(this.writer, change.revision()))
-			.filter((change) -> !change.isOutdatedBy(at(sheets, change.place())))
+			.filter((change) -> !change.isOutdatedBy(at(sheets, change.place()).inForce(this.time.now())))
 			.toList()
 			.forEach((lost) -> redo(sheets, lost.place(), lost.target(), lost.added()));
 	}
 
 	private boolean isPast(long nanos) {
-		return this.nanoTime.getAsLong() - nanos >= WATCH.toNanos();
+		return this.time.nanoTime() - nanos >= WATCH.toNanos();
 	}
 
 	/** A pause or limit outlives the topic that held it. */
@@ -168,9 +168,9 @@ final class CommandStore {
 			.removeIf((mine) -> sheets.containsKey(mine.getKey()) || wasCleanedUp(mine.getKey(), mine.getValue()));
 		vanished.values()
 			.stream()
-			.flatMap((sheet) -> sheet.inForce().stream())
+			.flatMap((sheet) -> sheet.inForce(this.time.now()).stream())
 			.filter((command) -> command.action().lasts()
-					&& sheets.values().stream().noneMatch((sheet) -> sheet.has(command.target())))
+					&& sheets.values().stream().noneMatch((sheet) -> sheet.has(command.target(), this.time.now())))
 			.toList()
 			.forEach((command) -> redo(sheets, this.places.candidates(command.target()).get(0), command.target(),
 					List.of(command)));
@@ -190,7 +190,7 @@ final class CommandStore {
 
 	private CommandSheet withoutDeletedRecords(CommandSheet sheet) {
 		CommandSheet.Source source = sheet.source();
-		return (source != null && sheet.inForce().stream().anyMatch(sheet::isForSourceRecord))
+		return (source != null && sheet.inForce(this.time.now()).stream().anyMatch(sheet::isForSourceRecord))
 				? sheet.forSource(this.places.source(source.topic())) : sheet;
 	}
 
@@ -199,13 +199,13 @@ final class CommandStore {
 		if (!this.commits.mayHidePause(place)) {
 			CommandSheet sheet = added.isEmpty() ? at(sheets, place)
 					: at(sheets, place).forSource(this.places.source(place.topic()));
-			sheets.put(place, signed(sheet.with(target, added)));
+			sheets.put(place, signed(sheet.with(target, added, this.time.now())));
 		}
 	}
 
 	/** Revisions follow the clock, so that they also rise after a commit has expired. */
 	private CommandSheet signed(CommandSheet sheet) {
-		this.revision = Math.max(System.currentTimeMillis(), Math.max(this.revision, sheet.revision()) + 1);
+		this.revision = Math.max(this.time.now().toEpochMilli(), Math.max(this.revision, sheet.revision()) + 1);
 		return sheet.signed(this.places.queue(), this.writer, this.revision);
 	}
 
@@ -224,7 +224,10 @@ final class CommandStore {
 	private void spread(TopicPartition place) {
 		CommandSheet sheet = at(this.known, place);
 		this.known.put(place, sheet.with(List.of()));
-		for (Command command : sheet.inForce().stream().sorted(Comparator.comparing(Command::action)).toList()) {
+		for (Command command : sheet.inForce(this.time.now())
+			.stream()
+			.sorted(Comparator.comparing(Command::action))
+			.toList()) {
 			List<TopicPartition> candidates = this.places.candidates(command.target());
 			require(put(candidates, this.places.source(candidates.get(0).topic()), command.target(), List.of(command))
 				.isPresent());
@@ -236,9 +239,10 @@ final class CommandStore {
 	 * that, because it may have been on purpose.
 	 */
 	void requireKept(String target, List<Command> added) {
-		boolean isLost = added.isEmpty() ? !placesOf((sheet) -> sheet.queue() == null && sheet.has(target)).isEmpty()
+		boolean isLost = added.isEmpty()
+				? !placesOf((sheet) -> sheet.queue() == null && sheet.has(target, this.time.now())).isEmpty()
 				: this.watched.stream().noneMatch((change) -> change.added().equals(added))
-						&& placesOf((sheet) -> sheet.has(target)).isEmpty();
+						&& placesOf((sheet) -> sheet.has(target, this.time.now())).isEmpty();
 		if (isLost) {
 			throw new QueueException("An older instance changed the commands of queue '" + this.places.queue()
 					+ "' at the same time; this one does not hold", null);
@@ -262,7 +266,7 @@ final class CommandStore {
 		if (mayHidePause()) {
 			throw new UnreadableException(StringUtils.capitalize(unreadable().orElseThrow()));
 		}
-		Set<TopicPartition> former = new HashSet<>(placesOf((sheet) -> sheet.has(target)));
+		Set<TopicPartition> former = new HashSet<>(placesOf((sheet) -> sheet.has(target, this.time.now())));
 		if (!added.isEmpty()) {
 			Optional<TopicPartition> place = put(candidates, source, target, added);
 			require(place.isPresent());
@@ -280,7 +284,7 @@ final class CommandStore {
 	}
 
 	private void watch(TopicPartition place, String target, List<Command> added) {
-		this.watched.add(new Change(place, target, added, this.revision, this.nanoTime.getAsLong()));
+		this.watched.add(new Change(place, target, added, this.revision, this.time.nanoTime()));
 	}
 
 	/** Stores commands in the first place that takes them, and returns that. */
@@ -288,7 +292,7 @@ final class CommandStore {
 			List<Command> added) {
 		TopicPartition last = candidates.get(candidates.size() - 1);
 		for (TopicPartition place : candidates) {
-			CommandSheet sheet = signed(at(this.known, place).forSource(source).with(target, added));
+			CommandSheet sheet = signed(at(this.known, place).forSource(source).with(target, added, this.time.now()));
 			// A pause of the whole queue can always use this partition.
 			boolean reservesPause = !target.isEmpty() && place.equals(new TopicPartition(source.topic(), 0));
 			try {
@@ -318,7 +322,7 @@ final class CommandStore {
 	 * only in memory.
 	 */
 	void remove(TopicPartition place, String target) {
-		CommandSheet sheet = signed(at(this.known, place).with(target, List.of()));
+		CommandSheet sheet = signed(at(this.known, place).with(target, List.of(), this.time.now()));
 		if (this.unsaved.contains(place) && !this.places.exists(place)) {
 			this.known.put(place, sheet);
 		}
@@ -349,9 +353,8 @@ final class CommandStore {
 		/**
 		 * Whether somebody gave a later command for the target.
 		 */
-		boolean isOutdatedBy(CommandSheet sheet) {
-			return sheet.inForce()
-				.stream()
+		boolean isOutdatedBy(List<Command> stored) {
+			return stored.stream()
 				.anyMatch(
 						(other) -> other.target().equals(this.target) && other.since().toEpochMilli() > this.revision);
 		}

@@ -1,16 +1,13 @@
 package io.queuestarter.queue;
 
+import java.time.Duration;
 import java.time.Instant;
-import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -22,7 +19,8 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.cluster.ClusterException;
-import io.queuestarter.consumer.OpenRecords;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.finding.Finding;
 
 /**
  * Commands of operators to a queue: pauses, limits, and {@link Errands}.
@@ -39,15 +37,9 @@ public final class Commands {
 
 	private static final int MOST_CONFIRMATIONS = 10;
 
-	private final String queue;
+	private final Queue queue;
 
-	private final QueueLanes lanes;
-
-	private final Supplier<Collection<OpenRecords>> partitions;
-
-	private final Supplier<@Nullable String> topic;
-
-	private final Troubles troubles;
+	private final TimeSource time;
 
 	/** Its own lock, which is held during requests and taken before this object's. */
 	private final CommandStore store;
@@ -66,14 +58,9 @@ public final class Commands {
 	/** Volatile; whether a command that cannot be read may be a pause. */
 	private volatile boolean mayHidePause;
 
-	/** Topics that were assigned since the start. */
-	private final Set<String> assigned = ConcurrentHashMap.newKeySet();
-
-	/** Number of times that stored commands may have come into view. */
-	private final AtomicInteger doubts = new AtomicInteger();
-
-	/** Volatile; the number of doubts when the last successful read began. */
-	private volatile int answered;
+	/** The queue's request for directives when the last successful read began. */
+	@GuardedBy("this")
+	private int answered;
 
 	/** Volatile; whether the last look has read the commands. */
 	private volatile boolean isReadable;
@@ -84,53 +71,21 @@ public final class Commands {
 
 	private final Errands errands;
 
-	private final LocalPauses container;
-
-	private final LocalPauses cutOff;
-
 	/** Volatile; called after other commands were found. */
 	private volatile Runnable listener = () -> {
 	};
 
-	Commands(Queue queue, QueueLanes lanes, QueueTopics topics) {
-		this.queue = queue.id();
-		this.lanes = lanes;
-		this.partitions = queue::records;
-		this.topic = topics::any;
-		this.isResting = () -> queue.rest().isResting();
-		this.troubles = queue.troubles();
-		this.container = new LocalPauses(this::apply, queue.time());
-		this.cutOff = new LocalPauses(this::apply, queue.time());
-		this.errands = new Errands(queue, lanes);
+	Commands(Queue queue, BooleanSupplier isResting) {
+		QueueTopics topics = queue.topics();
+		this.queue = queue;
+		this.time = queue.time();
+		this.isResting = isResting;
+		this.errands = new Errands(queue);
 		CommandPlaces places = new CommandPlaces(queue.id(), topics::consumes, topics.sideTopics(), this::subject,
 				queue::cluster);
-		this.store = new CommandStore(queue.group(), places, System::nanoTime);
+		this.store = new CommandStore(queue.group(), places, this.time);
 		this.announcements = new Announcements(topics, places);
-		this.migration = new CommandMigration(this.store, places, System::nanoTime);
-	}
-
-	/** The queue starts; no record may run before the next read. */
-	void starting() {
-		this.assigned.clear();
-		this.doubts.incrementAndGet();
-	}
-
-	/**
-	 * Requires another read for a new topic. If the topic was denied until now, Kafka has
-	 * left its commands out of each answer. Never blocks.
-	 */
-	void assigned(Collection<TopicPartition> added) {
-		if (this.assigned.addAll(added.stream().map(TopicPartition::topic).toList())) {
-			this.doubts.incrementAndGet();
-		}
-	}
-
-	/**
-	 * Whether the stored commands were read and applied. Never blocks.
-	 * @return {@code false} while no new record may start
-	 */
-	public boolean areKnown() {
-		return this.answered == this.doubts.get();
+		this.migration = new CommandMigration(this.store, places, this.time);
 	}
 
 	boolean isReadable() {
@@ -154,7 +109,7 @@ public final class Commands {
 	}
 
 	private List<Command> inForce(Command.Action action) {
-		Instant now = Instant.now();
+		Instant now = this.time.now();
 		return this.known.stream().filter((command) -> command.action() == action && !command.isOver(now)).toList();
 	}
 
@@ -175,34 +130,11 @@ public final class Commands {
 	}
 
 	/**
-	 * Pauses by the application.
-	 * @return those of this instance
-	 */
-	public LocalPauses container() {
-		return this.container;
-	}
-
-	/** Pauses of consumers that do not reach their group. */
-	LocalPauses cutOff() {
-		return this.cutOff;
-	}
-
-	/**
 	 * Sets who is told that this instance has followed new commands.
 	 * @param changed must not block
 	 */
 	public void onChange(Runnable changed) {
 		this.listener = changed;
-	}
-
-	/**
-	 * Whether an operator or the application has paused a lane or partition, or with an
-	 * empty target the whole queue. Never blocks.
-	 */
-	boolean isPaused(String target) {
-		return (target.isEmpty() && this.mayHidePause) || this.container.isPaused(target)
-				|| this.cutOff.isPaused(target)
-				|| pauses().stream().anyMatch((command) -> command.target().equals(target));
 	}
 
 	/**
@@ -232,8 +164,8 @@ public final class Commands {
 			this.store.change(target, added);
 			added.stream()
 				.filter((command) -> !this.store.commands().contains(command))
-				.forEach((command) -> LOGGER.info("Queue '{}' stores this command with a shorter text: {}", this.queue,
-						command));
+				.forEach((command) -> LOGGER.info("Queue '{}' stores this command with a shorter text: {}",
+						this.queue.id(), command));
 			followStore();
 		}
 		for (int round = 0; round < MOST_CONFIRMATIONS; round++) {
@@ -242,14 +174,18 @@ public final class Commands {
 			}
 		}
 		throw new UnconfirmedException(
-				"Other instances keep changing the commands of queue '" + this.queue + "'; this one may not hold",
+				"Other instances keep changing the commands of queue '" + this.queue.id() + "'; this one may not hold",
 				null);
 	}
 
 	private boolean isConfirmed(String target, List<Command> added) {
+		// At random, so that two instances do not repair at the same time.
+		this.time.sleep(Duration.ofMillis(ThreadLocalRandom.current().nextLong(CONFIRM_MILLIS, 2 * CONFIRM_MILLIS)));
+		if (Thread.currentThread().isInterrupted()) {
+			throw new UnconfirmedException("The command was stored, but the wait for other instances was interrupted",
+					null);
+		}
 		try {
-			// At random, so that two instances do not repair at the same time.
-			Thread.sleep(ThreadLocalRandom.current().nextLong(CONFIRM_MILLIS, 2 * CONFIRM_MILLIS));
 			synchronized (this.store) {
 				this.store.read();
 				followStore();
@@ -257,24 +193,19 @@ public final class Commands {
 				return !this.store.repair();
 			}
 		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-			throw new UnconfirmedException("The command was stored, but the wait for other instances was interrupted",
-					ex);
-		}
 		catch (ClusterException ex) {
 			throw new UnconfirmedException("The command was stored, but may not hold. " + ex.getMessage(), ex);
 		}
 	}
 
 	private void followStore() {
-		this.mayHidePause = this.store.mayHidePause();
-		follow(this.store.commands());
-		this.troubles.report("unreadable commands",
-				this.store.unreadable()
-					.map((text) -> new Trouble(Trouble.Kind.STATE_UNREADABLE, null, text))
-					.stream()
-					.toList());
+		follow(this.store.commands(), this.store.mayHidePause());
+		this.queue.findings()
+			.report("unreadable commands",
+					this.store.unreadable()
+						.map((text) -> Finding.of(Finding.Kind.STATE_UNREADABLE, null, this.time.now(), text))
+						.stream()
+						.toList());
 	}
 
 	/**
@@ -282,36 +213,47 @@ public final class Commands {
 	 */
 	public void look() {
 		synchronized (this.store) {
-			int asked = this.doubts.get();
+			int asked = this.queue.pausesAndLimits().request();
 			try {
 				Map<TopicPartition, Long> ends = ownEnds();
 				this.store.read();
 				advance(ends);
 				this.isReadable = true;
 				followStore();
-				this.answered = asked;
+				answer(asked);
 				this.store.repair();
 				this.announcements.exchange(this.store);
 			}
 			catch (QueueException ex) {
 				this.isReadable = false;
 				if (!(ex instanceof ClusterException cause && (cause.isDenied() || cause.isUnsupported()))) {
-					this.troubles.unknown("commands", areKnown() ? "commands of operators do not reach this instance"
-							: "no new record starts until the stored commands of operators are read", ex);
+					this.queue.findings()
+						.unknown("commands",
+								this.queue.pausesAndLimits().areKnown()
+										? "commands of operators do not reach this instance"
+										: "no new record starts until the stored commands of operators are read",
+								ex);
 					return;
 				}
 				// A queue must run with the permissions of a plain listener. TopicSurvey
 				// reports the missing one.
-				this.answered = asked;
+				answer(asked);
 			}
-			this.troubles.report("commands", List.of());
+			this.queue.findings().report("commands", List.of());
+		}
+	}
+
+	private synchronized void answer(int request) {
+		if (this.answered != request) {
+			this.answered = request;
+			apply();
 		}
 	}
 
 	/** Between renewals, only the owner of a partition moves the offset of its commit. */
 	private Map<TopicPartition, Long> ownEnds() {
 		return (this.isResting.getAsBoolean() || !this.isReadable) ? Map.of() : this.store.commits()
-			.ends((place) -> this.partitions.get().stream().anyMatch((records) -> records.partition().equals(place)));
+			.ends((place) -> this.queue.records().stream().anyMatch((records) -> records.partition().equals(place)));
 	}
 
 	private void advance(Map<TopicPartition, Long> ends) {
@@ -319,7 +261,7 @@ public final class Commands {
 			this.store.commits().advance(ends);
 		}
 		catch (ClusterException ex) {
-			LOGGER.debug("The commands of queue '{}' show lag; the next renewal reports why", this.queue, ex);
+			LOGGER.debug("The commands of queue '{}' show lag; the next renewal reports why", this.queue.id(), ex);
 		}
 	}
 
@@ -336,15 +278,16 @@ public final class Commands {
 	/** The partition of a target, or any source partition. */
 	private @Nullable TopicPartition subject(String target) {
 		TopicPartition partition = Command.partitionOf(target);
-		if (partition != null && this.lanes.engines().stream().noneMatch((engine) -> engine.lane().equals(target))) {
+		if (partition != null && this.queue.engines().stream().noneMatch((engine) -> engine.lane().equals(target))) {
 			return partition;
 		}
-		String any = this.topic.get();
+		String any = this.queue.topics().any();
 		return (any != null) ? new TopicPartition(any, 0) : null;
 	}
 
 	/** Applies the stored commands. */
-	synchronized void follow(List<Command> found) {
+	private synchronized void follow(List<Command> found, boolean mayBePaused) {
+		this.mayHidePause = mayBePaused;
 		boolean isNew = !Set.copyOf(found).equals(Set.copyOf(this.known));
 		this.known = found;
 		apply();
@@ -355,31 +298,29 @@ public final class Commands {
 	}
 
 	/**
-	 * Applies the pauses and limits in force. Call it regularly, so that they end in
-	 * time.
+	 * Tells the queue the pauses and limits in force. Call it regularly, so that they end
+	 * in time.
 	 */
 	public synchronized void apply() {
 		List<Command> pauses = pauses();
 		List<Command> limits = limits();
 		List<Command> now = Stream.concat(pauses.stream(), limits.stream()).toList();
-		Set<String> targets = Stream
-			.of(pauses.stream().map(Command::target), this.container.targets().stream(), this.cutOff.targets().stream())
-			.flatMap(Function.identity())
-			.collect(Collectors.toUnmodifiableSet());
-		for (QueueEngine engine : this.lanes.engines()) {
-			engine.limit(Limits.of(engine, limits));
-			engine.room().pause(targets);
-			engine.pause(isPaused("") || isPaused(engine.lane()));
+		Set<String> paused = pauses.stream().map(Command::target).collect(Collectors.toCollection(HashSet::new));
+		if (this.mayHidePause) {
+			paused.add("");
 		}
-		this.partitions.get().forEach((records) -> records.pause(targets.contains(records.partition().toString())));
+		this.queue.follow(new Directives(this.answered, paused,
+				this.queue.engines()
+					.stream()
+					.collect(Collectors.toMap(QueueEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits)))));
 		List<Command> before = this.followed;
 		this.followed = now;
 		now.stream()
 			.filter((added) -> before.stream().noneMatch(added::isSame))
-			.forEach((added) -> LOGGER.warn("Queue '{}': {}", this.queue, added));
+			.forEach((added) -> LOGGER.warn("Queue '{}': {}", this.queue.id(), added));
 		before.stream()
 			.filter((ended) -> now.stream().noneMatch(ended::isSame))
-			.forEach((ended) -> LOGGER.info("Queue '{}': {} ended ({})", this.queue, ended.action().id(), ended));
+			.forEach((ended) -> LOGGER.info("Queue '{}': {} ended ({})", this.queue.id(), ended.action().id(), ended));
 	}
 
 }

@@ -10,6 +10,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.ToIntFunction;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -32,6 +34,8 @@ import io.queuestarter.consumer.TopicLives;
 import io.queuestarter.crash.CrashHost;
 import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.finding.ActiveFindings;
+import io.queuestarter.finding.Finding;
 import io.queuestarter.log.LogLimit;
 import io.queuestarter.waiting.Readers;
 import io.queuestarter.waiting.Shelf;
@@ -79,35 +83,36 @@ final class Consumers implements ConsumerHost {
 	@GuardedBy("this")
 	private double pacedShare;
 
-	private final Commands commands;
+	private final PausesAndLimits pauses;
 
-	private final Upkeep upkeep;
+	private final Runnable onAssigned;
+
+	/** How often operators have ended the searches for a deadly record. */
+	private final AtomicInteger endedSearches = new AtomicInteger();
 
 	private final CrashHost crashes;
 
-	private final Troubles troubles;
+	private final ActiveFindings findings;
 
-	/** Written by {@link LogWatch}; may be stale. */
+	/** Written by control; may be stale. */
 	private volatile Map<TopicPartition, LogBounds> logs = Map.of();
 
-	/** Ends of the partitions that are not fetched. Written by {@link LogWatch}. */
+	/** Ends of the partitions that are not fetched. Written by control. */
 	private volatile Map<TopicPartition, Long> ends = Map.of();
 
-	Consumers(Queue queue, QueueLanes lanes, QueueTopics topics, QueueRuntime runtime, Upkeep upkeep) {
-		QueueSettings settings = queue.settings();
+	Consumers(QueueSettings settings, QueueLanes lanes, QueueTopics topics, QueueRuntime runtime, Links queue) {
 		this.settings = settings;
 		this.lanes = lanes;
 		this.topics = topics;
 		this.time = runtime.time();
-		this.topicLives = new TopicLives(settings.id(),
-				runtime.hasBroker() ? (names) -> queue.cluster().topics().sight(names) : null);
+		this.topicLives = new TopicLives(settings.id(), queue.cluster().sightings());
 		this.moves = new LogLimit(this.time::nanoTime);
-		this.commands = queue.commands();
-		this.upkeep = upkeep;
+		this.pauses = new PausesAndLimits(lanes.engines(), this::records, this.time);
+		this.onAssigned = queue.onAssigned();
 		this.crashes = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
 				settings.properties().ledger().commitInterval().toNanos(), runtime.solo(), lanes::convict,
-				queue::isOutOfMemory, this.commands.errands()::endedSearches);
-		this.troubles = queue.troubles();
+				queue.isOutOfMemory(), this.endedSearches::get);
+		this.findings = queue.findings();
 		this.turns = new TopicTurns(settings.id(), settings.properties().priority(), this::stageOf, lanes.engines());
 	}
 
@@ -132,6 +137,18 @@ final class Consumers implements ConsumerHost {
 
 	TopicTurns turns() {
 		return this.turns;
+	}
+
+	PausesAndLimits pauses() {
+		return this.pauses;
+	}
+
+	int endCrashSearches() {
+		int searched = (int) records().stream().filter(OpenRecords::hasSuspects).count();
+		if (searched > 0) {
+			this.endedSearches.incrementAndGet();
+		}
+		return searched;
 	}
 
 	/** Wakes the consumers: there may be room again. */
@@ -248,10 +265,10 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public void gapsRead(@Nullable RuntimeException error) {
 		if (error != null) {
-			this.troubles.unknown("gaps", "fresh-first cannot read beside the consumer, so records wait", error);
+			this.findings.unknown("gaps", "fresh-first cannot read beside the consumer, so records wait", error);
 		}
 		else {
-			this.troubles.report("gaps", List.of());
+			this.findings.report("gaps", List.of());
 		}
 	}
 
@@ -279,7 +296,8 @@ final class Consumers implements ConsumerHost {
 	public void assigned(Collection<TopicPartition> partitions, Set<String> subscription,
 			ToIntFunction<String> partitionsOf) {
 		this.topics.assigned(subscription);
-		this.upkeep.assigned(partitions);
+		this.pauses.assigned(partitions);
+		this.onAssigned.run();
 		subscription.stream()
 			.filter(this.topics::isSource)
 			.forEach((topic) -> this.sizes.put(topic, partitionsOf.applyAsInt(topic)));
@@ -304,12 +322,12 @@ final class Consumers implements ConsumerHost {
 
 	@Override
 	public boolean isPaused(TopicPartition partition) {
-		return this.commands.isPaused(partition.toString());
+		return this.pauses.isPaused(partition.toString());
 	}
 
 	@Override
 	public void pausedByContainer(QueueConsumer consumer, Set<TopicPartition> partitions) {
-		this.commands.container().pause(consumer, partitions);
+		this.pauses.container().pause(consumer, partitions);
 	}
 
 	void longestSilence(Duration time) {
@@ -323,18 +341,18 @@ final class Consumers implements ConsumerHost {
 
 	@Override
 	public void cutOff(QueueConsumer consumer, Set<TopicPartition> partitions) {
-		LocalPauses holds = this.commands.cutOff();
+		LocalPauses holds = this.pauses.cutOff();
 		synchronized (holds) {
 			holds.pause(consumer, partitions);
-			this.troubles.report("session", holds.targets().isEmpty() ? List.of() : List.of(new Trouble(
-					Trouble.Kind.CUT_OFF, null,
+			this.findings.report("session", holds.targets().isEmpty() ? List.of() : List.of(Finding.of(
+					Finding.Kind.CUT_OFF, null, this.time.now(),
 					"the group has not answered for nearly the session timeout, so another instance may own the partitions. No record starts here until it answers; check the network and the brokers")));
 		}
 	}
 
 	@Override
 	public boolean arePausesKnown() {
-		return this.commands.areKnown();
+		return this.pauses.areKnown();
 	}
 
 	@Override
@@ -345,10 +363,10 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public void readerOpened(@Nullable RuntimeException error) {
 		if (error != null) {
-			this.troubles.unknown("reader", "records in side and schedule topics are not read", error);
+			this.findings.unknown("reader", "records in side and schedule topics are not read", error);
 		}
 		else {
-			this.troubles.report("reader", List.of());
+			this.findings.report("reader", List.of());
 		}
 	}
 
@@ -365,6 +383,10 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public void closed(QueueConsumer consumer) {
 		this.all.remove(consumer);
+	}
+
+	/** What the consumers need from the rest of their queue. */
+	record Links(ClusterAccess cluster, ActiveFindings findings, BooleanSupplier isOutOfMemory, Runnable onAssigned) {
 	}
 
 }

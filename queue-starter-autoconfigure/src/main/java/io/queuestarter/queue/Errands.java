@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 import org.apache.kafka.common.TopicPartition;
@@ -13,7 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.consumer.OpenRecords;
+import io.queuestarter.deadletter.Destination;
 import io.queuestarter.delivery.Delivery;
+import io.queuestarter.settle.Interventions;
 
 /**
  * Carries out the commands that apply once, and keeps what came of them.
@@ -25,19 +26,14 @@ public final class Errands {
 
 	private final Queue queue;
 
-	private final QueueLanes lanes;
-
-	private final AtomicInteger endedSearches = new AtomicInteger();
-
 	/** Results of the commands in force, by id. Written by one thread at a time. */
 	private final Map<String, Integer> results = new ConcurrentHashMap<>();
 
 	/** Volatile; set before the queue starts. */
 	private volatile Function<Command, @Nullable Integer> jobs = (command) -> null;
 
-	Errands(Queue queue, QueueLanes lanes) {
+	Errands(Queue queue) {
 		this.queue = queue;
-		this.lanes = lanes;
 	}
 
 	/**
@@ -77,23 +73,9 @@ public final class Errands {
 			case RETRY, DEAD_LETTER, SKIP -> onRecord(command);
 			case GIVE_UP -> this.queue.giveUpPaused(false);
 			case PAUSE_JOB, RESUME_JOB, CANCEL_JOB -> this.jobs.apply(command);
-			case END_SEARCH -> endSearches();
+			case END_SEARCH -> this.queue.endCrashSearches();
 			case PAUSE, LIMIT -> null;
 		};
-	}
-
-	/** Returns the number of partitions with suspects. */
-	private int endSearches() {
-		int searched = (int) this.queue.records().stream().filter(OpenRecords::hasSuspects).count();
-		if (searched > 0) {
-			this.endedSearches.incrementAndGet();
-		}
-		return searched;
-	}
-
-	/** How often operators have ended the searches for a deadly record. */
-	int endedSearches() {
-		return this.endedSearches.get();
 	}
 
 	/**
@@ -118,7 +100,23 @@ public final class Errands {
 		if (found.isEmpty()) {
 			return (isPolled && !ledgers.isEmpty()) ? 0 : null;
 		}
-		return this.lanes.carryOut(command, found.get(0)) ? 1 : null;
+		return actOn(command, found.get(0)) ? 1 : null;
+	}
+
+	/**
+	 * Does with a record what an operator wants. Returns false if the record was settled
+	 * meanwhile, or cannot be dead-lettered.
+	 */
+	private boolean actOn(Command command, Delivery delivery) {
+		Interventions interventions = this.queue.interventionsFor(delivery);
+		String why = command.toString();
+		Destination letters = this.queue.admission().deadLetterOf(delivery);
+		return switch (command.action()) {
+			case RETRY -> interventions.retry(delivery, why);
+			case DEAD_LETTER -> letters != null && interventions.deadLetter(delivery, letters, why);
+			case SKIP -> interventions.skip(delivery, why);
+			default -> throw new IllegalArgumentException("Not for a record: " + command);
+		};
 	}
 
 }

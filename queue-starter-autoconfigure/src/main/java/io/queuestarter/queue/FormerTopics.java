@@ -19,6 +19,8 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.QueueException;
 import io.queuestarter.cluster.TopicState;
 import io.queuestarter.delivery.Stage;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.finding.Finding;
 
 /**
  * Drains topics that a queue no longer writes to: the retry and park topics of format
@@ -55,14 +57,19 @@ final class FormerTopics {
 	private final Set<String> empty = new HashSet<>();
 
 	/** The last result of {@link RemovedSources}. */
-	private List<Trouble> removed = List.of();
+	private List<Finding> removed = List.of();
 
 	/** Volatile; time of the last reason to search. */
-	private volatile long doubtedNanos = System.nanoTime();
+	private volatile long doubtedNanos;
 
-	private long searchedNanos = System.nanoTime() - SEARCH_NANOS;
+	private long searchedNanos;
+
+	private final TimeSource time;
 
 	FormerTopics(Queue queue, QueueTopics topics, TopicCatalog catalog) {
+		this.time = queue.time();
+		this.doubtedNanos = this.time.nanoTime();
+		this.searchedNanos = this.time.nanoTime() - SEARCH_NANOS;
 		this.queue = queue;
 		this.topics = topics;
 		this.catalog = catalog;
@@ -70,7 +77,7 @@ final class FormerTopics {
 
 	/** Makes the next looks search for further topics. */
 	void searchSoon() {
-		this.doubtedNanos = System.nanoTime();
+		this.doubtedNanos = this.time.nanoTime();
 	}
 
 	boolean isDraining() {
@@ -83,44 +90,44 @@ final class FormerTopics {
 	 * @param grants receives missing permissions
 	 * @return topics that can be deleted, or could not be checked
 	 */
-	List<Trouble> look(Map<TopicPartition, OffsetAndMetadata> commits, MissingGrants grants) {
-		long now = System.nanoTime();
+	List<Finding> look(Map<TopicPartition, OffsetAndMetadata> commits, MissingGrants grants) {
+		long now = this.time.nanoTime();
 		FormerTopicSearch search = new FormerTopicSearch(this.queue, this.catalog, commits);
 		Set<String> names = new HashSet<>(this.found.keySet());
 		boolean searches = now - this.doubtedNanos < EAGER_NANOS || now - this.searchedNanos >= SEARCH_NANOS;
 		if (searches) {
 			names.addAll(search.candidates(this.topics.sources()));
 		}
-		List<Trouble> troubles = new ArrayList<>();
+		List<Finding> findings = new ArrayList<>();
 		for (TopicState topic : new TreeMap<>(this.queue.cluster().topics().quietly().states(names)).values()) {
 			try {
 				if (isReadable(topic, search, grants)) {
 					Optional.ofNullable(this.found.get(topic.name()))
 						.or(() -> search.stageOf(topic))
 						.flatMap((stage) -> drain(topic, stage, commits))
-						.ifPresent(troubles::add);
+						.ifPresent(findings::add);
 				}
 			}
 			catch (QueueException ex) {
 				searchSoon();
-				troubles.add(new Trouble(Trouble.Kind.STATE_UNKNOWN, topic.name(),
+				findings.add(Finding.of(Finding.Kind.STATE_UNKNOWN, topic.name(), this.time.now(),
 						"records may wait in this topic; the queue keeps trying. " + ex.getMessage()));
 			}
 		}
 		if (searches || !this.removed.isEmpty()) {
 			this.removed = findRemoved(commits);
 		}
-		troubles.addAll(this.removed);
+		findings.addAll(this.removed);
 		this.searchedNanos = searches ? now : this.searchedNanos;
-		return troubles;
+		return findings;
 	}
 
-	private List<Trouble> findRemoved(Map<TopicPartition, OffsetAndMetadata> commits) {
+	private List<Finding> findRemoved(Map<TopicPartition, OffsetAndMetadata> commits) {
 		try {
 			return new RemovedSources(this.queue, this.catalog, commits, this.removed).find();
 		}
 		catch (QueueException ex) {
-			return List.of(new Trouble(Trouble.Kind.STATE_UNKNOWN, null,
+			return List.of(Finding.of(Finding.Kind.STATE_UNKNOWN, null, this.time.now(),
 					"records of a removed source may wait; the queue keeps trying. " + ex.getMessage()));
 		}
 	}
@@ -150,7 +157,7 @@ final class FormerTopics {
 	 * A drained topic is read for as long as it holds records. Otherwise its commits
 	 * would expire, and the records would run again.
 	 */
-	private Optional<Trouble> drain(TopicState topic, Stage stage, Map<TopicPartition, OffsetAndMetadata> commits) {
+	private Optional<Finding> drain(TopicState topic, Stage stage, Map<TopicPartition, OffsetAndMetadata> commits) {
 		String name = topic.name();
 		Map<TopicPartition, Long> ends = TopicCatalog.ends(this.queue.cluster(), topic);
 		if (ends.isEmpty()) {
@@ -175,7 +182,7 @@ final class FormerTopics {
 			return Optional.empty();
 		}
 		this.draining.remove(name);
-		return Optional.of(new Trouble(Trouble.Kind.TOPIC_DRAINED, name,
+		return Optional.of(Finding.of(Finding.Kind.TOPIC_DRAINED, name, this.time.now(),
 				"this instance does not write to this topic, and none of the queue's records waits there. "
 						+ "Delete it once all instances have this version and queue id, unless another group uses it:\n"
 						+ this.queue.cluster().scripts().delete(name)));

@@ -1,7 +1,6 @@
 package io.queuestarter.queue;
 
 import java.time.Duration;
-import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 
@@ -25,44 +24,6 @@ public record Limits(int maxInFlight, Duration timeout, QueueProperties.Rate rat
 		return new Limits(shares.maxInFlight(settings), settings.properties().timeout(),
 				settings.properties().dispatch().rate(), settings.rateOwner(),
 				settings.properties().freshFirst().applies() ? settings.properties().freshFirst().age() : null);
-	}
-
-	/**
-	 * The limits of a lane. It inherits a change for the queue unless it has a value of
-	 * its own.
-	 */
-	static Limits of(QueueEngine engine, List<Command> changes) {
-		QueueSettings settings = engine.settings();
-		String lane = engine.lane();
-		Limits limits = engine.ownLimits();
-		if (changes.isEmpty()) {
-			return limits;
-		}
-		for (LiveSetting setting : LiveSetting.of(settings)) {
-			String own = setting.valueIn(changes, lane);
-			String shared = setting.isSetFor(lane, settings) ? null : setting.valueIn(changes, "");
-			if (own != null) {
-				limits = limits.with(setting, own, lane);
-			}
-			else if (shared != null) {
-				limits = limits.with(setting, shared, "");
-			}
-		}
-		return limits;
-	}
-
-	private Limits with(LiveSetting setting, String value, String owner) {
-		return switch (setting) {
-			case MAX_IN_FLIGHT ->
-				new Limits(Integer.parseInt(value), this.timeout, this.rate, this.rateOwner, this.freshFirst);
-			case TIMEOUT ->
-				new Limits(this.maxInFlight, Duration.parse(value), this.rate, this.rateOwner, this.freshFirst);
-			case RATE -> new Limits(this.maxInFlight, this.timeout,
-					new QueueProperties.Rate(Integer.valueOf(value), this.rate.size(), this.rate.scope()), owner,
-					this.freshFirst);
-			case FRESH_FIRST -> new Limits(this.maxInFlight, this.timeout, this.rate, this.rateOwner,
-					value.equals(LiveSetting.OFF) ? null : Duration.parse(value));
-		};
 	}
 
 }

@@ -8,6 +8,8 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.setting.QueueProperties;
+
 /**
  * A setting that operators can change for a running consumer group.
  */
@@ -132,7 +134,45 @@ public enum LiveSetting {
 					&& setting.accepts(String.valueOf(command.value())));
 	}
 
-	@Nullable String valueIn(List<Command> changes, String lane) {
+	/**
+	 * The limits of a lane. It inherits a change for the queue unless it has a value of
+	 * its own.
+	 */
+	static Limits limitsOf(QueueEngine engine, List<Command> changes) {
+		QueueSettings settings = engine.settings();
+		String lane = engine.lane();
+		Limits limits = engine.ownLimits();
+		if (changes.isEmpty()) {
+			return limits;
+		}
+		for (LiveSetting setting : of(settings)) {
+			String own = setting.valueIn(changes, lane);
+			String shared = setting.isSetFor(lane, settings) ? null : setting.valueIn(changes, "");
+			if (own != null) {
+				limits = setting.change(limits, own, lane);
+			}
+			else if (shared != null) {
+				limits = setting.change(limits, shared, "");
+			}
+		}
+		return limits;
+	}
+
+	private Limits change(Limits limits, String value, String owner) {
+		return switch (this) {
+			case MAX_IN_FLIGHT -> new Limits(Integer.parseInt(value), limits.timeout(), limits.rate(),
+					limits.rateOwner(), limits.freshFirst());
+			case TIMEOUT -> new Limits(limits.maxInFlight(), Duration.parse(value), limits.rate(), limits.rateOwner(),
+					limits.freshFirst());
+			case RATE -> new Limits(limits.maxInFlight(), limits.timeout(),
+					new QueueProperties.Rate(Integer.valueOf(value), limits.rate().size(), limits.rate().scope()),
+					owner, limits.freshFirst());
+			case FRESH_FIRST -> new Limits(limits.maxInFlight(), limits.timeout(), limits.rate(), limits.rateOwner(),
+					value.equals(OFF) ? null : Duration.parse(value));
+		};
+	}
+
+	private @Nullable String valueIn(List<Command> changes, String lane) {
 		return changes.stream()
 			.filter((change) -> change.target().equals(target(lane)))
 			.findAny()
@@ -141,7 +181,7 @@ public enum LiveSetting {
 	}
 
 	/** Whether the configuration gives a lane a value of its own. */
-	boolean isSetFor(String lane, QueueSettings settings) {
+	private boolean isSetFor(String lane, QueueSettings settings) {
 		return settings.origins()
 			.keySet()
 			.stream()

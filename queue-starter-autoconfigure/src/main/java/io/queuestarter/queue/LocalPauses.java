@@ -14,8 +14,6 @@ import io.queuestarter.delivery.TimeSource;
  * Pauses that hold records like an operator's, but on this instance only: those of Spring
  * Kafka's container, or of consumers without contact to their group.
  * <em>Thread-safe.</em>
- *
- * @since 0.1.0
  */
 public final class LocalPauses {
 
@@ -24,7 +22,8 @@ public final class LocalPauses {
 	private final TimeSource time;
 
 	/**
-	 * Targets as in a {@link Command}, by the container or consumer that has paused them.
+	 * Targets as in {@code Directives}, by the container or consumer that has paused
+	 * them.
 	 */
 	private final Map<Object, Set<String>> targets = new ConcurrentHashMap<>();
 

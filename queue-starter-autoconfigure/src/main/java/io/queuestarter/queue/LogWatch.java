@@ -35,12 +35,15 @@ public final class LogWatch {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(LogWatch.class);
 
+	private LogWatch() {
+	}
+
 	/**
 	 * Updates the log bounds of all partitions assigned to this instance. Values that the
 	 * broker does not return stay unknown until the next call.
 	 * @param queues the queues
 	 */
-	public void look(Collection<Queue> queues) {
+	public static void look(Collection<Queue> queues) {
 		queues.stream().collect(Collectors.groupingBy(Queue::cluster)).forEach(LogWatch::look);
 	}
 
@@ -61,7 +64,7 @@ public final class LogWatch {
 				: cluster.topics()
 					.within(Duration.ofSeconds(2))
 					.knownOffsets(paused, OffsetSpec.latest(), cluster.isolation());
-		queues.forEach((queue) -> queue.consumers().ends(ends));
+		queues.forEach((queue) -> queue.ends(ends));
 	}
 
 	private static void look(KafkaCluster cluster, List<Queue> queues) {

@@ -24,6 +24,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.GroupAdmin;
 import io.queuestarter.cluster.TopicState;
+import io.queuestarter.finding.Finding;
 
 /**
  * Finds the topics that a queue has for the side topics of other services, such as
@@ -47,13 +48,14 @@ final class NestedTopics {
 	}
 
 	/** Lists those that can be deleted. Waits for the broker. */
-	Optional<Trouble> look() {
+	Optional<Finding> look() {
 		if (!this.queue.topics().hasPattern() || !this.queue.topics().creates()) {
 			return Optional.empty();
 		}
 		try {
 			List<String> drained = drained();
-			return drained.isEmpty() ? Optional.empty() : Optional.of(new Trouble(Trouble.Kind.TOPIC_DRAINED, null,
+			return drained.isEmpty() ? Optional.empty() : Optional.of(Finding.of(Finding.Kind.TOPIC_DRAINED, null,
+					this.queue.time().now(),
 					"these topics belong to sources that look like topics of other queues, and no record waits in them: "
 							+ String.join(", ", drained)
 							+ ". Delete them once all services whose pattern matches them have this version:\n"

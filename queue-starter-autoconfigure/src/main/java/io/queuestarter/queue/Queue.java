@@ -15,7 +15,6 @@ import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.admission.NeighbourRule;
-import io.queuestarter.browse.LetterSource;
 import io.queuestarter.cluster.ClusterLink;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.consumer.ConsumerGate;
@@ -25,8 +24,11 @@ import io.queuestarter.consumer.QueueConsumer;
 import io.queuestarter.consumer.StaticMembers;
 import io.queuestarter.deadletter.DeadLetterPublisher;
 import io.queuestarter.deadletter.Destination;
+import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.IdentityRule;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.finding.ActiveFindings;
+import io.queuestarter.settle.Interventions;
 import io.queuestarter.spread.Seat;
 import io.queuestarter.waiting.Readers;
 import io.queuestarter.waiting.SideTopics;
@@ -55,15 +57,13 @@ public final class Queue extends QueueFigures {
 
 	private final QueueLife life;
 
-	private final Commands commands;
-
 	private final ClusterLink cluster;
 
-	private final Troubles troubles;
+	private final ActiveFindings findings;
 
-	private final Upkeep upkeep;
-
-	private final Rest rest = new Rest(this);
+	/** Volatile; set once before the queue starts. */
+	private volatile QueueEvents events = new QueueEvents() {
+	};
 
 	/** Set once before the container starts. */
 	private volatile int fetchMinBytes = 1;
@@ -84,31 +84,26 @@ public final class Queue extends QueueFigures {
 		this.group = group;
 		this.runtime = runtime;
 		this.cluster = new ClusterLink(() -> runtime.clusters().of(properties));
-		this.troubles = new Troubles(settings.id());
-		this.life = new QueueLife(settings.id(), group, this::stopWorkers, runtime.threads());
+		this.findings = new ActiveFindings(settings.id(), runtime.time());
+		this.life = new QueueLife(settings.id(), group, this::stopWorkers, runtime);
 		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
+		ClusterAccess access = runtime.accessTo(this.cluster, this::ensure);
 		DeadLetterPublisher publisher = runtime.deadLetters(settings, group,
-				(delivery) -> admission().deadLetterOf(delivery), sideTopics::read, this.cluster, this::ensure);
-		NeighbourRule neighbours = new NeighbourRule(group, this::firstRecordOf);
+				(delivery) -> admission().deadLetterOf(delivery), sideTopics::read, access);
+		NeighbourRule neighbours = new NeighbourRule(group, (source) -> this.events.firstRecordOf(source));
 		this.lanes = new QueueLanes(settings, group, sideTopics, neighbours, runtime, publisher, this::raise,
 				this::share, this.life::fail);
 		this.topics = new QueueTopics(settings, sources, sideTopics, neighbours, this.lanes, this.life::fail);
-		this.commands = new Commands(this, this.lanes, this.topics);
-		this.upkeep = new Upkeep(this, this.topics, runtime);
-		this.consumers = new Consumers(this, this.lanes, this.topics, runtime, this.upkeep);
+		this.consumers = new Consumers(settings, this.lanes, this.topics, runtime, new Consumers.Links(access,
+				this.findings, this.life::isOutOfMemory, () -> this.events.topicsChanged()));
 		this.servedLanes = settings.lanes().served().isEmpty() ? List.of()
 				: IntStream.range(0, this.lanes.engines().size())
-					.mapToObj((index) -> new QueueLane(this, this.lanes.engines().get(index), index))
+					.mapToObj((index) -> new QueueLane(this.consumers, this.lanes.engines().get(index), index))
 					.toList();
-		runtime.catalog().add(this);
 	}
 
 	private void ensure(String source, String topic, Destination.Kind kind) {
 		this.topics.ensure(source, topic, kind, cluster());
-	}
-
-	private void firstRecordOf(String source) {
-		this.upkeep.firstRecordOf(source);
 	}
 
 	private void raise() {
@@ -121,10 +116,6 @@ public final class Queue extends QueueFigures {
 
 	private void stopWorkers() {
 		this.lanes.stop();
-	}
-
-	boolean isOutOfMemory() {
-		return this.life.isOutOfMemory();
 	}
 
 	/**
@@ -166,7 +157,8 @@ public final class Queue extends QueueFigures {
 		this.life.starting();
 		this.topics.starting();
 		this.cluster.update();
-		this.upkeep.starting();
+		pausesAndLimits().starting();
+		this.events.topicsChanged();
 		this.lanes.start();
 		LOGGER.info("Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}", id(), this.group,
 				ownLimits().maxInFlight(), this.settings.isVirtual() ? "virtual" : "platform",
@@ -206,8 +198,13 @@ public final class Queue extends QueueFigures {
 	}
 
 	/** Sets the log bounds that the broker reported. */
-	void logs(Map<TopicPartition, LogBounds> bounds) {
+	public void logs(Map<TopicPartition, LogBounds> bounds) {
 		this.consumers.logs(bounds);
+	}
+
+	/** Sets the ends of the partitions that are not fetched. */
+	public void ends(Map<TopicPartition, Long> offsets) {
+		this.consumers.ends(offsets);
 	}
 
 	/**
@@ -215,18 +212,12 @@ public final class Queue extends QueueFigures {
 	 */
 	public void close() {
 		this.isClosed = true;
-		this.troubles.close();
+		this.findings.close();
 		this.lanes.close();
 	}
 
-	/**
-	 * Closes a queue that has stopped or never started, while the application keeps
-	 * running.
-	 */
-	public void discard() {
-		close();
-		this.runtime.catalog().remove(this);
-		Set<String> used = this.runtime.catalog().breakers();
+	/** Removes the circuit breakers of a closed queue, except those that others use. */
+	public void releaseBreakers(Set<String> used) {
 		engines().forEach((engine) -> engine.circuits().release(used));
 	}
 
@@ -277,6 +268,7 @@ public final class Queue extends QueueFigures {
 	 * Clock of the queue.
 	 * @return the time source
 	 */
+	@Override
 	public TimeSource time() {
 		return this.runtime.time();
 	}
@@ -315,28 +307,32 @@ public final class Queue extends QueueFigures {
 				this.settings.lanes().isImplied(lane) ? "" : lane);
 	}
 
-	/**
-	 * Where the dead letters of this queue are, and which they are.
-	 * @return their current topics and cluster
-	 */
-	public LetterSource letters() {
-		return new LetterSource(cluster(), this.topics.deadLetters(), this.group, id(), this.topics::consumes);
+	/** Applies pauses and limits. No record starts before the first have arrived. */
+	public void follow(Directives directives) {
+		pausesAndLimits().follow(directives);
 	}
 
-	/**
-	 * Dead-letter topics that another queue of this instance has, too.
-	 * @return their names
-	 */
-	public Set<String> sharedDeadLetterTopics() {
-		return this.runtime.catalog().sharedDeadLetterTopics(this);
+	public PausesAndLimits pausesAndLimits() {
+		return this.consumers.pauses();
 	}
 
-	/**
-	 * Commands of operators.
-	 * @return the commands
-	 */
-	public Commands commands() {
-		return this.commands;
+	/** Sets who hears of the queue's events. Call it once, before the queue starts. */
+	public void tell(QueueEvents control) {
+		this.events = control;
+	}
+
+	public QueueEvents events() {
+		return this.events;
+	}
+
+	/** Retries, skips or dead-letters a record on request. */
+	public Interventions interventionsFor(Delivery delivery) {
+		return this.lanes.interventionsFor(delivery);
+	}
+
+	/** Ends the searches for a deadly record, and returns how many partitions had one. */
+	public int endCrashSearches() {
+		return this.consumers.endCrashSearches();
 	}
 
 	/**
@@ -351,25 +347,15 @@ public final class Queue extends QueueFigures {
 	 * Problems with the cluster.
 	 * @return the problems
 	 */
-	public Troubles troubles() {
-		return this.troubles;
+	public ActiveFindings findings() {
+		return this.findings;
 	}
 
 	/**
-	 * Whether the queue has something to do.
-	 * @return its rest
-	 */
-	public Rest rest() {
-		return this.rest;
-	}
-
-	/**
-	 * Commits offsets and commands again, although they have not changed. Waits for the
-	 * broker.
+	 * Commits offsets again, although they have not changed. Waits for the broker.
 	 */
 	public void renewCommits() {
 		this.consumers.renewCommits();
-		this.commands.renew();
 	}
 
 	/**
@@ -378,7 +364,7 @@ public final class Queue extends QueueFigures {
 	 */
 	public QueueState state() {
 		QueueState state = this.life.state(this.consumers);
-		boolean paused = isPaused() || this.commands.isPaused("");
+		boolean paused = isPaused() || pausesAndLimits().isPaused("");
 		return (state == QueueState.RUNNING && paused) ? QueueState.PAUSED : state;
 	}
 

@@ -109,7 +109,7 @@ public final class QueueEngine {
 		this.settings = settings;
 		this.runtime = runtime;
 		this.workers = runtime.workers(settings);
-		this.standstill = new Standstill(runtime.time(), this.workers::pause);
+		this.standstill = new Standstill(runtime.time());
 		DeliveryOrder order = DeliveryOrder.of(settings.properties().ordering());
 		this.turnstile = runtime.turnstile(settings);
 		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),

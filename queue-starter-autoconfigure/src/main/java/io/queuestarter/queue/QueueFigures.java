@@ -16,6 +16,7 @@ import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.consumer.TopicLives;
 import io.queuestarter.deadletter.DeadLetterPublisher;
 import io.queuestarter.delivery.ByteBudget;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
 import io.queuestarter.outage.CircuitState;
@@ -36,6 +37,8 @@ public abstract class QueueFigures {
 	abstract QueueLanes lanes();
 
 	abstract Consumers consumers();
+
+	public abstract TimeSource time();
 
 	/**
 	 * Partitions assigned to this instance.
@@ -117,7 +120,7 @@ public abstract class QueueFigures {
 	 * @return the figures of this instance
 	 */
 	public BacklogFigures freshFirst() {
-		return BacklogFigures.of(partitions(), Instant.now());
+		return BacklogFigures.of(partitions(), time().now());
 	}
 
 	/**

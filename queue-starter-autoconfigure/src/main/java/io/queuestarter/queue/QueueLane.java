@@ -11,14 +11,14 @@ import io.queuestarter.settle.Outcomes;
  */
 public final class QueueLane {
 
-	private final Queue queue;
+	private final Consumers consumers;
 
 	private final QueueEngine engine;
 
 	private final int index;
 
-	QueueLane(Queue queue, QueueEngine engine, int index) {
-		this.queue = queue;
+	QueueLane(Consumers consumers, QueueEngine engine, int index) {
+		this.consumers = consumers;
 		this.engine = engine;
 		this.index = index;
 	}
@@ -76,7 +76,7 @@ public final class QueueLane {
 	 * @return the number
 	 */
 	public int outstanding() {
-		return this.queue.partitions()
+		return this.consumers.partitions()
 			.stream()
 			.mapToInt((partition) -> partition.outstandingByLane().get(this.index))
 			.sum();

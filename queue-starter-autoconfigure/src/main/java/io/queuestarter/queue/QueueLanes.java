@@ -121,22 +121,9 @@ final class QueueLanes {
 		this.engines.forEach(QueueEngine::close);
 	}
 
-	/**
-	 * Does with a record what an operator wants. Returns false if the record was settled
-	 * meanwhile, or cannot be dead-lettered.
-	 */
-	boolean carryOut(Command command, Delivery delivery) {
+	Interventions interventionsFor(Delivery delivery) {
 		// A record of a lane that is not served here can hold up its partition, too.
-		QueueEngine engine = this.engines.get(Math.max(0, delivery.context().index()));
-		Interventions interventions = engine.settler().interventions();
-		String why = command.toString();
-		Destination letters = this.admission.deadLetterOf(delivery);
-		return switch (command.action()) {
-			case RETRY -> interventions.retry(delivery, why);
-			case DEAD_LETTER -> letters != null && interventions.deadLetter(delivery, letters, why);
-			case SKIP -> interventions.skip(delivery, why);
-			default -> throw new IllegalArgumentException("Not for a record: " + command);
-		};
+		return this.engines.get(Math.max(0, delivery.context().index())).settler().interventions();
 	}
 
 	/** Returns false if a record that crashes the process has no dead-letter topic. */

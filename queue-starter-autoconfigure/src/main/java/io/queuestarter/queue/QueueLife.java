@@ -15,7 +15,7 @@ import io.queuestarter.thread.QueueThreads;
  */
 final class QueueLife {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(Queue.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(QueueLife.class);
 
 	private final String queue;
 
@@ -36,11 +36,11 @@ final class QueueLife {
 	/** Set by any thread on a fatal error; reset at startup. */
 	private volatile @Nullable Throwable failure;
 
-	QueueLife(String queue, String group, Runnable stop, QueueThreads threads) {
-		this.threads = threads;
+	QueueLife(String queue, String group, Runnable stop, QueueRuntime runtime) {
+		this.threads = runtime.threads();
 		this.queue = queue;
 		this.stop = stop;
-		this.staticMembers = new StaticMembers(queue, group, this::fail);
+		this.staticMembers = new StaticMembers(queue, group, this::fail, runtime.time());
 	}
 
 	/** Consumers with a {@code group.instance.id}. */

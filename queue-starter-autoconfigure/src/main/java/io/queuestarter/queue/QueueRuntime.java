@@ -1,12 +1,9 @@
 package io.queuestarter.queue;
 
 import java.time.Duration;
-import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -17,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.cluster.ClusterLink;
 import io.queuestarter.cluster.Clusters;
-import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.crash.Solo;
 import io.queuestarter.deadletter.DeadLetterPublisher;
 import io.queuestarter.deadletter.DeadLetterSettings;
@@ -27,13 +23,14 @@ import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.outage.Circuits;
 import io.queuestarter.spread.Spread;
+import io.queuestarter.thread.BackgroundScheduler;
 import io.queuestarter.thread.QueueThreads;
 
 /**
  * Shared by all queues of an application: timer, Kafka clients and circuit breaker
  * registry. <em>Thread-safe.</em>
  */
-public final class QueueRuntime implements AutoCloseable {
+public class QueueRuntime implements AutoCloseable {
 
 	private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
 
@@ -45,21 +42,11 @@ public final class QueueRuntime implements AutoCloseable {
 
 	private final ScheduledExecutorService timer;
 
-	private final BiFunction<QueueSettings, Boolean, WorkerThreads> workers;
-
 	private final Clusters clusters;
-
-	/** Replaces the cluster in a simulation, otherwise null. */
-	private final @Nullable CopyProducers simulated;
-
-	/** By purpose. */
-	private final Map<String, Chores> chores = new ConcurrentHashMap<>();
-
-	private final TopicCatalog catalog = new TopicCatalog();
 
 	private final Solo solo = new Solo();
 
-	private final Turnstile turnstile = new Turnstile(Runtime.getRuntime().availableProcessors(), System::nanoTime);
+	private final Turnstile turnstile;
 
 	private final HeapShares shares = new HeapShares(Runtime.getRuntime().maxMemory());
 
@@ -71,31 +58,25 @@ public final class QueueRuntime implements AutoCloseable {
 
 	/**
 	 * Creates a runtime.
-	 * @param time time source
-	 * @param threads creates the threads
-	 * @param clusters clusters of the queues
-	 * @param breakers registry of the circuit breakers
-	 * @param circuitKey chooses the circuit breaker of a record, or {@code null} to use
+	 * @param clusters also has the clock, and creates the threads
+	 * @param breakers provides the registry of circuit breakers
+	 * @param circuitKey provides the application's circuit key, or {@code null} to use
 	 * the settings
 	 */
-	public QueueRuntime(TimeSource time, QueueThreads threads, Clusters clusters,
-			Supplier<CircuitBreakerRegistry> breakers, Supplier<@Nullable QueueCircuitKey> circuitKey) {
-		this(time, threads, newTimer(threads), (settings, blocks) -> WorkerThreads.of(settings, blocks, threads),
-				clusters, null, breakers, circuitKey);
+	public QueueRuntime(Clusters clusters, Supplier<CircuitBreakerRegistry> breakers,
+			Supplier<@Nullable QueueCircuitKey> circuitKey) {
+		this(clusters, newTimer(clusters.clients().threads()), breakers, circuitKey);
 	}
 
-	QueueRuntime(TimeSource time, QueueThreads threads, ScheduledExecutorService timer,
-			BiFunction<QueueSettings, Boolean, WorkerThreads> workers, Clusters clusters,
-			@Nullable CopyProducers simulated, Supplier<CircuitBreakerRegistry> breakers,
+	QueueRuntime(Clusters clusters, ScheduledExecutorService timer, Supplier<CircuitBreakerRegistry> breakers,
 			Supplier<@Nullable QueueCircuitKey> circuitKey) {
-		this.time = time;
-		this.threads = threads;
+		this.time = clusters.clients().time();
+		this.threads = clusters.clients().threads();
 		this.timer = timer;
-		this.workers = workers;
 		this.breakers = breakers;
 		this.circuitKey = circuitKey;
 		this.clusters = clusters;
-		this.simulated = simulated;
+		this.turnstile = new Turnstile(Runtime.getRuntime().availableProcessors(), this.time::nanoTime);
 	}
 
 	private static ScheduledExecutorService newTimer(QueueThreads threads) {
@@ -124,13 +105,9 @@ public final class QueueRuntime implements AutoCloseable {
 		return this.timer;
 	}
 
-	TopicCatalog catalog() {
-		return this.catalog;
-	}
-
 	/** Null for a queue whose handler may block. */
 	@Nullable Turnstile turnstile(QueueSettings settings) {
-		return (hasBroker() && this.shares.includes(settings)) ? this.turnstile : null;
+		return this.shares.includes(settings) ? this.turnstile : null;
 	}
 
 	Solo solo() {
@@ -154,14 +131,6 @@ public final class QueueRuntime implements AutoCloseable {
 	}
 
 	/**
-	 * Whether there is a broker to ask.
-	 * @return {@code false} in a simulation
-	 */
-	public boolean hasBroker() {
-		return this.simulated == null;
-	}
-
-	/**
 	 * Clusters of the queues.
 	 * @return the clusters
 	 */
@@ -169,34 +138,35 @@ public final class QueueRuntime implements AutoCloseable {
 		return this.clusters;
 	}
 
-	/**
-	 * Threads for background work. Work for one purpose never waits for that of another.
-	 * @param purpose part of the threads' names
-	 * @return the threads, which end with this runtime
-	 */
-	public Chores chores(String purpose) {
-		return this.chores.computeIfAbsent(purpose,
-				(key) -> new Chores(this.threads.numbered("queue-" + purpose + "-"), this.timer));
+	public BackgroundScheduler newScheduler() {
+		return new BackgroundScheduler(this.timer, this.threads);
+	}
+
+	ClusterAccess accessTo(ClusterLink cluster, DeadLetterTopics targets) {
+		return new ClusterAccess(cluster, targets, (names) -> cluster.get().topics().sight(names));
+	}
+
+	/** Writes the copies of all queues; null if each has threads for that. */
+	@Nullable ScheduledExecutorService sharedWriter() {
+		return null;
 	}
 
 	Circuits circuits(QueueSettings settings) {
 		QueueCircuitKey key = this.circuitKey.get();
 		return new Circuits(settings.outage(), this.breakers.get(),
-				(key != null) ? (record) -> key.keyOf(settings.id(), record) : null, this.time::nanoTime);
+				(key != null) ? (record) -> key.keyOf(settings.id(), record) : null, this.time);
 	}
 
 	WorkerThreads workers(QueueSettings settings) {
-		return this.workers.apply(settings, !this.shares.includes(settings));
+		return WorkerThreads.of(settings, !this.shares.includes(settings), this.threads);
 	}
 
 	DeadLetterPublisher deadLetters(QueueSettings settings, String group,
-			Function<Delivery, @Nullable Destination> fallback, Consumer<String> written, ClusterLink cluster,
-			DeadLetterTopics topics) {
+			Function<Delivery, @Nullable Destination> fallback, Consumer<String> written, ClusterAccess cluster) {
 		return new DeadLetterPublisher(
 				new DeadLetterSettings(settings.id(), group, fallback, written,
 						settings.properties().dlq().onTooLarge(), FIRST_PAUSE, MAX_PAUSE),
-				(this.simulated != null) ? this.simulated : cluster, hasBroker() ? topics : DeadLetterTopics.NONE,
-				this.time::nanoTime, this.threads, hasBroker() ? null : this.timer);
+				cluster.producers(), cluster.targets(), this.time, this.threads, sharedWriter());
 	}
 
 	/**
@@ -204,7 +174,6 @@ public final class QueueRuntime implements AutoCloseable {
 	 */
 	@Override
 	public void close() {
-		this.chores.values().forEach(Chores::close);
 		this.timer.shutdownNow();
 		this.clusters.close();
 	}

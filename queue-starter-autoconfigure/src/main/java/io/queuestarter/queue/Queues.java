@@ -19,6 +19,15 @@ public final class Queues implements AutoCloseable {
 
 	private final List<Consumer<Queue>> removals = new CopyOnWriteArrayList<>();
 
+	private final TopicCatalog catalog = new TopicCatalog();
+
+	/** Gives a new queue its control. Afterwards, add or discard it. */
+	public Queue prepare(Queue queue) {
+		queue.tell(new QueueControl(queue, this.catalog));
+		this.catalog.add(queue);
+		return queue;
+	}
+
 	/**
 	 * Adds a queue.
 	 * @param queue the queue
@@ -43,7 +52,7 @@ public final class Queues implements AutoCloseable {
 	 */
 	public void remove(Queue queue) {
 		this.queues.remove(queue.id(), queue);
-		queue.discard();
+		QueueControl.of(queue).discard();
 		this.removals.forEach((listener) -> listener.accept(queue));
 	}
 

@@ -20,6 +20,7 @@ import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.cluster.TopicAdmin;
 import io.queuestarter.cluster.TopicState;
 import io.queuestarter.deadletter.WriterLabel;
+import io.queuestarter.finding.Finding;
 
 /**
  * Finds records that wait in side and schedule topics of a source that the group no
@@ -31,10 +32,10 @@ import io.queuestarter.deadletter.WriterLabel;
  * @param earlier the last result, whose topics are not read again
  */
 record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, OffsetAndMetadata> commits,
-		List<Trouble> earlier) {
+		List<Finding> earlier) {
 
 	/** Waits for the broker. */
-	List<Trouble> find() {
+	List<Finding> find() {
 		KafkaCluster cluster = this.queue.cluster();
 		Predicate<String> isUsed = this.catalog.usedBy(cluster, this.queue.group());
 		Set<String> sources = this.commits.keySet()
@@ -69,7 +70,7 @@ record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, Off
 		return Stream.concat(this.queue.topics().sideTopics().allFor(source).filter(names::contains), usual).distinct();
 	}
 
-	private Optional<Trouble> examine(String source, String name) {
+	private Optional<Finding> examine(String source, String name) {
 		KafkaCluster cluster = this.queue.cluster();
 		TopicState topic = cluster.topics().quietly().state(name);
 		Predicate<TopicSample.Copy> isOwn = (copy) -> copy.group().equals(this.queue.group())
@@ -82,13 +83,14 @@ record RemovedSources(Queue queue, TopicCatalog catalog, Map<TopicPartition, Off
 							.anyMatch(isOwn));
 		long count = mayBeOwn ? uncommitted(topic) : 0;
 		// Another group may share the topic.
-		boolean waits = count > 0 && (this.earlier.stream().anyMatch((trouble) -> name.equals(trouble.topic()))
+		boolean waits = count > 0 && (this.earlier.stream().anyMatch((finding) -> name.equals(finding.topic()))
 				|| TopicSample.findUncommitted(cluster, topic, this.commits, isOwn).isPresent());
-		return !waits ? Optional.empty() : Optional.of(new Trouble(Trouble.Kind.SOURCE_REMOVED, name, "up to " + count
-				+ " records wait in this topic and do not run, because the group no longer reads their source. Add '"
-				+ source
-				+ "' to a queue of the group until they have run. To drop them, unless another group uses the topic:\n"
-				+ cluster.scripts().delete(name)));
+		return !waits ? Optional.empty() : Optional
+			.of(Finding.of(Finding.Kind.SOURCE_REMOVED, name, this.queue.time().now(), "up to " + count
+					+ " records wait in this topic and do not run, because the group no longer reads their source. Add '"
+					+ source
+					+ "' to a queue of the group until they have run. To drop them, unless another group uses the topic:\n"
+					+ cluster.scripts().delete(name)));
 	}
 
 	private long uncommitted(TopicState topic) {

@@ -1,6 +1,5 @@
 package io.queuestarter.queue;
 
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -21,7 +20,7 @@ public final class Rest {
 	private final Set<String> skipped = ConcurrentHashMap.newKeySet();
 
 	/** Volatile; when the queue last had something to do. */
-	private volatile long busyNanos = System.nanoTime();
+	private volatile long busyNanos;
 
 	/**
 	 * For the thread that looks; changes with each polled record, rebalance and command.
@@ -30,15 +29,16 @@ public final class Rest {
 
 	Rest(Queue queue) {
 		this.queue = queue;
+		end();
 	}
 
 	/** Call it every few seconds. Returns whether the rest has just ended. */
-	boolean look() {
+	boolean look(Commands commands) {
 		int current = Objects.hash(
 				this.queue.partitions().stream().map((view) -> List.of(view.partition(), view.next())).toList(),
-				this.queue.commands().followed(), this.queue.commands().errands().results());
-		boolean isBusy = current != this.outline || !this.queue.isIdle() || !this.queue.troubles().all().isEmpty()
-				|| !this.queue.commands().areKnown() || this.queue.pollProblem() != null;
+				commands.followed(), commands.errands().results());
+		boolean isBusy = current != this.outline || !this.queue.isIdle() || !this.queue.findings().all().isEmpty()
+				|| !this.queue.pausesAndLimits().areKnown() || this.queue.pollProblem() != null;
 		boolean ends = isBusy && isResting();
 		this.outline = current;
 		if (isBusy) {
@@ -49,11 +49,11 @@ public final class Rest {
 
 	/** Notes that the queue has something to do, such as a job. */
 	public void end() {
-		this.busyNanos = System.nanoTime();
+		this.busyNanos = this.queue.time().nanoTime();
 	}
 
 	boolean isResting() {
-		return System.nanoTime() - this.busyNanos >= AFTER_NANOS;
+		return this.queue.time().nanoTime() - this.busyNanos >= AFTER_NANOS;
 	}
 
 	/**
@@ -63,17 +63,6 @@ public final class Rest {
 	 */
 	public boolean skips(String check) {
 		return !this.skipped.remove(check) && isResting() && this.skipped.add(check);
-	}
-
-	/**
-	 * Whether a check of several queues may leave out its turn.
-	 * @param queues the queues
-	 * @param check its name
-	 * @return {@code true} at every other call while all of them rest
-	 */
-	public static boolean skips(Collection<Queue> queues, String check) {
-		return !queues.isEmpty() && queues.stream().allMatch((queue) -> queue.rest().isResting())
-				&& queues.iterator().next().rest().skips(check);
 	}
 
 }

@@ -67,7 +67,7 @@ final class SidePlacement {
 		try {
 			boolean isCalm = place(this.topics.toRead());
 			this.failures = 0;
-			this.queue.troubles().report("placement", List.of());
+			this.queue.findings().report("placement", List.of());
 			return isCalm ? USUAL : SOON;
 		}
 		catch (QueueException ex) {
@@ -75,7 +75,7 @@ final class SidePlacement {
 				LOGGER.debug("Queue '{}' could not place its side partitions", this.queue.id(), ex);
 				return SOON;
 			}
-			this.queue.troubles().unknown("placement", "records in side and schedule topics may not be read", ex);
+			this.queue.findings().unknown("placement", "records in side and schedule topics may not be read", ex);
 			return USUAL;
 		}
 	}

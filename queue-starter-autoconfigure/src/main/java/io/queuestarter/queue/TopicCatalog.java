@@ -78,8 +78,8 @@ final class TopicCatalog {
 	/** Topics that the application may see. May block. */
 	NavigableSet<String> names(KafkaCluster cluster) {
 		Listing last = this.listings.get(cluster);
-		if (last == null || System.nanoTime() - last.nanos() > LISTING_NANOS) {
-			last = new Listing(new TreeSet<>(cluster.topics().names()), System.nanoTime());
+		if (last == null || cluster.time().nanoTime() - last.nanos() > LISTING_NANOS) {
+			last = new Listing(new TreeSet<>(cluster.topics().names()), cluster.time().nanoTime());
 			this.listings.put(cluster, last);
 		}
 		return last.names();

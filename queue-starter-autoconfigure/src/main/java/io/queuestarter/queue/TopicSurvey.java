@@ -29,6 +29,7 @@ import io.queuestarter.cluster.TopicSafety;
 import io.queuestarter.cluster.TopicState;
 import io.queuestarter.deadletter.Destination;
 import io.queuestarter.deadletter.TargetTopic;
+import io.queuestarter.finding.Finding;
 
 /**
  * One check of a queue's topics and permissions. It creates missing topics, and finds the
@@ -54,7 +55,7 @@ final class TopicSurvey {
 
 	private final MissingGrants grants = new MissingGrants();
 
-	private final List<Trouble> troubles = new ArrayList<>();
+	private final List<Finding> findings = new ArrayList<>();
 
 	TopicSurvey(KafkaCluster cluster, QueueTopics topics, FormerTopics former, String group) {
 		this.cluster = cluster;
@@ -83,7 +84,7 @@ final class TopicSurvey {
 		this.targets.forEach(this::checkPermissions);
 		commitsOf(this.group, "no record is processed").ifPresent((commits) -> {
 			findWaitingRecords(commits.keySet());
-			this.troubles.addAll(this.former.look(commits, this.grants));
+			this.findings.addAll(this.former.look(commits, this.grants));
 		});
 		if (!readsCommands) {
 			commitsOf(CommandStore.groupOf(this.group),
@@ -96,8 +97,8 @@ final class TopicSurvey {
 		compareWithSources();
 	}
 
-	List<Trouble> troubles() {
-		return this.troubles;
+	List<Finding> findings() {
+		return this.findings;
 	}
 
 	MissingGrants grants() {
@@ -138,7 +139,7 @@ final class TopicSurvey {
 				this.grants.needed(state, AclOperation.CREATE, target.consequence());
 			}
 			else {
-				this.troubles.add(new Trouble(Trouble.Kind.TOPIC_UNUSABLE, target.name(),
+				this.findings.add(Finding.of(Finding.Kind.TOPIC_UNUSABLE, target.name(), this.cluster.time().now(),
 						target.consequence() + ": " + ex.getMessage()));
 			}
 		}
@@ -175,8 +176,9 @@ final class TopicSurvey {
 				unknown.add(partition.topic());
 			}
 		}
-		unknown.forEach((topic) -> this.troubles.add(new Trouble(Trouble.Kind.STATE_UNKNOWN, topic,
-				"records may wait in this topic, but its leader does not answer; the queue keeps trying")));
+		unknown.forEach(
+				(topic) -> this.findings.add(Finding.of(Finding.Kind.STATE_UNKNOWN, topic, this.cluster.time().now(),
+						"records may wait in this topic, but its leader does not answer; the queue keeps trying")));
 	}
 
 	private void checkResolved(Map<TopicPartition, OffsetAndMetadata> commits) {
@@ -185,8 +187,8 @@ final class TopicSurvey {
 			.map((target) -> state(target.name()))
 			.toList();
 		UnreadableCommits.find(letters, commits)
-			.forEach((found) -> this.troubles.add(new Trouble(Trouble.Kind.STATE_UNREADABLE, found.topic(),
-					found.text(this.group, this.cluster.scripts()))));
+			.forEach((found) -> this.findings.add(Finding.of(Finding.Kind.STATE_UNREADABLE, found.topic(),
+					this.cluster.time().now(), found.text(this.group, this.cluster.scripts()))));
 	}
 
 	/** Returns nothing if the group is denied. */
@@ -245,7 +247,7 @@ final class TopicSurvey {
 				.filter(Objects::nonNull)
 				.collect(Collectors.joining("\n"));
 			if (!text.isEmpty()) {
-				this.troubles.add(new Trouble(Trouble.Kind.TOPIC_WEAK, target.name(), text));
+				this.findings.add(Finding.of(Finding.Kind.TOPIC_WEAK, target.name(), this.cluster.time().now(), text));
 			}
 		}
 	}

@@ -10,8 +10,6 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.LongConsumer;
 
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
@@ -35,14 +33,11 @@ final class WorkerThreads implements Executor, AutoCloseable {
 	 */
 	private final ScheduledExecutorService lookout;
 
-	private final LongConsumer pause;
-
 	private final Runnable close;
 
-	WorkerThreads(Executor delegate, ScheduledExecutorService lookout, LongConsumer pause, Runnable close) {
+	WorkerThreads(Executor delegate, ScheduledExecutorService lookout, Runnable close) {
 		this.delegate = delegate;
 		this.lookout = lookout;
-		this.pause = pause;
 		this.close = close;
 	}
 
@@ -56,11 +51,11 @@ final class WorkerThreads implements Executor, AutoCloseable {
 			.newSingleThreadScheduledExecutor(factory.named(prefix + "timeouts"));
 		if (settings.isVirtual()) {
 			SimpleAsyncTaskExecutor executor = new SimpleAsyncTaskExecutor(factory.virtual(prefix));
-			return new WorkerThreads(executor, lookout, WorkerThreads::park, executor::close);
+			return new WorkerThreads(executor, lookout, executor::close);
 		}
 		ThreadFactory threads = factory.numbered(prefix);
 		ExecutorService pool = blocks ? onDemand(threads) : few(threads);
-		return new WorkerThreads(pool, lookout, WorkerThreads::park, pool::shutdownNow);
+		return new WorkerThreads(pool, lookout, pool::shutdownNow);
 	}
 
 	/**
@@ -87,18 +82,6 @@ final class WorkerThreads implements Executor, AutoCloseable {
 	/** Schedules a periodic check on the timeout thread. */
 	ScheduledFuture<?> look(Runnable look, long periodNanos) {
 		return this.lookout.scheduleWithFixedDelay(look, periodNanos, periodNanos, TimeUnit.NANOSECONDS);
-	}
-
-	private static void park(long nanos) {
-		long end = System.nanoTime() + nanos;
-		for (long left = nanos; left > 0 && !Thread.currentThread().isInterrupted(); left = end - System.nanoTime()) {
-			LockSupport.parkNanos(left);
-		}
-	}
-
-	/** Blocks the calling worker until the time is over or it is interrupted. */
-	void pause(long nanos) {
-		this.pause.accept(nanos);
 	}
 
 	@Override

@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.jobs.JobView;
 
 /**
@@ -52,6 +53,12 @@ final class Board {
 	@GuardedBy("this")
 	private final LatestReports<Dated<JobView>> jobs = new LatestReports<>(MOST_JOBS);
 
+	private final TimeSource time;
+
+	Board(TimeSource time) {
+		this.time = time;
+	}
+
 	/**
 	 * Notes a record of the report topic.
 	 * @param timestamp when it was written, by the clock of this instance
@@ -59,7 +66,7 @@ final class Board {
 	 */
 	synchronized void add(ReportKey key, byte @Nullable [] value, Instant timestamp) {
 		// Otherwise it would never age.
-		Instant written = Collections.min(List.of(timestamp, Instant.now()));
+		Instant written = Collections.min(List.of(timestamp, this.time.now()));
 		if (value == null) {
 			this.statuses.remove(key.run());
 			return;
@@ -76,7 +83,7 @@ final class Board {
 	}
 
 	synchronized void add(String run, Sample sample) {
-		Instant now = Instant.now();
+		Instant now = this.time.now();
 		Instant first = now.minus(Sample.HISTORY);
 		if (!sample.isAtStep() || sample.time().isAfter(now.plus(EARLY))) {
 			return;
@@ -92,7 +99,7 @@ final class Board {
 
 	/** The last reports of the other instances. */
 	synchronized List<Report> reports() {
-		Instant now = Instant.now();
+		Instant now = this.time.now();
 		this.statuses.all().forEach((run, status) -> {
 			if (status.age(now).compareTo(FORGET) > 0) {
 				this.statuses.remove(run);
@@ -110,7 +117,7 @@ final class Board {
 	 * @param isAlone whether no other instance may still add one
 	 */
 	synchronized List<Sample> history(boolean isAlone) {
-		return this.samples.headMap(Instant.now().minus(isAlone ? Duration.ZERO : LATE))
+		return this.samples.headMap(this.time.now().minus(isAlone ? Duration.ZERO : LATE))
 			.values()
 			.stream()
 			.flatMap((byRun) -> byRun.values().stream().reduce(Sample::plus).stream())

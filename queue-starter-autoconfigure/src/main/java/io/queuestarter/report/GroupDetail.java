@@ -12,11 +12,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import io.micrometer.observation.transport.Kind;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
-import io.queuestarter.observe.Finding;
+import io.queuestarter.finding.Finding;
 import io.queuestarter.queue.QueueState;
 
 /**

@@ -31,8 +31,7 @@ public record GroupJobs(List<JobView> jobs, Duration age, @Nullable String probl
 	/** An active job is reported every second. */
 	private static final Duration DEAD = Duration.ofSeconds(30);
 
-	static GroupJobs of(List<JobView> own, List<Board.Dated<JobView>> reported, @Nullable String problem) {
-		Instant now = Instant.now();
+	static GroupJobs of(List<JobView> own, List<Board.Dated<JobView>> reported, @Nullable String problem, Instant now) {
 		Map<String, JobView> all = new HashMap<>();
 		own.forEach((job) -> all.put(job.id(), job));
 		Duration age = Duration.ZERO;

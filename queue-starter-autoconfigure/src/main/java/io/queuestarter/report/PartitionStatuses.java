@@ -49,7 +49,7 @@ final class PartitionStatuses {
 
 	private final Queue queue;
 
-	private final Instant now = Instant.now();
+	private final Instant now;
 
 	private final long nowNanos;
 
@@ -69,6 +69,7 @@ final class PartitionStatuses {
 	 */
 	PartitionStatuses(Queue queue) {
 		this.queue = queue;
+		this.now = queue.time().now();
 		this.nowNanos = queue.time().nanoTime();
 		queue.records().forEach((records) -> this.ledgers.put(records.partition(), records));
 	}

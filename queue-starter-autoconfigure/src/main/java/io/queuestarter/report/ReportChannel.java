@@ -26,6 +26,7 @@ import io.queuestarter.cluster.Compression;
 import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.deadletter.WriterLabel;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.jobs.JobView;
 import io.queuestarter.report.ReportKey.Kind;
 
@@ -61,7 +62,10 @@ final class ReportChannel {
 	/** Volatile; set once. */
 	private volatile boolean isClosed;
 
+	private final TimeSource time;
+
 	ReportChannel(KafkaCluster cluster, Supplier<List<Reporter>> reporters) {
+		this.time = cluster.time();
 
 		this.reporters = reporters;
 		this.producers = cluster.newReportProducers();
@@ -70,7 +74,7 @@ final class ReportChannel {
 
 	private @Nullable ReportTopic topicOf(Reporter reporter) {
 		String name = reporter.topic();
-		return (name != null) ? this.topics.computeIfAbsent(name, ReportTopic::new) : null;
+		return (name != null) ? this.topics.computeIfAbsent(name, (added) -> new ReportTopic(name, this.time)) : null;
 	}
 
 	private @Nullable ReportTopic usableTopicOf(Reporter reporter) {
@@ -93,7 +97,7 @@ final class ReportChannel {
 		catch (ClusterException ex) {
 			LOGGER.debug("Report topics are checked again later; the queues report a missing broker", ex);
 		}
-		Instant now = Instant.now();
+		Instant now = this.time.now();
 		List<JobView> current = jobs.get();
 		List<Reporter> due = all.stream()
 			.filter((reporter) -> isFree(usableTopicOf(reporter)) && reporter.isDue(now, current))
@@ -129,7 +133,7 @@ final class ReportChannel {
 			reporter.failed();
 			return;
 		}
-		Instant sent = Instant.now();
+		Instant sent = this.time.now();
 		unanswered(topic).incrementAndGet();
 		try {
 			Future<?> unused = this.producers.of(topic.name(), Compression.CONFIGURED)
@@ -187,7 +191,7 @@ final class ReportChannel {
 			return "Reports are off, because 'reports.topic' is 'none'.";
 		}
 		boolean isUnreadable = this.unreadable.getOrDefault(topic.name(), Instant.MIN)
-			.isAfter(Instant.now().minus(Report.SILENCE));
+			.isAfter(this.time.now().minus(Report.SILENCE));
 		return (topic.problem() == null && isUnreadable)
 				? "Topic '" + topic.name()
 						+ "' has reports that this version cannot read. Ask an instance of the newest version."

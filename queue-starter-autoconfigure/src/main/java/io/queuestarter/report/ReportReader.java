@@ -69,7 +69,7 @@ final class ReportReader implements AutoCloseable {
 	 * @return why the reports may be incomplete, or null
 	 */
 	@Nullable String read(Collection<ReportTopic> topics, Kind kind) {
-		Deadline deadline = new Deadline(LIMIT, System::nanoTime);
+		Deadline deadline = new Deadline(LIMIT, this.cluster.time()::nanoTime);
 		try {
 			if (!this.lock.tryLock(LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
 				return slow();
@@ -102,7 +102,7 @@ final class ReportReader implements AutoCloseable {
 
 	@GuardedBy("lock")
 	private boolean read(Collection<ReportTopic> topics, Kind kind, Deadline deadline) {
-		Instant now = Instant.now();
+		Instant now = this.cluster.time().now();
 		Map<TopicPartition, ReportTopic> wanted = new HashMap<>();
 		for (ReportTopic topic : topics) {
 			TopicPartition partition = new TopicPartition(topic.name(), kind.partition);

@@ -18,6 +18,7 @@ import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.cluster.TopicChoices;
 import io.queuestarter.cluster.TopicState;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.queue.Queue;
 
 /**
@@ -62,11 +63,15 @@ final class ReportTopic {
 	/** Offset of the last status that this instance wrote. */
 	private final AtomicLong offset = new AtomicLong();
 
-	private long checkedNanos = System.nanoTime() - CHECK_NANOS;
+	private long checkedNanos;
 
 	private boolean isLogged;
 
-	ReportTopic(String name) {
+	private final TimeSource time;
+
+	ReportTopic(String name, TimeSource time) {
+		this.time = time;
+		this.checkedNanos = this.time.nanoTime() - CHECK_NANOS;
 		this.name = name;
 		this.problem = "Topic '" + name + "' is not checked yet.";
 	}
@@ -92,7 +97,7 @@ final class ReportTopic {
 
 	/** Notes the timestamp that a record got which was written just now. */
 	void written(Instant sent, long timestamp) {
-		long now = System.currentTimeMillis();
+		long now = this.time.now().toEpochMilli();
 		this.skew = Duration.ofMillis(timestamp - Math.max(sent.toEpochMilli(), Math.min(now, timestamp)));
 	}
 
@@ -118,11 +123,11 @@ final class ReportTopic {
 	 * @throws ClusterException if the broker does not answer
 	 */
 	void checkIfDue(Queue queue) {
-		if (!this.isDoubted || System.nanoTime() - this.checkedNanos < CHECK_NANOS
+		if (!this.isDoubted || this.time.nanoTime() - this.checkedNanos < CHECK_NANOS
 				|| queue.topics().sources().isEmpty()) {
 			return;
 		}
-		this.checkedNanos = System.nanoTime();
+		this.checkedNanos = this.time.nanoTime();
 		try {
 			found(examine(queue, queue.cluster()));
 		}

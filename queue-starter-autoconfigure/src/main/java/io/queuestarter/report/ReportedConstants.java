@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
-import io.queuestarter.observe.Finding;
+import io.queuestarter.finding.Finding;
 
 /**
  * Lets instances of different versions read each other's enum constants.

@@ -26,6 +26,7 @@ import io.queuestarter.observe.QueuesHealth;
 import io.queuestarter.outage.CircuitState;
 import io.queuestarter.queue.Command;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.RateShare;
 import io.queuestarter.report.ReportKey.Kind;
 
@@ -44,7 +45,7 @@ final class Reporter {
 
 	private final Instance instance;
 
-	private final Board board = new Board();
+	private final Board board;
 
 	private final Sampler sampler;
 
@@ -68,6 +69,7 @@ final class Reporter {
 		this.queue = queue;
 
 		this.instance = instance;
+		this.board = new Board(queue.time());
 		this.sampler = new Sampler(queue);
 	}
 
@@ -191,8 +193,8 @@ final class Reporter {
 					.map((lane) -> new Status.Lane(lane.name(), lane.inFlight(), lane.limit(), lane.outstanding(),
 							lane.outcomes().acknowledgedCount()))
 					.toList(),
-				new Status.Followed(own.commands().followed().stream().map(Command::id).toList(),
-						own.commands().errands().results(), own.giveUpPaused(true)),
+				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
+						QueueControl.of(own).commands().errands().results(), own.giveUpPaused(true)),
 				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
 				TenantStatus.largest(own));
 	}
@@ -205,7 +207,7 @@ final class Reporter {
 					.mapToLong(due)
 					.sum(),
 				views.stream().mapToLong(PartitionView::early).sum(), this.queue.inFlight(), this.queue.limit(),
-				this.sampler.perSecond(), BacklogFigures.of(views, Instant.now()));
+				this.sampler.perSecond(), BacklogFigures.of(views, this.queue.time().now()));
 	}
 
 	private List<String> errors() {

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -19,15 +19,17 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.browse.Deadline;
 import io.queuestarter.cluster.ClusterException;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.JobCommands;
 import io.queuestarter.observe.DeadLetterWatch;
 import io.queuestarter.observe.Doctor;
 import io.queuestarter.queue.LogWatch;
 import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueRuntime;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.Queues;
 import io.queuestarter.report.ReportKey.Kind;
+import io.queuestarter.thread.RecurringTask;
 
 /**
  * Exchanges the reports of this instance with the others of each consumer group.
@@ -44,13 +46,11 @@ public final class Reports implements AutoCloseable {
 
 	private static final Duration ANSWER_PAUSE = Duration.ofMillis(200);
 
-	private static final Duration ENDS = Duration.ofSeconds(2);
-
 	private final Queues queues;
 
 	private final DeadLetterJobs jobs;
 
-	private final QueueRuntime runtime;
+	private final TimeSource time;
 
 	private final Reporter.Instance instance;
 
@@ -58,34 +58,50 @@ public final class Reports implements AutoCloseable {
 
 	private final Map<KafkaCluster, Link> links = new ConcurrentHashMap<>();
 
+	/** Volatile; set once, before any queue starts. */
+	private volatile BiConsumer<KafkaCluster, RecurringTask> onCluster = (cluster, writer) -> {
+	};
+
 	/**
 	 * Creates the reports; {@link #start()} starts them.
 	 * @param queues the queues
 	 * @param doctor provides the findings
 	 * @param deadLetters provides the counts of dead letters
 	 * @param jobs the jobs of this instance
-	 * @param runtime provides the threads
+	 * @param time the clock
 	 */
-	public Reports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
-			QueueRuntime runtime) {
+	public Reports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs, TimeSource time) {
 		this.queues = queues;
 
 		this.jobs = jobs;
-		this.runtime = runtime;
+		this.time = time;
 		this.instance = new Reporter.Instance(jobs.instance(), UUID.randomUUID().toString().substring(0, 8), doctor,
 				deadLetters);
 	}
 
-	/** Starts to sample and to write. */
+	/** Starts to follow the queues and their commands. */
 	public void start() {
 		this.queues.forEach((queue) -> {
-			queue.commands().errands().jobs(new JobCommands(this.jobs)::carryOut);
-			queue.commands().onChange(() -> hurry(queue));
+			QueueControl.of(queue).commands().errands().jobs(new JobCommands(this.jobs)::carryOut);
+			QueueControl.of(queue).commands().onChange(() -> hurry(queue));
 		});
 		this.queues.onRemoval(this::removed);
-		if (this.runtime.hasBroker()) {
-			this.runtime.chores("reports").add(this::sample).run();
-		}
+	}
+
+	/** Passes on the task that writes the reports of each cluster. Call it once. */
+	public void forEachCluster(BiConsumer<KafkaCluster, RecurringTask> listener) {
+		this.onCluster = listener;
+		this.links.forEach((cluster, link) -> listener.accept(cluster, link.writer()));
+	}
+
+	public RecurringTask takeSamples() {
+		RecurringTask task = new RecurringTask(this::sample, () -> false);
+		task.wake();
+		return task;
+	}
+
+	public TimeSource time() {
+		return this.time;
 	}
 
 	/** Its job would use topics that the queue no longer has. */
@@ -102,12 +118,12 @@ public final class Reports implements AutoCloseable {
 	}
 
 	private Duration sample() {
-		Instant now = Instant.now();
+		Instant now = this.time.now();
 		this.reporters.keySet().removeIf((queue) -> queue.isClosed() && !this.queues.all().contains(queue));
 		for (Queue queue : this.queues.all()) {
 			if (queue.isStarted()) {
 				if (this.jobs.active(queue.id()) > 0) {
-					queue.rest().end();
+					QueueControl.of(queue).rest().end();
 				}
 				reporter(queue).sampleIfDue(now);
 				link(queue.cluster());
@@ -116,8 +132,8 @@ public final class Reports implements AutoCloseable {
 		return untilNextSecond(0);
 	}
 
-	private static Duration untilNextSecond(long laterMillis) {
-		return Duration.ofMillis(1010 - System.currentTimeMillis() % 1000 + laterMillis);
+	private Duration untilNextSecond(long laterMillis) {
+		return Duration.ofMillis(1010 - this.time.now().toEpochMilli() % 1000 + laterMillis);
 	}
 
 	private Reporter reporter(Queue queue) {
@@ -137,19 +153,17 @@ public final class Reports implements AutoCloseable {
 		return this.links.computeIfAbsent(cluster, (added) -> {
 			ReportChannel channel = new ReportChannel(cluster,
 					() -> queuesOf(cluster).stream().map(this::reporter).toList());
-			Runnable wake = this.runtime.chores("reports").add(() -> {
+			RecurringTask writer = new RecurringTask(() -> {
 				channel.write(this.jobs::all);
 				return untilNextSecond(50);
-			});
-			this.runtime.chores("reports").repeat(ENDS, () -> lookAtPaused(cluster));
-			if (this.runtime.hasBroker()) {
-				wake.run();
-			}
-			return new Link(channel, wake);
+			}, () -> false);
+			this.onCluster.accept(cluster, writer);
+			writer.wake();
+			return new Link(channel, writer);
 		});
 	}
 
-	private void lookAtPaused(KafkaCluster cluster) {
+	public void readPausedEnds(KafkaCluster cluster) {
 		try {
 			LogWatch.lookAtPaused(cluster, queuesOf(cluster));
 		}
@@ -163,10 +177,8 @@ public final class Reports implements AutoCloseable {
 	 * @param queue the queue
 	 */
 	public void hurry(Queue queue) {
-		if (this.runtime.hasBroker()) {
-			reporter(queue).hurry();
-			link(queue.cluster()).wake().run();
-		}
+		reporter(queue).hurry();
+		link(queue.cluster()).writer().wake();
 	}
 
 	/**
@@ -195,11 +207,11 @@ public final class Reports implements AutoCloseable {
 	 * @return the last reports; at once if the others' cannot be read
 	 */
 	public Group await(Queue queue, Predicate<Group> isReported) {
-		Deadline deadline = new Deadline(ANSWER, System::nanoTime);
+		Deadline deadline = new Deadline(ANSWER, this.time::nanoTime);
 		Group group = of(queue);
 		while (!isReported.test(group) && group.problem() == null && !deadline.isOver()
 				&& !Thread.currentThread().isInterrupted()) {
-			LockSupport.parkNanos(ANSWER_PAUSE.toNanos());
+			this.time.sleep(ANSWER_PAUSE);
 			group = of(queue);
 		}
 		return group;
@@ -224,7 +236,8 @@ public final class Reports implements AutoCloseable {
 		List<Queue> all = this.queues.all().stream().filter((queue) -> queue.topics().writesDeadLetters()).toList();
 		String problem = read(all, Kind.JOB).values().stream().findFirst().orElse(null);
 		return GroupJobs.of(this.jobs.all(),
-				all.stream().flatMap((queue) -> reporter(queue).board().jobs().stream()).toList(), problem);
+				all.stream().flatMap((queue) -> reporter(queue).board().jobs().stream()).toList(), problem,
+				this.time.now());
 	}
 
 	/** Returns why reports may be missing, by queue. */
@@ -247,11 +260,10 @@ public final class Reports implements AutoCloseable {
 	/** Writes the last reports. Call it after the jobs have ended. */
 	@Override
 	public void close() {
-		this.runtime.chores("reports").close();
 		this.links.values().forEach((link) -> link.channel().close(this.jobs.all()));
 	}
 
-	private record Link(ReportChannel channel, Runnable wake) {
+	private record Link(ReportChannel channel, RecurringTask writer) {
 	}
 
 }

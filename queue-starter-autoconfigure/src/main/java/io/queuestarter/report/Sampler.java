@@ -12,6 +12,7 @@ import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.outage.CircuitState;
 import io.queuestarter.queue.Queue;
+import io.queuestarter.queue.QueueControl;
 
 /**
  * Takes the samples of one queue on this instance. <em>For one thread</em>, except
@@ -30,7 +31,7 @@ final class Sampler {
 
 	Sampler(Queue queue) {
 		this.queue = queue;
-		this.last = count(Instant.now());
+		this.last = count(this.queue.time().now());
 	}
 
 	double perSecond() {
@@ -68,7 +69,8 @@ final class Sampler {
 			.map(PartitionView::waitsSince)
 			.filter(Objects::nonNull)
 			.forEach((since) -> oldest.accumulate(since.toEpochMilli()));
-		if (!this.queue.commands().pauses().isEmpty() || !this.queue.commands().container().targets().isEmpty()
+		if (!QueueControl.of(this.queue).commands().pauses().isEmpty()
+				|| !this.queue.pausesAndLimits().container().targets().isEmpty()
 				|| this.queue.circuitStates().stream().anyMatch(CircuitState::paused)) {
 			this.queue.records().forEach((records) -> records.forEach((delivery) -> {
 				WaitReason reason = delivery.waitsFor();

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.consumer.BacklogFigures;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.dispatch.LimitReason;
-import io.queuestarter.observe.Finding;
+import io.queuestarter.finding.Finding;
 import io.queuestarter.queue.QueueState;
 import io.queuestarter.queue.RateShare;
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.delivery.WaitReason;
-import io.queuestarter.observe.Finding;
+import io.queuestarter.finding.Finding;
 import io.queuestarter.queue.Command;
 import io.queuestarter.queue.QueueState;
 

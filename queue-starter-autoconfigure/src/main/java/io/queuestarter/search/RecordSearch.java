@@ -100,8 +100,9 @@ public final class RecordSearch {
 			Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view) {
 		SearchCursor cursor = (from != null) ? SearchCursor.of(from, query) : new SearchCursor(query, MOST_RECORDS / 4);
 		Fates fates = new Fates(queue, reports.of(queue), queue.cluster().groups().commits(queue.group()));
-		return browser.lend(queue.letters(), (scanner, letters) -> new RecordSearch(queue, query, cursor, fates, view)
-			.run(scanner, letters, browser.settings().timeout()));
+		return browser.lend(LetterSource.of(queue),
+				(scanner, letters) -> new RecordSearch(queue, query, cursor, fates, view).run(scanner, letters,
+						browser.settings().timeout()));
 	}
 
 	private Step run(LetterScanner scanner, Supplier<Map<TopicPartition, LetterLog>> letters, Duration timeout) {
@@ -161,7 +162,7 @@ public final class RecordSearch {
 					Math.min(span.end(), Math.max(span.start(), this.cursor.positions.getOrDefault(partition, 0L))));
 			ends.put(partition, span.end());
 		});
-		LetterSource letters = this.queue.letters();
+		LetterSource letters = LetterSource.of(this.queue);
 		Scan scan = scanner.scan(starts, ends, MOST_RECORDS, SCAN, (record) -> {
 			LetterLog log = dead.get(record.partition());
 			if (log == null) {

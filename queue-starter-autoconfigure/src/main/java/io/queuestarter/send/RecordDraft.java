@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.QueueTemplate.Draft;
+import io.queuestarter.delivery.TimeSource;
 
 /**
  * A record without its payload. <em>Immutable.</em>
@@ -44,7 +45,8 @@ record RecordDraft(Sender sender, String topic, @Nullable String key, @Nullable 
 	@Override
 	public Draft after(Duration delay) {
 		Objects.requireNonNull(delay, "'delay' must not be null");
-		return new RecordDraft(this.sender, this.topic, this.key, () -> Instant.now().plus(delay), this.headers);
+		return new RecordDraft(this.sender, this.topic, this.key, () -> TimeSource.SYSTEM.now().plus(delay),
+				this.headers);
 	}
 
 	@Override

@@ -53,6 +53,8 @@ public final class Overstays {
 
 	private final LogLimit leaks;
 
+	private final TimeSource time;
+
 	/**
 	 * Creates an empty tracker.
 	 * @param dispatcher dispatcher that owns the slots
@@ -61,6 +63,7 @@ public final class Overstays {
 	 * @param time clock
 	 */
 	public Overstays(Dispatcher<?> dispatcher, Duration grace, int allowed, TimeSource time) {
+		this.time = time;
 		this.dispatcher = dispatcher;
 		this.graceNanos = grace.toNanos();
 		this.allowed = allowed;
@@ -138,7 +141,7 @@ public final class Overstays {
 			return null;
 		}
 		Blockage before = this.blockage;
-		return new Blockage((int) stuck - released, (before != null) ? before.since : Instant.now());
+		return new Blockage((int) stuck - released, (before != null) ? before.since : this.time.now());
 	}
 
 	private boolean isOver(Overstay overstay, long nowNanos) {

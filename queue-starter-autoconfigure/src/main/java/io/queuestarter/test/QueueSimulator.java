@@ -20,7 +20,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.clients.consumer.OffsetResetStrategy;
 import org.apache.kafka.clients.producer.MockProducer;
-import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.TopicPartition;
@@ -35,7 +34,6 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.support.GenericApplicationContext;
-import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 
 import io.queuestarter.consumer.IntakeListener;
 import io.queuestarter.delivery.TimeSource;
@@ -44,13 +42,13 @@ import io.queuestarter.handler.JsonPayloads;
 import io.queuestarter.inbox.Inbox;
 import io.queuestarter.listener.QueueListenerContainerFactory;
 import io.queuestarter.listener.QueueSettingsSource;
+import io.queuestarter.queue.Directives;
 import io.queuestarter.queue.ManualRuntime;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.queue.Queues;
 import io.queuestarter.send.Payloads;
-import io.queuestarter.thread.QueueThreads;
 import io.queuestarter.waiting.Readers;
 
 /**
@@ -70,7 +68,7 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private static final Duration STEP = Duration.ofMillis(100);
 
-	private final ManualClock clock = new ManualClock(Instant.now().truncatedTo(ChronoUnit.MILLIS));
+	private final ManualClock clock = new ManualClock(TimeSource.SYSTEM.now().truncatedTo(ChronoUnit.MILLIS));
 
 	private final ManualTimer timer = new ManualTimer(this.clock);
 
@@ -110,14 +108,15 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private void register(GenericApplicationContext created, Object... beans) {
 		created.registerBean(AttemptObserver.class, () -> this.journal);
-		created.registerBean(QueueRuntime.class,
-				() -> ManualRuntime.of(this.clock, this.timer, this.workers::add, new MockProducers()));
+		created.registerBean(QueueRuntime.class, () -> ManualRuntime.withoutCluster(this.clock, this.timer,
+				this.workers::add, (topic, compression) -> this.deadLetters));
 		created.registerBean(BeanPostProcessor.class, WithoutBroker::new);
 		// The settings of the application's other queues are no mistake here.
 		created.addBeanFactoryPostProcessor((factory) -> created.removeBeanDefinition("queueStarterPropertiesCheck"));
+		created.addBeanFactoryPostProcessor((factory) -> created.removeBeanDefinition("queueStarterBackgroundTasks"));
 		created.registerBean(Inbox.class, () -> {
 			SimulatedInbox inbox = new SimulatedInbox();
-			return new Inbox(inbox, inbox, PATIENCE, QueueThreads.SHARED);
+			return new Inbox(inbox, inbox, PATIENCE, this.clock);
 		});
 		for (Object bean : beans) {
 			register(created, bean);
@@ -187,6 +186,7 @@ public final class QueueSimulator implements AutoCloseable {
 			.find(id)
 			.orElseThrow(() -> new IllegalArgumentException("There is no queue '" + id + "'; the ids are "
 					+ this.context.getBean(Queues.class).all().stream().map(Queue::id).toList()));
+		queue.follow(Directives.NONE);
 		queue.starting();
 		return new Running(queue, this.clock);
 	}
@@ -307,19 +307,6 @@ public final class QueueSimulator implements AutoCloseable {
 				poll();
 				poll();
 			}
-		}
-
-	}
-
-	private final class MockProducers extends DefaultKafkaProducerFactory<byte[], byte[]> {
-
-		MockProducers() {
-			super(Map.of());
-		}
-
-		@Override
-		public Producer<byte[], byte[]> createProducer() {
-			return QueueSimulator.this.deadLetters;
 		}
 
 	}

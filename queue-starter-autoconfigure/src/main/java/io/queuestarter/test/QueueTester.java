@@ -26,6 +26,7 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.cluster.Compression;
 import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.handler.JsonPayloads;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueRuntime;
@@ -171,9 +172,9 @@ public final class QueueTester implements AutoCloseable {
 
 		@Override
 		public void await(BooleanSupplier condition) {
-			long end = System.nanoTime() + PATIENCE.toNanos();
+			long end = TimeSource.SYSTEM.nanoTime() + PATIENCE.toNanos();
 			try {
-				while (!condition.getAsBoolean() && System.nanoTime() - end < 0) {
+				while (!condition.getAsBoolean() && TimeSource.SYSTEM.nanoTime() - end < 0) {
 					TimeUnit.MILLISECONDS.sleep(10);
 				}
 			}

@@ -73,11 +73,12 @@ public final class Shelf {
 
 	/**
 	 * Creates a shelf that takes no record.
+	 * @param time the clock
 	 * @return the shelf
 	 */
-	public static Shelf none() {
+	public static Shelf none(TimeSource time) {
 		return new Shelf(Readers.NONE, 0, 0, (count) -> {
-		}, TimeSource.SYSTEM);
+		}, time);
 	}
 
 	/**

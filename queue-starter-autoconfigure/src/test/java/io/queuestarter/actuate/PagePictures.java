@@ -24,6 +24,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.MergeRules;
 import io.queuestarter.testkit.Broker;
@@ -110,7 +111,7 @@ class PagePictures extends BrowserVisits {
 		return Checkout.exposed(QueueApp.of(Billing.class))
 			.prepare((context) -> context.registerBean(DeadLetterJobs.class,
 					() -> new DeadLetterJobs(KafkaCluster::newConsumer, name, new MergeRules(3, Duration.ofDays(1)),
-							List.of())))
+							List.of(), TimeSource.SYSTEM)))
 			.start();
 	}
 

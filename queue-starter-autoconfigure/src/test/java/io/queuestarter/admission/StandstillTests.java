@@ -1,11 +1,13 @@
 package io.queuestarter.admission;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
 import org.junit.jupiter.api.Test;
 
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.test.ManualClock;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,7 +22,24 @@ class StandstillTests {
 
 	private final List<Long> paused = new ArrayList<>();
 
-	private final Standstill standstill = new Standstill(this.clock, this.paused::add);
+	private final Standstill standstill = new Standstill(new TimeSource() {
+
+		@Override
+		public long nanoTime() {
+			return StandstillTests.this.clock.nanoTime();
+		}
+
+		@Override
+		public Instant now() {
+			return StandstillTests.this.clock.now();
+		}
+
+		@Override
+		public void sleep(Duration duration) {
+			StandstillTests.this.paused.add(duration.toNanos());
+		}
+
+	});
 
 	@Test
 	void nothingIsHeldWhileTicksCome() {

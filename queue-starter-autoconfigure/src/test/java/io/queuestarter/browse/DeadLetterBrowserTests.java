@@ -31,13 +31,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.KafkaHeaders;
 
+import io.queuestarter.cluster.ClientFactory;
 import io.queuestarter.cluster.Clusters;
 import io.queuestarter.deadletter.DeadLetterHeaders;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.ledger.AckedSet;
 import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.ledger.OffsetRanges;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.thread.QueueThreads;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -379,7 +382,11 @@ class DeadLetterBrowserTests {
 		properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, true);
 		properties.putAll(more);
 		return new DeadLetterBrowser(
-				(cluster) -> LetterScanner.open(new Clusters(() -> properties, Map::of).of(Map.of()), System::nanoTime),
+				(cluster) -> LetterScanner.open(
+						new Clusters(() -> properties, Map::of,
+								new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM))
+							.of(Map.of()),
+						System::nanoTime),
 				settings, System::nanoTime);
 	}
 

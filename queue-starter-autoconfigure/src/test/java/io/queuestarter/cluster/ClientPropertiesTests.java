@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.thread.QueueThreads;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -60,7 +61,8 @@ class ClientPropertiesTests {
 
 	@Test
 	void queuesShareClientsUnlessTheyConnectDifferently() {
-		try (Clusters clusters = new Clusters(() -> Map.of("bootstrap.servers", List.of("b:1", "a:1")), Map::of)) {
+		try (Clusters clusters = new Clusters(() -> Map.of("bootstrap.servers", List.of("b:1", "a:1")), Map::of,
+				new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM))) {
 			KafkaCluster common = clusters.of(Map.of());
 
 			assertThat(clusters.of(Map.of("max.poll.records", "5", "client.id", "mine"))).isSameAs(common);
@@ -83,8 +85,12 @@ class ClientPropertiesTests {
 		Map<String, Object> producer = new HashMap<>(Map.of("bootstrap.servers", address));
 		producer.computeIfAbsent("security.protocol", (name) -> protocol);
 
-		assertThat(new Users(new User(consumer, () -> consumer, QueueThreads.SHARED), () -> producer, false).producer()
-			.isPresent()).isEqualTo(expected);
+		assertThat(
+				new Users(new User(consumer, () -> consumer, new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM)),
+						() -> producer, false)
+					.producer()
+					.isPresent())
+			.isEqualTo(expected);
 	}
 
 	private static Map<String, Object> producer(Map<String, Object> application) {

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 
 import io.queuestarter.jobs.JobAction;
 import io.queuestarter.jobs.JobTarget;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.QueueApp;
@@ -104,7 +105,7 @@ class CommitExpiryTests {
 			RigService.patiently().until(() -> this.app.queue(Charges.ID).buffered() >= 10);
 			assertThat(Charges.handled(this.app)).isEmpty();
 
-			this.app.queue(Charges.ID).commands().resume("");
+			QueueControl.of(this.app.queue(Charges.ID)).commands().resume("");
 			Charges.repair(this.app);
 
 			this.service.awaitCommitted(113);

@@ -28,8 +28,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.jobs.JobAction;
 import io.queuestarter.jobs.JobTarget;
-import io.queuestarter.observe.Doctor;
-import io.queuestarter.queue.QueueState;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.DeadLetter;
@@ -155,7 +154,7 @@ class CompanySettingsTests {
 		try (QueueApp app = app().with("kafka-queue.defaults.dispatch.tenant-header", "tenant").start()) {
 			QueueApp.eventually()
 				.until(() -> app.queue(Charges.ID).records().stream().anyMatch((records) -> !records.first(1).isEmpty())
-						&& !app.queue(Charges.ID).commands().pauses().isEmpty());
+						&& !QueueControl.of(app.queue(Charges.ID)).commands().pauses().isEmpty());
 
 			QueueApp.eventually()
 				.during(Duration.ofSeconds(1))
@@ -173,17 +172,6 @@ class CompanySettingsTests {
 
 		try (QueueApp app = app().with("spring.kafka.consumer.auto-offset-reset", "latest").start()) {
 			QueueApp.eventually().untilAsserted(() -> assertThat(Charges.handled(app)).containsExactly("new"));
-		}
-	}
-
-	@Test
-	void commandsDoNotNeedTheHealthChecks() {
-		try (QueueApp first = app().start(); QueueApp second = app().start()) {
-			second.bean(Doctor.class).close();
-
-			Charges.pause(first, "");
-
-			QueueApp.eventually().until(() -> second.queue(Charges.ID).state() == QueueState.PAUSED);
 		}
 	}
 

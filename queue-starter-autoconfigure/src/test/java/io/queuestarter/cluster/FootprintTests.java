@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.jobs.JobAction;
 import io.queuestarter.jobs.JobTarget;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.QueueState;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
@@ -91,14 +92,14 @@ class FootprintTests {
 
 			this.service.revoke((resource, operation) -> resource.equals(side.topic()));
 			RigService.patiently().until(() -> this.rig.commits(this.control).size() == 2);
-			assertThat(app.queue(Charges.ID).commands().pauses()).hasSize(1);
-			app.queue(Charges.ID).commands().resume("");
+			assertThat(QueueControl.of(app.queue(Charges.ID)).commands().pauses()).hasSize(1);
+			QueueControl.of(app.queue(Charges.ID)).commands().resume("");
 			this.service.grantAll();
 
 			RigService.patiently()
 				.untilAsserted(
 						() -> assertThat(this.rig.commits(this.control).get(side).metadata()).doesNotContain("INC-7"));
-			assertThat(app.queue(Charges.ID).commands().pauses()).isEmpty();
+			assertThat(QueueControl.of(app.queue(Charges.ID)).commands().pauses()).isEmpty();
 		}
 	}
 
@@ -108,7 +109,7 @@ class FootprintTests {
 		this.service.send("held", count);
 		assertThat(this.rig.lag(this.control).values()).allMatch((lag) -> lag >= 0);
 		assertThat(Charges.handled(one, two)).isEmpty();
-		two.queue(Charges.ID).commands().resume("");
+		QueueControl.of(two.queue(Charges.ID)).commands().resume("");
 		Charges.awaitHandled(count, one, two);
 	}
 

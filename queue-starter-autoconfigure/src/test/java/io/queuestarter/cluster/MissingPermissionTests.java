@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.observe.DeadLetterWatch;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.QueueState;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
@@ -59,7 +60,7 @@ class MissingPermissionTests {
 		this.service.revoke((resource, operation) -> resource.equals(this.service.scheduled())
 				&& (!isVisible || operation == AclOperation.READ));
 		try (QueueApp app = this.service.app().start()) {
-			app.queue(Charges.ID).commands().resume("");
+			QueueControl.of(app.queue(Charges.ID)).commands().resume("");
 			Charges.awaitFinding(app, "PERMISSION_MISSING", "--topic " + this.service.scheduled());
 			this.service.send("good", 2);
 			Charges.awaitHandled(2, app);

@@ -22,13 +22,16 @@ import tools.jackson.databind.json.JsonMapper;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.deadletter.Destination;
 import io.queuestarter.deadletter.TargetTopic;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.jobs.JobAction;
 import io.queuestarter.jobs.JobTarget;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.QueueState;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.thread.QueueThreads;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -70,7 +73,7 @@ class ReplicatedClusterTests {
 			try (QueueApp app = service.app().start()) {
 				Charges.repair(app);
 				RigService.patiently().until(() -> app.queue(Charges.ID).state() == QueueState.PAUSED);
-				app.queue(Charges.ID).commands().resume("");
+				QueueControl.of(app.queue(Charges.ID)).commands().resume("");
 
 				assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(30);
 				Charges.awaitHandled(40, app);
@@ -92,7 +95,8 @@ class ReplicatedClusterTests {
 	void sharedTopicGetsTheSafestSettingsThatThePolicyAllows() {
 		this.rig.createTopic("small", 1, 1, Map.of("retention.ms", "-1"));
 		this.rig.createTopic("large", 2, 3, Map.of("min.insync.replicas", "2"));
-		try (Clusters clusters = new Clusters(this.rig::administrator, Map::of)) {
+		try (Clusters clusters = new Clusters(this.rig::administrator, Map::of,
+				new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM))) {
 			KafkaCluster cluster = clusters.of(Map.of());
 
 			new TargetTopic("restricted", Destination.Kind.DEAD_LETTER, List.of("small", "large"))

@@ -15,11 +15,12 @@ import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 
 import io.queuestarter.autoconfigure.Settings;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.queue.Directives;
 import io.queuestarter.queue.ManualRuntime;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueRuntime;
@@ -41,13 +42,20 @@ class ConsumerGateTests {
 
 	private final ScriptedConsumer kafka = new ScriptedConsumer();
 
-	private final QueueRuntime runtime = ManualRuntime.of(TimeSource.SYSTEM,
+	private final QueueRuntime runtime = ManualRuntime.withoutCluster(TimeSource.SYSTEM,
 			Executors.newSingleThreadScheduledExecutor(), (worker) -> new Thread(worker).start(),
-			new DefaultKafkaProducerFactory<>(Map.of()));
+			(topic, compression) -> {
+				throw new IllegalStateException("No copy is expected");
+			});
 
 	private final Queue queue = new Queue(settings(), "group", List.of("orders"), Map.of(), this.runtime);
 
 	private final Consumer<byte[], byte[]> consumer = this.queue.gate(this.kafka, Readers.NONE, false);
+
+	@BeforeEach
+	void runWithoutControl() {
+		this.queue.follow(Directives.NONE);
+	}
 
 	@AfterEach
 	void close() {

@@ -120,7 +120,7 @@ final class FailingService {
 	private final Pace pace = new Pace(this.dispatcher, false, this.clock.nanoTime());
 
 	private final Circuits circuits = new Circuits(new OutageSettings(TOPIC, null), CircuitBreakerRegistry.ofDefaults(),
-			null, this.clock::nanoTime);
+			null, this.clock);
 
 	private final Intake intake;
 
@@ -179,9 +179,8 @@ final class FailingService {
 				new RecordDecoder(PartDecoder.single("key", new ByteArrayDeserializer()),
 						PartDecoder.single("value", new ByteArrayDeserializer())),
 				(record, acknowledgment, consumer) -> call((Attempt) acknowledgment), new MockConsumer<>("earliest"),
-				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30), new StartGate(this.dispatcher,
-						this.circuits, room, null, new Standstill(this.clock, (nanos) -> {
-						}))),
+				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30),
+						new StartGate(this.dispatcher, this.circuits, room, null, new Standstill(this.clock))),
 				Surroundings.NONE);
 		ByteBudget bytes = new ByteBudget(10 << 20, () -> {
 		});
@@ -189,7 +188,8 @@ final class FailingService {
 				this.sideTopics::stage, new LaneSorter(this.dispatcher), bytes, new IntakeCounts(), this.clock, () -> {
 				});
 		this.relief = new Relief(List.of(new Lane(this.dispatcher, this.circuits, room, routes, this.settler,
-				Duration.ofSeconds(30), null, null)), false, Shelf.none(), new LogLimit(this.clock::nanoTime), 0);
+				Duration.ofSeconds(30), null, null)), false, Shelf.none(this.clock), new LogLimit(this.clock::nanoTime),
+				0);
 		for (String topic : List.of(TOPIC, TOPIC + "-retry")) {
 			IntStream.range(0, PARTITIONS)
 				.mapToObj((partition) -> new TopicPartition(topic, partition))

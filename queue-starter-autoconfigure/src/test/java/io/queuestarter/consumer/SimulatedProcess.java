@@ -18,7 +18,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 import org.mockito.Mockito;
-import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.delivery.Assignment;
@@ -32,9 +31,9 @@ import io.queuestarter.handler.HandlerRunner;
 import io.queuestarter.handler.PartDecoder;
 import io.queuestarter.handler.RecordDecoder;
 import io.queuestarter.handler.Surroundings;
+import io.queuestarter.queue.Directives;
 import io.queuestarter.queue.ManualRuntime;
 import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueControls;
 import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.queue.QueueSettings;
@@ -82,11 +81,14 @@ final class SimulatedProcess {
 	SimulatedProcess(Simulation simulation, QueueSettings settings) {
 		this.simulation = simulation;
 		this.timer = new ManualTimer(simulation.clock());
-		QueueRuntime runtime = ManualRuntime.of(simulation.clock(), this.timer, this::startWorker,
-				new DefaultKafkaProducerFactory<>(Map.of()));
+		QueueRuntime runtime = ManualRuntime.withoutCluster(simulation.clock(), this.timer, this::startWorker,
+				(topic, compression) -> {
+					throw new IllegalStateException("No copy is expected");
+				});
 		this.queue = new Queue(settings, "group", List.of("orders"), Map.of(), runtime);
 		this.queue.engines().forEach(this::bind);
 		this.queue.bind(CONTAINER, 1);
+		this.queue.follow(Directives.NONE);
 		this.queue.starting();
 	}
 
@@ -150,7 +152,8 @@ final class SimulatedProcess {
 	 */
 	void retryConvicted() {
 		for (SimulatedMember member : this.members) {
-			member.convicted().forEach((delivery) -> QueueControls.retry(this.queue, delivery));
+			member.convicted()
+				.forEach((delivery) -> this.queue.interventionsFor(delivery).retry(delivery, "An operator"));
 		}
 	}
 

@@ -23,6 +23,7 @@ import io.queuestarter.context.HeaderNames;
 import io.queuestarter.context.HeaderNames.Values;
 import io.queuestarter.context.RecordContext;
 import io.queuestarter.ledger.OffsetRanges;
+import io.queuestarter.queue.Directives;
 import io.queuestarter.queue.LaneSettings;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.test.ManualClock;
@@ -314,7 +315,7 @@ final class Simulation {
 			for (SimulatedProcess process : this.processes) {
 				process.runTimer();
 				// The upkeep of a real queue does so each second.
-				process.queue().commands().apply();
+				process.queue().follow(Directives.NONE);
 				if (round % 100 == 99) {
 					process.retryConvicted();
 				}

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.QueueListener;
+import io.queuestarter.finding.Finding;
 import io.queuestarter.observe.Doctor;
-import io.queuestarter.observe.Finding;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;

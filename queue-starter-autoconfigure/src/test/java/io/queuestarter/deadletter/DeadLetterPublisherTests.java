@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import io.queuestarter.context.RecordContext;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.setting.TooLarge;
 import io.queuestarter.testkit.QueueApp;
@@ -88,7 +89,7 @@ class DeadLetterPublisherTests {
 		DeadLetterSettings settings = new DeadLetterSettings("orders", "group", (delivery) -> null, (topic) -> {
 		}, TooLarge.HOLD, Duration.ofMillis(10), Duration.ofMillis(20));
 		return new DeadLetterPublisher(settings, (name, compression) -> producer, (source, topic, kind) -> {
-		}, System::nanoTime);
+		}, TimeSource.SYSTEM);
 	}
 
 }

@@ -28,6 +28,7 @@ import io.queuestarter.context.RecordContext;
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.setting.TooLarge;
 import io.queuestarter.testkit.QueueApp;
@@ -319,7 +320,7 @@ class DeadLetterWriteFailureTests {
 	void letterIsWrittenByANewProducerIfTheOldOneIsOfNoUse() {
 		Producers producers = new Producers(new TimeoutException("Expiring 1 record"));
 		try (DeadLetterPublisher publisher = new DeadLetterPublisher(settings(), producers, (source, topic, kind) -> {
-		}, System::nanoTime)) {
+		}, TimeSource.SYSTEM)) {
 			awaitSettled(publish(publisher, 0));
 
 			assertThat(producers.renewals).hasValue(1);
@@ -330,7 +331,7 @@ class DeadLetterWriteFailureTests {
 	void producerIsKeptWhileARightIsMissing() {
 		Producers producers = new Producers(new TopicAuthorizationException("orders-dlq"));
 		try (DeadLetterPublisher publisher = new DeadLetterPublisher(settings(), producers, (source, topic, kind) -> {
-		}, System::nanoTime)) {
+		}, TimeSource.SYSTEM)) {
 			Delivery delivery = publish(publisher, 0);
 			QueueApp.eventually().until(() -> publisher.failures() > 2);
 
@@ -455,7 +456,7 @@ class DeadLetterWriteFailureTests {
 			case CONFIGURED -> producer;
 			case ZSTD -> throw new KafkaException(new UnsatisfiedLinkError("zstd"));
 			case GZIP -> throw new RecordTooLargeException("Still too large");
-		}, topics, System::nanoTime);
+		}, topics, TimeSource.SYSTEM);
 	}
 
 	private DeadLetterSettings settings() {

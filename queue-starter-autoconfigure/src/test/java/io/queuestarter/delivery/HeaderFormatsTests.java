@@ -38,7 +38,7 @@ class HeaderFormatsTests {
 					0);
 			WriterLabel label = new WriterLabel(fuzz.text(), "trips");
 			ProducerRecord<byte[], byte[]> copy = label.addTo(provenance.copy(record(0, new RecordHeaders()), "trips",
-					0, new RecordHeaders().add(RetryState.HEADER, Broker.bytes(state.text()))));
+					0, new RecordHeaders().add(RetryState.HEADER, Broker.bytes(state.text())), Instant.now()));
 
 			ConsumerRecord<byte[], byte[]> read = record(copy.timestamp(), copy.headers());
 

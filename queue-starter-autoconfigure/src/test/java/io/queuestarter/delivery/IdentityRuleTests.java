@@ -1,6 +1,7 @@
 package io.queuestarter.delivery;
 
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -35,7 +36,7 @@ class IdentityRuleTests {
 	void copyKeepsItsOriginOnlyWhereItWasWritten() {
 		Provenance merged = new Provenance(new Origin("trips", 3, 1042, 5), 2);
 		ProducerRecord<byte[], byte[]> copy = merged.copy(record(0, 0, null, null, null), "trips", 3,
-				new RecordHeaders());
+				new RecordHeaders(), Instant.now());
 		ConsumerRecord<byte[], byte[]> written = record(2000, copy.timestamp(), null, null, null);
 		ConsumerRecord<byte[], byte[]> sentAgain = record(2001, copy.timestamp() + 1, null, null, null);
 		Stream.of(written, sentAgain).forEach((record) -> copy.headers().forEach(record.headers()::add));

@@ -26,10 +26,15 @@ import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
+import io.queuestarter.background.BackgroundTasks;
+import io.queuestarter.cluster.ClientFactory;
 import io.queuestarter.delivery.RolledBackException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.queue.ManualRuntime;
+import io.queuestarter.test.ManualClock;
+import io.queuestarter.test.ManualTimer;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.Effort;
-import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.thread.QueueThreads;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -109,10 +114,16 @@ class InboxTableTests {
 		store.add(Set.of("young"));
 
 		assertThat(store.removeBefore(Instant.now().minusSeconds(3600))).isEqualTo(1_000);
-		Inbox inbox = new Inbox(store, new JdbcTransactionManager(database), Duration.ofHours(1), QueueThreads.SHARED);
-		try (inbox) {
-			QueueApp.eventually()
-				.until(() -> jdbc.queryForList("SELECT id FROM kafka_queue_inbox WHERE id LIKE 'old%'").isEmpty());
+		Inbox inbox = new Inbox(store, new JdbcTransactionManager(database), Duration.ofHours(1), TimeSource.SYSTEM);
+		ManualClock clock = new ManualClock();
+		ManualTimer timer = new ManualTimer(clock);
+		try (inbox;
+				BackgroundTasks tasks = new BackgroundTasks(
+						new ManualRuntime(new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM), timer, timer))) {
+			tasks.startInbox(inbox);
+			clock.advance(Duration.ofSeconds(2));
+			timer.runDue();
+			assertThat(jdbc.queryForList("SELECT id FROM kafka_queue_inbox WHERE id LIKE 'old%'")).isEmpty();
 		}
 		assertThat(store.removeBefore(Instant.now().minusSeconds(3600))).isZero();
 		assertThat(store.add(Set.of("young"))).isEmpty();

@@ -123,7 +123,7 @@ class ExactJobTests {
 			Planner planner = new Planner(hurried, jobs.rules());
 			JobRequest purge = new JobRequest(JobAction.PURGE, LetterFilter.NONE, JobTarget.HANDLER, 0, Long.MAX_VALUE,
 					null, null, "ops", null);
-			assertThat(hurried.overview(List.of(queue.letters()), false).get(0).isCounting()).isTrue();
+			assertThat(hurried.overview(List.of(LetterSource.of(queue)), false).get(0).isCounting()).isTrue();
 
 			Plan first = planner.plan(queue, purge);
 			Plan second = planner.plan(queue, purge);

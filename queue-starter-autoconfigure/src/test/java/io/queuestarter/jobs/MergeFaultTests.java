@@ -40,6 +40,7 @@ import io.queuestarter.browse.LetterSource;
 import io.queuestarter.browse.Resolved;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.deadletter.DeadLetterHeaders;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.ledger.OffsetRanges;
 import io.queuestarter.queue.QueueRuntime;
 import io.queuestarter.testkit.Broker;
@@ -109,7 +110,7 @@ class MergeFaultTests {
 		try (QueueApp app = app(topic).start()) {
 			Stall stall = new Stall();
 			DeadLetterJobs stalled = new DeadLetterJobs(stall, "stalled", new MergeRules(3, Duration.ofDays(1)),
-					List.of());
+					List.of(), TimeSource.SYSTEM);
 			stalled.start();
 			JobView first = start(stalled, app, JobTarget.HANDLER, 5);
 			Handler handler = app.bean(Handler.class);

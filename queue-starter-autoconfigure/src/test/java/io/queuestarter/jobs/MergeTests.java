@@ -36,6 +36,7 @@ import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.Provenance;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.queue.Command;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.LogLines;
@@ -322,7 +323,7 @@ class MergeTests {
 		Broker.send(topic, null, "order");
 		try (QueueApp app = app(topic).start(); LogLines lines = LogLines.of("io.queuestarter.jobs", Level.INFO)) {
 			breakUntilDeadLettered(app, topic, 1);
-			app.queue("merge")
+			QueueControl.of(app.queue("merge"))
 				.commands()
 				.give(new Command(Command.Action.PAUSE, topic + "-0", Instant.now(), null, "ana", "INC-7"));
 			DeadLetterJobs jobs = app.bean(DeadLetterJobs.class);

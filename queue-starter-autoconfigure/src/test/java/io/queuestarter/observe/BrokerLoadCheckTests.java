@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.observe.Finding.Kind;
+import io.queuestarter.finding.Finding;
+import io.queuestarter.finding.Finding.Kind;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;

@@ -187,7 +187,7 @@ class CircuitsTests {
 	void keyThatCannotBeToldIsNoKey() {
 		Circuits circuits = new Circuits(new OutageSettings("orders", null), this.registry, (record) -> {
 			throw new IllegalStateException("no key");
-		}, () -> 0);
+		}, new ManualClock());
 
 		assertThat(circuits.of(record("visa"))).isSameAs(circuits.of(null));
 	}
@@ -197,7 +197,7 @@ class CircuitsTests {
 		for (Throwable error : List.of(new IOException("no key"), new AssertionError(), new NoClassDefFoundError())) {
 			Circuits circuits = new Circuits(new OutageSettings("orders", null), this.registry, (record) -> {
 				throw CircuitsTests.<RuntimeException>sneak(error);
-			}, () -> 0);
+			}, new ManualClock());
 
 			assertThat(circuits.of(record("visa"))).isSameAs(circuits.of(null));
 		}
@@ -284,7 +284,7 @@ class CircuitsTests {
 	}
 
 	private Circuits circuits(@Nullable String header) {
-		return new Circuits(new OutageSettings("orders", header), this.registry, null, this.clock::nanoTime);
+		return new Circuits(new OutageSettings("orders", header), this.registry, null, this.clock);
 	}
 
 	private long now() {

@@ -17,7 +17,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.queue.Command;
 import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueControls;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -189,7 +188,7 @@ class DeadlyRecordTests {
 		assertThat(trips).filteredOn(Predicate.not(Trip::isFinished)).containsExactly(trips.get(100));
 
 		trips.get(100).isDeadly = false;
-		world.command(Command.Action.RETRY, trips.get(100));
+		world.operator.command(Command.Action.RETRY, trips.get(100));
 
 		world.finish(MINUTE);
 	}
@@ -202,7 +201,7 @@ class DeadlyRecordTests {
 		assertThat(world.crashes).isLessThanOrEqualTo(9);
 
 		trips.forEach((trip) -> trip.isDeadly = false);
-		world.command(Command.Action.RETRY, trips.get(100));
+		world.operator.command(Command.Action.RETRY, trips.get(100));
 
 		world.finish(MINUTE);
 	}
@@ -218,9 +217,9 @@ class DeadlyRecordTests {
 		});
 		world.runUntil(MINUTE, () -> world.crashes == crashes);
 
-		world.pause("");
+		world.operator.pause("");
 		world.run(MINUTE);
-		world.resume("");
+		world.operator.resume("");
 		world.finish(MINUTE);
 
 		requireFound(world, trips, 6);
@@ -273,8 +272,8 @@ class DeadlyRecordTests {
 		Queue queue = world.instances.get(0).queue;
 		assertThat(queue.inFlight()).isOne();
 
-		QueueControls.follow(queue, List
-			.of(new Command(Command.Action.END_SEARCH, Command.SEARCH, Instant.EPOCH, null, "operator", "test")));
+		world.operator
+			.give(new Command(Command.Action.END_SEARCH, Command.SEARCH, Instant.EPOCH, null, "operator", "test"));
 		world.run(500);
 
 		assertThat(queue.inFlight()).isEqualTo(250);

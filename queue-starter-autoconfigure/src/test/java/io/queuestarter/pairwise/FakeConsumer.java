@@ -24,6 +24,7 @@ import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.clients.consumer.OffsetCommitCallback;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
@@ -121,10 +122,22 @@ final class FakeConsumer implements InvocationHandler {
 			case "currentLag" ->
 				OptionalLong.of(this.kafka.log((TopicPartition) first).size() - position((TopicPartition) first));
 			case "committed" -> each((Collection<TopicPartition>) first, this.kafka.commits::get);
+			case "beginningOffsets" -> each((Collection<TopicPartition>) first, (partition) -> 0L);
+			case "offsetsForTimes" -> offsetsForTimes((Map<TopicPartition, Long>) first);
 			case "endOffsets" ->
 				each((Collection<TopicPartition>) first, (partition) -> (long) this.kafka.log(partition).size());
 			default -> throw new UnsupportedOperationException(question);
 		};
+	}
+
+	private Map<TopicPartition, OffsetAndTimestamp> offsetsForTimes(Map<TopicPartition, Long> times) {
+		return each(times.keySet(),
+				(partition) -> this.kafka.log(partition)
+					.stream()
+					.filter((record) -> record.timestamp() >= times.get(partition))
+					.map((record) -> new OffsetAndTimestamp(record.offset(), record.timestamp()))
+					.findFirst()
+					.orElse(null));
 	}
 
 	private void commit(Map<TopicPartition, OffsetAndMetadata> offsets, Object option) {

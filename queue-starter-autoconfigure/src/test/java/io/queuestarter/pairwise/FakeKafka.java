@@ -1,6 +1,5 @@
 package io.queuestarter.pairwise;
 
-import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,8 +15,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.Future;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -25,26 +22,33 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.producer.Callback;
-import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.NotEnoughReplicasException;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
 
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * A cluster with one consumer group, in memory. Like Kafka's sticky assignors, it
+ * A cluster in memory. One of its groups has members; like Kafka's sticky assignors, it
  * balances the number of partitions over all subscribed topics.
+ * {@link KafkaContractTests} holds it to a real broker.
  */
 final class FakeKafka {
 
 	final Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
+
+	/** The commits of all groups; those above are of the one with members. */
+	final Map<String, Map<TopicPartition, OffsetAndMetadata>> groups = new HashMap<>(Map.of(World.GROUP, this.commits));
+
+	final Map<String, Uuid> ids = new TreeMap<>();
+
+	/** The settings that were chosen for each topic. */
+	final Map<String, Map<String, String>> configs = new HashMap<>();
 
 	final List<FakeConsumer> members = new ArrayList<>();
 
@@ -63,6 +67,9 @@ final class FakeKafka {
 	/** Whether no further consumer can be created. */
 	boolean isUnresolvable;
 
+	/** A group whose commits cannot be read, or null. */
+	String silentGroup;
+
 	/** Leader epoch of further records. */
 	int epoch;
 
@@ -79,17 +86,29 @@ final class FakeKafka {
 
 	private final TimeSource time;
 
-	private final Deque<Runnable> answers = new ArrayDeque<>();
+	/** Answers to writes, until {@link #answer()}. */
+	final Deque<Runnable> answers = new ArrayDeque<>();
 
 	FakeKafka(TimeSource time) {
 		this.time = time;
 	}
 
 	void create(String topic, int partitions) {
+		this.ids.computeIfAbsent(topic, (name) -> Uuid.randomUuid());
 		this.topics.computeIfAbsent(topic,
 				(name) -> Stream.<List<ConsumerRecord<byte[], byte[]>>>generate(ArrayList::new)
 					.limit(partitions)
 					.toList());
+	}
+
+	/** Kafka also deletes the commits of the topic. */
+	void delete(String topic) {
+		Stream.of(this.topics, this.ids, this.configs).forEach((byTopic) -> byTopic.remove(topic));
+		this.groups.values().forEach((group) -> group.keySet().removeIf((partition) -> !exists(partition)));
+	}
+
+	boolean exists(TopicPartition partition) {
+		return partition.partition() < this.topics.getOrDefault(partition.topic(), List.of()).size();
 	}
 
 	List<TopicPartition> partitions(String topic) {
@@ -99,7 +118,7 @@ final class FakeKafka {
 	}
 
 	List<ConsumerRecord<byte[], byte[]>> log(TopicPartition partition) {
-		return this.topics.get(partition.topic()).get(partition.partition());
+		return exists(partition) ? this.topics.get(partition.topic()).get(partition.partition()) : List.of();
 	}
 
 	List<ConsumerRecord<byte[], byte[]>> records(String topic) {
@@ -107,7 +126,7 @@ final class FakeKafka {
 	}
 
 	boolean isEmpty(String topic) {
-		return this.topics.get(topic).stream().allMatch(List::isEmpty);
+		return this.topics.getOrDefault(topic, List.of()).stream().allMatch(List::isEmpty);
 	}
 
 	Consumer<byte[], byte[]> reader() {
@@ -118,11 +137,13 @@ final class FakeKafka {
 		return new FakeConsumer(this).proxy();
 	}
 
-	/** Records behind the commits, in all topics but dead-letter topics. */
+	/**
+	 * Records behind the commits, in all topics but those of dead letters and reports.
+	 */
 	long lag() {
 		return this.topics.keySet()
 			.stream()
-			.filter((topic) -> !topic.endsWith("-dlq"))
+			.filter((topic) -> !topic.endsWith("-dlq") && !topic.equals(World.REPORTS))
 			.flatMap((topic) -> partitions(topic).stream())
 			.mapToLong((partition) -> log(partition).size()
 					- this.commits.getOrDefault(partition, new OffsetAndMetadata(0)).offset())
@@ -135,34 +156,10 @@ final class FakeKafka {
 		List<ConsumerRecord<byte[], byte[]>> log = log(new TopicPartition(sent.topic(), partition));
 		ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>(sent.topic(), partition, log.size(),
 				Objects.requireNonNullElse(sent.timestamp(), this.time.now().toEpochMilli()), TimestampType.CREATE_TIME,
-				(sent.key() != null) ? sent.key().length : -1, sent.value().length, sent.key(), sent.value(),
-				new RecordHeaders(sent.headers().toArray()), Optional.of(this.epoch));
+				(sent.key() != null) ? sent.key().length : -1, (sent.value() != null) ? sent.value().length : -1,
+				sent.key(), sent.value(), new RecordHeaders(sent.headers().toArray()), Optional.of(this.epoch));
 		log.add(record);
 		return record;
-	}
-
-	/** Stores a record at once, and answers with {@link #answer()}. */
-	@SuppressWarnings("unchecked")
-	Producer<byte[], byte[]> producer(FakeConsumer member, Function<byte[], Runnable> stored) {
-		return (Producer<byte[], byte[]>) Proxy.newProxyInstance(getClass().getClassLoader(),
-				new Class<?>[] { Producer.class }, (proxy, method, args) -> switch (method.getName()) {
-					case "partitionsFor" -> describe((String) args[0]);
-					case "send" ->
-						send((ProducerRecord<byte[], byte[]>) args[0], (Callback) args[1], stored, member.isCutOff);
-					default -> throw new UnsupportedOperationException(method.getName());
-				});
-	}
-
-	private Future<?> send(ProducerRecord<byte[], byte[]> record, Callback callback, Function<byte[], Runnable> stored,
-			boolean isCutOff) {
-		boolean isRefused = isCutOff || this.refuses.test(record.topic());
-		if (!isRefused) {
-			append(record);
-			this.answers.add(stored.apply(record.value()));
-		}
-		this.answers
-			.add(() -> callback.onCompletion(null, isRefused ? new NotEnoughReplicasException("Refused") : null));
-		return null;
 	}
 
 	void answer() {

@@ -106,11 +106,11 @@ class FeaturePairTests {
 		List<Trip> trips = world.send(1_500 * SCALE, (trip, number) -> trip.due = 20_000);
 		world.run(5_000);
 
-		world.pause("trips-1");
+		world.operator.pause("trips-1");
 		world.run(40_000);
 
 		assertThat(trips).allMatch((trip) -> trip.starts.size() == 1 - trip.partition);
-		world.resume("trips-1");
+		world.operator.resume("trips-1");
 		world.finish(MINUTE);
 	}
 
@@ -118,7 +118,7 @@ class FeaturePairTests {
 	@ValueSource(strings = { "key", "partition" })
 	void pausedLaneOfAnOrderedQueueDoesNotStopTheOthers(String ordering) {
 		World world = new Setup().withLanes().with("ordering", ordering).start();
-		world.pause("test");
+		world.operator.pause("test");
 		world.send(600 * SCALE, (trip, number) -> {
 			trip.lane = "test";
 			trip.key = "card" + number % 7;
@@ -130,7 +130,7 @@ class FeaturePairTests {
 
 		assertThat(production).allMatch(Trip::isFinished);
 		assertThat(world.instances.get(0).queue.bytes().held()).isLessThan(6_000_000);
-		world.resume("test");
+		world.operator.resume("test");
 		world.finish(MINUTE);
 	}
 
@@ -311,7 +311,7 @@ class FeaturePairTests {
 	@ValueSource(strings = { "", "default", "trips-0" })
 	void nothingIsMovedDuringAPause(String target) {
 		World world = tenants().start();
-		world.pause(target);
+		world.operator.pause(target);
 		world.send(1_000, (trip, number) -> trip.millis = 100);
 
 		world.run(5_000);
@@ -325,13 +325,13 @@ class FeaturePairTests {
 		setup.hasNarrowSide = true;
 		World world = setup.start();
 		world.run(1_000);
-		world.pause("trips-3");
+		world.operator.pause("trips-3");
 
 		List<Trip> trips = world.send(400, (trip, number) -> trip.due = (number < 200) ? 20_000 : 0);
 		world.run(22_000);
 
 		assertThat(trips).allMatch((trip) -> trip.isFinished() == (trip.partition != 3));
-		world.resume("trips-3");
+		world.operator.resume("trips-3");
 		world.finish(MINUTE);
 	}
 
@@ -405,7 +405,7 @@ class FeaturePairTests {
 	@Test
 	void waitingRecordsAreCountedByTheirReason() {
 		World world = new Setup().on(1, 2).with("ordering", "key").with("dispatch.max-in-flight", 1).start();
-		world.pause("trips-1");
+		world.operator.pause("trips-1");
 		world.send(3, (trip, number) -> trip.partition = 1);
 		world.send(6, (trip, number) -> {
 			trip.partition = 0;
@@ -440,15 +440,15 @@ class FeaturePairTests {
 	@Test
 	void retriedRecordOfABatchRunsBeforeItsFollowers() {
 		World world = new Setup().with("ordering", "key").withBatches(10).start();
-		world.pause("");
+		world.operator.pause("");
 		List<Trip> trips = world.send(3, (trip, number) -> trip.key = "card");
 		world.kafka.refuses = (topic) -> true;
 		world.run(1_000);
-		world.command(Command.Action.DEAD_LETTER, trips.get(1));
-		world.resume("");
+		world.operator.command(Command.Action.DEAD_LETTER, trips.get(1));
+		world.operator.resume("");
 		world.run(500);
 
-		world.command(Command.Action.RETRY, trips.get(1));
+		world.operator.command(Command.Action.RETRY, trips.get(1));
 		world.finish(MINUTE);
 
 		assertThat(world.started).isEqualTo(trips);
@@ -457,7 +457,7 @@ class FeaturePairTests {
 	@Test
 	void lowerPriorityIsNotStoppedByAPausedHigherOne() {
 		World world = new Setup().withPriorities().start();
-		world.pause("middle-0");
+		world.operator.pause("middle-0");
 		world.send(2_000, (trip, number) -> trip.topic = "middle");
 
 		List<Trip> low = world.send(2_000, (trip, number) -> trip.topic = World.TOPIC);
@@ -475,7 +475,7 @@ class FeaturePairTests {
 		});
 		world.run(15_000);
 
-		world.pause("test");
+		world.operator.pause("test");
 		world.run(30_000);
 
 		assertThat(world.instances.get(0).queue.isPrioritySuspended()).isFalse();
@@ -593,10 +593,10 @@ class FeaturePairTests {
 		world.run(1_000);
 
 		assertThat(live).allMatch(Trip::isFinished);
-		assertThat(queue.troubles().all().keySet()).singleElement().asString().contains("are not read");
+		assertThat(queue.findings().all()).singleElement().asString().contains("are not read");
 		world.kafka.isUnresolvable = false;
 		world.finish(MINUTE);
-		assertThat(queue.troubles().all()).isEmpty();
+		assertThat(queue.findings().all()).isEmpty();
 	}
 
 	@ParameterizedTest

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.consumer.LogBounds;
 import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.queue.QueueControls;
-import io.queuestarter.queue.Troubles;
+import io.queuestarter.finding.ActiveFindings;
+import io.queuestarter.queue.LiveSetting;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -142,11 +142,11 @@ class FreshFirstTests {
 			shop.world.down.add("a");
 		}
 		else {
-			shop.world.pause("");
+			shop.world.operator.pause("");
 		}
 		List<Trip> missed = shop.sell(150, 200);
 		shop.world.down.clear();
-		shop.world.resume("");
+		shop.world.operator.resume("");
 		shop.world.runUntil(5 * Shop.MINUTE, () -> Shop.finished(missed) > 50);
 		shop.sell(10, 2);
 
@@ -163,21 +163,21 @@ class FreshFirstTests {
 		Shop shop = new Shop(hasLanes ? setup.withLanes() : setup, hasLanes ? 56_000 : 6_000, Shop.taking(200));
 		assertThat(shop.sell(10, 5)).noneMatch(Trip::isFinished);
 
-		shop.world.freshFirst("PT1M");
+		shop.world.operator.limit(LiveSetting.FRESH_FIRST, "PT1M");
 		shop.sell(10, 2);
 		assertThat(shop.longestWait(shop.sell(10, 5))).isLessThanOrEqualTo(400);
 
-		shop.world.freshFirst("off");
+		shop.world.operator.limit(LiveSetting.FRESH_FIRST, "off");
 		shop.sell(10, 1);
 		List<Trip> waiting = shop.sell(10, 5);
 		shop.world.leave(shop.world.instances.get(0));
 		shop.sell(10, 5);
 		assertThat(waiting).noneMatch(Trip::isFinished);
 
-		shop.world.freshFirst("PT1M");
+		shop.world.operator.limit(LiveSetting.FRESH_FIRST, "PT1M");
 		shop.sell(10, 8);
 		assertThat(waiting).allMatch(Trip::isFinished);
-		shop.world.freshFirst("off");
+		shop.world.operator.limit(LiveSetting.FRESH_FIRST, "off");
 
 		shop.finish();
 		assertThat(shop.repeats()).isZero();
@@ -202,7 +202,7 @@ class FreshFirstTests {
 			trip.millis = (number % 2 == 0) ? 100 : 0;
 		});
 		shop.sell(10, 5);
-		shop.world.freshFirst("PT1M");
+		shop.world.operator.limit(LiveSetting.FRESH_FIRST, "PT1M");
 		shop.sell(10, 130);
 
 		assertThat(shop.longestWait(shop.sell(10, 5))).isLessThanOrEqualTo(400);
@@ -232,7 +232,7 @@ class FreshFirstTests {
 	}
 
 	private static void retain(Shop shop, Duration time, long bytes) {
-		QueueControls.logs(shop.world.instances.get(0).queue,
+		shop.world.instances.get(0).queue.logs(
 				Map.of(new TopicPartition(World.TOPIC, 0), new LogBounds(0, shop.world.trips.size(), -1, time, bytes)));
 	}
 
@@ -260,7 +260,7 @@ class FreshFirstTests {
 		shop.sell(10, 3);
 
 		assertThat(Shop.finished(shop.old)).isEqualTo(20);
-		assertThat(shop.world.instances.get(0).queue.troubles().all()).isEmpty();
+		assertThat(shop.world.instances.get(0).queue.findings().all()).isEmpty();
 	}
 
 	@Test
@@ -268,13 +268,13 @@ class FreshFirstTests {
 		Shop shop = new Shop(Shop.setup(1, 1, 10), 3_000, Shop.taking(100));
 		shop.sell(10, 2);
 		shop.world.kafka.isFetchDenied = true;
-		Troubles troubles = shop.world.instances.get(0).queue.troubles();
+		ActiveFindings findings = shop.world.instances.get(0).queue.findings();
 
 		assertThat(shop.longestWait(shop.sell(10, 30))).isLessThanOrEqualTo(300);
-		assertThat(troubles.all().keySet()).singleElement().matches((trouble) -> trouble.text().contains("Denied"));
+		assertThat(findings.all()).singleElement().matches((trouble) -> trouble.text().contains("Denied"));
 		shop.world.kafka.isFetchDenied = false;
 		shop.finish();
-		assertThat(troubles.all()).isEmpty();
+		assertThat(findings.all()).isEmpty();
 		assertThat(shop.repeats()).isZero();
 	}
 
@@ -292,11 +292,11 @@ class FreshFirstTests {
 	void secondJumpHidesNoTruncationFromTheNextOwner(boolean isReaderDown) {
 		Shop shop = new Shop(Shop.setup(1, 1, 10).with("fresh-first.after", "10s"), 20_000, Shop.taking(100));
 		shop.sell(20, 5);
-		shop.world.pause("");
+		shop.world.operator.pause("");
 		shop.sell(100, 12);
 		replaceFrom(shop, 20_050, 100);
 		shop.world.kafka.isFetchDenied = isReaderDown;
-		shop.world.resume("");
+		shop.world.operator.resume("");
 		shop.sell(10, 8);
 		shop.world.kafka.isFetchDenied = false;
 		shop.world.kill(shop.world.instances.get(0));
@@ -308,10 +308,10 @@ class FreshFirstTests {
 	void newLeaderWithoutATruncationRepeatsNothing() {
 		Shop shop = new Shop(Shop.setup(1, 1, 10).with("fresh-first.after", "10s"), 20_000, Shop.taking(100));
 		shop.sell(20, 5);
-		shop.world.pause("");
+		shop.world.operator.pause("");
 		shop.world.kafka.epoch++;
 		shop.sell(100, 12);
-		shop.world.resume("");
+		shop.world.operator.resume("");
 		shop.world.kafka.epoch++;
 		shop.sell(10, 8);
 		shop.world.leave(shop.world.instances.get(0));

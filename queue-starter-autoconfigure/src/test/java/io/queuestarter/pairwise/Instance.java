@@ -6,17 +6,19 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.LongStream;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.listener.ConsumerAwareRebalanceListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
+import io.queuestarter.background.BackgroundTasks;
+import io.queuestarter.browse.DeadLetterBrowser;
+import io.queuestarter.browse.LetterScanner;
+import io.queuestarter.browse.SearchSettings;
+import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.consumer.ConsumerGate;
 import io.queuestarter.consumer.ConsumerSignal;
 import io.queuestarter.consumer.IntakeListener;
@@ -26,19 +28,28 @@ import io.queuestarter.handler.HandlerRunner;
 import io.queuestarter.handler.PartDecoder;
 import io.queuestarter.handler.RecordDecoder;
 import io.queuestarter.handler.Surroundings;
+import io.queuestarter.jobs.CommitRenewal;
+import io.queuestarter.jobs.DeadLetterJobs;
 import io.queuestarter.jobs.Merge;
+import io.queuestarter.jobs.MergeRules;
+import io.queuestarter.observe.DeadLetterWatch;
+import io.queuestarter.observe.Doctor;
+import io.queuestarter.observe.DoctorSettings;
+import io.queuestarter.queue.Commands;
 import io.queuestarter.queue.ManualRuntime;
 import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueControls;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueRuntime;
+import io.queuestarter.queue.Queues;
+import io.queuestarter.report.GroupSummary;
+import io.queuestarter.report.Reports;
 import io.queuestarter.test.ManualTimer;
 import io.queuestarter.testkit.RunningContainer;
-import io.queuestarter.waiting.SideTopics;
 
 /**
- * One instance of the application: a real queue, whose threads are steps of the
- * simulation.
+ * One instance of the application: a real queue with its control, whose threads are steps
+ * of the simulation.
  */
 final class Instance {
 
@@ -46,9 +57,24 @@ final class Instance {
 
 	private static final int MOST_POLLS = 20;
 
+	private static final DoctorSettings DOCTOR = new DoctorSettings(Duration.ofSeconds(30), 0.75, Duration.ofMinutes(1),
+			Duration.ofMinutes(5));
+
+	private static final SearchSettings SEARCH = new SearchSettings(10_000, Duration.ofSeconds(10), 20);
+
 	final ManualTimer timer;
 
 	final Queue queue;
+
+	final Commands commands;
+
+	/** Null unless the world has reports. */
+	Doctor doctor;
+
+	Reports reports;
+
+	/** Until then it may not know the latest commands. */
+	long learnsUntil = -1;
 
 	final Handler handler;
 
@@ -65,7 +91,11 @@ final class Instance {
 
 	private final Deque<Runnable> workers = new ArrayDeque<>();
 
-	private final Consumer<byte[], byte[]> consumer;
+	private final Queues queues = new Queues();
+
+	private final QueueRuntime runtime;
+
+	private Consumer<byte[], byte[]> consumer;
 
 	Instance(World world) {
 		this.world = world;
@@ -74,31 +104,49 @@ final class Instance {
 		this.member = new FakeConsumer(world.kafka);
 		this.member.blocks = (time) -> LongStream.rangeClosed(0, time.toMillis() / world.step)
 			.forEach((step) -> world.work());
-		Producer<byte[], byte[]> producer = world.kafka.producer(this.member,
-				(copy) -> world.rules.accounts.written(world.tripOf(copy), this));
-		QueueRuntime runtime = ManualRuntime.of(world, this.timer, this::execute,
-				new DefaultKafkaProducerFactory<>(Map.of()) {
+		FakeClients clients = new FakeClients(world.kafka, world, () -> this.member.isCutOff || this.member.isDead);
+		clients.onCopy = (copy) -> world.rules.accounts.written(world.tripOf(copy), this);
+		this.runtime = new ManualRuntime(clients, this.timer, this::execute);
+		this.queue = this.queues.prepare(new Queue(world.settings, World.GROUP, world.sources, Map.of(), this.runtime));
+		this.commands = QueueControl.of(this.queue).commands();
+	}
 
-					@Override
-					public Producer<byte[], byte[]> createProducer() {
-						return producer;
-					}
-
-				});
-		this.queue = new Queue(world.settings, World.GROUP, world.sources, Map.of(), runtime);
+	Instance start() {
+		BackgroundTasks tasks = new BackgroundTasks(this.runtime);
+		tasks.startControl(this.queues, new CommitRenewal(toString()));
+		if (this.world.hasReports) {
+			startView(tasks);
+		}
 		this.queue.engines().forEach(this::bind);
 		this.queue.bind(CONTAINER, 1);
 		this.queue.longestSilence(Duration.ofMillis(World.SESSION_MILLIS * 4 / 5));
+		this.queues.add(this.queue);
 		this.queue.starting();
-		QueueControls.follow(this.queue, world.pauses);
 		Consumer<byte[], byte[]> kafka = this.member.proxy();
 		this.consumer = new ConsumerGate(kafka,
-				this.queue.add(kafka, (purpose) -> world.kafka.reader(), new Signal(), false))
+				this.queue.add(kafka, (purpose) -> this.world.kafka.reader(), new Signal(), false))
 			.proxy();
-		QueueControls.sideTopics(this.queue).onChange(() -> this.timer.execute(this::survey));
-		survey();
-		this.consumer.subscribe(world.sources, new ConsumerAwareRebalanceListener() {
+		this.consumer.subscribe(this.world.sources, new ConsumerAwareRebalanceListener() {
 		});
+		return this;
+	}
+
+	private void startView(BackgroundTasks tasks) {
+		DeadLetterBrowser browser = new DeadLetterBrowser(
+				(cluster) -> LetterScanner.open(cluster, this.world::nanoTime), SEARCH, this.world::nanoTime);
+		DeadLetterWatch letters = new DeadLetterWatch(this.queues, browser, Duration.ofSeconds(30), Duration.ofDays(7),
+				this.world);
+		DeadLetterJobs jobs = new DeadLetterJobs(KafkaCluster::newConsumer, toString(),
+				new MergeRules(3, Duration.ofDays(1)), List.of(), this.world);
+		this.doctor = new Doctor(this.queues, DOCTOR, this.world);
+		this.reports = new Reports(this.queues, this.doctor, letters, jobs, this.world);
+		this.reports.start();
+		tasks.startView(this.doctor, letters, this.reports);
+	}
+
+	/** The queue on all instances, as this one shows it. */
+	GroupSummary summary() {
+		return GroupSummary.of(this.reports.of(this.queue), this.commands.pauses());
 	}
 
 	private void bind(QueueEngine engine) {
@@ -117,17 +165,6 @@ final class Instance {
 						(record, call, unused) -> this.handler.handle(List.of(record), (HandlerCall) call), none,
 						engine.opener(), Surroundings.NONE));
 		}
-	}
-
-	/** What the queue's background check finds out about its topics. */
-	void survey() {
-		FakeKafka kafka = this.world.kafka;
-		SideTopics topics = QueueControls.sideTopics(this.queue);
-		for (String source : this.world.sources) {
-			topics.ready(source, kafka.partitions(topics.nameFor(source)).size());
-			topics.allFor(source).filter((topic) -> !kafka.isEmpty(topic)).forEach(topics::read);
-		}
-		topics.place((topic) -> kafka.partitions(topic).size(), Set.of());
 	}
 
 	/** The consumer thread polls until it gets nothing. */
@@ -167,6 +204,9 @@ final class Instance {
 	void stop() {
 		this.member.isDraining = true;
 		this.consumer.close();
+		if (this.reports != null) {
+			this.reports.close();
+		}
 	}
 
 	long sourcePartitions() {

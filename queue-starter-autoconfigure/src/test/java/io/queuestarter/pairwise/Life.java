@@ -7,6 +7,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
+import io.queuestarter.queue.LiveSetting;
+
 /**
  * One run of the simulation. Its seed draws the features, the traffic and the faults.
  */
@@ -74,6 +76,9 @@ final class Life {
 			sometime(Feature.KILLS, () -> kill(oneOf(2, 3, 4, 8), oneOf(1_500, 3_000)));
 			sometime(Feature.CUT_OFF, this::cutOff);
 			sometime(Feature.DEPLOYMENT, this::deploy);
+			this.world.operator.isHeardAtOnce = !has(Feature.LATE_COMMANDS);
+			sometime(Feature.LATE_COMMANDS, () -> pause("", oneOf(500, 15_000)));
+			sometime(Feature.LIVE_LIMITS, () -> limit(LiveSetting.MAX_IN_FLIGHT, oneOf(8, 12, 300)));
 			this.world.later(600_000, this::giveUpPaused);
 			this.world.run(MILLIS);
 			this.world.runUntil(LONGEST_MILLIS, () -> this.world.millis() > this.faultsUntil);
@@ -144,7 +149,7 @@ final class Life {
 			String value = happens(60) ? "off" : "PT1S";
 			this.world.later(this.random.nextLong(MILLIS / 2), () -> {
 				note("fresh-first is %s", value);
-				this.world.freshFirst(value);
+				this.world.operator.limit(LiveSetting.FRESH_FIRST, value);
 			});
 		}
 	}
@@ -218,8 +223,16 @@ final class Life {
 
 	private void pause(String target, long millis) {
 		note("'%s' is paused for %d", target, millis);
-		this.world.pause(target);
-		this.world.later(millis, () -> this.world.resume(target));
+		this.world.operator.pause(target);
+		this.world.later(millis, () -> this.world.operator.resume(target));
+	}
+
+	private void limit(LiveSetting setting, int value) {
+		long millis = oneOf(2_000, 25_000);
+		note("%s is %d for %d", setting, value, millis);
+		this.world.operator.limit(setting, value);
+		this.world.later(millis / 2, this::send);
+		lasts(millis, () -> this.world.operator.resume(setting.target("")));
 	}
 
 	private void failService(long millis) {

@@ -215,7 +215,7 @@ class PartialOutageTests {
 		world.join();
 		flow(world, 75, 10, service);
 
-		world.pause(World.SIDE + "-0");
+		world.operator.pause(World.SIDE + "-0");
 		flow(world, 180, 10, service);
 		int before = world.started.size();
 		flow(world, 60, 10, service);

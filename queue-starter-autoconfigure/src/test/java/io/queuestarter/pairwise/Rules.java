@@ -20,6 +20,7 @@ import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.PartitionView;
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.queue.LiveSetting;
 import io.queuestarter.queue.Queue;
 import io.queuestarter.queue.QueueEngine;
 import io.queuestarter.queue.QueueSettings;
@@ -48,6 +49,8 @@ final class Rules {
 
 	final Accounts accounts;
 
+	private final ControlRules control;
+
 	private final World world;
 
 	private final List<Handler.Run> running = new ArrayList<>();
@@ -72,6 +75,7 @@ final class Rules {
 
 	Rules(World world) {
 		this.world = world;
+		this.control = new ControlRules(world, this);
 		this.accounts = new Accounts(world, this);
 	}
 
@@ -142,7 +146,6 @@ final class Rules {
 			requireOrigin(run);
 			requireDue(trip);
 			requireRate(trip);
-			require(!this.world.isPaused(trip), "Paused: %s starts", trip);
 			require(run.instance().member.isMember(), "Owner: %s starts outside of the group", trip);
 			if (orderKey(trip) != null) {
 				requireOrder(trip, before);
@@ -151,6 +154,7 @@ final class Rules {
 			this.busy.put(List.of(run.instance(), trip.lane), this.world.millis());
 		}
 		this.running.addAll(call);
+		this.control.started(call, this.running);
 		FairSlots.require(this, this.world, call, this.running);
 	}
 
@@ -283,6 +287,7 @@ final class Rules {
 		if (this.world.millis() > this.disturbed + RECOVERY_MILLIS && !this.world.instances.isEmpty()) {
 			requireNoIdleSlot();
 			this.accounts.requireCounted();
+			this.control.calm(this.world.millis() - this.disturbed);
 		}
 	}
 
@@ -292,10 +297,12 @@ final class Rules {
 		if (reason != null && open.record().value() != null) {
 			Trip trip = this.world.tripOf(open.record().value());
 			boolean fits = switch (reason) {
-				case PAUSE -> this.world.isPaused(trip) || this.world.millis() < this.disturbed + RECOVERY_MILLIS;
+				case PAUSE ->
+					this.world.operator.hasPaused(trip) || this.world.millis() < this.disturbed + RECOVERY_MILLIS;
 				case SCHEDULE -> trip.due > 0;
 				case KEY -> orderKey(trip) != null;
-				case RATE -> lane(trip).properties().dispatch().rate().records() != null;
+				case RATE -> lane(trip).properties().dispatch().rate().records() != null
+						|| this.world.operator.limit(LiveSetting.RATE) != null || this.world.millis() < this.disturbed;
 				case TENANT -> lane(trip).properties().dispatch().tenantMaxInFlight() != null;
 				case RETRY, RETRY_AFTER -> !trip.starts.isEmpty();
 				case FOREIGN_LANE, UNREADABLE -> false;
@@ -314,8 +321,9 @@ final class Rules {
 		blocked.remove(null);
 		Set<String> slowLanes = FairSlots.lanesThatHoldOthers(this.world);
 		for (Trip trip : this.world.trips) {
-			boolean couldRun = trip.starts.isEmpty() && due(trip) + IDLE_MILLIS < now && !this.world.isPaused(trip)
-					&& !blocked.contains(orderKey(trip)) && !isCircuitPaused(trip)
+			boolean couldRun = trip.starts.isEmpty() && due(trip) + IDLE_MILLIS < now
+					&& !this.world.operator.hasPaused(trip) && !blocked.contains(orderKey(trip))
+					&& !isCircuitPaused(trip)
 					&& (this.world.settings.properties().ordering() == Ordering.UNORDERED || !isCramped());
 			if (couldRun) {
 				Instance owner = owner(trip);

@@ -21,6 +21,14 @@ final class Setup {
 	/** Whether the side topic has one partition, as earlier versions created it. */
 	boolean hasNarrowSide;
 
+	/** Whether the instances also look for findings, and exchange reports. */
+	boolean hasReports;
+
+	Setup withReports() {
+		this.hasReports = true;
+		return this;
+	}
+
 	Setup with(String key, Object value) {
 		this.keys.put(key, value.toString());
 		return this;

@@ -35,7 +35,7 @@ class ShelfTests {
 
 	@BeforeEach
 	void fillTheShelf() {
-		this.world.pause("test");
+		this.world.operator.pause("test");
 		this.trips = send(100);
 		this.world.run(5_000);
 		assertThat(this.queue.records().get(0).find(50).isDropped()).isTrue();
@@ -60,9 +60,9 @@ class ShelfTests {
 	@Test
 	void deadLetterOfADroppedRecordHasItsContent() {
 		this.trips.get(50).isPoison = true;
-		this.world.command(Command.Action.DEAD_LETTER, this.trips.get(50));
+		this.world.operator.command(Command.Action.DEAD_LETTER, this.trips.get(50));
 		this.world.run(2_000);
-		this.world.resume("test");
+		this.world.operator.resume("test");
 		this.world.finish(10_000);
 
 		assertThat(this.trips.get(50).letter.value()).hasSize(10_000);
@@ -73,7 +73,7 @@ class ShelfTests {
 	void nextOwnerRunsDroppedRecords() {
 		this.world.crash(this.world.instances.get(0));
 		this.world.join();
-		this.world.resume("test");
+		this.world.operator.resume("test");
 		this.world.finish(20_000);
 
 		assertThat(this.world.started).isEqualTo(this.trips);
@@ -86,7 +86,7 @@ class ShelfTests {
 				(trip) -> this.world.kafka.removed.add(this.world.kafka.log(this.partition).get((int) trip.offset)));
 		removed.forEach((trip) -> trip.processed = 0);
 
-		this.world.resume("test");
+		this.world.operator.resume("test");
 		this.world.finish(10_000);
 
 		assertThat(this.world.started).hasSize(95).doesNotContainAnyElementsOf(removed);
@@ -101,7 +101,7 @@ class ShelfTests {
 		List<Trip> later = send(10);
 
 		this.world.run(2_000);
-		this.world.resume("test");
+		this.world.operator.resume("test");
 		this.world.finish(10_000);
 
 		assertThat(this.world.started).isEqualTo(Stream.concat(this.trips.stream().limit(60), later.stream()).toList());
@@ -110,7 +110,7 @@ class ShelfTests {
 	@Test
 	void recordsWaitWhileTheyCannotBeFetched() {
 		this.world.kafka.isFetchDenied = true;
-		this.world.resume("test");
+		this.world.operator.resume("test");
 		this.world.run(3_000);
 		assertThat(this.queue.partitions().get(0).head().waitsFor()).isEqualTo(WaitReason.FETCH);
 

@@ -108,13 +108,13 @@ class SlowProviderTests {
 		World world = providers.world;
 		providers.run(10);
 		switch (event) {
-			case "pause" -> world.pause("");
+			case "pause" -> world.operator.pause("");
 			case "restart" -> world.leave(world.instances.get(0));
 			default -> world.crash(world.instances.get(0));
 		}
 		providers.run(10);
 
-		world.resume("");
+		world.operator.resume("");
 		if (world.instances.isEmpty()) {
 			world.join();
 		}

@@ -16,7 +16,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -24,13 +23,9 @@ import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.autoconfigure.Settings;
-import io.queuestarter.delivery.Schedule;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.jobs.Merge;
-import io.queuestarter.queue.Command;
 import io.queuestarter.queue.LaneSettings;
-import io.queuestarter.queue.LiveSetting;
-import io.queuestarter.queue.QueueControls;
 import io.queuestarter.queue.QueueSettings;
 import io.queuestarter.settle.Backoff;
 import io.queuestarter.test.ManualClock;
@@ -47,6 +42,8 @@ final class World implements TimeSource {
 	static final String GROUP = "billing";
 
 	static final String SIDE = "trips-billing-retry";
+
+	static final String REPORTS = "queue-reports-billing";
 
 	/** Time after which the group notices a crash. */
 	static final long SESSION_MILLIS = 3_000;
@@ -74,7 +71,9 @@ final class World implements TimeSource {
 
 	final Rules rules = new Rules(this);
 
-	List<Command> pauses = List.of();
+	final Operator operator = new Operator(this);
+
+	final boolean hasReports;
 
 	/** Whether the rules are checked on the way, which is slow with large backlogs. */
 	boolean isWatched = true;
@@ -95,11 +94,12 @@ final class World implements TimeSource {
 	World(Setup setup, SplittableRandom random) {
 		this.settings = settings(setup, random);
 		this.sources = setup.topics;
+		this.hasReports = setup.hasReports;
 		for (String source : this.sources) {
 			this.kafka.create(source, setup.partitions);
-			this.kafka.create(source + "-dlq", setup.partitions);
-			this.kafka.create(source + "-billing-retry", setup.hasNarrowSide ? 1 : setup.partitions);
-			this.kafka.create(source + "-billing-retry-scheduled", Schedule.PARTITIONS);
+			if (setup.hasNarrowSide) {
+				this.kafka.create(source + "-billing-retry", 1);
+			}
 		}
 		for (int count = 0; count < setup.instances; count++) {
 			join();
@@ -190,7 +190,7 @@ final class World implements TimeSource {
 	}
 
 	void join() {
-		this.instances.add(new Instance(this));
+		this.instances.add(new Instance(this).start());
 		this.rules.regrouped();
 	}
 
@@ -233,6 +233,9 @@ final class World implements TimeSource {
 
 	void reconnect(Instance instance) {
 		instance.member.isCutOff = false;
+		if (instance.learnsUntil >= 0) {
+			instance.learnsUntil = millis() + Operator.LEARN_MILLIS;
+		}
 		this.rules.regrouped();
 	}
 
@@ -255,44 +258,6 @@ final class World implements TimeSource {
 		instance.isGone = true;
 		this.instances.remove(instance);
 		this.rules.regrouped();
-	}
-
-	/** Pauses a lane, a partition, or with an empty name the queue. */
-	void pause(String target) {
-		follow(Stream.concat(this.pauses.stream(),
-				Stream.of(new Command(Command.Action.PAUSE, target, Instant.EPOCH, null, "operator", "test"))));
-	}
-
-	void resume(String target) {
-		follow(this.pauses.stream().filter((pause) -> !pause.target().equals(target)));
-	}
-
-	/** Changes {@code fresh-first} as an operator. */
-	void freshFirst(String value) {
-		String target = LiveSetting.FRESH_FIRST.target("");
-		follow(Stream.concat(this.pauses.stream().filter((other) -> !other.target().equals(target)),
-				Stream.of(new Command(Command.Action.LIMIT, target, Instant.EPOCH, null, "operator", "test", value))));
-	}
-
-	/** Acts on a record that is still in its source partition. */
-	void command(Command.Action action, Trip trip) {
-		trip.command = action;
-		Command command = new Command(action, trip.source() + "@" + trip.offset, now(), null, "operator", "test");
-		this.instances.forEach((instance) -> QueueControls.follow(instance.queue,
-				Stream.concat(this.pauses.stream(), Stream.of(command)).toList()));
-	}
-
-	private void follow(Stream<Command> commands) {
-		this.pauses = commands.toList();
-		this.instances.forEach((instance) -> QueueControls.follow(instance.queue, this.pauses));
-		this.rules.disturbed(0);
-	}
-
-	boolean isPaused(Trip trip) {
-		return this.pauses.stream()
-			.map(Command::target)
-			.anyMatch((target) -> target.isEmpty() || target.equals(trip.lane)
-					|| target.equals(trip.source().toString()));
 	}
 
 	/** Repairs the handler, and merges all dead letters through an instance. */
@@ -335,7 +300,6 @@ final class World implements TimeSource {
 			noteLetters();
 			if (millis() - this.looked >= 1_000) {
 				this.looked = millis();
-				this.instances.forEach(Instance::survey);
 				if (this.isWatched) {
 					this.rules.look();
 				}

@@ -1,10 +1,9 @@
 package io.queuestarter.queue;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -17,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.QueueException;
 import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.cluster.TopicChoices;
+import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.QueueApp;
@@ -46,7 +46,7 @@ class CommandPlacesTests {
 
 	private final String group = this.topic + ".control";
 
-	private final AtomicLong nanos = new AtomicLong();
+	private final ManualClock clock = new ManualClock();
 
 	private KafkaCluster cluster = Broker.cluster(Map.of());
 
@@ -209,8 +209,8 @@ class CommandPlacesTests {
 
 	private void renew() {
 		this.store.renew();
-		new CommandMigration(this.store, places("billing"), this.nanos::get).proceed();
-		this.nanos.addAndGet(TimeUnit.SECONDS.toNanos(20));
+		new CommandMigration(this.store, places("billing"), this.clock).proceed();
+		this.clock.advance(Duration.ofSeconds(20));
 	}
 
 	private List<Command> seenBy(String id) {
@@ -220,7 +220,7 @@ class CommandPlacesTests {
 	}
 
 	private CommandStore store(String id) {
-		return new CommandStore(this.topic, places(id), this.nanos::get);
+		return new CommandStore(this.topic, places(id), this.clock);
 	}
 
 	private CommandPlaces places(String id) {

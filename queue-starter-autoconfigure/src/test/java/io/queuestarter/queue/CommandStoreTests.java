@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.cluster.UnreadableException;
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.waiting.SideTopics;
@@ -83,7 +84,7 @@ class CommandStoreTests {
 		this.store.change("", List.of(PAUSE));
 		commit(new OffsetAndMetadata(theirRevision,
 				CommandSheet.of(null)
-					.with(theirs.target(), List.of(theirs))
+					.with(theirs.target(), List.of(theirs), Instant.now())
 					.signed("billing", "other", theirRevision)
 					.text(false)));
 
@@ -191,7 +192,7 @@ class CommandStoreTests {
 
 	private CommandStore store(String id, String source) {
 		return new CommandStore(this.topic, new CommandPlaces(id, source::equals, new SideTopics(null, source::equals),
-				(target) -> new TopicPartition(source, 0), () -> Broker.cluster(Map.of())), System::nanoTime);
+				(target) -> new TopicPartition(source, 0), () -> Broker.cluster(Map.of())), TimeSource.SYSTEM);
 	}
 
 	private OffsetAndMetadata stored() {

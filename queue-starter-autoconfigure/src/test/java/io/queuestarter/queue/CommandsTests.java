@@ -34,16 +34,16 @@ class CommandsTests {
 		Command pause = new Command(Action.PAUSE, "", Instant.EPOCH, null, "ops", "INC-7: call & wait");
 		try (QueueApp first = app(topic).start(); QueueApp second = app(topic).start()) {
 			QueueApp.eventually().until(() -> second.queue("charges").partitions().size() == 1);
-			first.queue("charges").commands().give(pause);
+			QueueControl.of(first.queue("charges")).commands().give(pause);
 			QueueApp.eventually().until(() -> second.queue("charges").state() == QueueState.PAUSED);
-			assertThat(second.queue("charges").commands().pauses()).containsExactly(pause);
+			assertThat(QueueControl.of(second.queue("charges")).commands().pauses()).containsExactly(pause);
 			Broker.sendNumbers(topic, 2, 10);
 			QueueApp.eventually()
 				.until(() -> first.queue("charges").buffered() + second.queue("charges").buffered() == 10);
 			assertThat(handled(first)).isEmpty();
 			assertThat(handled(second)).isEmpty();
 
-			second.queue("charges").commands().resume("");
+			QueueControl.of(second.queue("charges")).commands().resume("");
 			QueueApp.eventually().until(() -> handled(first).size() + handled(second).size() == 10);
 		}
 	}
@@ -53,7 +53,9 @@ class CommandsTests {
 		String topic = Broker.newTopic("paused", 1);
 		try (QueueApp app = app(topic).start()) {
 			Instant end = Instant.now().plus(Duration.ofSeconds(2));
-			app.queue("charges").commands().give(new Command(Action.PAUSE, "", Instant.now(), end, "ops", "test"));
+			QueueControl.of(app.queue("charges"))
+				.commands()
+				.give(new Command(Action.PAUSE, "", Instant.now(), end, "ops", "test"));
 			Broker.send(topic, null, "late");
 			QueueApp.eventually().until(() -> handled(app).contains("late"));
 			assertThat(Instant.now()).isAfterOrEqualTo(end);
@@ -65,7 +67,7 @@ class CommandsTests {
 		String topic = Broker.newTopic("paused", 2);
 		try (QueueApp app = app(topic).start()) {
 			QueueApp.eventually().until(() -> app.queue("charges").records().size() == 2);
-			app.queue("charges").commands().give(command(Action.PAUSE, topic + "-0"));
+			QueueControl.of(app.queue("charges")).commands().give(command(Action.PAUSE, topic + "-0"));
 			Broker.sendNumbers(topic, 2, 10);
 
 			QueueApp.eventually().until(() -> handled(app).size() == 5);
@@ -77,7 +79,7 @@ class CommandsTests {
 			assertThat(handled(app)).hasSize(5);
 			assertThat(app.queue("charges").state()).isEqualTo(QueueState.RUNNING);
 
-			app.queue("charges").commands().resume(topic + "-0");
+			QueueControl.of(app.queue("charges")).commands().resume(topic + "-0");
 			QueueApp.eventually().until(() -> handled(app).size() == 10);
 		}
 	}
@@ -88,9 +90,9 @@ class CommandsTests {
 		try (QueueApp second = app(topic).start()) {
 			try (QueueApp first = app(topic).start()) {
 				QueueApp.eventually().until(() -> first.queue("charges").partitions().size() == 1);
-				first.queue("charges").commands().give(command(Action.PAUSE, topic + "-0"));
-				first.queue("charges").commands().give(command(Action.PAUSE, topic + "-1"));
-				second.queue("charges").commands().look();
+				QueueControl.of(first.queue("charges")).commands().give(command(Action.PAUSE, topic + "-0"));
+				QueueControl.of(first.queue("charges")).commands().give(command(Action.PAUSE, topic + "-1"));
+				QueueControl.of(second.queue("charges")).commands().look();
 				Broker.sendNumbers(topic, 2, 10);
 			}
 
@@ -110,14 +112,14 @@ class CommandsTests {
 		try (QueueApp app = app(topic).with("kafka-queue.listeners.charges.lanes.header", "tenancy")
 			.with("kafka-queue.listeners.charges.lanes.named.test.values", "test")
 			.start()) {
-			app.queue("charges").commands().give(command(Action.PAUSE, "test"));
+			QueueControl.of(app.queue("charges")).commands().give(command(Action.PAUSE, "test"));
 			send(topic, "waits", "test");
 			send(topic, "runs", "default");
 
 			QueueApp.eventually().until(() -> handled(app).contains("runs"));
 			assertThat(handled(app)).hasSize(1);
 
-			app.queue("charges").commands().resume("test");
+			QueueControl.of(app.queue("charges")).commands().resume("test");
 			QueueApp.eventually().until(() -> handled(app).contains("waits"));
 		}
 	}
@@ -132,8 +134,8 @@ class CommandsTests {
 			Broker.send(new ProducerRecord<>(topic, 1, null, Broker.bytes("stuck")));
 			QueueApp.eventually().until(() -> calls(first) == 1 && calls(second) == 1);
 
-			first.queue("charges").commands().give(command(Action.RETRY, topic + "-0@1"));
-			first.queue("charges").commands().give(command(Action.RETRY, topic + "-1@1"));
+			QueueControl.of(first.queue("charges")).commands().give(command(Action.RETRY, topic + "-0@1"));
+			QueueControl.of(first.queue("charges")).commands().give(command(Action.RETRY, topic + "-1@1"));
 			QueueApp.eventually().until(() -> calls(first) == 2 && calls(second) == 2);
 
 			first.bean(Handler.class).hold.release();
@@ -151,8 +153,8 @@ class CommandsTests {
 			Broker.send(topic, null, "fine");
 			QueueApp.eventually().until(() -> calls(app) == 2);
 
-			app.queue("charges").commands().give(command(Action.DEAD_LETTER, topic + "-0@0"));
-			app.queue("charges").commands().give(command(Action.SKIP, topic + "-0@1"));
+			QueueControl.of(app.queue("charges")).commands().give(command(Action.DEAD_LETTER, topic + "-0@0"));
+			QueueControl.of(app.queue("charges")).commands().give(command(Action.SKIP, topic + "-0@1"));
 
 			DeadLetter letter = DeadLetter.awaitOne(topic);
 			assertThat(letter.reason()).isEqualTo("operator");
@@ -170,14 +172,16 @@ class CommandsTests {
 				// Both are stored with the same partition.
 				Command one = command(Action.PAUSE, topic + "-0");
 				Command other = command(Action.PAUSE, "");
-				CompletableFuture
-					.allOf(CompletableFuture.runAsync(() -> first.queue("charges").commands().give(one)),
-							CompletableFuture.runAsync(() -> second.queue("charges").commands().give(other)))
+				CompletableFuture.allOf(
+						CompletableFuture.runAsync(() -> QueueControl.of(first.queue("charges")).commands().give(one)),
+						CompletableFuture
+							.runAsync(() -> QueueControl.of(second.queue("charges")).commands().give(other)))
 					.join();
 
 				QueueApp.eventually().untilAsserted(() -> assertThat(List.of(first, second)).allSatisfy((app) -> {
-					app.queue("charges").commands().look();
-					assertThat(app.queue("charges").commands().pauses()).containsExactlyInAnyOrder(one, other);
+					QueueControl.of(app.queue("charges")).commands().look();
+					assertThat(QueueControl.of(app.queue("charges")).commands().pauses()).containsExactlyInAnyOrder(one,
+							other);
 				}));
 			}
 		}
@@ -192,20 +196,20 @@ class CommandsTests {
 				Broker.send(new ProducerRecord<>(topic, 0, null, Broker.bytes("stuck")));
 				Broker.send(new ProducerRecord<>(topic, 1, null, Broker.bytes("stuck")));
 				QueueApp.eventually().until(() -> calls(first) == 1 && calls(second) == 1);
-				first.queue("charges").commands().give(command(Action.SKIP, topic + "-0@0"));
-				first.queue("charges").commands().give(command(Action.SKIP, topic + "-1@0"));
+				QueueControl.of(first.queue("charges")).commands().give(command(Action.SKIP, topic + "-0@0"));
+				QueueControl.of(first.queue("charges")).commands().give(command(Action.SKIP, topic + "-1@0"));
 				QueueApp.eventually()
 					.until(() -> Broker.committedOffset(topic, topic, 0) == 1
 							&& Broker.committedOffset(topic, topic, 1) == 1);
 			}
-			first.queue("charges").commands().look();
+			QueueControl.of(first.queue("charges")).commands().look();
 
 			Broker.deleteTopic(topic);
 			Broker.createTopic(topic, 2, Map.of());
 			Broker.send(new ProducerRecord<>(topic, 0, null, Broker.bytes("stuck")));
 			Broker.send(new ProducerRecord<>(topic, 1, null, Broker.bytes("stuck")));
 			QueueApp.eventually().until(() -> calls(first) == 3);
-			first.queue("charges").commands().look();
+			QueueControl.of(first.queue("charges")).commands().look();
 			first.bean(Handler.class).hold.release();
 
 			QueueApp.eventually().until(() -> first.queue("charges").outcomes().acknowledgedCount() == 2);

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,7 +17,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class BoardTests {
 
-	private final Board board = new Board();
+	private final Board board = new Board(TimeSource.SYSTEM);
 
 	private final Instant minute = Instant.now().truncatedTo(ChronoUnit.MINUTES).minusSeconds(60);
 

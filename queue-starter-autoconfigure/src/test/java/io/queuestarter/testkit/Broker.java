@@ -46,8 +46,11 @@ import org.springframework.kafka.test.EmbeddedKafkaKraftBroker;
 import org.springframework.util.Assert;
 import org.springframework.util.FileSystemUtils;
 
+import io.queuestarter.cluster.ClientFactory;
 import io.queuestarter.cluster.Clusters;
 import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.thread.QueueThreads;
 
 /**
  * The broker of this JVM's tests, and an administrator's view of it. Embedded, unless the
@@ -336,7 +339,8 @@ public final class Broker {
 				AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) PATIENCE.toMillis()));
 
 		static final Clusters CLUSTERS = new Clusters(
-				() -> Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, BOOTSTRAP), Map::of);
+				() -> Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, BOOTSTRAP), Map::of,
+				new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM));
 
 		static final KafkaProducer<byte[], byte[]> PRODUCER = new KafkaProducer<>(
 				Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, BOOTSTRAP, ProducerConfig.LINGER_MS_CONFIG, 0),

@@ -19,6 +19,7 @@ import io.queuestarter.jobs.JobTarget;
 import io.queuestarter.jobs.JobView;
 import io.queuestarter.observe.Doctor;
 import io.queuestarter.queue.Command;
+import io.queuestarter.queue.QueueControl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -81,7 +82,9 @@ public class Charges {
 
 	/** Pauses the queue, or one of its partitions, without an end. */
 	public static void pause(QueueApp app, String target) {
-		app.queue(ID).commands().give(new Command(Command.Action.PAUSE, target, Instant.now(), null, "ops", "INC-7"));
+		QueueControl.of(app.queue(ID))
+			.commands()
+			.give(new Command(Command.Action.PAUSE, target, Instant.now(), null, "ops", "INC-7"));
 	}
 
 	/** Merges or purges all dead letters. Returns their number. */

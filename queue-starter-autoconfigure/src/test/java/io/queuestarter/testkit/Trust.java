@@ -6,6 +6,7 @@ import io.queuestarter.handler.Gate;
 import io.queuestarter.outage.Circuit;
 import io.queuestarter.outage.Circuits;
 import io.queuestarter.outage.OutageSettings;
+import io.queuestarter.test.ManualClock;
 
 /**
  * Circuits that never pause.
@@ -19,7 +20,7 @@ public final class Trust {
 	public static Circuits circuits() {
 		CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
 		breakers.circuitBreaker("trust").transitionToDisabledState();
-		return new Circuits(new OutageSettings("trust", null), breakers, null, () -> 0);
+		return new Circuits(new OutageSettings("trust", null), breakers, null, new ManualClock());
 	}
 
 	/** One circuit. */

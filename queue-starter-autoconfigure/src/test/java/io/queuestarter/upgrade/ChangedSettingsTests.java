@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueSchedule;
+import io.queuestarter.queue.QueueControl;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Http;
@@ -65,7 +66,7 @@ class ChangedSettingsTests {
 			post(app, "", Map.of("action", "resume", "target", "test"));
 			post(app, "/max-in-flight", Map.of("value", "configured", "target", "test"));
 
-			assertThat(app.queue(Billing.ID).commands().followed()).isEmpty();
+			assertThat(QueueControl.of(app.queue(Billing.ID)).commands().followed()).isEmpty();
 		}
 	}
 

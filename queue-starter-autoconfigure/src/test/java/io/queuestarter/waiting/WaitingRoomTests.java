@@ -20,6 +20,7 @@ import io.queuestarter.dispatch.Dispatcher;
 import io.queuestarter.outage.Circuit;
 import io.queuestarter.outage.Circuits;
 import io.queuestarter.outage.OutageSettings;
+import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Records;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -123,7 +124,7 @@ class WaitingRoomTests {
 	void trialDuringAnOutageIsOfAPartitionThatIsNotPaused() {
 		CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
 		breakers.circuitBreaker("down").transitionToOpenState();
-		Circuit circuit = new Circuits(new OutageSettings("down", null), breakers, null, () -> 0).of(null);
+		Circuit circuit = new Circuits(new OutageSettings("down", null), breakers, null, new ManualClock()).of(null);
 		Assignment paused = Records.assignment(this.dispatcher);
 		paused.queues().pause(true);
 		hold(this.delivery, circuit);

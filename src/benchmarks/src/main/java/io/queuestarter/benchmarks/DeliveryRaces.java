@@ -34,6 +34,7 @@ import io.queuestarter.ledger.AckedSetCodec;
 import io.queuestarter.outage.Circuit;
 import io.queuestarter.outage.Circuits;
 import io.queuestarter.outage.OutageSettings;
+import io.queuestarter.test.ManualClock;
 
 /**
  * An answer, a start and the loss of the partition meet at one record.
@@ -43,7 +44,7 @@ public final class DeliveryRaces {
 	private static final Duration TIMEOUT = Duration.ofNanos(1);
 
 	private static final Circuit CIRCUIT = new Circuits(new OutageSettings("races", null),
-			CircuitBreakerRegistry.ofDefaults(), null, () -> 0)
+			CircuitBreakerRegistry.ofDefaults(), null, new ManualClock())
 		.of(null);
 
 	private static final Answers NO_ANSWERS = new NoAnswers();

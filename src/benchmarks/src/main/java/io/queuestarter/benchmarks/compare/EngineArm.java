@@ -86,7 +86,8 @@ final class EngineArm implements Arm {
 			ConsumerSignal signal = new ConsumerSignal();
 			this.stages = new Stages(scenario.inFlight(), Math.max(1000, 2 * scenario.inFlight()), workers, timer,
 					this::handle, signal::raise);
-			Relief relief = new Relief(List.of(), false, Shelf.none(), new LogLimit(System::nanoTime), 0);
+			Relief relief = new Relief(List.of(), false, Shelf.none(TimeSource.SYSTEM), new LogLimit(System::nanoTime),
+					0);
 			this.consumer = new ConsumerGate(kafka, new QueueConsumer(this, kafka, Readers.NONE, TimeSource.SYSTEM,
 					signal, this.stages.intake(BYTES, signal::raise), relief, false))
 				.proxy();

@@ -39,6 +39,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.QueueListener;
 import io.queuestarter.browse.DeadLetterBrowser;
 import io.queuestarter.browse.LetterFilter;
+import io.queuestarter.browse.LetterSource;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.delivery.CopyFormat;
 import io.queuestarter.jobs.DeadLetterJobs;
@@ -126,7 +127,8 @@ public final class LetterLoad {
 				JobRequest purge = new JobRequest(JobAction.PURGE, LetterFilter.parse(Map.of("exception", "Expired")),
 						JobTarget.HANDLER, 0, Long.MAX_VALUE, null, null, "benchmark", null);
 				return new double[] { seconds(size.letters(), () -> read(broker, topic, size)),
-						seconds(size.letters(), () -> browser.overview(List.of(queue.letters()), false).get(0).depth()),
+						seconds(size.letters(),
+								() -> browser.overview(List.of(LetterSource.of(queue)), false).get(0).depth()),
 						seconds(expired, () -> new Planner(browser, jobs.rules()).plan(queue, purge).toMove()),
 						seconds(expired, () -> await(jobs, jobs.start(queue, purge))) };
 			}

@@ -44,7 +44,7 @@ final class Stages {
 	private final int buffer;
 
 	private final Circuits circuits = new Circuits(new OutageSettings("stages", null),
-			CircuitBreakerRegistry.ofDefaults(), null, System::nanoTime);
+			CircuitBreakerRegistry.ofDefaults(), null, TimeSource.SYSTEM);
 
 	private final Dispatcher<Delivery> dispatcher;
 
@@ -60,9 +60,7 @@ final class Stages {
 				new ExceptionTypes(List.of(), List.of()));
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), () -> 0.5);
 		WaitingRoom room = new WaitingRoom(timer, this.dispatcher, TimeSource.SYSTEM);
-		this.gate = new StartGate(this.dispatcher, this.circuits, room, null,
-				new Standstill(TimeSource.SYSTEM, (nanos) -> {
-				}));
+		this.gate = new StartGate(this.dispatcher, this.circuits, room, null, new Standstill(TimeSource.SYSTEM));
 		this.settler = new Settler("orders", rule, backoff, new Routes(SIDE_TOPICS, null),
 				(delivery, failure, destination) -> {
 					throw new IllegalStateException("There is no dead-letter topic");

@@ -1,4 +1,4 @@
-package io.queuestarter.observe;
+package io.queuestarter.finding;
 
 import java.time.Instant;
 
@@ -17,6 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record Finding(Kind kind, @Nullable String topic, @Nullable Integer partition, @Nullable Long offset,
 		Instant since, String text) {
+
+	/** Creates a finding without a partition. */
+	public static Finding of(Kind kind, @Nullable String topic, Instant since, String text) {
+		return new Finding(kind, topic, null, null, since, text);
+	}
 
 	/**
 	 * Kind of problem.

@@ -1,0 +1,204 @@
+package io.queuestarter.pairwise;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownMemberIdException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.kafka.listener.ConsumerAwareRebalanceListener;
+
+import io.queuestarter.cluster.ClusterException;
+import io.queuestarter.cluster.Clusters;
+import io.queuestarter.cluster.Compression;
+import io.queuestarter.cluster.GroupAdmin;
+import io.queuestarter.cluster.KafkaCluster;
+import io.queuestarter.cluster.TopicChoices;
+import io.queuestarter.cluster.TopicState;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.QueueApp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+/**
+ * {@link FakeKafka} answers the requests of control as a real broker does.
+ */
+@Tag("broker")
+class KafkaContractTests {
+
+	private static final Duration LIMIT = Duration.ofSeconds(30);
+
+	private final FakeKafka fake = new FakeKafka(TimeSource.SYSTEM);
+
+	private final String topic = "contract" + UUID.randomUUID();
+
+	private final TopicPartition first = new TopicPartition(this.topic, 0);
+
+	private final TopicPartition second = new TopicPartition(this.topic, 1);
+
+	@ParameterizedTest
+	@EnumSource
+	void topicIsCreatedOnceWithItsSettings(Side side) {
+		KafkaCluster cluster = connect(side);
+		assertThat(cluster.topics().state(this.topic).exists()).isFalse();
+		assertThat(cluster.topics().names()).doesNotContain(this.topic);
+
+		TopicState created = create(side);
+		TopicState again = cluster.writtenTopics().create(this.topic, 5, TopicChoices.NONE);
+
+		assertThat(again.id()).isEqualTo(created.id()).isNotEqualTo(Uuid.ZERO_UUID);
+		assertThat(again.partitions()).containsExactly(this.first, this.second);
+		assertThat(again.allows(AclOperation.WRITE)).isTrue();
+		assertThat(cluster.topics().names()).contains(this.topic);
+		Config config = cluster.topics().configs(List.of(again)).get(this.topic);
+		assertThat(
+				Stream.of("retention.ms", "retention.bytes", "cleanup.policy").map((name) -> config.get(name).value()))
+			.containsExactly("-1", "-1", "delete");
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void deletedTopicLosesItsIdAndItsCommits(Side side) {
+		KafkaCluster cluster = connect(side);
+		create(side);
+		Uuid id = cluster.topics().quietly().state(this.topic).id();
+		cluster.groups().commit(this.topic, Map.of(this.first, new OffsetAndMetadata(0, "pause")));
+
+		switch (side) {
+			case FAKE -> this.fake.delete(this.topic);
+			case BROKER -> Broker.deleteTopic(this.topic);
+		}
+
+		QueueApp.eventually().until(() -> cluster.groups().commits(this.topic).isEmpty());
+		create(side);
+		assertThat(Broker.await(cluster.topics().sight(List.of(this.topic)).topics().get(this.topic)).topicId())
+			.isNotEqualTo(id);
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void recordsAreFoundByOffsetAndTime(Side side) {
+		KafkaCluster cluster = connect(side);
+		List<TopicPartition> both = create(side).partitions();
+
+		List<RecordMetadata> written = List.of(write(cluster, 1_000, "a"), write(cluster, 2_000, null));
+
+		assertThat(written).map((each) -> each.offset() + " at " + each.timestamp())
+			.containsExactly("0 at 1000", "1 at 2000");
+		Map<TopicPartition, Long> starts = Map.of(this.first, 0L, this.second, 0L);
+		Map<TopicPartition, Long> ends = Map.of(this.first, 2L, this.second, 0L);
+		assertThat(cluster.topics().offsets(both, OffsetSpec.earliest())).isEqualTo(starts);
+		assertThat(cluster.topics().offsets(both, OffsetSpec.latest())).isEqualTo(ends);
+		try (Consumer<byte[], byte[]> reader = cluster.newConsumer(Map.of())) {
+			reader.assign(both);
+			assertThat(reader.beginningOffsets(both, LIMIT)).isEqualTo(starts);
+			assertThat(reader.endOffsets(both, LIMIT)).isEqualTo(ends);
+			assertThat(reader.offsetsForTimes(Map.of(this.first, 1_001L), LIMIT).get(this.first).offset()).isOne();
+			assertThat(reader.offsetsForTimes(Map.of(this.first, 2_001L), LIMIT).get(this.first)).isNull();
+			reader.seek(this.first, 1);
+			assertThat(reader.poll(LIMIT)).singleElement().matches((record) -> record.value() == null);
+			assertThat(reader.position(this.first, LIMIT)).isEqualTo(2);
+		}
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void groupWithoutMembersStoresCommitsOfLimitedSize(Side side) {
+		GroupAdmin groups = connect(side).groups();
+		create(side);
+		OffsetAndMetadata full = new OffsetAndMetadata(7, "x".repeat(4096));
+		assertThat(groups.commits(this.topic)).isEmpty();
+		assertThat(groups.members(this.topic)).isEmpty();
+		groups.deleteCommits(this.topic, Set.of(this.first));
+
+		groups.commit(this.topic, Map.of(this.first, full, this.second, full));
+		groups.deleteCommits(this.topic, Set.of(this.second));
+
+		assertThatExceptionOfType(ClusterException.class)
+			.isThrownBy(() -> groups.commit(this.topic, Map.of(this.first, new OffsetAndMetadata(8, "x".repeat(4097)))))
+			.withCauseInstanceOf(OffsetMetadataTooLarge.class);
+		assertThatExceptionOfType(ClusterException.class)
+			.isThrownBy(() -> groups.within(Duration.ofSeconds(1))
+				.commit(this.topic, Map.of(new TopicPartition(this.topic, 2), full)))
+			.withCauseInstanceOf(TimeoutException.class);
+		assertThat(groups.commits(this.topic)).isEqualTo(Map.of(this.first, full));
+		assertThat(groups.names()).contains(this.topic);
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void onlyMembersCommitForAGroupThatHasAny(Side side) {
+		KafkaCluster cluster = connect(side);
+		create(side);
+		String group = (side == Side.FAKE) ? World.GROUP : this.topic;
+		Map<TopicPartition, OffsetAndMetadata> commit = Map.of(this.first, new OffsetAndMetadata(3, "settled"));
+		try (Consumer<byte[], byte[]> member = cluster.newConsumer(Map.of("group.id", group))) {
+			member.subscribe(List.of(this.topic), new ConsumerAwareRebalanceListener() {
+			});
+			QueueApp.eventually()
+				.pollInSameThread()
+				.until(() -> member.poll(Duration.ofMillis(50)).isEmpty() && !member.assignment().isEmpty());
+
+			member.commitSync(commit, LIMIT);
+
+			assertThat(cluster.groups().members(group)).map((each) -> each.assignment().topicPartitions())
+				.containsExactly(Set.of(this.first, this.second));
+			assertThat(cluster.groups().commits(group)).isEqualTo(commit);
+			assertThatExceptionOfType(ClusterException.class).isThrownBy(() -> cluster.groups().commit(group, commit))
+				.withCauseInstanceOf(UnknownMemberIdException.class);
+		}
+	}
+
+	private KafkaCluster connect(Side side) {
+		return switch (side) {
+			case FAKE ->
+				new Clusters(Map::of, Map::of, new FakeClients(this.fake, TimeSource.SYSTEM, () -> false)).of(Map.of());
+			case BROKER -> Broker.cluster(Map.of());
+		};
+	}
+
+	private TopicState create(Side side) {
+		TopicState created = connect(side).writtenTopics()
+			.create(this.topic, 2, TopicChoices.NONE.then("retention.ms", "-1"));
+		if (side == Side.BROKER) {
+			Broker.awaitLeaders(this.topic, 2);
+		}
+		return created;
+	}
+
+	private RecordMetadata write(KafkaCluster cluster, long timestamp, String value) {
+		CompletableFuture<RecordMetadata> answer = new CompletableFuture<>();
+		cluster.producers()
+			.of(this.topic, Compression.CONFIGURED)
+			.send(new ProducerRecord<>(this.topic, 0, timestamp, null, Broker.bytes(value)),
+					(written, error) -> answer.complete(written));
+		this.fake.answer();
+		return Broker.await(answer);
+	}
+
+	enum Side {
+
+		FAKE, BROKER
+
+	}
+
+}

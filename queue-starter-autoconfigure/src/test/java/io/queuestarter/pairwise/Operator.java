@@ -1,0 +1,104 @@
+package io.queuestarter.pairwise;
+
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+import io.queuestarter.queue.Command;
+import io.queuestarter.queue.Commands;
+import io.queuestarter.queue.LiveSetting;
+
+/**
+ * Gives commands, each through another instance, and remembers what should be in force.
+ */
+final class Operator {
+
+	/** Time in which an idle instance reads the commands: how-it-works.md, "Threads". */
+	static final long LEARN_MILLIS = 6_500;
+
+	/** Whether all instances happen to read the commands right after each change. */
+	boolean isHeardAtOnce = true;
+
+	private final World world;
+
+	/** Pauses and limits, by target. */
+	private final Map<String, Command> inForce = new HashMap<>();
+
+	private int turn;
+
+	Operator(World world) {
+		this.world = world;
+	}
+
+	/** Pauses a lane, a partition, or with an empty name the queue. */
+	void pause(String target) {
+		give(new Command(Command.Action.PAUSE, target, this.world.now(), null, "operator", "test"));
+	}
+
+	void limit(LiveSetting setting, Object value) {
+		give(new Command(Command.Action.LIMIT, setting.target(""), this.world.now(), null, "operator", "test",
+				value.toString()));
+	}
+
+	/** Acts on a record that is still in its source partition. */
+	void command(Command.Action action, Trip trip) {
+		trip.command = action;
+		Instant now = this.world.now();
+		give(new Command(action, trip.source() + "@" + trip.offset, now, now.plusSeconds(60), "operator", "test"));
+	}
+
+	void give(Command command) {
+		if (command.action() == Command.Action.PAUSE || command.action() == Command.Action.LIMIT) {
+			this.inForce.put(command.target(), command);
+		}
+		tell((commands) -> commands.give(command));
+	}
+
+	/** Ends a pause or limit. */
+	void resume(String target) {
+		this.inForce.remove(target);
+		tell((commands) -> commands.resume(target));
+	}
+
+	/** If no instance is reachable, it takes one whose queue is not started. */
+	private void tell(Consumer<Commands> change) {
+		List<Instance> reachable = this.world.instances.stream()
+			.filter((instance) -> !instance.member.isCutOff)
+			.toList();
+		Instance receiver = reachable.isEmpty() ? new Instance(this.world)
+				: reachable.get(this.turn++ % reachable.size());
+		change.accept(receiver.commands);
+		for (Instance instance : this.world.instances) {
+			if (instance.member.isCutOff) {
+				instance.learnsUntil = Trip.NEVER;
+			}
+			else if (this.isHeardAtOnce) {
+				instance.commands.look();
+			}
+			else if (instance != receiver) {
+				instance.learnsUntil = this.world.millis() + LEARN_MILLIS;
+			}
+		}
+		this.world.rules.disturbed(this.isHeardAtOnce ? 0 : LEARN_MILLIS);
+	}
+
+	Stream<Command> inForce() {
+		return this.inForce.values().stream().filter((command) -> !command.isOver(this.world.clock.now()));
+	}
+
+	boolean hasPaused(Trip trip) {
+		return !this.inForce.isEmpty() && inForce().map(Command::target)
+			.anyMatch((target) -> target.isEmpty() || target.equals(trip.lane)
+					|| target.equals(trip.source().toString()));
+	}
+
+	/** The value of a live limit of the whole queue, or null. */
+	Integer limit(LiveSetting setting) {
+		Command command = this.inForce.get(setting.target(""));
+		return (command != null && !command.isOver(this.world.clock.now())) ? Integer.valueOf(command.value()) : null;
+	}
+
+}

@@ -1,0 +1,119 @@
+package io.queuestarter.pairwise;
+
+import java.util.List;
+
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.finding.Finding;
+import io.queuestarter.report.Verdict;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Two instances have one partition each. The second is asked about the first.
+ */
+@ExtendWith(Quiet.class)
+class ReportTests {
+
+	private World world;
+
+	private Instance owner;
+
+	private Instance other;
+
+	@Test
+	void idleInstanceLendsItsPartOfTheRate() {
+		start(new Setup().with("dispatch.rate.records", 100));
+
+		this.world.send(6_000, (trip, number) -> trip.partition = 0);
+		this.world.run(30_000);
+
+		assertThat(this.other.summary().load().perSecond()).isBetween(95.0, 100.0);
+		assertThat(verdict()).endsWith("because of its rate limit.");
+		assertThat(this.other.reports.of(this.other.queue).reports())
+			.flatMap((report) -> report.status().waiting().keySet())
+			.containsExactly(WaitReason.RATE);
+	}
+
+	@Test
+	void recordThatHoldsItsPartitionIsShownAndBecomesAFinding() {
+		start(new Setup().with("timeout", "10m"));
+
+		this.world.send(1, (trip, number) -> trip.hangs = true);
+		this.world.run(16_000);
+		assertThat(verdict()).startsWith("Offset 0 has held trips-0 for 1");
+		assertThat(findings()).isEmpty();
+
+		this.world.run(300_000);
+		assertThat(findings()).containsExactly(Finding.Kind.WATERMARK_STUCK);
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "", "trips-0", "container" })
+	void pauseIsNoFaultAndItsBacklogKeepsGrowing(String target) {
+		start(new Setup().with("buffer.max-records", 20));
+		this.world.isWatched = false;
+		if (target.equals("container")) {
+			this.owner.queue.pausesAndLimits().container().pauseAll(true);
+		}
+		else {
+			this.world.operator.pause(target);
+		}
+
+		this.world.send(1_000, (trip, number) -> trip.partition = 0);
+		this.world.run(400_000);
+		this.world.send(500, (trip, number) -> trip.partition = 0);
+		this.world.run(6_000);
+
+		assertThat(findings()).containsExactly(Finding.Kind.PAUSED);
+		assertThat(this.other.summary().verdict().level()).isEqualTo(Verdict.Level.WAITING);
+		assertThat(this.other.summary().load().backlog()).isEqualTo(1_500);
+		assertThat(this.owner.queue.partitions()).allMatch((view) -> view.stuckFor(this.world.now()).isZero());
+	}
+
+	@Test
+	void deadLettersAreCounted() {
+		start(new Setup());
+
+		this.world.send(20, (trip, number) -> trip.isUnreadable = number < 3);
+		this.world.run(70_000);
+
+		assertThat(this.other.summary().deadLetters()).isEqualTo(3);
+	}
+
+	@Test
+	void instanceThatCannotReportIsUnknownUntilItCan() {
+		start(new Setup());
+		this.world.rules.disturbed(30_000);
+
+		this.world.kafka.refuses = World.REPORTS::equals;
+		this.world.run(30_000);
+		assertThat(this.other.summary().verdict().level()).isEqualTo(Verdict.Level.UNKNOWN);
+
+		this.world.kafka.refuses = (topic) -> false;
+		this.world.run(16_000);
+		assertThat(verdict()).isEqualTo("All is well: no record is due.");
+	}
+
+	private void start(Setup setup) {
+		this.world = setup.withReports().on(2, 2).start();
+		this.world.run(10_000);
+		int first = this.world.kafka.members.indexOf(this.world.kafka.owners.get(new TopicPartition(World.TOPIC, 0)));
+		this.owner = this.world.instances.get(first);
+		this.other = this.world.instances.get(1 - first);
+	}
+
+	private String verdict() {
+		return this.other.summary().verdict().text();
+	}
+
+	private List<Finding.Kind> findings() {
+		return this.owner.doctor.findings(this.owner.queue).stream().map(Finding::kind).toList();
+	}
+
+}
