@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.consumer.StallReason;
 import io.queuestarter.report.RecordDetail;
 
 /**
@@ -34,8 +34,7 @@ public record PartitionDetail(String topic, int partition, String state, long co
 	static PartitionDetail of(PartitionView view, boolean isQueuePaused) {
 		OpenRecord head = view.head();
 		return new PartitionDetail(view.partition().topic(), view.partition().partition(),
-				(isQueuePaused || view.held() || (head != null && head.waitsFor() == WaitReason.PAUSE)) ? "PAUSED"
-						: stateOf(view),
+				(isQueuePaused || view.held() || view.waitsFor() == StallReason.PAUSE) ? "PAUSED" : stateOf(view),
 				view.committed(), view.watermark(), view.next() - 1, view.end(), view.lag(), view.outstanding(),
 				new LedgerDetail(view.tracked(), view.fill(), view.settled(), view.commit().metadataLength(),
 						view.window(), view.commit().truncated()),

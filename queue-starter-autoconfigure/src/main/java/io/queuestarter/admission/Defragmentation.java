@@ -30,7 +30,7 @@ final class Defragmentation {
 	/** Returns whether records are on their way. */
 	boolean look(Assignment side, long nowNanos) {
 		this.moving.removeIf((delivery) -> !delivery.isDropped() && delivery.waitsFor() != WaitReason.MOVE);
-		if (this.moving.isEmpty() && side.isFragmented()) {
+		if (this.moving.isEmpty() && side.window().isFragmented()) {
 			side.ledger().forEachOutstanding((delivery) -> {
 				if (this.moving.size() < MOST_AT_ONCE && isScattered(delivery)) {
 					this.moving.add(delivery);

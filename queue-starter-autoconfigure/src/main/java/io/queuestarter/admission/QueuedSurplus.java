@@ -61,7 +61,7 @@ final class QueuedSurplus {
 		Map<Delivery, Verdict> surplus = new LinkedHashMap<>();
 		for (Assignment assignment : assignments) {
 			if (this.rule.appliesTo(assignment) && !assignment.queues().isPaused()
-					&& (isCrowded || assignment.isTight())) {
+					&& (isCrowded || assignment.window().isTight())) {
 				assignment.ledger().forEachOutstanding((delivery) -> {
 					Verdict verdict = (delivery.context().index() == index && mayMove(delivery))
 							? this.rule.decide(delivery, lane, true, nowNanos) : null;

@@ -134,10 +134,10 @@ public final class Relief {
 				&& this.defragmentation.look(assignment, nowNanos)) {
 			this.shelvedNanos = nowNanos;
 		}
-		boolean isFull = assignment.isNearlyFull();
+		boolean isFull = assignment.window().isNearlyFull();
 		boolean shelves = this.shelving.helps(assignment);
 		// A dropped record cannot move, so those that can go first.
-		boolean moves = isFull || assignment.isNearlySpent() || (shelves && !this.isOrdered);
+		boolean moves = isFull || assignment.memory().isNearlySpent() || (shelves && !this.isOrdered);
 		if ((!moves && !shelves) || assignment.queues().isPaused()) {
 			return;
 		}

@@ -40,7 +40,8 @@ final class Shelving {
 	boolean helps(Assignment assignment) {
 		boolean isMoved = Relief.isMoved(assignment);
 		boolean hidesOthers = this.isOrdered ? this.lanes.size() > 1 : isMoved;
-		return (this.isOrdered || isMoved) && (assignment.isNearlySpent() || (hidesOthers && assignment.isCrowded()));
+		return (this.isOrdered || isMoved)
+				&& (assignment.memory().isNearlySpent() || (hidesOthers && assignment.window().isCrowded()));
 	}
 
 	/**

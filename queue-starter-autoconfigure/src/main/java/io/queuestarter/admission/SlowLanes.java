@@ -53,7 +53,7 @@ final class SlowLanes {
 		State lane = this.lanes.get(delivery.context().index());
 		Judgement judgement = lane.judgement;
 		boolean isSurplus = ((judgement.followsMoved && !delivery.assignment().stretches().isFreshFirst())
-				|| (judgement.delaysOthers && delivery.assignment().isTight()))
+				|| (judgement.delaysOthers && delivery.assignment().window().isTight()))
 				&& !(judgement.isQuick
 						&& this.quick.stays(lane, delivery, judgement.isBehind, judgement.hasThirdParty, nowNanos));
 		if (isSurplus) {

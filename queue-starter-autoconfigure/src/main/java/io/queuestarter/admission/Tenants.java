@@ -101,7 +101,7 @@ public final class Tenants {
 	boolean isSurplus(Delivery delivery, boolean isCounted, boolean isOfSlowLane, long nowNanos) {
 		String tenant = delivery.tenant();
 		boolean isTooMany = this.unfinished.getOrDefault(tenant, 0) + (isCounted ? 0 : 1) > this.most;
-		boolean isShortOfRoom = isBufferCrowded() || delivery.assignment().isTight();
+		boolean isShortOfRoom = isBufferCrowded() || delivery.assignment().window().isTight();
 		if (!isTooMany && !isShortOfRoom && !isOfSlowLane && !this.moving.containsKey(tenant)) {
 			return false;
 		}

@@ -21,7 +21,7 @@ import io.queuestarter.delivery.TimeSource;
  */
 final class Committer {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(QueueConsumer.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(Committer.class);
 
 	private final ConsumerHost queue;
 

@@ -79,15 +79,15 @@ public final class ConsumerGate implements InvocationHandler {
 				return poll((first instanceof Duration timeout) ? timeout : Duration.ZERO);
 			}
 			case "pause" -> {
-				this.queue.pause(partitionsIn(first));
+				this.queue.pauses().pause(partitionsIn(first));
 				return null;
 			}
 			case "resume" -> {
-				this.queue.resume(partitionsIn(first));
+				this.queue.pauses().resume(partitionsIn(first));
 				return null;
 			}
 			case "paused" -> {
-				return this.queue.pausedByContainer();
+				return this.queue.pauses().byContainer();
 			}
 			case "commitSync", "commitAsync" -> throw new IllegalStateException("Queue '" + this.queue.queue().id()
 					+ "' commits its offsets itself; use ack() of QueueContext to settle a record");
@@ -108,7 +108,7 @@ public final class ConsumerGate implements InvocationHandler {
 		}
 		Object result = pass(method, args);
 		if (method.getName().startsWith("seek")) {
-			this.queue.restart(partitionsIn(first));
+			this.queue.rebalances().restart(partitionsIn(first));
 		}
 		return result;
 	}
@@ -203,13 +203,13 @@ public final class ConsumerGate implements InvocationHandler {
 
 		@Override
 		public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-			ConsumerGate.this.queue.revoked(partitions);
+			ConsumerGate.this.queue.rebalances().revoked(partitions);
 			this.container.onPartitionsRevoked(partitions);
 		}
 
 		@Override
 		public void onPartitionsLost(Collection<TopicPartition> partitions) {
-			ConsumerGate.this.queue.lost(partitions);
+			ConsumerGate.this.queue.rebalances().lost(partitions);
 			this.container.onPartitionsLost(partitions);
 		}
 

@@ -135,7 +135,7 @@ public interface ConsumerHost {
 	 * @param consumer their owner
 	 * @param partitions all of its partitions that are paused so
 	 */
-	default void pausedByContainer(QueueConsumer consumer, Set<TopicPartition> partitions) {
+	default void pausedByContainer(Object consumer, Set<TopicPartition> partitions) {
 	}
 
 	/**
@@ -151,7 +151,7 @@ public interface ConsumerHost {
 	 * @param consumer their last known owner
 	 * @param partitions all of its partitions whose records must not start
 	 */
-	default void cutOff(QueueConsumer consumer, Set<TopicPartition> partitions) {
+	default void cutOff(Object consumer, Set<TopicPartition> partitions) {
 	}
 
 	/**
@@ -198,6 +198,6 @@ public interface ConsumerHost {
 	 * A consumer was closed.
 	 * @param consumer the consumer
 	 */
-	void closed(QueueConsumer consumer);
+	void closed(Object consumer);
 
 }

@@ -213,13 +213,13 @@ final class Feed {
 
 	private boolean isFull(Reading partition) {
 		Assignment assignment = partition.assignment();
-		return isWaiting(partition) || assignment.isFull() || partition.isOverBytes()
+		return isWaiting(partition) || assignment.window().isFull() || partition.isOverBytes()
 				|| waiting(partition) >= this.limits.partitionRecords();
 	}
 
 	private boolean hasRoom(Reading partition) {
 		Assignment assignment = partition.assignment();
-		return !isWaiting(partition) && !assignment.isFull() && !partition.isOverBytes()
+		return !isWaiting(partition) && !assignment.window().isFull() && !partition.isOverBytes()
 				&& waiting(partition) <= this.limits.partitionRecords() / 2;
 	}
 
@@ -317,7 +317,7 @@ final class Feed {
 	 */
 	boolean isCrowded() {
 		for (Reading partition : this.busy) {
-			if (partition.isPaused() && !partition.ledger().isFull() && partition.assignment().isFull()) {
+			if (partition.isPaused() && !partition.ledger().isFull() && partition.assignment().window().isFull()) {
 				return true;
 			}
 		}

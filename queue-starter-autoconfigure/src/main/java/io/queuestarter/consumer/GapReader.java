@@ -221,7 +221,7 @@ final class GapReader {
 			Consumer<byte[], byte[]> consumer = this.readers.open(Readers.Purpose.BACKLOG);
 			long now = this.time.nanoTime();
 			this.connection = new Connection(consumer, new Pauses(this.queue.id(), consumer),
-					new Overflow(consumer, this.feed, now), new RetentionLoss(this.queue, (partition) -> consumer,
+					new Overflow(consumer, this.feed, now), new RetentionLoss(this.queue.id(), (partition) -> consumer,
 							new Positions(consumer), this.feed, this.intake.counts(), now));
 		}
 		return this.connection;

@@ -54,18 +54,6 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 		return Instant.ofEpochMilli(this.record.timestamp());
 	}
 
-	/**
-	 * Whether the record is unsettled for a reason of its own, such as a handler that
-	 * fails or does not return.
-	 */
-	boolean isStuck() {
-		return this.waitsFor == null || switch (this.waitsFor) {
-			case SLOT, RATE, TENANT, KEY, FETCH -> this.error != null;
-			case OUTAGE, PAUSE, RETRY_AFTER, SCHEDULE, ZONE -> false;
-			case RETRY, MOVE, DEAD_LETTER, FOREIGN_LANE, SUSPECT, UNREADABLE, UNKNOWN -> true;
-		};
-	}
-
 	/** Describes a record; null if it was just settled. */
 	static @Nullable OpenRecord of(Delivery delivery, TimeSource time) {
 		ConsumerRecord<byte[], byte[]> record = delivery.isDropped() ? outline(delivery) : delivery.record();

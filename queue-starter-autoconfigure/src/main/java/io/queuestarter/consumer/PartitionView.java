@@ -119,12 +119,13 @@ public record PartitionView(TopicPartition partition, boolean scheduled, int sch
 	 */
 	public Duration stuckFor(Instant now) {
 		Instant since = this.excused.isAfter(this.unmovedSince) ? this.excused : this.unmovedSince;
-		return (since.isBefore(now) && unfinished() > 0 && isAtFault(this.head, this.paused || this.held))
-				? Duration.between(since, now) : Duration.ZERO;
+		return (since.isBefore(now) && unfinished() > 0 && waitsFor().isFault()) ? Duration.between(since, now)
+				: Duration.ZERO;
 	}
 
-	static boolean isAtFault(@Nullable OpenRecord head, boolean isPaused) {
-		return (head != null) ? head.isStuck() : !isPaused;
+	/** Why the watermark stands still, if it does. */
+	public StallReason waitsFor() {
+		return StallReason.of(this.head, this.paused, this.held);
 	}
 
 	/**

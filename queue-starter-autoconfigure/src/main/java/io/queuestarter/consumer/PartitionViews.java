@@ -118,14 +118,14 @@ final class PartitionViews {
 		boolean isPaused = isPaused(partition);
 		boolean isHeld = stretches.last().queues().isPaused();
 		boolean isNext = partition.gap() == null || partition.gap().assignment() == stretches.first();
-		if (!PartitionView.isAtFault(head, isPaused || isHeld || !isNext)) {
+		if (!StallReason.of(head, isPaused || !isNext, isHeld).isFault()) {
 			this.excused.put(partition, this.time.now());
 		}
 		Instant waitsSince = (isHeld || !reading.isBuffered()) ? null : waitsSince(partition, isBehind && delay == 0);
 		return new PartitionView(partition.id(), this.queue.sideTopics().keepsTime(partition.id().topic()),
 				(int) stretches.sum((stretch) -> stretch.scheduled().get()), isPaused, commit, stretches.watermark(),
 				partition.standsSince(isBehind, this.time.now()), reading.ledger().next(), log,
-				(int) Math.min(stretches.sum(Assignment::window), Integer.MAX_VALUE), tracked,
+				(int) Math.min(stretches.sum((stretch) -> stretch.window().size()), Integer.MAX_VALUE), tracked,
 				(int) stretches.sum((stretch) -> stretch.ledger().settled()),
 				(int) stretches.sum(Assignment::outstanding), outstandingByLane(stretches), head, waitsSince,
 				delayedUntil(reading, delay), isHeld, this.excused.getOrDefault(partition, Instant.EPOCH),

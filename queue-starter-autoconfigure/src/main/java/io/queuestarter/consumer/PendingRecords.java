@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.context.TypedHeaders;
-import io.queuestarter.delivery.Assignment;
+import io.queuestarter.delivery.RangeMemory;
 import io.queuestarter.delivery.TimeSource;
 
 /**
@@ -177,7 +177,7 @@ final class PendingRecords {
 		}
 		byte[] none = {};
 		this.dropped = new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
-				record.timestampType(), 0, Assignment.sizeOf(record), none, none,
+				record.timestampType(), 0, RangeMemory.sizeOf(record), none, none,
 				new RecordHeaders(
 						Stream.ofNullable(TypedHeaders.last(record.headers(), QueueSchedule.HEADER)).toList()),
 				record.leaderEpoch());
@@ -191,7 +191,7 @@ final class PendingRecords {
 	}
 
 	private static long sizeOf(ConsumerRecord<byte[], byte[]> record) {
-		return RECORD_BYTES + (long) Assignment.sizeOf(record);
+		return RECORD_BYTES + (long) RangeMemory.sizeOf(record);
 	}
 
 	private record Poll(long millis, long nanos) {

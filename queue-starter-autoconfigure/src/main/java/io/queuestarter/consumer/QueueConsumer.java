@@ -1,22 +1,15 @@
 package io.queuestarter.consumer;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import io.queuestarter.admission.Relief;
 import io.queuestarter.crash.CrashSearch;
@@ -24,18 +17,11 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.waiting.Readers;
 
 /**
- * The queue's side of one Kafka consumer: polls, commits and assigned partitions.
+ * The poll loop of one Kafka consumer: between two polls, it gives each part its turn.
  * <em>Consumer thread only</em>, except {@link #views()}, {@link #records()},
  * {@link #renewCommits()} and {@link #signal()}.
  */
-/*
- * Records enter the ledger when the container passes them to the listener, not when poll
- * returns them: a container that is stopped in between drops them. If it drops records
- * and polls again, the positions are set back.
- */
 public final class QueueConsumer {
-
-	private static final Logger LOGGER = LoggerFactory.getLogger(QueueConsumer.class);
 
 	/** Maximum duration of a poll while some partitions are paused by a limit. */
 	private static final long PAUSED_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -63,7 +49,11 @@ public final class QueueConsumer {
 
 	private final Committer committer;
 
-	private final Pauses pauses;
+	private final PausedPartitions pauses;
+
+	private final PollResults results;
+
+	private final RebalanceHandler rebalances;
 
 	private final RetentionLoss retentionLoss;
 
@@ -83,8 +73,6 @@ public final class QueueConsumer {
 
 	private final DeniedTopics denied;
 
-	private final SidePartitions side;
-
 	private final RankWatch ranks;
 
 	private final CrashSearch crashes;
@@ -94,12 +82,6 @@ public final class QueueConsumer {
 	private final FreshFirst freshFirst;
 
 	private final SessionWatch session;
-
-	/** Partitions that another instance may own by now. */
-	private Set<TopicPartition> cutOff = Set.of();
-
-	/** Polled, but not yet passed to the listener. */
-	private @Nullable ConsumerRecords<byte[], byte[]> handedOver;
 
 	/**
 	 * Begins to work on a consumer.
@@ -117,7 +99,7 @@ public final class QueueConsumer {
 		JoinedConsumer joined = new JoinedConsumer(member, readers);
 		Consumer<byte[], byte[]> consumer = joined.proxy();
 		this.session = new SessionWatch(member);
-		this.side = new SidePartitions(queue, joined);
+		SidePartitions side = new SidePartitions(queue, joined);
 		this.ranks = new RankWatch(consumer, intake, time);
 		this.queue = queue;
 		this.consumer = consumer;
@@ -130,16 +112,19 @@ public final class QueueConsumer {
 		this.overflow = new Overflow(consumer, this.feed, time.nanoTime());
 		this.topics = new TopicWatch(queue.topicLives());
 		this.committer = new Committer(queue, consumer, time, intake, this.topics);
-		this.pauses = new Pauses(queue.id(), consumer);
 		this.positions = new Positions(consumer);
 		this.gaps = new GapReader(queue, readers, intake, time);
 		this.freshFirst = new FreshFirst(queue, intake, this.gaps, this.positions, time);
 		this.views = new PartitionViews(consumer, intake, this.committer.commits(), this.freshFirst, queue, time);
-		this.retentionLoss = new RetentionLoss(queue, joined::of, this.positions, this.feed, intake.counts(),
+		this.retentionLoss = new RetentionLoss(queue.id(), joined::of, this.positions, this.feed, intake.counts(),
 				time.nanoTime());
 		this.crashes = new CrashSearch(queue.crashes());
 		this.takeover = new Takeover(queue, consumer, time, intake, this.topics, this.crashes, latest);
 		this.handover = new Handover(queue, consumer, time, signal, this.topics, this.crashes);
+		this.pauses = new PausedPartitions(queue, new Pauses(queue.id(), consumer), intake, this.takeover, side);
+		this.results = new PollResults(consumer, intake, this.positions, this.retentionLoss, this.topics);
+		this.rebalances = new RebalanceHandler(queue, consumer, intake, side, this.takeover, this.handover, this.pauses,
+				this.views::take);
 	}
 
 	/**
@@ -181,12 +166,20 @@ public final class QueueConsumer {
 		return this.intake;
 	}
 
+	PausedPartitions pauses() {
+		return this.pauses;
+	}
+
+	RebalanceHandler rebalances() {
+		return this.rebalances;
+	}
+
 	/** Polls, after all work that is due between two polls. */
 	ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
-		setBackDropped();
+		this.results.setBackDropped();
 		proceed();
 		awaitRoom();
-		applyPauses();
+		this.pauses.apply();
 		long slice = pollNanos(timeout.toNanos());
 		boolean waits = this.feed.isAllPaused();
 		ConsumerRecords<byte[], byte[]> records = this.handover
@@ -195,12 +188,7 @@ public final class QueueConsumer {
 			this.signal.await(slice);
 		}
 		this.queue.polled(this.time.now());
-		if (records.isEmpty()) {
-			this.feed.reached(this.positions.after(records));
-		}
-		else {
-			this.handedOver = records;
-		}
+		this.results.polled(records);
 		return records;
 	}
 
@@ -221,43 +209,17 @@ public final class QueueConsumer {
 		return false;
 	}
 
-	private void setBackDropped() {
-		ConsumerRecords<byte[], byte[]> dropped = this.handedOver;
-		if (dropped == null) {
-			return;
-		}
-		this.handedOver = null;
-		Set<TopicPartition> assigned = this.consumer.assignment();
-		for (TopicPartition partition : dropped.partitions()) {
-			if (assigned.contains(partition)) {
-				long offset = dropped.records(partition).get(0).offset();
-				LOGGER.warn("{} polled records of '{}' never reached the queue; fetching them again from offset {}",
-						dropped.records(partition).size(), partition, offset);
-				this.consumer.seek(partition, offset);
-			}
-		}
-	}
-
-	private void cutOff(Set<TopicPartition> partitions) {
-		if (!partitions.equals(this.cutOff)) {
-			this.cutOff = Set.copyOf(partitions);
-			this.queue.cutOff(this, this.cutOff);
-		}
-	}
-
 	private void proceed() {
 		if (this.committer.isRebalancing()) {
 			this.session.rebalancing(this.time.nanoTime());
 		}
-		cutOff(this.session.isLapsed(this.queue.longestSilence(), this.time.nanoTime()) ? this.consumer.assignment()
-				: Set.of());
-		this.side.follow(this::revoked, this::begin, this.time.nanoTime());
+		this.pauses.cutOff(this.session.isLapsed(this.queue.longestSilence(), this.time.nanoTime())
+				? this.consumer.assignment() : Set.of());
+		this.rebalances.followPlacement(this.time.nanoTime());
 		long now = this.time.nanoTime();
 		this.topics.lookIfDue(this.intake.partitions(), now);
 		this.takeover.beginAnew(this.topics.outlived(this.intake.partitions()));
-		if (this.takeover.askAgainIfDue()) {
-			regrouped();
-		}
+		this.rebalances.askAgainIfDue();
 		this.denied.askIfDue(now);
 		this.retentionLoss.lookIfDue(now);
 		this.takeover.notePositions(this.positions);
@@ -324,199 +286,29 @@ public final class QueueConsumer {
 		return this.feed.isShortOfRoom() ? Math.min(slice, PAUSED_POLL_NANOS) : slice;
 	}
 
-	/** Partitions that must not be fetched now. */
-	Set<TopicPartition> paused() {
-		Set<TopicPartition> paused = new HashSet<>(this.feed.paused());
-		paused.addAll(this.takeover.waiting());
-		paused.addAll(this.intake.displaced());
-		paused.addAll(this.side.pausedWith(this.pauses.byContainer()));
-		return paused;
-	}
-
-	private void applyPauses() {
-		this.pauses.apply(paused());
-		tellContainerPauses();
-	}
-
-	/** Records that were polled already must wait, too. */
-	private void tellContainerPauses() {
-		this.pauses.ifChanged(this.side::pausedWith, (all) -> this.queue.pausedByContainer(this, all));
-	}
-
-	/** Pauses partitions for the container; at once, since it may check. */
-	void pause(Collection<TopicPartition> partitions) {
-		this.pauses.add(partitions);
-		applyPauses();
-	}
-
-	/** Resumes partitions for the container. */
-	void resume(Collection<TopicPartition> partitions) {
-		this.pauses.remove(partitions);
-		applyPauses();
-	}
-
-	/** Partitions paused by the container. */
-	Set<TopicPartition> pausedByContainer() {
-		return this.pauses.byContainer();
-	}
-
 	/** Adds records that the container passed to the listener. */
 	void accept(ConsumerRecords<byte[], byte[]> polled) {
-		ConsumerRecords<byte[], byte[]> records = withoutRewound(polled);
-		this.retentionLoss.polled(records);
-		List<TopicPartition> startedOver = new ArrayList<>();
-		for (TopicPartition partition : records.partitions()) {
-			OwnedPartition owned = this.intake.partition(partition);
-			if (records.records(partition).get(0).offset() == 0 && owned != null && owned.reading().expected() > 0) {
-				startedOver.add(partition);
-			}
-		}
-		this.intake.accept(records);
-		records.partitions().forEach(this::noteEnd);
-		this.feed.reached(this.positions.after(records));
-		startedOver.forEach((partition) -> this.topics.startedOver(this.intake.present(partition)));
-		this.handedOver = null;
+		this.results.accept(polled);
 		admit();
-	}
-
-	/**
-	 * If a log went back, the dropped records and gaps below that point must be polled
-	 * again. Records from before a seek do not count.
-	 */
-	private ConsumerRecords<byte[], byte[]> withoutRewound(ConsumerRecords<byte[], byte[]> records) {
-		Set<TopicPartition> rewound = new HashSet<>();
-		for (TopicPartition partition : records.partitions()) {
-			OwnedPartition owned = this.intake.partition(partition);
-			long first = records.records(partition).get(0).offset();
-			if (owned != null && !owned.reading().isPlaced()) {
-				rewound.add(partition);
-			}
-			else if (owned != null && first < owned.reading().next() && first > owned.stretches().watermark()
-					&& (owned.hasDropped() || owned.stretches().isSplit())) {
-				this.intake.rewind(owned, first);
-				rewound.add(partition);
-			}
-		}
-		return rewound.isEmpty() ? records : Positions.without(rewound, records);
-	}
-
-	private void noteEnd(TopicPartition partition) {
-		OwnedPartition owned = this.intake.partition(partition);
-		if (owned != null && !owned.stage().delay().isZero()) {
-			owned.reading().pending().sawEnd(owned.reading().next() + this.positions.lag(partition));
-		}
 	}
 
 	void assigned(Collection<TopicPartition> partitions) {
 		this.session.assigned(this.time.nanoTime());
-		List<TopicPartition> orphans = this.side.among(partitions);
-		if (!orphans.isEmpty()) {
-			revoked(orphans);
-		}
-		this.queue.assigned(partitions, this.consumer.subscription(), this::partitionsOf);
-		this.side.assigned(partitions);
+		this.rebalances.assigned(partitions);
 		this.ranks.assigned();
-		begin(partitions);
 	}
 
-	private void begin(Collection<TopicPartition> partitions) {
-		this.handover.received(partitions);
-		if (!partitions.isEmpty() && this.takeover.begin(partitions)) {
-			regrouped();
-		}
-	}
-
-	private void regrouped() {
-		this.views.take();
-		this.queue.regrouped();
-	}
-
-	/** Usually known without a request. Returns 0 if the broker does not answer. */
-	private int partitionsOf(String topic) {
-		try {
-			return this.consumer.partitionsFor(topic, Duration.ofSeconds(5)).size();
-		}
-		catch (KafkaException ex) {
-			LOGGER.warn("Queue '{}' could not count the partitions of '{}'; until the next rebalance it may exceed "
-					+ "its share of the group's limits", this.queue.id(), topic, ex);
-			return 0;
-		}
-	}
-
-	/**
-	 * Restarts partitions after a seek. Without names, all of them, as in Kafka's
-	 * consumer.
-	 */
-	void restart(Collection<TopicPartition> partitions) {
-		List<TopicPartition> all = this.intake.partitions()
-			.stream()
-			.filter((partition) -> partition.stage().allowsSkipping())
-			.map(OwnedPartition::id)
-			.toList();
-		(partitions.isEmpty() ? all : partitions).forEach(this.takeover::restart);
-	}
-
-	/** Hands over revoked partitions, and those that go with them. */
-	void revoked(Collection<TopicPartition> revoked) {
-		List<TopicPartition> partitions = this.side.with(Set.copyOf(revoked));
-		try {
-			this.handover.revoked(close(partitions), partitions);
-		}
-		finally {
-			ended(partitions);
-		}
-	}
-
-	/** Drops partitions that another member may already own. */
-	void lost(Collection<TopicPartition> lost) {
-		List<TopicPartition> partitions = this.side.with(Set.copyOf(lost));
-		this.handover.lost(close(partitions), partitions);
-		ended(partitions);
-	}
-
-	/**
-	 * Hands over all partitions before the consumer leaves its group. Must not throw: the
-	 * consumer has to be closed, or its sockets leak.
-	 */
 	void leave() {
-		boolean interrupted = Thread.interrupted();
-		try {
-			List<TopicPartition> all = this.intake.partitions().stream().map(OwnedPartition::id).toList();
-			this.takeover.waiting().clear();
-			this.handover.leave(close(all));
-			this.views.take();
-		}
-		catch (RuntimeException ex) {
-			LOGGER.error("Queue '{}' could not drain and commit its partitions; records settled since the last "
-					+ "commit run again", this.queue.id(), ex);
-		}
-		finally {
+		this.rebalances.leave(() -> {
 			this.crashes.close();
-			this.side.endAll();
 			this.relief.shelf().close();
 			this.gaps.close();
-			if (interrupted) {
-				Thread.currentThread().interrupt();
-			}
-		}
-	}
-
-	private List<OwnedPartition> close(Collection<TopicPartition> partitions) {
-		return partitions.stream().map(this.intake::close).filter(Objects::nonNull).toList();
-	}
-
-	private void ended(Collection<TopicPartition> partitions) {
-		this.side.ended(partitions);
-		this.takeover.forget(partitions);
-		this.pauses.remove(partitions);
-		tellContainerPauses();
-		regrouped();
+		});
 	}
 
 	void closed() {
-		cutOff(Set.of());
-		this.pauses.remove(this.pauses.byContainer());
-		tellContainerPauses();
+		this.pauses.cutOff(Set.of());
+		this.pauses.forget(this.pauses.byContainer());
 		this.queue.closed(this);
 	}
 

@@ -61,8 +61,8 @@ final class RankWatch {
 	/** Whether its further records could not run, even if slots were free. */
 	private boolean isBlocked(Reading partition) {
 		Assignment assignment = partition.assignment();
-		return partition.isHeld() || assignment.queues().isPaused() || assignment.isFull() || partition.isOverBytes()
-				|| partition.nanosUntilDue(this.time) > 0;
+		return partition.isHeld() || assignment.queues().isPaused() || assignment.window().isFull()
+				|| partition.isOverBytes() || partition.nanosUntilDue(this.time) > 0;
 	}
 
 	private boolean hasMore(TopicPartition partition) {

@@ -66,7 +66,7 @@ final class ReadAhead {
 
 	private static boolean isShort(Reading partition) {
 		Assignment assignment = partition.assignment();
-		boolean isFlowing = !partition.isHeld() && !partition.isHeldBack() && !assignment.isFull()
+		boolean isFlowing = !partition.isHeld() && !partition.isHeldBack() && !assignment.window().isFull()
 				&& !assignment.queues().isPaused();
 		return partition.isPaused() && partition.isBuffered() && isFlowing && !partition.isAtEnd()
 				&& partition.pending().bytes() < partition.pending().recentBytes();

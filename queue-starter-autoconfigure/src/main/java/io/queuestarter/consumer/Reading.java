@@ -121,7 +121,7 @@ final class Reading {
 	/** Whether the next record has to wait for memory. */
 	boolean isOverBytes() {
 		ConsumerRecord<byte[], byte[]> next = this.pending.next();
-		return this.assignment.isOverBytes() || (next != null && this.assignment.isOverReserve(next));
+		return this.assignment.memory().isOverBytes() || (next != null && this.assignment.memory().isOverReserve(next));
 	}
 
 	/** The consumer was set back to a pending record, and polls it again. */
@@ -222,7 +222,7 @@ final class Reading {
 		int otherZone = 0;
 		List<Delivery> admitted = new ArrayList<>(Math.min(most, this.pending.size()));
 		while (admitted.size() < Math.min(most, this.allowed) && !this.isHeld && !this.pending.isEmpty()
-				&& !this.assignment.isFull() && !isOverBytes() && nanosUntilDue(time) == 0) {
+				&& !this.assignment.window().isFull() && !isOverBytes() && nanosUntilDue(time) == 0) {
 			ConsumerRecord<byte[], byte[]> record = this.pending.first();
 			if (this.assignment.isSettledBefore(record)) {
 				ledger.appendSettled(record.offset());

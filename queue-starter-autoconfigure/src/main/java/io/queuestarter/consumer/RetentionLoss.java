@@ -35,7 +35,7 @@ final class RetentionLoss {
 	/** Time between two checks of partitions without polled records. */
 	private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-	private final ConsumerHost queue;
+	private final String queue;
 
 	/** The consumer that fetches a partition. */
 	private final Function<TopicPartition, Consumer<?, ?>> consumers;
@@ -48,8 +48,8 @@ final class RetentionLoss {
 
 	private long lookedNanos;
 
-	RetentionLoss(ConsumerHost queue, Function<TopicPartition, Consumer<?, ?>> consumers, Positions positions,
-			Feed feed, IntakeCounts counts, long now) {
+	RetentionLoss(String queue, Function<TopicPartition, Consumer<?, ?>> consumers, Positions positions, Feed feed,
+			IntakeCounts counts, long now) {
 		this.queue = queue;
 		this.consumers = consumers;
 		this.positions = positions;
@@ -97,7 +97,7 @@ final class RetentionLoss {
 		if (lost > 0) {
 			this.counts.lost(lost);
 			LOGGER.warn("{} records of '{}' were lost to retention: queue '{}' had not yet fetched offsets {} to {}",
-					lost, partition.id(), this.queue.id(), from, to - 1);
+					lost, partition.id(), this.queue, from, to - 1);
 		}
 	}
 

@@ -6,7 +6,6 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.header.Header;
 
 import io.queuestarter.context.RecordContext;
 import io.queuestarter.ledger.AckedSet;
@@ -20,18 +19,6 @@ import io.queuestarter.ledger.PartitionLedger;
  * except where a method says otherwise.
  */
 public final class Assignment {
-
-	private static final double NEARLY = 0.9;
-
-	private static final double TIGHT = 0.75;
-
-	/** Size of a record that each partition may always hold. */
-	private static final int SMALL_BYTES = 16 * 1024;
-
-	/**
-	 * Heap that a header takes in addition to its key and value: objects and references.
-	 */
-	private static final int HEADER_BYTES = 120;
 
 	private final TopicPartition partition;
 
@@ -58,9 +45,9 @@ public final class Assignment {
 
 	private final Departures departures = new Departures();
 
-	private final ByteBudget common;
+	private final RangeMemory memory;
 
-	private final ByteBudget own;
+	private final RangeWindow window = new RangeWindow(this);
 
 	private final Runnable headListener;
 
@@ -121,8 +108,7 @@ public final class Assignment {
 		this.end = part.end();
 		this.isBacklog = part.isGap();
 		this.queues = queues;
-		this.common = common;
-		this.own = own;
+		this.memory = new RangeMemory(this, common, own);
 		this.headListener = headListener;
 		this.outstanding = new AtomicIntegerArray(queues.lanes() + 1);
 		stretches.add(this);
@@ -157,10 +143,10 @@ public final class Assignment {
 	 * @return its delivery, ready to be dispatched
 	 */
 	public Delivery admit(ConsumerRecord<byte[], byte[]> record, RecordContext context, long nowNanos) {
-		int size = sizeOf(record);
+		int size = RangeMemory.sizeOf(record);
 		Delivery delivery = new Delivery(this, record, context, size, nowNanos);
 		delivery.sequence = this.ledger.append(record.offset(), delivery);
-		take(size);
+		this.memory.take(size);
 		this.outstanding.incrementAndGet(counterOf(delivery));
 		return delivery;
 	}
@@ -221,61 +207,6 @@ public final class Assignment {
 	}
 
 	/**
-	 * Whether to stop adding records. This is the case when the ledger is full, or when
-	 * the commit metadata might not have room for more settled offsets. Consumer thread
-	 * only.
-	 * @return {@code true} if the window is full
-	 */
-	public boolean isFull() {
-		return this.ledger.isFull() || !this.stretches.hasRoom(this, open());
-	}
-
-	/** Unsettled records that may each need a range in the commit metadata. */
-	int open() {
-		return Math.max(0, outstanding() - this.dropped.saved());
-	}
-
-	/**
-	 * Whether the unsettled records may need more than half of the commit metadata.
-	 * Consumer thread only.
-	 * @return {@code true} if dropping some would let the partition be read further
-	 */
-	public boolean isCrowded() {
-		return this.stretches.load(this, Assignment::open) > 0.5;
-	}
-
-	/**
-	 * Whether the commit metadata is so full that {@link #mayFetch} is about to refuse.
-	 * Consumer thread only.
-	 * @return {@code true} if unsettled records must leave for others to run
-	 */
-	public boolean isFragmented() {
-		return this.stretches.load(this, (each) -> each.open() / 3 * 4) > NEARLY;
-	}
-
-	/**
-	 * Whether the offsets above the watermark need more than half of a bitmap. Consumer
-	 * thread only.
-	 * @return {@code true} if the number of unsettled records in memory begins to matter
-	 */
-	public boolean isWide() {
-		return this.stretches.load(this, (each) -> Integer.MAX_VALUE) > 0.5;
-	}
-
-	/**
-	 * Whether the commit metadata has room for a dropped record to run. Consumer thread
-	 * only.
-	 * @param offset its offset
-	 * @param isAlone whether hardly any other fetched record is about to run
-	 * @return {@code true} also if it is at the edge of a run and alone, so that the
-	 * partition always moves on
-	 */
-	public boolean mayFetch(long offset, boolean isAlone) {
-		// Until the span outgrows a bitmap, any order fits.
-		return this.stretches.hasRoom(this, open() / 3 * 4) || (isAlone && !this.dropped.splits(offset));
-	}
-
-	/**
 	 * Dropped records that count as runs.
 	 * @return the offsets
 	 */
@@ -291,22 +222,10 @@ public final class Assignment {
 		return this.stretches.suspects();
 	}
 
-	/**
-	 * Estimated number of records that can be tracked. Consumer thread only.
-	 * @return the number, assuming that the share of settled records stays the same and
-	 * that records waiting for their first attempt are settled soon
-	 */
-	public int window() {
-		double load = this.stretches.load(this,
-				(each) -> Math.max(0, Math.min(each.open(), each.outstanding() - each.queues.waiting())));
-		return (int) Math.min(this.ledger.capacity(),
-				(load > 0) ? Math.max(1, Math.ceil(this.ledger.tracked() / load)) : Integer.MAX_VALUE);
-	}
-
 	void settled(Delivery delivery) {
 		this.ledger.settle(delivery.sequence);
 		released(delivery);
-		if (this.ledger.isHead(delivery.sequence) && (this.ledger.isFull() || isSpent())) {
+		if (this.ledger.isHead(delivery.sequence) && (this.ledger.isFull() || this.memory.isSpent())) {
 			this.headListener.run();
 		}
 	}
@@ -324,16 +243,6 @@ public final class Assignment {
 	void released(Delivery delivery) {
 		this.outstanding.decrementAndGet(counterOf(delivery));
 		delivery.clear();
-	}
-
-	void take(int bytes) {
-		this.common.take(bytes);
-		this.own.take(bytes);
-	}
-
-	void release(int bytes) {
-		this.own.release(bytes);
-		this.common.release(bytes);
 	}
 
 	/**
@@ -392,62 +301,12 @@ public final class Assignment {
 		return this.queues;
 	}
 
-	/**
-	 * Bytes held by this partition.
-	 * @return the budget
-	 */
-	public ByteBudget bytes() {
-		return this.own;
+	public RangeMemory memory() {
+		return this.memory;
 	}
 
-	/**
-	 * Whether the byte limit of this partition or of the listener is reached. A partition
-	 * without unsettled records always returns {@code false}, so it can process a record
-	 * larger than the limit.
-	 * @return {@code true} if no more records should be added
-	 */
-	public boolean isOverBytes() {
-		return isSpent() && outstanding() > 0;
-	}
-
-	/**
-	 * Whether a record has to wait although its partition may hold none. Beyond the
-	 * listener's limit, large records of all running partitions share one reserve.
-	 * @param record the next record
-	 * @return {@code true} if it should not be added
-	 */
-	public boolean isOverReserve(ConsumerRecord<byte[], byte[]> record) {
-		return this.common.isSpent() && (this.common.isReserveSpent() || this.queues.isPaused())
-				&& sizeOf(record) > SMALL_BYTES;
-	}
-
-	private boolean isSpent() {
-		return this.own.isSpent() || this.common.isSpent();
-	}
-
-	/**
-	 * Whether the window is nearly full. Consumer thread only.
-	 * @return {@code true} if at least 90% of the window is in use
-	 */
-	public boolean isNearlyFull() {
-		return this.ledger.tracked() >= NEARLY * window();
-	}
-
-	/**
-	 * Whether window or memory will soon be full. Consumer thread only.
-	 * @return {@code true} while there is still room for the records that move
-	 */
-	public boolean isTight() {
-		return this.own.isSpent(TIGHT) || this.common.isSpent(TIGHT) || isCrowded() || this.stretches.awaitsCut()
-				|| this.ledger.tracked() >= TIGHT * this.ledger.capacity();
-	}
-
-	/**
-	 * Whether a byte limit is nearly reached.
-	 * @return {@code true} if at least 90% of either limit is in use
-	 */
-	public boolean isNearlySpent() {
-		return this.own.isSpent(NEARLY) || this.common.isSpent(NEARLY);
+	public RangeWindow window() {
+		return this.window;
 	}
 
 	/**
@@ -504,21 +363,6 @@ public final class Assignment {
 	 */
 	public void close() {
 		this.queues.close();
-	}
-
-	/**
-	 * Memory that a record takes.
-	 * @param record the record
-	 * @return the bytes of its key, value and headers
-	 */
-	public static int sizeOf(ConsumerRecord<byte[], byte[]> record) {
-		long size = Math.max(record.serializedKeySize(), 0) + (long) Math.max(record.serializedValueSize(), 0);
-		// toArray() is cheap for records without headers.
-		for (Header header : record.headers().toArray()) {
-			size += HEADER_BYTES + header.key().length();
-			size += (header.value() != null) ? header.value().length : 0;
-		}
-		return (int) Math.min(size, Integer.MAX_VALUE);
 	}
 
 }

@@ -18,10 +18,7 @@ import io.queuestarter.outage.Circuit;
  * race, exactly one of them takes effect. A settled delivery drops its record at once, to
  * free memory.
  */
-public final class Delivery extends PolledRecord {
-
-	/** End of a wait that has no known end. */
-	public static final long NOT_KNOWN = Long.MAX_VALUE;
+public final class Delivery extends DeliveryHistory {
 
 	private static final AtomicReferenceFieldUpdater<Delivery, Object> STATE = AtomicReferenceFieldUpdater
 		.newUpdater(Delivery.class, Object.class, "state");
@@ -43,23 +40,11 @@ public final class Delivery extends PolledRecord {
 	/** Volatile; whether an attempt had started when the delivery was released. */
 	private volatile boolean begun;
 
-	/** Volatile; whether filter and interceptors have let an attempt pass. */
-	private volatile boolean isWanted;
-
-	/** Volatile; null while no attempt has failed. */
-	private volatile @Nullable FailedAttempts failures;
-
 	/** Set before each retry delay; removed by the thread that runs it. */
 	private volatile @Nullable Runnable letGoAction;
 
 	/** Set once by the consumer thread, before the delivery is dispatched. */
 	private @Nullable Runnable endAction;
-
-	/** Volatile; set before the state that it explains. */
-	private volatile @Nullable WaitReason reason;
-
-	/** Volatile; end of that wait. */
-	private volatile long untilNanos;
 
 	Delivery(Assignment assignment, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
@@ -77,7 +62,7 @@ public final class Delivery extends PolledRecord {
 	 */
 	public @Nullable Attempt start(Answers answers, int slot, TimeSource time, Duration timeout, Circuit circuit) {
 		Attempt before = this.attempt;
-		FailedAttempts failed = this.failures;
+		FailedAttempts failed = failures();
 		int number = ((before != null) ? before.attempt() : history().attempts())
 				+ ((failed != null && failed.takeUncounted()) ? 0 : 1);
 		ConsumerRecord<byte[], byte[]> current = record();
@@ -259,8 +244,8 @@ public final class Delivery extends PolledRecord {
 	 * waits for no time.
 	 */
 	boolean isReturnable() {
-		return isUntouched() && (this.state == DeliveryState.QUEUED || this.reason == WaitReason.OUTAGE
-				|| this.reason == WaitReason.PAUSE);
+		return isUntouched() && (this.state == DeliveryState.QUEUED || reason() == WaitReason.OUTAGE
+				|| reason() == WaitReason.PAUSE);
 	}
 
 	/** Releases the record if it is returnable. */
@@ -362,99 +347,16 @@ public final class Delivery extends PolledRecord {
 	}
 
 	/**
-	 * Failure of the last attempt.
-	 * @return exception class and location, or {@code null} if no attempt failed
-	 */
-	public @Nullable String lastError() {
-		FailedAttempts current = this.failures;
-		return (current != null) ? current.lastError() : null;
-	}
-
-	/**
-	 * Whether an attempt failed.
-	 * @return {@code false} also if only attempts failed that do not count
-	 */
-	public boolean hasFailed() {
-		return lastError() != null;
-	}
-
-	/**
-	 * Failed attempts of the record, created on first use. Only the deciding thread may
-	 * call this.
-	 * @return the failed attempts
-	 */
-	public FailedAttempts failed() {
-		FailedAttempts current = this.failures;
-		if (current == null) {
-			current = new FailedAttempts(assignment().stage().retryState(record()));
-			this.failures = current;
-		}
-		return current;
-	}
-
-	/**
-	 * Notes what the record waits for. Call it before the state changes.
-	 * @param why the reason
-	 * @param until end of the wait in {@link TimeSource#nanoTime()}, or
-	 * {@link #NOT_KNOWN}
-	 */
-	public void waits(WaitReason why, long until) {
-		this.untilNanos = until;
-		this.reason = why;
-	}
-
-	/**
 	 * What the record waits for.
 	 * @return the reason, or {@code null} while it runs and once it has ended
 	 */
 	public @Nullable WaitReason waitsFor() {
 		TaskQueue<Delivery> queue = queue();
 		return switch (state()) {
-			case QUEUED -> (queue != null) ? WaitReason.of(queue.obstacle(this)) : this.reason;
-			case BACKOFF, DEAD_LETTERING, DEAD_LETTER_HELD -> this.reason;
+			case QUEUED -> (queue != null) ? WaitReason.of(queue.obstacle(this)) : reason();
+			case BACKOFF, DEAD_LETTERING, DEAD_LETTER_HELD -> reason();
 			case IN_FLIGHT, DECIDED, SETTLED, REDIRECTED, LET_GO -> null;
 		};
-	}
-
-	/**
-	 * Whether the last wait of the record had a reason.
-	 * @param why the reason
-	 * @return {@code true} also if that wait is over
-	 */
-	public boolean waitedFor(WaitReason why) {
-		return this.reason == why;
-	}
-
-	/**
-	 * Notes that filter and interceptors have let the record pass.
-	 */
-	public void wanted() {
-		this.isWanted = true;
-	}
-
-	/**
-	 * Whether they have let it pass before.
-	 * @return {@code true} if they must not drop its retries
-	 */
-	public boolean isWanted() {
-		return this.isWanted;
-	}
-
-	/**
-	 * End of the last wait in {@link TimeSource#nanoTime()}.
-	 * @return the nanoseconds, or {@link #NOT_KNOWN}; not valid before the first wait
-	 */
-	public long waitsUntil() {
-		return this.untilNanos;
-	}
-
-	/**
-	 * Since when a queued record could run, in {@link TimeSource#nanoTime()}.
-	 * @return the end of its last timed wait, or the time at which it was polled
-	 */
-	public long readyNanos() {
-		long until = this.untilNanos;
-		return (this.reason != null && until != NOT_KNOWN && until - admittedNanos() > 0) ? until : admittedNanos();
 	}
 
 }

@@ -106,7 +106,7 @@ public abstract class PolledRecord {
 
 	final void clear() {
 		if (RECORD.getAndSet(this, null) != null) {
-			this.assignment.release(this.size);
+			this.assignment.memory().release(this.size);
 		}
 	}
 
@@ -115,9 +115,9 @@ public abstract class PolledRecord {
 	 * @param content the record as it was polled
 	 */
 	public void restore(ConsumerRecord<byte[], byte[]> content) {
-		this.assignment.take(this.size);
+		this.assignment.memory().take(this.size);
 		if (!RECORD.compareAndSet(this, null, content)) {
-			this.assignment.release(this.size);
+			this.assignment.memory().release(this.size);
 		}
 		else if (isEnded()) {
 			clear();

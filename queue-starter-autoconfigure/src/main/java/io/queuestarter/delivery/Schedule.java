@@ -6,6 +6,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.springframework.kafka.support.converter.ConversionException;
 
+import io.queuestarter.QueueContext;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.context.TypedHeaders;
 
@@ -73,7 +74,7 @@ public final class Schedule {
 	 * @param attempt the attempt
 	 * @throws ConversionException if the header is a schedule, but not valid
 	 */
-	public static void check(Header header, Attempt attempt) {
+	public static void check(Header header, QueueContext attempt) {
 		// More than 30 days ahead, so it runs at once and is rejected here. The margin
 		// allows for clock differences.
 		if (TypedHeaders.isNamed(header.key(), QueueSchedule.HEADER)

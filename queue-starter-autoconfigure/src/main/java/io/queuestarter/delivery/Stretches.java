@@ -278,7 +278,7 @@ public final class Stretches {
 			return this.codec.hasRoomFor(stretch.ledger(), open);
 		}
 		// Restored ranges take less room only after the records between them have run.
-		return load(stretch, Assignment::open) <= 1
+		return load(stretch, RangeWindow::open) <= 1
 				|| (open == 0 && (stretch.ledger().rangesAhead() > 0 || stretch == first()));
 	}
 

@@ -8,63 +8,60 @@ import io.queuestarter.dispatch.Obstacle;
 public enum WaitReason {
 
 	/** All slots are in use, or other records go first. */
-	SLOT("a free slot", false),
+	SLOT("a free slot"),
 
 	/** The queue is ordered. */
-	KEY("an earlier record of its key or partition", false),
+	KEY("an earlier record of its key or partition"),
 
 	/** The limit per second is used up. */
-	RATE("the rate limit", false),
+	RATE("the rate limit"),
 
 	/** Its tenant has as many slots as one may have. */
-	TENANT("the limit of its tenant", false),
+	TENANT("the limit of its tenant"),
 
 	/** An attempt has failed. */
-	RETRY("its next attempt", false),
+	RETRY("its next attempt"),
 
 	/** The handler has asked for a delay, or a delay was stored with the record. */
-	RETRY_AFTER("the end of its retry delay", true),
+	RETRY_AFTER("the end of its retry delay"),
 
 	/** Its circuit breaker is open. */
-	OUTAGE("the end of an outage", false),
+	OUTAGE("the end of an outage"),
 
 	/** An operator or the application has paused its queue, lane or partition. */
-	PAUSE("the end of a pause by an operator or the application", true),
+	PAUSE("the end of a pause by an operator or the application"),
 
 	/** The sender has set a time. */
-	SCHEDULE("its scheduled time", true),
+	SCHEDULE("its scheduled time"),
 
 	/** It comes from another zone. */
-	ZONE("its own zone to process it", true),
+	ZONE("its own zone to process it"),
 
 	/** Its content was dropped from memory. */
-	FETCH("being fetched again", false),
+	FETCH("being fetched again"),
 
 	/** It is being written to a side or schedule topic. */
-	MOVE("its write to a side or schedule topic", false),
+	MOVE("its write to a side or schedule topic"),
 
 	/** It is being written to a dead-letter topic, or to the topic of another lane. */
-	DEAD_LETTER("its write to a dead-letter or forward topic", false),
+	DEAD_LETTER("its write to a dead-letter or forward topic"),
 
 	/** This instance does not serve its lane. */
-	FOREIGN_LANE("an instance that serves its lane", false),
+	FOREIGN_LANE("an instance that serves its lane"),
 
 	/** The last owner of its partition has crashed, so records run one at a time. */
-	SUSPECT("its turn to run alone after a crash", false),
+	SUSPECT("its turn to run alone after a crash"),
 
 	/** A later version has written it. */
-	UNREADABLE("a version that can read it", false),
+	UNREADABLE("a version that can read it"),
 
 	/** An instance of a later version reports a reason that this one lacks. */
-	UNKNOWN("something that only a later version knows", false);
+	UNKNOWN("something that only a later version knows");
 
 	private final String text;
 
-	private final boolean isIntended;
-
-	WaitReason(String text, boolean isIntended) {
+	WaitReason(String text) {
 		this.text = text;
-		this.isIntended = isIntended;
 	}
 
 	static WaitReason of(Obstacle obstacle) {
@@ -83,14 +80,6 @@ public enum WaitReason {
 	 */
 	public String text() {
 		return this.text;
-	}
-
-	/**
-	 * Whether somebody has asked for the wait.
-	 * @return {@code true} if such a record is not stuck
-	 */
-	public boolean isIntended() {
-		return this.isIntended;
 	}
 
 }

@@ -19,7 +19,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.delivery.Assignment;
+import io.queuestarter.delivery.RangeMemory;
 
 /**
  * Supplies the dead letters of all partitions, oldest first, up to given end offsets.
@@ -141,7 +141,7 @@ final class LetterFeed {
 						this.firsts.add(record);
 					}
 					waiting.add(record);
-					this.bytes += Assignment.sizeOf(record);
+					this.bytes += RangeMemory.sizeOf(record);
 				}
 			}
 		}
@@ -170,7 +170,7 @@ final class LetterFeed {
 		else if (!this.exhausted.contains(partition)) {
 			this.awaited.add(partition);
 		}
-		this.bytes -= Assignment.sizeOf(record);
+		this.bytes -= RangeMemory.sizeOf(record);
 		Long expected = this.positions.put(partition, record.offset() + 1);
 		return (expected != null) ? expected : record.offset();
 	}

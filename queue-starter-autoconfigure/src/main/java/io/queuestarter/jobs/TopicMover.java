@@ -21,9 +21,9 @@ import io.queuestarter.cluster.CopyProducers;
 import io.queuestarter.cluster.WriteWindow;
 import io.queuestarter.deadletter.DeadLetterHeaders;
 import io.queuestarter.deadletter.Refusals;
-import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Origin;
 import io.queuestarter.delivery.Provenance;
+import io.queuestarter.delivery.RangeMemory;
 import io.queuestarter.delivery.TimeSource;
 
 /**
@@ -114,7 +114,7 @@ final class TopicMover implements Mover {
 
 	private void send(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression, int time) {
 		int before = this.inFlight++;
-		this.window.sent(Assignment.sizeOf(letter.record()));
+		this.window.sent(RangeMemory.sizeOf(letter.record()));
 		this.repeats += (time > 1) ? 1 : 0;
 		long start = this.time.nanoTime();
 		// The producer may accept the record, throw, and still run the callback later.
@@ -156,7 +156,7 @@ final class TopicMover implements Mover {
 		while (next != null) {
 			this.inFlight--;
 			this.failures.addAndGet((next.error() != null) ? -1 : 0);
-			this.window.answered(Assignment.sizeOf(next.letter().record()), next.error() == null);
+			this.window.answered(RangeMemory.sizeOf(next.letter().record()), next.error() == null);
 			this.repeats -= (next.time() > 1) ? 1 : 0;
 			this.limit.onSample(next.startNanos(), Math.max(1, next.latencyNanos()), next.before() + 1,
 					next.error() != null);

@@ -326,7 +326,7 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public void pausedByContainer(QueueConsumer consumer, Set<TopicPartition> partitions) {
+	public void pausedByContainer(Object consumer, Set<TopicPartition> partitions) {
 		this.pauses.container().pause(consumer, partitions);
 	}
 
@@ -340,7 +340,7 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public void cutOff(QueueConsumer consumer, Set<TopicPartition> partitions) {
+	public void cutOff(Object consumer, Set<TopicPartition> partitions) {
 		LocalPauses holds = this.pauses.cutOff();
 		synchronized (holds) {
 			holds.pause(consumer, partitions);
@@ -381,7 +381,7 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public void closed(QueueConsumer consumer) {
+	public void closed(Object consumer) {
 		this.all.remove(consumer);
 	}
 

@@ -8,7 +8,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.function.SingletonSupplier;
 
-import io.queuestarter.delivery.Assignment;
+import io.queuestarter.delivery.RangeMemory;
 import io.queuestarter.delivery.Stage;
 import io.queuestarter.queue.Queue;
 
@@ -30,7 +30,7 @@ public record Hit(String place, String position, String id, Instant timestamp, F
 	static Hit of(ConsumerRecord<byte[], byte[]> record, Stage stage, Queue queue, Fate fate,
 			Function<ConsumerRecord<byte[], byte[]>, Excerpts> view) {
 		ConsumerRecord<byte[], byte[]> original = stage.original(record);
-		Supplier<Excerpts> excerpts = (Assignment.sizeOf(record) > KEPT_BYTES)
+		Supplier<Excerpts> excerpts = (RangeMemory.sizeOf(record) > KEPT_BYTES)
 				? SingletonSupplier.of(view.apply(record))::obtain : () -> view.apply(record);
 		return new Hit(positionOf(record), positionOf(original), idOf(record, stage, queue),
 				Instant.ofEpochMilli(original.timestamp()), fate, excerpts);

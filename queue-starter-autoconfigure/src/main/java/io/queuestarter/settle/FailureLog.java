@@ -18,6 +18,9 @@ import io.queuestarter.log.LogLimit;
  */
 final class FailureLog {
 
+	/** Logger of the other classes of this package. A released guide names it. */
+	static final String SETTLE = "io.queuestarter.settle";
+
 	private static final Logger LOGGER = LoggerFactory.getLogger("io.queuestarter.failures");
 
 	/** Causes tracked at a time; beyond that, all are logged as new. */

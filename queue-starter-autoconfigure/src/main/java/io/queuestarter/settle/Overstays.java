@@ -30,7 +30,7 @@ import io.queuestarter.log.LogLimit;
  */
 public final class Overstays {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(Overstays.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(FailureLog.SETTLE);
 
 	private final Dispatcher<?> dispatcher;
 

@@ -40,7 +40,7 @@ import io.queuestarter.waiting.WaitingRoom;
  */
 public final class Settler implements Answers {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(Settler.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(FailureLog.SETTLE);
 
 	private static final Duration NOT_STARTED_PAUSE = Duration.ofSeconds(1);
 

@@ -14,7 +14,7 @@ import io.queuestarter.log.LogLimit;
  */
 final class Slowdown {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(Settler.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(FailureLog.SETTLE);
 
 	private final String queue;
 

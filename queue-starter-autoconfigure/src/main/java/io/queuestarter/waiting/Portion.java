@@ -28,7 +28,7 @@ public record Portion(long bytes, int records) {
 	 * @return {@code false} if either is used up
 	 */
 	public boolean exceeds(Assignment assignment, long usedBytes, long usedRecords) {
-		return usedBytes < this.bytes && (usedRecords < this.records || !assignment.isWide());
+		return usedBytes < this.bytes && (usedRecords < this.records || !assignment.window().isWide());
 	}
 
 }

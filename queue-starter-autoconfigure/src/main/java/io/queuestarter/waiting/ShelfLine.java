@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.Assignment;
 import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.DeliveryState;
+import io.queuestarter.delivery.RangeMemory;
 import io.queuestarter.delivery.WaitReason;
 
 /**
@@ -90,8 +91,8 @@ final class ShelfLine {
 	/** Whether the records that are ready leave room for the first wanted one. */
 	boolean hasRoom(Portion portion) {
 		Delivery first = this.wanted.peek();
-		return this.ready.isBelow(portion) && !this.assignment.bytes().isReserveSpent()
-				&& (first == null || this.assignment.mayFetch(first.offset(), this.ready.records.size() < FEW));
+		return this.ready.isBelow(portion) && !this.assignment.memory().bytes().isReserveSpent() && (first == null
+				|| this.assignment.window().mayFetch(first.offset(), this.ready.records.size() < FEW));
 	}
 
 	/**
@@ -103,12 +104,12 @@ final class ShelfLine {
 		Delivery delivery = this.dropped.get(record.offset());
 		// After a truncation the offset holds another record, and the partition restarts.
 		if (delivery == null || delivery.timestamp() != record.timestamp()
-				|| delivery.size() != Assignment.sizeOf(record)) {
+				|| delivery.size() != RangeMemory.sizeOf(record)) {
 			return true;
 		}
 		boolean isWanted = delivery == this.wanted.peek();
 		if (isWanted || (delivery.state() == DeliveryState.QUEUED && this.ahead.isBelow(share)
-				&& this.assignment.mayFetch(record.offset(), this.ahead.records.size() < FEW))) {
+				&& this.assignment.window().mayFetch(record.offset(), this.ahead.records.size() < FEW))) {
 			remove(delivery);
 			if (!isWanted) {
 				// So it is no surplus that is dropped again.

@@ -860,7 +860,7 @@ class IntakeTests {
 			for (Assignment assignment : this.intake.assignments()) {
 				assertThat(assignment.queues().own().get(0).waiting())
 					.isLessThanOrEqualTo(this.fixture.partitionRecords);
-				assertThat(assignment.bytes().held()).isLessThan(this.fixture.partitionBytes + 40);
+				assertThat(assignment.memory().bytes().held()).isLessThan(this.fixture.partitionBytes + 40);
 			}
 		}
 

@@ -109,7 +109,7 @@ class OverflowTests {
 
 		assertThat(this.intake.partitions()
 			.stream()
-			.mapToLong((partition) -> partition.reading().assignment().bytes().held())
+			.mapToLong((partition) -> partition.reading().assignment().memory().bytes().held())
 			.sum()).isBetween(32_000_000L, 36_000_000L);
 		assertThat(this.intake.present(Records.partition(49)).reading().assignment().outstanding()).isOne();
 		assertThat(this.polls).isEqualTo(50);

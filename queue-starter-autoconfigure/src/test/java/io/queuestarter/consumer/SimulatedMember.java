@@ -202,7 +202,7 @@ final class SimulatedMember {
 	/** Fetched is what neither the queue nor the container wants paused. */
 	private void checkPaused(Set<TopicPartition> paused) {
 		if (!this.leaving) {
-			Set<TopicPartition> wanted = this.queue.paused();
+			Set<TopicPartition> wanted = this.queue.pauses().paused();
 			wanted.addAll(this.pausedByContainer);
 			assertThat(paused).as("%s pauses", this.kafka.name).isEqualTo(wanted);
 		}
@@ -211,7 +211,7 @@ final class SimulatedMember {
 	/** Compares all partitions with the model. */
 	void check() {
 		Intake intake = this.queue.intake();
-		Set<TopicPartition> begunOrHeld = this.queue.paused();
+		Set<TopicPartition> begunOrHeld = this.queue.pauses().paused();
 		begunOrHeld.addAll(begun());
 		assertThat(begunOrHeld).isEqualTo(Set.copyOf(this.kafka.owned.keySet()));
 		for (Assignment assignment : intake.assignments()) {

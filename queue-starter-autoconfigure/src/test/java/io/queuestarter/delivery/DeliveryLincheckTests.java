@@ -90,10 +90,10 @@ class DeliveryLincheckTests {
 		@Validate
 		public void heldUntilItEnds() {
 			int held = this.delivery.isEnded() ? 0 : 1;
-			if (this.assignment.outstanding() != held || this.assignment.bytes().held() != 10L * held
+			if (this.assignment.outstanding() != held || this.assignment.memory().bytes().held() != 10L * held
 					|| (this.delivery.record() != null) != (held == 1)) {
 				throw new IllegalStateException(this.delivery.state() + " with " + this.assignment.outstanding()
-						+ " outstanding of " + this.assignment.bytes().held() + " bytes");
+						+ " outstanding of " + this.assignment.memory().bytes().held() + " bytes");
 			}
 			if (this.assignment.ledger().advance() != ((this.delivery.state() == DeliveryState.SETTLED) ? 1 : 0)) {
 				throw new IllegalStateException(this.delivery.state() + " at " + this.assignment.ledger().watermark());

@@ -56,7 +56,7 @@ class DeliveryTests {
 		assertThat(delivery.size()).isEqualTo(10);
 		assertThat(delivery).hasToString("orders-0@0");
 		assertThat(this.assignment.outstanding()).isOne();
-		assertThat(this.assignment.bytes().held()).isEqualTo(10);
+		assertThat(this.assignment.memory().bytes().held()).isEqualTo(10);
 		assertThat(this.common.held()).isEqualTo(10);
 	}
 
@@ -124,7 +124,7 @@ class DeliveryTests {
 		assertThat(delivery.record()).isNull();
 		assertThat(delivery.attempt()).isNull();
 		assertThat(this.assignment.outstanding()).isZero();
-		assertThat(this.assignment.bytes().held()).isZero();
+		assertThat(this.assignment.memory().bytes().held()).isZero();
 		assertThat(this.common.held()).isZero();
 		assertThat(this.assignment.ledger().advance()).isOne();
 	}
@@ -203,7 +203,7 @@ class DeliveryTests {
 		for (int offset = 1; offset <= 20; offset++) {
 			deliveries.add(admit(offset));
 		}
-		assertThat(this.assignment.isOverBytes()).isTrue();
+		assertThat(this.assignment.memory().isOverBytes()).isTrue();
 		start(deliveries.get(0));
 		start(deliveries.get(1));
 		Records.settle(deliveries.get(1));
@@ -219,12 +219,12 @@ class DeliveryTests {
 		for (int offset = 0; offset < 10; offset++) {
 			deliveries.add(admit(offset));
 		}
-		assertThat(this.assignment.isOverBytes()).isTrue();
+		assertThat(this.assignment.memory().isOverBytes()).isTrue();
 		assertThat(this.common.isSpent()).isTrue();
 
 		deliveries.subList(0, 4).forEach(Delivery::letGo);
 		assertThat(this.toldOfRoom).hasValue(1);
-		assertThat(this.assignment.isOverBytes()).isFalse();
+		assertThat(this.assignment.memory().isOverBytes()).isFalse();
 		deliveries.forEach(Delivery::letGo);
 
 		assertThat(this.toldOfRoom).hasValue(1);
@@ -320,7 +320,7 @@ class DeliveryTests {
 
 		assertThat(settled.get() + letGo).isEqualTo(rounds);
 		assertThat(own.outstanding()).isZero();
-		assertThat(own.bytes().held()).isZero();
+		assertThat(own.memory().bytes().held()).isZero();
 	}
 
 	/*
@@ -370,7 +370,7 @@ class DeliveryTests {
 		assertThat(delivery.record()).isNull();
 		assertThat(delivery.attempt()).isNull();
 		assertThat(this.assignment.outstanding()).isZero();
-		assertThat(this.assignment.bytes().held()).isZero();
+		assertThat(this.assignment.memory().bytes().held()).isZero();
 		assertThat(this.common.held()).isZero();
 		assertThat(this.assignment.ledger().advance()).isZero();
 		assertThat(this.assignment.ledger().settled()).isZero();

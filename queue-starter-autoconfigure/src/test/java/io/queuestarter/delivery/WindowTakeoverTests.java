@@ -35,7 +35,7 @@ class WindowTakeoverTests {
 	void nextOwnerOfAFullWindowGoesOn() {
 		Assignment first = begin(new Progress(0, AckedSet.EMPTY, -1), new AckedSetCodec());
 		long offset = 0;
-		while (!first.isFull()) {
+		while (!first.window().isFull()) {
 			Delivery delivery = first.admit(Records.record(Records.partition(0), offset, 1), RecordContext.DEFAULT, 0);
 			if (offset % 20 != 0 || offset > 24_350) {
 				delivery.settle(DeliveryState.QUEUED);
@@ -49,9 +49,9 @@ class WindowTakeoverTests {
 				AckedSetCodec.decode(commit.offset(), commit.metadata()).orElseThrow(), -1), new AckedSetCodec());
 
 		assertThat(next.outstanding()).isZero();
-		assertThat(next.isFull()).isFalse();
+		assertThat(next.window().isFull()).isFalse();
 		long again = 0;
-		while (!next.isFull()) {
+		while (!next.window().isFull()) {
 			if (next.isSettledBefore(Records.record(Records.partition(0), again, 1))) {
 				next.ledger().appendSettled(again);
 			}
@@ -73,7 +73,7 @@ class WindowTakeoverTests {
 				delivery.settle(DeliveryState.QUEUED);
 			}
 		}
-		assertThat(first.isFull()).isFalse();
+		assertThat(first.window().isFull()).isFalse();
 		first.admit(Records.record(Records.partition(0), 30_000, 1), RecordContext.DEFAULT, 0);
 		OffsetAndMetadata commit = Objects.requireNonNull(first.stretches().commit());
 
@@ -81,7 +81,7 @@ class WindowTakeoverTests {
 				AckedSetCodec.decode(commit.offset(), commit.metadata()).orElseThrow(), -1), new AckedSetCodec());
 
 		assertThat(next.outstanding()).isZero();
-		assertThat(next.isFull()).isFalse();
+		assertThat(next.window().isFull()).isFalse();
 	}
 
 	/** A broker that allows less metadata refuses a commit when nothing is open. */
@@ -89,7 +89,7 @@ class WindowTakeoverTests {
 	void shorterCommitsStopNobody() {
 		Assignment first = begin(new Progress(0, AckedSet.EMPTY, -1), new AckedSetCodec());
 		long offset = 0;
-		while (!first.isFull()) {
+		while (!first.window().isFull()) {
 			Delivery delivery = first.admit(Records.record(Records.partition(0), offset, 1), RecordContext.DEFAULT, 0);
 			if (offset % 100 != 0) {
 				delivery.settle(DeliveryState.QUEUED);
@@ -102,7 +102,7 @@ class WindowTakeoverTests {
 		Assignment next = begin(progress, shorter);
 
 		assertThat(next.outstanding()).isZero();
-		assertThat(next.isFull()).isFalse();
+		assertThat(next.window().isFull()).isFalse();
 	}
 
 }

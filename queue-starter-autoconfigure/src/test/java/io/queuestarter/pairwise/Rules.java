@@ -18,7 +18,7 @@ import io.queuestarter.Ordering;
 import io.queuestarter.consumer.IntakeLimits;
 import io.queuestarter.consumer.OpenRecord;
 import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.delivery.Assignment;
+import io.queuestarter.delivery.RangeMemory;
 import io.queuestarter.delivery.WaitReason;
 import io.queuestarter.queue.LiveSetting;
 import io.queuestarter.queue.Queue;
@@ -360,7 +360,7 @@ final class Rules {
 	 * topic".
 	 */
 	private boolean isMemoryHeld(PartitionView side) {
-		return side.paused() && 4L * Assignment.sizeOf(side.head().record()) > this.world.settings.limits().bytes();
+		return side.paused() && 4L * RangeMemory.sizeOf(side.head().record()) > this.world.settings.limits().bytes();
 	}
 
 	private Instance owner(Trip trip) {

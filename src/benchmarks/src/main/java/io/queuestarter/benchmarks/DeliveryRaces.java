@@ -109,7 +109,7 @@ public final class DeliveryRaces {
 		@Arbiter
 		public void arbiter(ZZJ_Result result) {
 			Assignment assignment = this.delivery.assignment();
-			result.r3 = (assignment.outstanding() == 0 && assignment.bytes().held() == 0)
+			result.r3 = (assignment.outstanding() == 0 && assignment.memory().bytes().held() == 0)
 					? assignment.ledger().advance() : -1;
 		}
 

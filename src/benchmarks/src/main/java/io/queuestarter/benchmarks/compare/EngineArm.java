@@ -191,7 +191,7 @@ final class EngineArm implements Arm {
 		}
 
 		@Override
-		public void closed(QueueConsumer queueConsumer) {
+		public void closed(Object queueConsumer) {
 			// Nobody looks.
 		}
 
