@@ -6,7 +6,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.dispatch.LimitReason;
+import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 

@@ -1,7 +1,7 @@
 package io.queuestarter;
 
 import java.util.HashSet;
-import java.util.Map;
+import java.util.List;
 import java.util.Set;
 import java.util.Timer;
 import java.util.concurrent.CompletionStage;
@@ -10,6 +10,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -34,7 +36,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.Ordered;
 import org.springframework.util.CustomizableThreadCreator;
 
-import io.queuestarter.delivery.Stage;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.thread.BackgroundScheduler;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.queue.runtime.WorkerThreads;
+import io.queuestarter.internal.spring.background.BackgroundTasks;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.constructors;
@@ -58,79 +64,133 @@ class ArchitectureTests {
 			"QueueLaneListener", "QueueListener", "QueueMonitor", "QueuePayloadMask", "QueueRejectException",
 			"QueueRetryException", "QueueSchedule", "QueueSnapshot", "QueueTemplate");
 
+	private static final String INTERNAL = ROOT + ".internal.";
+
+	/** Each may use those before it, and the public types outside of them. */
+	private static final List<String> PARTS = List.of("internal.base", "internal.engine", "internal.control",
+			"internal.view", "internal.spring", "actuate", "autoconfigure", "test");
+
+	/** The same within the engine. */
+	private static final List<String> ENGINE = Stream
+		.of("ledger", "dispatch", "outage", "spread", "delivery", "crash", "handler", "deadletter", "waiting", "settle",
+				"admission", "consumer", "queue")
+		.map("internal.engine."::concat)
+		.toList();
+
 	/**
-	 * For each package those that it may use beside itself: only such as stand above it.
-	 * The empty name is the root package.
+	 * Types in other public packages than the root. Released guides, samples, settings or
+	 * dead letters name them. QueueObserver alone creates the context beside it.
 	 */
-	private static final Map<String, Set<String>> MAY_USE = Map.ofEntries(
-	// @formatter:off
-		Map.entry("", Set.of()),
-		Map.entry("ledger", Set.of()),
-		Map.entry("lock", Set.of()),
-		Map.entry("thread", Set.of()),
-		Map.entry("dispatch", Set.of("lock")),
-		Map.entry("log", Set.of()),
-		Map.entry("context", Set.of("", "log")),
-		Map.entry("setting", Set.of("", "context")),
-		Map.entry("outage", Set.of("context", "lock", "log")),
-		Map.entry("delivery", Set.of("", "context", "ledger", "dispatch", "outage", "log")),
-		Map.entry("handler", Set.of("", "thread", "context", "delivery", "dispatch", "outage", "log")),
-		Map.entry("inbox", Set.of("", "thread", "delivery", "log")),
-		Map.entry("push", Set.of("", "thread", "setting", "delivery", "log")),
-			Map.entry("spread", Set.of()),
-		Map.entry("cluster", Set.of("", "thread")),
-		Map.entry("deadletter", Set.of("", "thread", "setting", "cluster", "delivery", "handler", "log")),
-		Map.entry("waiting", Set.of("context", "delivery", "dispatch", "deadletter", "outage", "log")),
-		Map.entry("settle", Set.of("", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "waiting", "outage", "log")),
-		Map.entry("admission", Set.of("", "setting", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "waiting", "settle", "outage", "log")),
-		Map.entry("crash", Set.of("ledger", "delivery")),
-		Map.entry("consumer", Set.of("", "cluster", "crash", "context", "ledger", "delivery", "dispatch", "waiting", "admission")),
-		Map.entry("browse", Set.of("", "cluster", "context", "ledger", "deadletter")),
-		Map.entry("queue", Set.of("", "thread", "setting", "cluster", "browse", "context", "ledger", "delivery", "dispatch", "handler", "deadletter", "settle",
-				"waiting", "admission", "outage", "log", "crash", "consumer", "spread")),
-		Map.entry("listener", Set.of("", "thread", "setting", "log", "cluster", "deadletter", "context", "delivery", "handler", "inbox", "browse", "waiting", "consumer", "queue", "spread")),
-		Map.entry("send", Set.of("", "thread", "setting", "context", "handler", "queue")),
-		Map.entry("jobs", Set.of("", "thread", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "deadletter", "admission", "browse", "queue")),
-		Map.entry("observe", Set.of("", "thread", "setting", "cluster", "delivery", "handler", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue")),
-		Map.entry("report", Set.of("", "setting", "cluster", "ledger", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "outage", "consumer", "queue", "observe")),
-			Map.entry("search", Set.of("", "setting", "cluster", "context", "ledger", "delivery", "deadletter", "browse", "queue", "report")),
-			Map.entry("actuate", Set.of("", "setting", "cluster", "context", "delivery", "dispatch", "deadletter", "browse", "jobs", "settle", "admission", "outage", "consumer", "queue", "observe", "report", "search")),
-		Map.entry("compat", Set.of("", "setting", "deadletter", "settle", "outage", "consumer", "queue", "listener")),
-			Map.entry("autoconfigure", Set.of("", "thread", "setting", "cluster", "context", "ledger", "delivery", "dispatch", "handler", "inbox", "deadletter",
-				"browse", "jobs", "settle", "outage", "log", "consumer", "queue", "listener", "send", "push", "observe", "report", "actuate", "compat", "spread")),
-		Map.entry("test", Set.of("", "thread", "setting", "cluster", "delivery", "handler", "inbox", "deadletter", "waiting", "settle", "outage", "consumer", "queue", "listener", "send"))
-	// @formatter:on
-	);
+	private static final Set<String> KEPT_TYPES = Set.of("context.ContextInterceptor", "context.Foreign",
+			"delivery.RolledBackException", "delivery.TimeSource", "handler.UndecodableRecordException",
+			"observe.DefaultQueueObservationConvention", "observe.QueueObservationContext",
+			"observe.QueueObservationConvention", "observe.QueueObserver", "outage.CircuitState",
+			"push.BadRecordException", "push.EndpointException", "push.UnauthorizedException", "setting.Compatibility",
+			"setting.PushFormat", "setting.QueueProperties", "setting.Setting", "setting.TooLarge");
 
-	private static final String[] OUTER_PACKAGES = { ROOT + ".push..", ROOT + ".observe..", ROOT + ".actuate..",
-			ROOT + ".autoconfigure..", ROOT + ".compat..", ROOT + ".test.." };
+	private static final String[] OUTER_PACKAGES = { "..push..", "..observe..", "..actuate..", "..autoconfigure..",
+			"..compat..", ROOT + ".test.." };
 
 	@ArchTest
-	static final ArchRule packagesUseOnlyWhatTheTableAllows = classes().should(useOnlyAllowedPackages());
+	static final ArchRule partsUseOnlyThoseBelow = classes().should(useOnlyEarlier(PARTS));
 
 	@ArchTest
-	static final ArchRule packagesAreFreeOfCycles = slices().matching(ROOT + ".(*)..").should().beFreeOfCycles();
+	static final ArchRule packagesOfTheEngineUseOnlyThoseBelow = classes().should(useOnlyEarlier(ENGINE));
+
+	@ArchTest
+	static final ArchRule packagesOfTheEngineAreListed = classes().that()
+		.resideInAPackage(INTERNAL + "engine.*..")
+		.should()
+		.resideInAnyPackage(ENGINE.stream().map((name) -> ROOT + "." + name + "..").toArray(String[]::new));
+
+	@ArchTest
+	static final ArchRule typesOutsideOfThePartsAreListed = classes()
+		.that(DescribedPredicate.describe("are in no part",
+				(JavaClass type) -> placeIn(PARTS, type) < 0 && type.isTopLevelClass()
+						&& !type.getName().endsWith("package-info")))
+		.should(beOneOf(Stream.concat(PUBLIC_ROOT_TYPES.stream(), KEPT_TYPES.stream()).collect(Collectors.toSet())));
+
+	@ArchTest
+	static final ArchRule rootPackageUsesNothingInternal = noClasses().that()
+		.resideInAPackage(ROOT)
+		.should()
+		.dependOnClassesThat()
+		.resideInAPackage(INTERNAL + ".");
+
+	/**
+	 * A delivery, its range and its attempts share one state, so they know each other.
+	 */
+	@ArchTest
+	static final ArchRule packagesAreFreeOfCycles = slices().matching(INTERNAL + "(**)")
+		.should()
+		.beFreeOfCycles()
+		.ignoreDependency(JavaClass.Predicates.resideInAPackage("..engine.delivery"),
+				JavaClass.Predicates.resideInAnyPackage("..delivery.range", "..delivery.attempt"));
+
+	@ArchTest
+	static final ArchRule onlyThesePackagesChangeThatState = noClasses().that()
+		.resideOutsideOfPackage("..engine.delivery..")
+		.should()
+		.accessTargetWhere(DescribedPredicate
+			.describe("a step within a change of state", (JavaAccess<?> access) -> access.getTargetOwner()
+				.getPackageName()
+				.contains("engine.delivery")
+					&& (access.getTargetOwner().getSimpleName() + "." + access.getName()).matches(
+							"Delivery.(<init>|claim|clear|sequence)|Attempt.<init>|Assignment.(settled|released)")));
+
+	@ArchTest
+	static final ArchRule onlyTimeSourceReadsTheSystemClockOrSleeps = noClasses().that()
+		.doNotBelongToAnyOf(TimeSource.class)
+		.should()
+		.accessTargetWhere(DescribedPredicate.describe("it is the system's time", (JavaAccess<?> access) -> access
+			.getTarget()
+			.getFullName()
+			.matches(
+					"java.lang.(System.(nanoTime|currentTimeMillis)|Thread.sleep).*|java.time.\\w+.(now|system).*|java.util.Date.<init>\\(\\)")));
+
+	/**
+	 * Two of the exceptions time real deserializers, and two limit warnings about the MDC
+	 * and observers.
+	 */
+	@ArchTest
+	static final ArchRule partsBelowSpringAreGivenTheirClock = noClasses().that()
+		.resideInAnyPackage("..base..", "..engine..", "..control..", "..view..", "..actuate..")
+		.and()
+		.haveNameNotMatching(".*\\.(Deserializers|PartDecoder|LogContext|Surroundings)")
+		.should()
+		.accessField(TimeSource.class, "SYSTEM");
+
+	/** The engine's check for timeouts belongs to its workers. */
+	@ArchTest
+	static final ArchRule recurringWorkStandsInOneList = noClasses().that()
+		.doNotBelongToAnyOf(BackgroundTasks.class, BackgroundScheduler.class, WorkerThreads.class)
+		.should()
+		.accessTargetWhere(DescribedPredicate.describe("it schedules recurring work",
+				(JavaAccess<?> access) -> access.getName().matches("scheduleWithFixedDelay|scheduleAtFixedRate")
+						|| (access.getTargetOwner().isEquivalentTo(BackgroundScheduler.class)
+								&& !access.getName().equals("<init>"))));
 
 	@ArchTest
 	static final ArchRule onlyThePackageClusterHasKafkaClients = noClasses().that()
-		.resideOutsideOfPackage(ROOT + ".cluster..")
+		.resideOutsideOfPackage(INTERNAL + "base.cluster..")
 		.should()
 		.dependOnClassesThat()
 		.belongToAnyOf(Admin.class, KafkaConsumer.class, KafkaProducer.class);
 
 	@ArchTest
 	static final ArchRule onlyThePackageThreadCreatesThreads = noClasses().that()
-		.resideOutsideOfPackage(ROOT + ".thread..")
+		.resideOutsideOfPackage(INTERNAL + "base.thread..")
 		.should()
 		.accessTargetWhere(DescribedPredicate.describe("a thread inherits from its creator, or is of the common pool",
 				ArchitectureTests::startsUncleanThread));
 
 	@ArchTest
 	static final ArchRule ledgerIsPureJava = classes().that()
-		.resideInAPackage(ROOT + ".ledger..")
+		.resideInAPackage(INTERNAL + "engine.ledger..")
 		.should()
 		.onlyDependOnClassesThat()
-		.resideInAnyPackage("java..", "org.jspecify..", "com.google.errorprone.annotations..", ROOT + ".ledger..");
+		.resideInAnyPackage("java..", "org.jspecify..", "com.google.errorprone.annotations..",
+				INTERNAL + "engine.ledger..");
 
 	@ArchTest
 	static final ArchRule fourClassesKnowTheKindsOfTopics = noClasses().that()
@@ -141,11 +201,11 @@ class ArchitectureTests {
 
 	@ArchTest
 	static final ArchRule dispatchIsPureJava = classes().that()
-		.resideInAPackage(ROOT + ".dispatch..")
+		.resideInAPackage(INTERNAL + "engine.dispatch..")
 		.should()
 		.onlyDependOnClassesThat()
-		.resideInAnyPackage("java..", "org.jspecify..", "com.google.errorprone.annotations..", ROOT + ".dispatch..",
-				ROOT + ".lock..", ROOT);
+		.resideInAnyPackage("java..", "org.jspecify..", "com.google.errorprone.annotations..",
+				INTERNAL + "engine.dispatch..", INTERNAL + "base.lock..", ROOT);
 
 	@ArchTest
 	static final ArchRule engineKnowsNeitherBootNorMicrometer = noClasses().that()
@@ -195,15 +255,6 @@ class ArchitectureTests {
 		.notBePublic();
 
 	@ArchTest
-	static final ArchRule publicTypesOfTheRootAreListed = classes().that()
-		.resideInAPackage(ROOT)
-		.and()
-		.areTopLevelClasses()
-		.and()
-		.arePublic()
-		.should(beOneOf(PUBLIC_ROOT_TYPES));
-
-	@ArchTest
 	static final ArchRule packagesAreNullMarked = classes().should(resideInNullMarkedPackage());
 
 	private static boolean startsUncleanThread(JavaAccess<?> access) {
@@ -222,21 +273,14 @@ class ArchitectureTests {
 				&& !signature.contains(Executor.class.getName());
 	}
 
-	private static ArchCondition<JavaClass> useOnlyAllowedPackages() {
-		return new ArchCondition<>("use only the packages that the table allows") {
+	private static ArchCondition<JavaClass> useOnlyEarlier(List<String> packages) {
+		return new ArchCondition<>("use no later one of " + packages) {
 
 			@Override
 			public void check(JavaClass type, ConditionEvents events) {
-				String from = stage(type);
-				Set<String> allowed = MAY_USE.get(from);
-				if (allowed == null) {
-					events.add(SimpleConditionEvent.violated(type,
-							"Package of %s is not in the table".formatted(type.getName())));
-					return;
-				}
+				int own = placeIn(packages, type);
 				for (Dependency dependency : type.getDirectDependenciesFromSelf()) {
-					JavaClass target = dependency.getTargetClass().getBaseComponentType();
-					if (isOurs(target) && !stage(target).equals(from) && !allowed.contains(stage(target))) {
+					if (own >= 0 && placeIn(packages, dependency.getTargetClass().getBaseComponentType()) > own) {
 						events.add(SimpleConditionEvent.violated(dependency, dependency.getDescription()));
 					}
 				}
@@ -252,17 +296,18 @@ class ArchitectureTests {
 
 			@Override
 			public void check(JavaClass type, ConditionEvents events) {
-				this.missing.remove(type.getSimpleName());
-				if (!names.contains(type.getSimpleName())) {
+				String name = type.getName().substring(ROOT.length() + 1);
+				this.missing.remove(name);
+				if (!names.contains(name)) {
 					events.add(SimpleConditionEvent.violated(type,
-							"Public type %s is not in the list".formatted(type.getName())));
+							"%s belongs into a part of internal, or into the list".formatted(type.getName())));
 				}
 			}
 
 			@Override
 			public void finish(ConditionEvents events) {
-				this.missing.forEach((name) -> events.add(SimpleConditionEvent.violated(name,
-						"Listed type %s is not a public type of the root package".formatted(name))));
+				this.missing.forEach((name) -> events
+					.add(SimpleConditionEvent.violated(name, "Listed type %s is gone".formatted(name))));
 			}
 
 		};
@@ -282,16 +327,12 @@ class ArchitectureTests {
 		};
 	}
 
-	private static boolean isOurs(JavaClass type) {
-		return type.getPackageName().equals(ROOT) || type.getPackageName().startsWith(ROOT + ".");
-	}
-
-	/**
-	 * Returns the first package segment below the root, empty for the root itself.
-	 */
-	private static String stage(JavaClass type) {
-		String below = type.getPackageName().substring(ROOT.length());
-		return below.isEmpty() ? "" : below.substring(1).split("\\.", 2)[0];
+	/** Index of the package that holds a type, or -1. */
+	private static int placeIn(List<String> packages, JavaClass type) {
+		return IntStream.range(0, packages.size())
+			.filter((index) -> type.getName().startsWith(ROOT + "." + packages.get(index) + "."))
+			.findAny()
+			.orElse(-1);
 	}
 
 }

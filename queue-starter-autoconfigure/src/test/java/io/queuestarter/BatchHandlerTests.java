@@ -35,8 +35,8 @@ import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.annotation.Header;
 
+import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.outage.CircuitState;
-import io.queuestarter.queue.QueueState;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
@@ -426,7 +426,7 @@ class BatchHandlerTests {
 		String topic = send("batch-memory", "a", "memory", "b");
 
 		try (QueueApp app = app(Exhausted.class, topic).start();
-				LogLines lines = LogLines.of("io.queuestarter.queue.Queue", Level.ERROR)) {
+				LogLines lines = LogLines.of("io.queuestarter.internal.engine.queue.Queue", Level.ERROR)) {
 			QueueApp.eventually().until(() -> app.queue("batch").state() == QueueState.FAILED);
 			QueueApp.eventually().until(() -> app.queue("batch").partitions().isEmpty());
 

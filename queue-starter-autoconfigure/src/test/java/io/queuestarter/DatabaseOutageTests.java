@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-import io.queuestarter.queue.Queue;
+import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.QueueApp;

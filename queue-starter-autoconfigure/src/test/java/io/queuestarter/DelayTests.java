@@ -9,7 +9,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.consumer.PartitionView;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 

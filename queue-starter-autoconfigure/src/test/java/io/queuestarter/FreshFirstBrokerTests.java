@@ -23,8 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.ledger.AckedSetText;
-import io.queuestarter.push.HttpService;
+import io.queuestarter.internal.engine.ledger.AckedSetText;
+import io.queuestarter.internal.spring.push.HttpService;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Checkout;

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Value;
 
-import io.queuestarter.observe.QueueHealth;
-import io.queuestarter.queue.QueueState;
+import io.queuestarter.internal.engine.queue.QueueState;
+import io.queuestarter.internal.view.observe.QueueHealth;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.NeverPausing;

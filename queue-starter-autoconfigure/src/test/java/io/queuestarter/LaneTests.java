@@ -16,12 +16,12 @@ import org.junit.jupiter.api.Test;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.kafka.support.KafkaHeaders;
 
-import io.queuestarter.deadletter.Destination;
-import io.queuestarter.deadletter.WriterLabel;
-import io.queuestarter.delivery.Origin;
-import io.queuestarter.delivery.Provenance;
-import io.queuestarter.ledger.AckedSet;
-import io.queuestarter.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.deadletter.WriterLabel;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.delivery.headers.Provenance;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;

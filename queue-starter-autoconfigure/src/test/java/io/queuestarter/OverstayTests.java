@@ -12,11 +12,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 
-import io.queuestarter.finding.Finding;
-import io.queuestarter.observe.Doctor;
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.QueueControl;
-import io.queuestarter.settle.Outcomes;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.engine.settle.Outcomes;
+import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.Hold;

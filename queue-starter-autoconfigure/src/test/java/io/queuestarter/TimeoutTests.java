@@ -17,10 +17,10 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaHeaders;
 import reactor.core.publisher.Mono;
 
-import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.finding.Finding;
-import io.queuestarter.observe.Doctor;
-import io.queuestarter.queue.Queue;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;

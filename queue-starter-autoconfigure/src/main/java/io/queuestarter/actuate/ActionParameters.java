@@ -11,10 +11,10 @@ import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.browse.InvalidParameterException;
-import io.queuestarter.browse.LetterFilter;
-import io.queuestarter.jobs.Edit;
-import io.queuestarter.queue.Queue;
+import io.queuestarter.internal.control.browse.InvalidParameterException;
+import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.jobs.model.Edit;
+import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Request parameters of an action on dead letters. Unclear values are rejected, never

@@ -16,20 +16,20 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 
-import io.queuestarter.browse.InvalidParameterException;
-import io.queuestarter.browse.LetterFilter;
-import io.queuestarter.jobs.DeadLetterJobs;
-import io.queuestarter.jobs.Edit;
-import io.queuestarter.jobs.JobAction;
-import io.queuestarter.jobs.JobRequest;
-import io.queuestarter.jobs.JobRunningException;
-import io.queuestarter.jobs.JobTarget;
-import io.queuestarter.jobs.JobView;
-import io.queuestarter.jobs.Plan;
-import io.queuestarter.jobs.PlanEnds;
-import io.queuestarter.jobs.Planner;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.report.Reports;
+import io.queuestarter.internal.control.browse.InvalidParameterException;
+import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.JobRunningException;
+import io.queuestarter.internal.control.jobs.model.Edit;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobRequest;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.control.jobs.model.JobView;
+import io.queuestarter.internal.control.jobs.model.PlanEnds;
+import io.queuestarter.internal.control.jobs.plan.Plan;
+import io.queuestarter.internal.control.jobs.plan.Planner;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.Reports;
 
 /**
  * Turns action requests into plans and jobs. All parameters are checked before anything

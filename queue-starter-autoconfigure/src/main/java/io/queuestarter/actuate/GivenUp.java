@@ -5,12 +5,12 @@ import java.time.Instant;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.queuestarter.cluster.ClusterException;
-import io.queuestarter.cluster.UnreadableException;
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.report.Group;
-import io.queuestarter.report.Reports;
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.UnreadableException;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.Group;
+import io.queuestarter.internal.view.report.Reports;
 
 /**
  * Result of action {@code give-up}.

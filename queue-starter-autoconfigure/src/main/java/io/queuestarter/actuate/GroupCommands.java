@@ -9,13 +9,13 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueControl;
-import io.queuestarter.queue.QueueState;
-import io.queuestarter.report.Group;
-import io.queuestarter.report.Report;
-import io.queuestarter.report.Reports;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueState;
+import io.queuestarter.internal.view.report.Group;
+import io.queuestarter.internal.view.report.Report;
+import io.queuestarter.internal.view.report.Reports;
 
 /**
  * Gives commands to all instances, and waits some seconds for what they make of them.

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.actuate.LetterDetail.HeaderDetail;
 import io.queuestarter.actuate.LetterDetail.Origin;
 import io.queuestarter.actuate.LetterDetail.Thrown;
-import io.queuestarter.browse.DeadLetter;
-import io.queuestarter.browse.LetterView;
-import io.queuestarter.context.ContextRules;
+import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.LetterView;
 
 /**
  * Renders dead letters for one user. It hides, masks and truncates their content.

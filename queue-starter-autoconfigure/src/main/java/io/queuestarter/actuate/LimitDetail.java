@@ -6,11 +6,11 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.LiveSetting;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueControl;
-import io.queuestarter.queue.QueueEngine;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueEngine;
 
 /**
  * A limit that operators can change.

@@ -19,8 +19,8 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.browse.InvalidParameterException;
-import io.queuestarter.cluster.UnreadableException;
+import io.queuestarter.internal.base.cluster.UnreadableException;
+import io.queuestarter.internal.control.browse.InvalidParameterException;
 
 /**
  * Rejects unknown parameters of the queue endpoints. Spring Boot would ignore them, so a

@@ -4,10 +4,10 @@ import java.time.Instant;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.consumer.OpenRecord;
-import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.consumer.StallReason;
-import io.queuestarter.report.RecordDetail;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.consumer.snapshot.StallReason;
+import io.queuestarter.internal.view.report.RecordDetail;
 
 /**
  * Details of a partition.

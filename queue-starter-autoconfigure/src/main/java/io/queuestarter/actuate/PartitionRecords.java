@@ -5,13 +5,13 @@ import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.consumer.OpenRecord;
-import io.queuestarter.consumer.OpenRecords;
-import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.report.Group;
-import io.queuestarter.report.PartitionStatus;
-import io.queuestarter.report.RecordDetail;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.Group;
+import io.queuestarter.internal.view.report.PartitionStatus;
+import io.queuestarter.internal.view.report.RecordDetail;
 
 /**
  * Records of a partition, from the last commit on.

@@ -20,7 +20,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.jobs.PlanEnds;
+import io.queuestarter.internal.control.jobs.model.PlanEnds;
 
 /**
  * A plan as text. It contains all that is needed to execute the plan, so that any

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.util.MimeType;
 
-import io.queuestarter.browse.Spelling;
-import io.queuestarter.jobs.JobRunningException;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.base.names.Spelling;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.jobs.JobRunningException;
+import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Error response of an endpoint. Nothing was changed.

@@ -8,8 +8,8 @@ import org.springframework.boot.actuate.audit.AuditEvent;
 import org.springframework.boot.actuate.audit.listener.AuditApplicationEvent;
 import org.springframework.context.ApplicationEventPublisher;
 
-import io.queuestarter.jobs.JobListener;
-import io.queuestarter.jobs.JobView;
+import io.queuestarter.internal.control.jobs.JobListener;
+import io.queuestarter.internal.control.jobs.model.JobView;
 
 /**
  * Publishes audit events for actions on dead letters: {@code QUEUE_JOB_STARTED},

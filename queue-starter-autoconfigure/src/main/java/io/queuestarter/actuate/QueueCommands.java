@@ -17,18 +17,18 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.util.StringUtils;
 
-import io.queuestarter.browse.InvalidParameterException;
-import io.queuestarter.cluster.TopicAdmin;
-import io.queuestarter.consumer.OpenRecords;
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.Command.Action;
-import io.queuestarter.queue.LiveSetting;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueControl;
-import io.queuestarter.queue.QueueEngine;
-import io.queuestarter.queue.QueueLane;
-import io.queuestarter.queue.UnconfirmedException;
-import io.queuestarter.report.Group;
+import io.queuestarter.internal.base.cluster.TopicAdmin;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.browse.InvalidParameterException;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.Command.Action;
+import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.internal.control.commands.UnconfirmedException;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueEngine;
+import io.queuestarter.internal.engine.queue.QueueLane;
+import io.queuestarter.internal.view.report.Group;
 
 /**
  * Checks commands of operators and gives them to a queue.

@@ -5,19 +5,19 @@ import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.delivery.WaitReason;
-import io.queuestarter.dispatch.LimitReason;
-import io.queuestarter.finding.Finding;
-import io.queuestarter.jobs.GroupPartition;
-import io.queuestarter.observe.QueuesHealth;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.topics.GroupPartition;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueLane;
+import io.queuestarter.internal.engine.queue.QueueState;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
+import io.queuestarter.internal.view.observe.QueuesHealth;
+import io.queuestarter.internal.view.report.GroupDetail;
 import io.queuestarter.outage.CircuitState;
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueControl;
-import io.queuestarter.queue.QueueLane;
-import io.queuestarter.queue.QueueSettings.Origin;
-import io.queuestarter.queue.QueueState;
-import io.queuestarter.report.GroupDetail;
 
 /**
  * Details of a queue.

@@ -19,18 +19,18 @@ import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.lang.Nullable;
 
-import io.queuestarter.browse.DeadLetterBrowser;
-import io.queuestarter.browse.InvalidParameterException;
-import io.queuestarter.browse.LetterFilter;
-import io.queuestarter.browse.LetterPage;
-import io.queuestarter.browse.LetterSearch;
-import io.queuestarter.browse.LetterSource;
-import io.queuestarter.browse.SearchSettings;
-import io.queuestarter.browse.SourceOverview;
-import io.queuestarter.browse.TopicOverview;
-import io.queuestarter.context.ContextRules;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.browse.InvalidParameterException;
+import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.browse.LetterPage;
+import io.queuestarter.internal.control.browse.LetterSearch;
+import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.SearchSettings;
+import io.queuestarter.internal.control.browse.SourceOverview;
+import io.queuestarter.internal.control.browse.TopicOverview;
+import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Endpoint {@code queuedlq}: the dead letters of this instance's queues. Reading commits

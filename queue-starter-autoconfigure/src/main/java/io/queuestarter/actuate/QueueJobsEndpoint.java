@@ -16,16 +16,16 @@ import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.lang.Nullable;
 
-import io.queuestarter.browse.InvalidParameterException;
-import io.queuestarter.jobs.DeadLetterJobs;
-import io.queuestarter.jobs.JobCommands;
-import io.queuestarter.jobs.JobView;
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.Command.Action;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.Queues;
-import io.queuestarter.report.GroupJobs;
-import io.queuestarter.report.Reports;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.InvalidParameterException;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.Command.Action;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.JobCommands;
+import io.queuestarter.internal.control.jobs.model.JobView;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.GroupJobs;
+import io.queuestarter.internal.view.report.Reports;
 
 /**
  * Endpoint {@code queuejobs}: the jobs on dead letters, of all instances. It lists active

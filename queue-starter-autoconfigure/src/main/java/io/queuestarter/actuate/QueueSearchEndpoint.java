@@ -12,18 +12,18 @@ import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.lang.Nullable;
 
-import io.queuestarter.browse.DeadLetterBrowser;
-import io.queuestarter.browse.InvalidParameterException;
-import io.queuestarter.browse.LetterFilter;
-import io.queuestarter.delivery.IdentityRule;
-import io.queuestarter.delivery.WaitReason;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.Queues;
-import io.queuestarter.report.Reports;
-import io.queuestarter.search.Fate;
-import io.queuestarter.search.Hit;
-import io.queuestarter.search.Query;
-import io.queuestarter.search.RecordSearch;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.browse.InvalidParameterException;
+import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.search.Fate;
+import io.queuestarter.internal.view.search.Hit;
+import io.queuestarter.internal.view.search.Query;
+import io.queuestarter.internal.view.search.RecordSearch;
 
 /** Endpoint {@code queuesearch}: where a record is, and which records are scheduled. */
 @Endpoint(id = "queuesearch", defaultAccess = Access.READ_ONLY)

@@ -5,12 +5,12 @@ import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.dispatch.LimitReason;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueControl;
-import io.queuestarter.report.Group;
-import io.queuestarter.report.GroupSummary;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.Group;
+import io.queuestarter.internal.view.report.GroupSummary;
 
 /**
  * Summary of a queue on this instance.

@@ -13,15 +13,15 @@ import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.lang.Nullable;
 
-import io.queuestarter.jobs.GroupPartition;
-import io.queuestarter.observe.DeadLetterWatch;
-import io.queuestarter.observe.Doctor;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.Queues;
-import io.queuestarter.report.Group;
-import io.queuestarter.report.GroupDetail;
-import io.queuestarter.report.LastHour;
-import io.queuestarter.report.Reports;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.topics.GroupPartition;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.observe.DeadLetterWatch;
+import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.report.Group;
+import io.queuestarter.internal.view.report.GroupDetail;
+import io.queuestarter.internal.view.report.LastHour;
+import io.queuestarter.internal.view.report.Reports;
 
 /**
  * Endpoint {@code queues}: the queues, their partitions, and the record at each

@@ -10,12 +10,12 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.dispatch.TenantLoad;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueEngine;
-import io.queuestarter.report.Group;
-import io.queuestarter.report.Report;
-import io.queuestarter.report.TenantStatus;
+import io.queuestarter.internal.engine.dispatch.TenantLoad;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueEngine;
+import io.queuestarter.internal.view.report.Group;
+import io.queuestarter.internal.view.report.Report;
+import io.queuestarter.internal.view.report.TenantStatus;
 
 /**
  * A tenant on all instances.

@@ -19,15 +19,15 @@ import org.springframework.messaging.handler.annotation.support.MessageHandlerMe
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.handler.AttemptObserver;
-import io.queuestarter.handler.ElementConverter;
-import io.queuestarter.handler.JsonPayloads;
-import io.queuestarter.handler.OnDemandMessageConverter;
-import io.queuestarter.handler.PayloadValidation;
-import io.queuestarter.handler.SendTransactions;
-import io.queuestarter.handler.Utf8CheckingConverter;
-import io.queuestarter.inbox.Inbox;
-import io.queuestarter.listener.ApplicationBeans;
+import io.queuestarter.internal.engine.handler.AttemptObserver;
+import io.queuestarter.internal.engine.handler.SendTransactions;
+import io.queuestarter.internal.engine.handler.decode.ElementConverter;
+import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
+import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
+import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
+import io.queuestarter.internal.engine.handler.decode.Utf8CheckingConverter;
+import io.queuestarter.internal.spring.inbox.Inbox;
+import io.queuestarter.internal.spring.listener.ApplicationBeans;
 import io.queuestarter.setting.Compatibility;
 
 /**

@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
+import io.queuestarter.internal.engine.settle.ExceptionTypes;
 import io.queuestarter.setting.QueueProperties.Retry;
-import io.queuestarter.settle.ExceptionTypes;
 
 /**
  * Resolves {@code retry.outage-for} and {@code retry.dlq-for}, and checks that the

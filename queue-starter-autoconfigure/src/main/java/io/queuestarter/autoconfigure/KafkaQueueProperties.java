@@ -11,9 +11,9 @@ import org.springframework.boot.context.properties.NestedConfigurationProperty;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.browse.SearchSettings;
-import io.queuestarter.jobs.MergeRules;
-import io.queuestarter.observe.DoctorSettings;
+import io.queuestarter.internal.control.browse.SearchSettings;
+import io.queuestarter.internal.control.jobs.model.MergeRules;
+import io.queuestarter.internal.view.observe.DoctorSettings;
 import io.queuestarter.setting.Compatibility;
 import io.queuestarter.setting.QueueProperties;
 

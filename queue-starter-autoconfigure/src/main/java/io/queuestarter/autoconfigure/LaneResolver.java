@@ -9,12 +9,12 @@ import java.util.function.BiFunction;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.context.ContextRules;
 import io.queuestarter.context.Foreign;
-import io.queuestarter.context.HeaderNames;
-import io.queuestarter.context.RecordContext;
-import io.queuestarter.queue.LaneSettings;
-import io.queuestarter.queue.QueueSettings;
+import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.base.context.HeaderNames;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.queue.settings.LaneSettings;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Lane;
 import io.queuestarter.setting.QueueProperties.Lanes;

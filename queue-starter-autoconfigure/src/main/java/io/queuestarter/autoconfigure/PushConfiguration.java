@@ -15,9 +15,9 @@ import org.springframework.util.ReflectionUtils;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
-import io.queuestarter.listener.QueueDefinition;
-import io.queuestarter.push.PushHandler;
-import io.queuestarter.queue.QueueSettings;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.push.PushHandler;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Push;
 

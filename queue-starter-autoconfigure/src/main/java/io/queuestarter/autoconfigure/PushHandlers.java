@@ -18,13 +18,13 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.util.ClassUtils;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.push.Endpoints;
-import io.queuestarter.push.Outgoing;
-import io.queuestarter.push.Protocol;
-import io.queuestarter.push.PushExtension;
-import io.queuestarter.push.PushHandler;
-import io.queuestarter.push.RequestAddition;
-import io.queuestarter.queue.Queue;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.spring.push.Endpoints;
+import io.queuestarter.internal.spring.push.Outgoing;
+import io.queuestarter.internal.spring.push.Protocol;
+import io.queuestarter.internal.spring.push.PushExtension;
+import io.queuestarter.internal.spring.push.PushHandler;
+import io.queuestarter.internal.spring.push.RequestAddition;
 import io.queuestarter.setting.QueueProperties.Push;
 
 /**

@@ -10,10 +10,10 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
-import io.queuestarter.listener.DraftEndpoint;
-import io.queuestarter.listener.QueueDefinition;
-import io.queuestarter.push.PushHandler;
-import io.queuestarter.queue.Queue;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.spring.listener.DraftEndpoint;
+import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.push.PushHandler;
 
 /**
  * One version of a queue that delivers to an endpoint. <em>Not thread-safe.</em>

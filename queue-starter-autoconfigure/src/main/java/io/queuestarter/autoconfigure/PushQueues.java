@@ -23,15 +23,15 @@ import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
 import io.queuestarter.QueueListener;
-import io.queuestarter.listener.QueueDefinition;
-import io.queuestarter.listener.QueueDefinitions;
-import io.queuestarter.listener.QueueListenerContainerFactory;
-import io.queuestarter.listener.QueueSettingsSource;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueControl;
-import io.queuestarter.queue.QueueRuntime;
-import io.queuestarter.queue.QueueSettings;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.listener.QueueDefinitions;
+import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.QueueSettingsSource;
 
 /**
  * Runs the queues that deliver to an endpoint, and replaces them when the configuration

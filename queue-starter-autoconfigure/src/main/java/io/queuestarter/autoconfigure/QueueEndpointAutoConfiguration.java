@@ -29,15 +29,15 @@ import io.queuestarter.actuate.QueueSearchEndpoint;
 import io.queuestarter.actuate.QueueUiEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.actuate.RequestPathFilter;
-import io.queuestarter.browse.DeadLetterBrowser;
-import io.queuestarter.compat.HealthDetails;
-import io.queuestarter.jobs.DeadLetterJobs;
-import io.queuestarter.jobs.Planner;
-import io.queuestarter.observe.DeadLetterWatch;
-import io.queuestarter.observe.Doctor;
-import io.queuestarter.observe.QueuesHealth;
-import io.queuestarter.queue.Queues;
-import io.queuestarter.report.Reports;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.plan.Planner;
+import io.queuestarter.internal.spring.compat.HealthDetails;
+import io.queuestarter.internal.view.observe.DeadLetterWatch;
+import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.observe.QueuesHealth;
+import io.queuestarter.internal.view.report.Reports;
 
 /**
  * Auto-configuration of the actuator endpoints.

@@ -16,8 +16,8 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
 
-import io.queuestarter.observe.QueueHealth;
-import io.queuestarter.observe.QueuesHealth;
+import io.queuestarter.internal.view.observe.QueueHealth;
+import io.queuestarter.internal.view.observe.QueuesHealth;
 
 /**
  * Auto-configuration of the health indicator for Spring Boot 4. Spring Boot 3 has these

@@ -32,12 +32,12 @@ import org.springframework.transaction.jta.JtaTransactionManager;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueInbox;
-import io.queuestarter.background.BackgroundTasks;
-import io.queuestarter.inbox.Inbox;
-import io.queuestarter.inbox.InboxTable;
-import io.queuestarter.inbox.IsolationGuard;
-import io.queuestarter.inbox.JdbcInbox;
-import io.queuestarter.queue.QueueRuntime;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.spring.background.BackgroundTasks;
+import io.queuestarter.internal.spring.inbox.Inbox;
+import io.queuestarter.internal.spring.inbox.InboxTable;
+import io.queuestarter.internal.spring.inbox.IsolationGuard;
+import io.queuestarter.internal.spring.inbox.JdbcInbox;
 
 /**
  * Auto-configuration of the inbox. Its beans are created when a queue needs them.

@@ -24,7 +24,7 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
 
-import io.queuestarter.handler.JsonPayloads;
+import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 
 /**
  * Auto-configuration of JSON payloads with Jackson 3, the default of Spring Boot 4.

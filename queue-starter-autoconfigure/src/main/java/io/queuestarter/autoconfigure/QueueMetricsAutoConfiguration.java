@@ -12,12 +12,12 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 
-import io.queuestarter.compat.DeprecatedMeters;
-import io.queuestarter.jobs.DeadLetterJobs;
-import io.queuestarter.observe.DeadLetterWatch;
-import io.queuestarter.observe.Doctor;
-import io.queuestarter.observe.QueueMeters;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.spring.compat.DeprecatedMeters;
+import io.queuestarter.internal.view.observe.DeadLetterWatch;
+import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.observe.QueueMeters;
 
 /**
  * Auto-configuration of the meters.

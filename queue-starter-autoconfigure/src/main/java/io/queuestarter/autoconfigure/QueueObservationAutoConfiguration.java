@@ -11,10 +11,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
 
-import io.queuestarter.handler.AttemptObserver;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.handler.AttemptObserver;
 import io.queuestarter.observe.QueueObservationConvention;
 import io.queuestarter.observe.QueueObserver;
-import io.queuestarter.queue.Queues;
 
 /**
  * Auto-configuration of observations, one for each attempt.

@@ -9,7 +9,7 @@ import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProce
 import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.listener.QueueDefinitions;
+import io.queuestarter.internal.spring.listener.QueueDefinitions;
 
 /**
  * Rejects settings of queues that do not exist, and queues that would never start.

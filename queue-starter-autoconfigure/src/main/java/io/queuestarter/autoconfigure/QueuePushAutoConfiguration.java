@@ -18,10 +18,10 @@ import org.springframework.security.oauth2.client.OAuth2AuthorizedClientManager;
 import org.springframework.security.oauth2.client.registration.ClientRegistrationRepository;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.listener.QueueDefinitions;
-import io.queuestarter.push.OAuth2Token;
-import io.queuestarter.push.PushExtension;
-import io.queuestarter.push.PushTracing;
+import io.queuestarter.internal.spring.listener.QueueDefinitions;
+import io.queuestarter.internal.spring.push.OAuth2Token;
+import io.queuestarter.internal.spring.push.PushExtension;
+import io.queuestarter.internal.spring.push.PushTracing;
 
 /**
  * Auto-configuration of queues that deliver to an endpoint.

@@ -20,12 +20,12 @@ import io.queuestarter.actuate.PartitionRecords;
 import io.queuestarter.actuate.QueueSearchEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.context.ContextInterceptor;
-import io.queuestarter.jobs.JobView;
-import io.queuestarter.listener.CommitRelay;
-import io.queuestarter.push.PushHandler;
-import io.queuestarter.report.LastHour;
-import io.queuestarter.report.Sample;
-import io.queuestarter.report.Status;
+import io.queuestarter.internal.control.jobs.model.JobView;
+import io.queuestarter.internal.spring.listener.CommitRelay;
+import io.queuestarter.internal.spring.push.PushHandler;
+import io.queuestarter.internal.view.report.LastHour;
+import io.queuestarter.internal.view.report.Sample;
+import io.queuestarter.internal.view.report.Status;
 
 /**
  * Tells Spring's AOT engine which files, proxies and members the starter finds by name.
@@ -43,7 +43,7 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 			.registerJdkProxy(Consumer.class)
 			.registerJdkProxy(Producer.class)
 			.registerJdkProxy(TypeReference.of(Consumer.class),
-					TypeReference.of("io.queuestarter.consumer.GatedConsumer"));
+					TypeReference.of("io.queuestarter.internal.engine.consumer.GatedConsumer"));
 		Stream
 			.of(ContextInterceptor.class, CommitRelay.class, PushHandler.class, Consumer.class, Producer.class,
 					RecordMessageConverter.class)

@@ -22,22 +22,22 @@ import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
 import io.queuestarter.Ordering;
-import io.queuestarter.context.TypedHeaders;
-import io.queuestarter.delivery.IdentityRule;
-import io.queuestarter.listener.QueueDefinition;
-import io.queuestarter.listener.QueueSettingsSource;
-import io.queuestarter.outage.OutageSettings;
-import io.queuestarter.queue.LaneSettings;
-import io.queuestarter.queue.QueueSettings;
-import io.queuestarter.queue.QueueSettings.Origin;
-import io.queuestarter.setting.Names;
+import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.names.Names;
+import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+import io.queuestarter.internal.engine.outage.OutageSettings;
+import io.queuestarter.internal.engine.queue.settings.LaneSettings;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
+import io.queuestarter.internal.engine.settle.Backoff;
+import io.queuestarter.internal.engine.settle.ExceptionTypes;
+import io.queuestarter.internal.engine.settle.FailureRule;
+import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.listener.QueueSettingsSource;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Batch;
 import io.queuestarter.setting.QueueProperties.Mode;
 import io.queuestarter.setting.QueueProperties.Retry;
-import io.queuestarter.settle.Backoff;
-import io.queuestarter.settle.ExceptionTypes;
-import io.queuestarter.settle.FailureRule;
 
 /**
  * Derives the defaults of a queue that follow from other settings, and rejects settings

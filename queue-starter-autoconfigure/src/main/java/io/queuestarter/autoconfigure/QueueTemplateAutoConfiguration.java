@@ -13,12 +13,12 @@ import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.core.ProducerFactory;
 
 import io.queuestarter.QueueTemplate;
-import io.queuestarter.handler.JsonPayloads;
-import io.queuestarter.queue.Queues;
-import io.queuestarter.send.LaneHeaders;
-import io.queuestarter.send.Sender;
+import io.queuestarter.internal.base.thread.QueueThreads;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
+import io.queuestarter.internal.spring.send.LaneHeaders;
+import io.queuestarter.internal.spring.send.Sender;
 import io.queuestarter.setting.QueueProperties;
-import io.queuestarter.thread.QueueThreads;
 
 /**
  * Auto-configuration of the {@link QueueTemplate}.

@@ -10,8 +10,8 @@ import org.springframework.core.Ordered;
 import org.springframework.kafka.annotation.KafkaListenerConfigurer;
 import org.springframework.validation.Validator;
 
-import io.queuestarter.handler.PayloadValidation;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
 
 /**
  * Auto-configuration of {@code @Valid} payloads of queues.

@@ -22,10 +22,10 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.compat.DeprecatedKeys;
-import io.queuestarter.compat.DeprecatedSettings;
-import io.queuestarter.compat.Deprecations;
-import io.queuestarter.listener.QueueSettingsSource;
+import io.queuestarter.internal.spring.compat.DeprecatedKeys;
+import io.queuestarter.internal.spring.compat.DeprecatedSettings;
+import io.queuestarter.internal.spring.compat.Deprecations;
+import io.queuestarter.internal.spring.listener.QueueSettingsSource;
 
 /**
  * Reads another version of the configuration, with the rules and checks of startup.

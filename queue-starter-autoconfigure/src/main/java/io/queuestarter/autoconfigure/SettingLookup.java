@@ -24,9 +24,9 @@ import org.springframework.core.convert.ConversionException;
 import org.springframework.core.env.Environment;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.listener.QueueDefinition;
-import io.queuestarter.queue.QueueSettings.Origin;
-import io.queuestarter.setting.Names;
+import io.queuestarter.internal.base.names.Names;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
+import io.queuestarter.internal.spring.listener.QueueDefinition;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Lane;
 

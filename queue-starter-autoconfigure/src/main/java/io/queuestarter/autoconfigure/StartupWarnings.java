@@ -17,8 +17,8 @@ import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
 
-import io.queuestarter.listener.QueueDefinition;
-import io.queuestarter.listener.QueueDefinitions;
+import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.listener.QueueDefinitions;
 import io.queuestarter.setting.Compatibility;
 
 /**

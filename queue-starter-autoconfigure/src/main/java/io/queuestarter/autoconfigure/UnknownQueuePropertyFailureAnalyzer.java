@@ -13,7 +13,7 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 
-import io.queuestarter.browse.Spelling;
+import io.queuestarter.internal.base.names.Spelling;
 import io.queuestarter.setting.QueueProperties;
 
 /**

@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.env.Environment;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.browse.Spelling;
-import io.queuestarter.setting.Names;
+import io.queuestarter.internal.base.names.Names;
+import io.queuestarter.internal.base.names.Spelling;
 
 /**
  * Finds settings of queues that do not exist.

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 
-import io.queuestarter.compat.DeprecatedKeys;
-import io.queuestarter.setting.Names;
+import io.queuestarter.internal.base.names.Names;
+import io.queuestarter.internal.spring.compat.DeprecatedKeys;
 import io.queuestarter.setting.QueueProperties;
 
 /**

@@ -8,6 +8,7 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueContext;
+import io.queuestarter.internal.base.context.CurrentContext;
 
 /**
  * Adds the lane and zone headers of the current record to the records that its handler

@@ -1,5 +1,5 @@
 /**
- * Reads lane and zone from record headers and copies these headers to outgoing records.
+ * Public types for lanes and zones.
  */
 @NullMarked
 package io.queuestarter.context;

@@ -1,5 +1,5 @@
 /**
- * State of each record in the queue, its attempts, and which result counts.
+ * The clock, and an exception that dead letters name.
  */
 @NullMarked
 package io.queuestarter.delivery;

@@ -7,11 +7,11 @@ import io.queuestarter.QueueException;
 /**
  * The key or value of a record could not be deserialized.
  */
-final class UndecodableRecordException extends QueueException {
+public final class UndecodableRecordException extends QueueException {
 
 	private static final long serialVersionUID = 1L;
 
-	UndecodableRecordException(String part, String deserializer, @Nullable Throwable cause) {
+	public UndecodableRecordException(String part, String deserializer, @Nullable Throwable cause) {
 		super(deserializer + " could not deserialize the " + part, cause);
 	}
 

@@ -1,6 +1,5 @@
 /**
- * Calls the handler for one attempt or a batch: deserializes the record, resolves the
- * arguments, awaits the result and classifies failures.
+ * An exception that dead letters and settings name.
  */
 @NullMarked
 package io.queuestarter.handler;

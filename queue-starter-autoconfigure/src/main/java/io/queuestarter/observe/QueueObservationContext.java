@@ -11,7 +11,7 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueContext;
-import io.queuestarter.delivery.AttemptOutcome;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 
 /**
  * Context of an observed attempt. Its carrier is the record, so the attempt joins the

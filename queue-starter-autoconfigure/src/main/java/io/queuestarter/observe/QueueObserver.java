@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.listener.DelegatingMessageListener;
 import org.springframework.kafka.listener.adapter.MessagingMessageListenerAdapter;
 
-import io.queuestarter.delivery.Attempt;
-import io.queuestarter.delivery.AttemptOutcome;
-import io.queuestarter.handler.AttemptObserver;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
+import io.queuestarter.internal.engine.handler.AttemptObserver;
 
 /**
  * Creates an {@link Observation} for each attempt if observation handlers are registered.

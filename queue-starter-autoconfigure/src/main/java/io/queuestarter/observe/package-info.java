@@ -1,5 +1,5 @@
 /**
- * Meters, health, observations and findings of queues.
+ * Observations of attempts, and their conventions.
  */
 @NullMarked
 package io.queuestarter.observe;

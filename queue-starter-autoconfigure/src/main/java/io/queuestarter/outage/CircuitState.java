@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 public record CircuitState(String name, boolean paused, @Nullable Instant since, @Nullable String reason, String state,
 		long budget) {
 
-	CircuitState(String name, boolean paused, @Nullable Instant since, @Nullable String reason) {
+	public CircuitState(String name, boolean paused, @Nullable Instant since, @Nullable String reason) {
 		this(name, paused, since, reason, paused ? "OPEN" : "CLOSED", paused ? 0 : Integer.MAX_VALUE);
 	}
 
-	CircuitState in(String current) {
+	public CircuitState in(String current) {
 		return new CircuitState(this.name, this.paused, this.since, this.reason, current, this.budget);
 	}
 

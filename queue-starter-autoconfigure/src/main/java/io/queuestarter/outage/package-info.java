@@ -1,5 +1,5 @@
 /**
- * Pauses a queue while the systems it depends on are down.
+ * The state of a circuit breaker, as endpoints show it.
  */
 @NullMarked
 package io.queuestarter.outage;

@@ -5,11 +5,11 @@ import io.queuestarter.QueueException;
 /**
  * An endpoint answered that the record is at fault, so another attempt is useless.
  */
-final class BadRecordException extends QueueException {
+public final class BadRecordException extends QueueException {
 
 	private static final long serialVersionUID = 1L;
 
-	BadRecordException(String message) {
+	public BadRecordException(String message) {
 		super(message, null);
 	}
 

@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
  * An endpoint did not accept a record. This looks like an outage, as every
  * {@link IOException} does.
  */
-class EndpointException extends IOException {
+public class EndpointException extends IOException {
 
 	private static final long serialVersionUID = 1L;
 
-	EndpointException(String message, @Nullable Throwable cause) {
+	public EndpointException(String message, @Nullable Throwable cause) {
 		super(message, cause);
 	}
 

@@ -3,11 +3,11 @@ package io.queuestarter.push;
 /**
  * An endpoint did not accept the access token, or requires one.
  */
-final class UnauthorizedException extends EndpointException {
+public final class UnauthorizedException extends EndpointException {
 
 	private static final long serialVersionUID = 1L;
 
-	UnauthorizedException(String message) {
+	public UnauthorizedException(String message) {
 		super(message, null);
 	}
 

@@ -1,5 +1,5 @@
 /**
- * Queues that deliver their records to an HTTP or gRPC endpoint.
+ * Exceptions of push delivery, which dead letters and settings name.
  */
 @NullMarked
 package io.queuestarter.push;

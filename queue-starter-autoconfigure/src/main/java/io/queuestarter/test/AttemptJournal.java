@@ -9,9 +9,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.delivery.Attempt;
-import io.queuestarter.delivery.AttemptOutcome;
-import io.queuestarter.handler.AttemptObserver;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
+import io.queuestarter.internal.engine.handler.AttemptObserver;
 
 /**
  * Notes the outcome of each attempt. <em>Thread-safe.</em>

@@ -35,21 +35,21 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.support.GenericApplicationContext;
 
-import io.queuestarter.consumer.IntakeListener;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.handler.AttemptObserver;
-import io.queuestarter.handler.JsonPayloads;
-import io.queuestarter.inbox.Inbox;
-import io.queuestarter.listener.QueueListenerContainerFactory;
-import io.queuestarter.listener.QueueSettingsSource;
-import io.queuestarter.queue.Directives;
-import io.queuestarter.queue.ManualRuntime;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueRuntime;
-import io.queuestarter.queue.QueueSettings;
-import io.queuestarter.queue.Queues;
-import io.queuestarter.send.Payloads;
-import io.queuestarter.waiting.Readers;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.consumer.IntakeListener;
+import io.queuestarter.internal.engine.handler.AttemptObserver;
+import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
+import io.queuestarter.internal.engine.queue.Directives;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.waiting.Readers;
+import io.queuestarter.internal.spring.inbox.Inbox;
+import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.QueueSettingsSource;
+import io.queuestarter.internal.spring.send.Payloads;
 
 /**
  * Runs the queues of some beans without a broker, on the thread of the test. Time stands

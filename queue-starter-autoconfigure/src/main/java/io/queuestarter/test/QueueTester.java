@@ -23,15 +23,15 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.util.ClassUtils;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.cluster.Compression;
-import io.queuestarter.cluster.CopyProducers;
-import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.handler.JsonPayloads;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueRuntime;
-import io.queuestarter.queue.Queues;
-import io.queuestarter.send.Payloads;
+import io.queuestarter.internal.base.cluster.Compression;
+import io.queuestarter.internal.base.cluster.CopyProducers;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.spring.send.Payloads;
 
 /**
  * Sends records to the queues of a {@link QueueTest}.

@@ -11,8 +11,8 @@ import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.KafkaHeaders;
 
-import io.queuestarter.deadletter.DeadLetterHeaders;
-import io.queuestarter.delivery.AttemptOutcome;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 
 /**
  * A record that a test sent. Each {@code await} method fails with an

@@ -36,12 +36,12 @@ import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
-import io.queuestarter.deadletter.DeadLetterHeaders;
-import io.queuestarter.delivery.History;
-import io.queuestarter.jobs.DeadLetterJobs;
-import io.queuestarter.jobs.Edit;
-import io.queuestarter.jobs.JobStatus;
-import io.queuestarter.jobs.JobView;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.model.Edit;
+import io.queuestarter.internal.control.jobs.model.JobStatus;
+import io.queuestarter.internal.control.jobs.model.JobView;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.headers.History;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.Http.Answer;

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
-import io.queuestarter.jobs.DeadLetterJobs;
-import io.queuestarter.jobs.JobStatus;
-import io.queuestarter.jobs.JobView;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.model.JobStatus;
+import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Http;

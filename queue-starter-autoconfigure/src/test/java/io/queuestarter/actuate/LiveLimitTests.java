@@ -7,7 +7,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Checkout;

@@ -6,7 +6,7 @@ import java.util.Map;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.jobs.PlanEnds;
+import io.queuestarter.internal.control.jobs.model.PlanEnds;
 import io.queuestarter.testkit.Fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;

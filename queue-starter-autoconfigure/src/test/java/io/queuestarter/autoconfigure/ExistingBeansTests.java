@@ -45,7 +45,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.QueueListener;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
 import io.queuestarter.test.QueueSimulator;
 import io.queuestarter.testkit.KafkaBasics;
 import io.queuestarter.testkit.LogLines;

@@ -21,8 +21,8 @@ import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import tools.jackson.databind.json.JsonMapper;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.queue.QueueSettings.Origin;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
 import io.queuestarter.setting.QueueProperties;
 
 import static org.assertj.core.api.Assertions.assertThat;

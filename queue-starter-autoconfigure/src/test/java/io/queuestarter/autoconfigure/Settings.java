@@ -11,8 +11,8 @@ import org.springframework.core.env.StandardEnvironment;
 import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.listener.QueueDefinition;
-import io.queuestarter.queue.QueueSettings;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.spring.listener.QueueDefinition;
 
 /**
  * Resolves the settings of a queue as an application does, without starting one.

@@ -21,10 +21,10 @@ import reactor.core.publisher.Mono;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.SuspendHandler;
-import io.queuestarter.handler.JsonPayloads;
-import io.queuestarter.listener.QueueListenerContainerFactory;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
 import io.queuestarter.testkit.LogLines;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -5,7 +5,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.queue.QueueSettings;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;

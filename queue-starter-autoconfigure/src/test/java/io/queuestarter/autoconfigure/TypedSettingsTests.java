@@ -19,9 +19,9 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.inbox.Inbox;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.testkit.LogLines;
 
 import static org.assertj.core.api.Assertions.assertThat;

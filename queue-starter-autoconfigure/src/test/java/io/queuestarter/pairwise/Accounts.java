@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.deadletter.DeadLetterHeaders;
-import io.queuestarter.delivery.DeliveryState;
-import io.queuestarter.queue.Command;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
 
 /**
  * The {@link Rules} about what becomes of records: which are dead-lettered, which run

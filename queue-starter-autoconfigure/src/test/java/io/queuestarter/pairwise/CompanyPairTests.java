@@ -27,10 +27,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueSchedule;
-import io.queuestarter.jobs.GroupPartition;
-import io.queuestarter.jobs.JobAction;
-import io.queuestarter.jobs.JobTarget;
-import io.queuestarter.queue.QueueControl;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.control.topics.GroupPartition;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.Effort;
@@ -159,7 +159,7 @@ class CompanyPairTests {
 	@Test
 	void deletedSideTopicIsReportedAndCreatedAgain() {
 		try (QueueApp app = app("classic").start();
-				LogLines log = LogLines.of("io.queuestarter.queue.SidePlacement", Level.INFO)) {
+				LogLines log = LogLines.of("io.queuestarter.internal.control.topics.SidePlacement", Level.INFO)) {
 			// The records stay in their side partitions while the queue is paused.
 			Charges.pause(app, "");
 			send("lost", 2, (record) -> QueueSchedule.at(Instant.now().plusSeconds(5), record));

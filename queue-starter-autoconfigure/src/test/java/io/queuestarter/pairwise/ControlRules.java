@@ -7,10 +7,10 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.common.TopicPartition;
 
-import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.LiveSetting;
-import io.queuestarter.report.Group;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.view.report.Group;
 
 /**
  * The {@link Rules} about commands, live limits, the placement of side partitions, and

@@ -15,8 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.Queue;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;

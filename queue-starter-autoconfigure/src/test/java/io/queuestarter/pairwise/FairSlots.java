@@ -7,11 +7,11 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-import io.queuestarter.admission.Tenants;
-import io.queuestarter.consumer.IntakeLimits;
-import io.queuestarter.consumer.OpenRecord;
-import io.queuestarter.consumer.OpenRecords;
-import io.queuestarter.delivery.WaitReason;
+import io.queuestarter.internal.engine.admission.Tenants;
+import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.setting.QueueProperties;
 
 /**

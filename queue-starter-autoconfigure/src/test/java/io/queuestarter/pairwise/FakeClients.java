@@ -21,9 +21,9 @@ import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
-import io.queuestarter.cluster.ClientFactory;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.thread.QueueThreads;
+import io.queuestarter.internal.base.cluster.ClientFactory;
+import io.queuestarter.internal.base.thread.QueueThreads;
 
 /**
  * The clients of one instance for a {@link FakeKafka}.

@@ -15,11 +15,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.deadletter.DeadLetterHeaders;
-import io.queuestarter.delivery.WaitReason;
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.Queue;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;

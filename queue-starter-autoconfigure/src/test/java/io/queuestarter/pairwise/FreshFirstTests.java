@@ -14,10 +14,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.consumer.LogBounds;
-import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.finding.ActiveFindings;
-import io.queuestarter.queue.LiveSetting;
+import io.queuestarter.internal.base.finding.ActiveFindings;
+import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.internal.engine.consumer.host.LogBounds;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -11,8 +11,8 @@ import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.messaging.converter.MessageConversionException;
 
 import io.queuestarter.QueueRetryException;
-import io.queuestarter.delivery.Attempt;
-import io.queuestarter.delivery.HandlerCall;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 
 /**
  * The application's method on one instance. It does what each {@link Trip} says.

@@ -14,36 +14,36 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.springframework.kafka.listener.ConsumerAwareRebalanceListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
-import io.queuestarter.background.BackgroundTasks;
-import io.queuestarter.browse.DeadLetterBrowser;
-import io.queuestarter.browse.LetterScanner;
-import io.queuestarter.browse.SearchSettings;
-import io.queuestarter.cluster.KafkaCluster;
-import io.queuestarter.consumer.ConsumerGate;
-import io.queuestarter.consumer.ConsumerSignal;
-import io.queuestarter.consumer.IntakeListener;
-import io.queuestarter.delivery.HandlerCall;
-import io.queuestarter.handler.BatchHandlerRunner;
-import io.queuestarter.handler.HandlerRunner;
-import io.queuestarter.handler.PartDecoder;
-import io.queuestarter.handler.RecordDecoder;
-import io.queuestarter.handler.Surroundings;
-import io.queuestarter.jobs.CommitRenewal;
-import io.queuestarter.jobs.DeadLetterJobs;
-import io.queuestarter.jobs.Merge;
-import io.queuestarter.jobs.MergeRules;
-import io.queuestarter.observe.DeadLetterWatch;
-import io.queuestarter.observe.Doctor;
-import io.queuestarter.observe.DoctorSettings;
-import io.queuestarter.queue.Commands;
-import io.queuestarter.queue.ManualRuntime;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueControl;
-import io.queuestarter.queue.QueueEngine;
-import io.queuestarter.queue.QueueRuntime;
-import io.queuestarter.queue.Queues;
-import io.queuestarter.report.GroupSummary;
-import io.queuestarter.report.Reports;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.browse.LetterScanner;
+import io.queuestarter.internal.control.browse.SearchSettings;
+import io.queuestarter.internal.control.commands.Commands;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.model.MergeRules;
+import io.queuestarter.internal.control.jobs.move.Merge;
+import io.queuestarter.internal.control.renewal.CommitRenewal;
+import io.queuestarter.internal.engine.consumer.ConsumerGate;
+import io.queuestarter.internal.engine.consumer.IntakeListener;
+import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
+import io.queuestarter.internal.engine.handler.BatchHandlerRunner;
+import io.queuestarter.internal.engine.handler.HandlerRunner;
+import io.queuestarter.internal.engine.handler.Surroundings;
+import io.queuestarter.internal.engine.handler.decode.PartDecoder;
+import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueEngine;
+import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.spring.background.BackgroundTasks;
+import io.queuestarter.internal.view.observe.DeadLetterWatch;
+import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.observe.DoctorSettings;
+import io.queuestarter.internal.view.report.GroupSummary;
+import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.test.ManualTimer;
 import io.queuestarter.testkit.RunningContainer;
 
@@ -220,7 +220,7 @@ final class Instance {
 	private final class Signal extends ConsumerSignal {
 
 		@Override
-		protected void await(long nanos) {
+		public void await(long nanos) {
 			if (Instance.this.member.isDraining) {
 				Instance.this.world.work();
 			}

@@ -25,14 +25,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.kafka.listener.ConsumerAwareRebalanceListener;
 
-import io.queuestarter.cluster.ClusterException;
-import io.queuestarter.cluster.Clusters;
-import io.queuestarter.cluster.Compression;
-import io.queuestarter.cluster.GroupAdmin;
-import io.queuestarter.cluster.KafkaCluster;
-import io.queuestarter.cluster.TopicChoices;
-import io.queuestarter.cluster.TopicState;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.Clusters;
+import io.queuestarter.internal.base.cluster.Compression;
+import io.queuestarter.internal.base.cluster.GroupAdmin;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.TopicChoices;
+import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 

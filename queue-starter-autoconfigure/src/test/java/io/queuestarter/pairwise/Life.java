@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
-import io.queuestarter.queue.LiveSetting;
+import io.queuestarter.internal.control.commands.LiveSetting;
 
 /**
  * One run of the simulation. Its seed draws the features, the traffic and the faults.

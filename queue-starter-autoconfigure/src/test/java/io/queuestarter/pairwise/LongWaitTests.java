@@ -8,7 +8,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.consumer.OpenRecord;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.Commands;
-import io.queuestarter.queue.LiveSetting;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.Commands;
+import io.queuestarter.internal.control.commands.LiveSetting;
 
 /**
  * Gives commands, each through another instance, and remembers what should be in force.

@@ -10,11 +10,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.deadletter.DeadLetterHeaders;
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.Command.Action;
-import io.queuestarter.queue.LiveSetting;
-import io.queuestarter.queue.QueueState;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.commands.Command.Action;
+import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.queue.QueueState;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -9,8 +9,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.dispatch.LimitReason;
-import io.queuestarter.queue.Queue;
+import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;

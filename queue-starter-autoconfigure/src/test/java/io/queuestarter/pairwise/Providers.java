@@ -2,7 +2,7 @@ package io.queuestarter.pairwise;
 
 import java.util.function.Consumer;
 
-import io.queuestarter.queue.Queue;
+import io.queuestarter.internal.engine.queue.Queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -7,8 +7,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.springframework.boot.logging.LogLevel;
 import org.springframework.boot.logging.LoggingSystem;
 
+import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.testkit.LogLines;
-import io.queuestarter.thread.RecurringTask;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

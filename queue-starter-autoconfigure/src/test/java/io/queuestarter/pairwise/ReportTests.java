@@ -8,9 +8,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.delivery.WaitReason;
-import io.queuestarter.finding.Finding;
-import io.queuestarter.report.Verdict;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.view.report.Verdict;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -15,15 +15,15 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.Ordering;
-import io.queuestarter.consumer.IntakeLimits;
-import io.queuestarter.consumer.OpenRecord;
-import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.delivery.RangeMemory;
-import io.queuestarter.delivery.WaitReason;
-import io.queuestarter.queue.LiveSetting;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.QueueEngine;
-import io.queuestarter.queue.QueueSettings;
+import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.range.RangeMemory;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueEngine;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.setting.QueueProperties;
 
 /**

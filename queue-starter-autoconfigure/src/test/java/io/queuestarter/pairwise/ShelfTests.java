@@ -8,10 +8,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-import io.queuestarter.consumer.OpenRecord;
-import io.queuestarter.delivery.WaitReason;
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.Queue;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.queue.Queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -8,10 +8,10 @@ import java.util.function.BiConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
-import io.queuestarter.consumer.BacklogFigures;
-import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.ledger.AckedSetCodec;
-import io.queuestarter.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

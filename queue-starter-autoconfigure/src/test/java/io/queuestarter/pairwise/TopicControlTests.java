@@ -4,8 +4,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-import io.queuestarter.consumer.PartitionView;
-import io.queuestarter.finding.Finding;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -6,7 +6,7 @@ import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-import io.queuestarter.queue.Command;
+import io.queuestarter.internal.control.commands.Command;
 
 /**
  * A record of the simulation, what its handler does with it, and what became of it. Times

@@ -24,10 +24,10 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.autoconfigure.Settings;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.jobs.Merge;
-import io.queuestarter.queue.LaneSettings;
-import io.queuestarter.queue.QueueSettings;
-import io.queuestarter.settle.Backoff;
+import io.queuestarter.internal.control.jobs.move.Merge;
+import io.queuestarter.internal.engine.queue.settings.LaneSettings;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.settle.Backoff;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.test.ManualTimer;
 

@@ -10,7 +10,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueTemplate;
 import io.queuestarter.docs.Shop;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;

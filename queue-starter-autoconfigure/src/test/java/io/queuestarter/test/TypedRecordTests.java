@@ -68,7 +68,7 @@ class TypedRecordTests {
 
 	@Test
 	void laneIsFoundAndAnUnknownOneIsLogged() {
-		try (LogLines lines = LogLines.of("io.queuestarter.admission", Level.WARN)) {
+		try (LogLines lines = LogLines.of("io.queuestarter.internal.engine.admission", Level.WARN)) {
 			send("laned", "Tenancy ", "\"LOAD_TEST\"").awaitProcessed();
 			send("laned", "tenancy", "tset");
 
@@ -81,7 +81,7 @@ class TypedRecordTests {
 
 	@Test
 	void paymentRunsOnceAndOneWithoutItsIdIsLogged() {
-		try (LogLines lines = LogLines.of("io.queuestarter.inbox", Level.WARN)) {
+		try (LogLines lines = LogLines.of("io.queuestarter.internal.spring.inbox", Level.WARN)) {
 			Stream.of("payment-id", "payment-id", "Payment-Id")
 				.forEach((name) -> send("paid", name, 7).awaitProcessed());
 			assertThat(this.billing.runs).hasSize(1);

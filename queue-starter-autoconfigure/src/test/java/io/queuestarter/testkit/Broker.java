@@ -46,11 +46,11 @@ import org.springframework.kafka.test.EmbeddedKafkaKraftBroker;
 import org.springframework.util.Assert;
 import org.springframework.util.FileSystemUtils;
 
-import io.queuestarter.cluster.ClientFactory;
-import io.queuestarter.cluster.Clusters;
-import io.queuestarter.cluster.KafkaCluster;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.thread.QueueThreads;
+import io.queuestarter.internal.base.cluster.ClientFactory;
+import io.queuestarter.internal.base.cluster.Clusters;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.thread.QueueThreads;
 
 /**
  * The broker of this JVM's tests, and an administrator's view of it. Embedded, unless the

@@ -10,16 +10,16 @@ import java.util.stream.Stream;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
-import io.queuestarter.browse.LetterFilter;
-import io.queuestarter.jobs.DeadLetterJobs;
-import io.queuestarter.jobs.JobAction;
-import io.queuestarter.jobs.JobRequest;
-import io.queuestarter.jobs.JobStatus;
-import io.queuestarter.jobs.JobTarget;
-import io.queuestarter.jobs.JobView;
-import io.queuestarter.observe.Doctor;
-import io.queuestarter.queue.Command;
-import io.queuestarter.queue.QueueControl;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobRequest;
+import io.queuestarter.internal.control.jobs.model.JobStatus;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.control.jobs.model.JobView;
+import io.queuestarter.internal.view.observe.Doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

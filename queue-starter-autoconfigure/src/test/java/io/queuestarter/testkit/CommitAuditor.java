@@ -15,9 +15,9 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.ledger.AckedSet;
-import io.queuestarter.ledger.AckedSetCodec;
-import io.queuestarter.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
  * Checks every commit at the moment it is made, below the queue's gate: that each offset

@@ -11,9 +11,9 @@ import java.util.TreeSet;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.ledger.AckedSet;
-import io.queuestarter.ledger.AckedSetCodec;
-import io.queuestarter.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
  * What the journals of all processes say about the deliveries of one topic, in the order

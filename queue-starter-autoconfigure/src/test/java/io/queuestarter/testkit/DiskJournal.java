@@ -13,9 +13,9 @@ import java.util.List;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import io.queuestarter.ledger.AckedSet;
-import io.queuestarter.ledger.AckedSetCodec;
-import io.queuestarter.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
  * What a worker process did, line by line in a file. Each line is with the operating

@@ -15,13 +15,13 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.browse.LetterFilter;
-import io.queuestarter.jobs.DeadLetterJobs;
-import io.queuestarter.jobs.JobAction;
-import io.queuestarter.jobs.JobRequest;
-import io.queuestarter.jobs.JobRunningException;
-import io.queuestarter.jobs.JobTarget;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.JobRunningException;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobRequest;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
 
 /**
  * An application that merges all dead letters of its queue, 500 a second, notes in a

@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-import io.queuestarter.delivery.Answers;
-import io.queuestarter.delivery.Attempt;
-import io.queuestarter.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.Answers;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 
 /**
  * Notes every answer and draws no consequence.

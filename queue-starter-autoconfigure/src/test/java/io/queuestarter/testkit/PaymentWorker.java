@@ -24,12 +24,12 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueException;
 import io.queuestarter.QueueListener;
-import io.queuestarter.browse.LetterFilter;
-import io.queuestarter.jobs.DeadLetterJobs;
-import io.queuestarter.jobs.JobAction;
-import io.queuestarter.jobs.JobRequest;
-import io.queuestarter.jobs.JobTarget;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobRequest;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
 
 /**
  * An application that charges payments at a provider and books them in a database. Now

@@ -17,10 +17,10 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.support.GenericApplicationContext;
 
-import io.queuestarter.observe.QueueHealth;
-import io.queuestarter.observe.QueuesHealth;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.observe.QueueHealth;
+import io.queuestarter.internal.view.observe.QueuesHealth;
 
 /**
  * A Spring Boot application of a test, connected to the embedded broker.

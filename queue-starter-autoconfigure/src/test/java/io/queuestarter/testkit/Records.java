@@ -15,17 +15,17 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
 
-import io.queuestarter.delivery.Assignment;
-import io.queuestarter.delivery.Attempt;
-import io.queuestarter.delivery.ByteBudget;
-import io.queuestarter.delivery.Delivery;
-import io.queuestarter.delivery.PartitionTasks;
-import io.queuestarter.delivery.Progress;
-import io.queuestarter.delivery.Stage;
-import io.queuestarter.dispatch.Dispatcher;
-import io.queuestarter.ledger.AckedSet;
-import io.queuestarter.ledger.AckedSetCodec;
-import io.queuestarter.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
+import io.queuestarter.internal.engine.delivery.range.Progress;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
  * Records, polls and assignments without a broker.

@@ -11,9 +11,9 @@ import org.awaitility.core.ConditionFactory;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
-import io.queuestarter.jobs.JobAction;
-import io.queuestarter.jobs.JobTarget;
-import io.queuestarter.queue.QueueState;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.engine.queue.QueueState;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -16,7 +16,7 @@ import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.queue.Queue;
+import io.queuestarter.internal.engine.queue.Queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

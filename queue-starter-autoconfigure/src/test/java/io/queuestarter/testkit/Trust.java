@@ -2,10 +2,10 @@ package io.queuestarter.testkit;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 
-import io.queuestarter.handler.Gate;
-import io.queuestarter.outage.Circuit;
-import io.queuestarter.outage.Circuits;
-import io.queuestarter.outage.OutageSettings;
+import io.queuestarter.internal.engine.handler.Gate;
+import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.outage.Circuits;
+import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.test.ManualClock;
 
 /**

@@ -22,7 +22,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
 
 /**
  * An application of one queue that keeps a {@link DiskJournal}, to be run in a JVM of its

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueSchedule;
-import io.queuestarter.queue.QueueControl;
+import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Http;

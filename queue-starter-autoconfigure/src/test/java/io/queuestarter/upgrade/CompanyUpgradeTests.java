@@ -15,8 +15,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import io.queuestarter.jobs.JobAction;
-import io.queuestarter.jobs.JobTarget;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;

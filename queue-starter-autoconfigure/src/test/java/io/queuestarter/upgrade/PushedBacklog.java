@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-import io.queuestarter.ledger.AckedSet;
-import io.queuestarter.ledger.AckedSetCodec;
-import io.queuestarter.push.HttpService;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.spring.push.HttpService;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.RigService;

@@ -14,13 +14,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-import io.queuestarter.deadletter.DeadLetterHeaders;
-import io.queuestarter.delivery.History;
-import io.queuestarter.delivery.Origin;
-import io.queuestarter.delivery.Provenance;
-import io.queuestarter.jobs.Edit;
-import io.queuestarter.jobs.JobStatus;
-import io.queuestarter.queue.QueueState;
+import io.queuestarter.internal.control.jobs.model.Edit;
+import io.queuestarter.internal.control.jobs.model.JobStatus;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.headers.History;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.delivery.headers.Provenance;
+import io.queuestarter.internal.engine.queue.QueueState;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -94,7 +94,8 @@ class ReleasedApiTests {
 			.contains("PENDING", "RUNNING", "PAUSED", "CANCELLING", "CANCELLED", "COMPLETED", "FAILED");
 		assertThat(QueueState.values()).extracting(Enum::name)
 			.contains("STARTING", "RUNNING", "PAUSED", "DRAINING", "STOPPED", "FAILED");
-		assertThat(Path.of("../queue-starter-autoconfigure/src/main/java/io/queuestarter/push/PushTracing.java"))
+		assertThat(Path
+			.of("../queue-starter-autoconfigure/src/main/java/io/queuestarter/internal/spring/push/PushTracing.java"))
 			.content()
 			.contains("\"kafka.queue.push\"");
 	}

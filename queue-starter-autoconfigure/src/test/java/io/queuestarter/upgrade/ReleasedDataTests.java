@@ -18,10 +18,10 @@ import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 
 import io.queuestarter.QueueSchedule;
-import io.queuestarter.browse.ResolvedNotes;
-import io.queuestarter.deadletter.DeadLetterHeaders;
-import io.queuestarter.delivery.Schedule;
-import io.queuestarter.inbox.JdbcInbox;
+import io.queuestarter.internal.control.browse.ResolvedNotes;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.spring.inbox.JdbcInbox;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;

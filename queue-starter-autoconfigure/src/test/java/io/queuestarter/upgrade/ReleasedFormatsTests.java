@@ -9,12 +9,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-import io.queuestarter.ledger.AckedSet;
-import io.queuestarter.ledger.AckedSetText;
-import io.queuestarter.ledger.CrashMark;
-import io.queuestarter.ledger.OffsetRanges;
-import io.queuestarter.ledger.PartitionStamp;
-import io.queuestarter.report.ReportSamples;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetText;
+import io.queuestarter.internal.engine.ledger.CrashMark;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
+import io.queuestarter.internal.view.report.ReportSamples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

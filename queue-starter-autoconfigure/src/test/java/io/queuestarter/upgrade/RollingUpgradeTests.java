@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import io.queuestarter.QueueSchedule;
-import io.queuestarter.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.DeadLetter;

@@ -23,10 +23,10 @@ import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import tools.jackson.databind.json.JsonMapper;
 
-import io.queuestarter.cluster.TopicState;
-import io.queuestarter.ledger.AckedSetCodec;
-import io.queuestarter.ledger.AckedSetText;
-import io.queuestarter.ledger.PartitionStamp;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.AckedSetText;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.testkit.Broker;
 
 /**

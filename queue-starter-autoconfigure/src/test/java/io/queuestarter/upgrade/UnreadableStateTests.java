@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.kafka.support.KafkaHeaders;
 
-import io.queuestarter.delivery.CopyFormat;
-import io.queuestarter.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Http;

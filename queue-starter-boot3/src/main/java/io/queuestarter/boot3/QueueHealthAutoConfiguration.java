@@ -18,8 +18,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
 
 import io.queuestarter.autoconfigure.KafkaQueueAutoConfiguration;
-import io.queuestarter.observe.QueueHealth;
-import io.queuestarter.observe.QueuesHealth;
+import io.queuestarter.internal.view.observe.QueueHealth;
+import io.queuestarter.internal.view.observe.QueuesHealth;
 
 /**
  * Auto-configuration of the health of queues.

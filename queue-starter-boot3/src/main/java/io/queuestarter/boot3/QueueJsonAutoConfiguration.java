@@ -26,7 +26,7 @@ import org.springframework.core.env.Environment;
 
 import io.queuestarter.autoconfigure.JacksonSettings;
 import io.queuestarter.autoconfigure.KafkaQueueAutoConfiguration;
-import io.queuestarter.handler.JsonPayloads;
+import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 
 /**
  * Auto-configuration of payloads in JSON, with Jackson 2, which Spring Boot 3 has.

@@ -19,21 +19,21 @@ import org.openjdk.jcstress.infra.results.ZZJ_Result;
 import org.openjdk.jcstress.infra.results.ZZZ_Result;
 import org.openjdk.jcstress.infra.results.ZZ_Result;
 
-import io.queuestarter.context.RecordContext;
-import io.queuestarter.delivery.Answers;
-import io.queuestarter.delivery.Assignment;
-import io.queuestarter.delivery.Attempt;
-import io.queuestarter.delivery.ByteBudget;
-import io.queuestarter.delivery.Delivery;
-import io.queuestarter.delivery.PartitionTasks;
-import io.queuestarter.delivery.Progress;
-import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.dispatch.Dispatcher;
-import io.queuestarter.ledger.AckedSetCodec;
-import io.queuestarter.outage.Circuit;
-import io.queuestarter.outage.Circuits;
-import io.queuestarter.outage.OutageSettings;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.Answers;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
+import io.queuestarter.internal.engine.delivery.range.Progress;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.outage.Circuits;
+import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.test.ManualClock;
 
 /**

@@ -14,9 +14,9 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-import io.queuestarter.ledger.AckedSetCodec;
-import io.queuestarter.ledger.OffsetRanges;
-import io.queuestarter.ledger.PartitionLedger;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionLedger;
 
 /**
  * What the ledger adds to each record: append, settle and advance over a full window, in

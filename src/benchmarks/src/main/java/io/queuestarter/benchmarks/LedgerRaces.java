@@ -9,8 +9,8 @@ import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.JJ_Result;
 import org.openjdk.jcstress.infra.results.ZZ_Result;
 
-import io.queuestarter.ledger.OffsetRanges;
-import io.queuestarter.ledger.PartitionLedger;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionLedger;
 
 /**
  * The races that the comment of {@link PartitionLedger} argues about, on the memory of

@@ -17,8 +17,8 @@ import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.annotations.Warmup;
 import org.openjdk.jmh.infra.ThreadParams;
 
-import io.queuestarter.ledger.OffsetRanges;
-import io.queuestarter.ledger.PartitionLedger;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionLedger;
 
 /**
  * What the steps of a record through the ledger cost: to append it, to settle it, alone

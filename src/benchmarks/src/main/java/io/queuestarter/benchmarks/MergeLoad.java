@@ -29,13 +29,13 @@ import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.kafka.test.EmbeddedKafkaKraftBroker;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.browse.LetterFilter;
-import io.queuestarter.jobs.DeadLetterJobs;
-import io.queuestarter.jobs.JobAction;
-import io.queuestarter.jobs.JobRequest;
-import io.queuestarter.jobs.JobTarget;
-import io.queuestarter.jobs.JobView;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobRequest;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.control.jobs.model.JobView;
 
 /**
  * How fast dead letters are merged to their source without a limit, beside a bare loop

@@ -16,23 +16,23 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.admission.Relief;
-import io.queuestarter.consumer.ConsumerGate;
-import io.queuestarter.consumer.ConsumerHost;
-import io.queuestarter.consumer.ConsumerSignal;
-import io.queuestarter.consumer.IntakeListener;
-import io.queuestarter.consumer.LogBounds;
-import io.queuestarter.consumer.PartitionMemory;
-import io.queuestarter.consumer.QueueConsumer;
-import io.queuestarter.consumer.TopicLives;
-import io.queuestarter.delivery.Attempt;
-import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.log.LogLimit;
-import io.queuestarter.outage.Circuit;
-import io.queuestarter.waiting.Readers;
-import io.queuestarter.waiting.Shelf;
-import io.queuestarter.waiting.SideTopics;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.admission.Relief;
+import io.queuestarter.internal.engine.consumer.ConsumerGate;
+import io.queuestarter.internal.engine.consumer.IntakeListener;
+import io.queuestarter.internal.engine.consumer.QueueConsumer;
+import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.consumer.host.LogBounds;
+import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
+import io.queuestarter.internal.engine.consumer.topicid.TopicLives;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.waiting.Readers;
+import io.queuestarter.internal.engine.waiting.Shelf;
+import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
  * The queue's stages without Spring: its side of the consumer, ledger, dispatcher and

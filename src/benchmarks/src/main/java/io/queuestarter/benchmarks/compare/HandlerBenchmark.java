@@ -34,24 +34,24 @@ import org.springframework.kafka.listener.adapter.HandlerAdapter;
 import org.springframework.kafka.listener.adapter.RecordMessagingMessageListenerAdapter;
 import org.springframework.messaging.handler.annotation.support.DefaultMessageHandlerMethodFactory;
 
-import io.queuestarter.context.RecordContext;
-import io.queuestarter.delivery.Assignment;
-import io.queuestarter.delivery.ByteBudget;
-import io.queuestarter.delivery.IdentityRule;
-import io.queuestarter.delivery.PartitionTasks;
-import io.queuestarter.delivery.Progress;
-import io.queuestarter.delivery.Stage;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.dispatch.Dispatcher;
-import io.queuestarter.dispatch.TaskQueue;
-import io.queuestarter.handler.AnsweringHandlerMethodFactory;
-import io.queuestarter.handler.AttemptOpener;
-import io.queuestarter.handler.HandlerRunner;
-import io.queuestarter.handler.OnDemandMessageConverter;
-import io.queuestarter.handler.PartDecoder;
-import io.queuestarter.handler.RecordDecoder;
-import io.queuestarter.handler.Surroundings;
-import io.queuestarter.ledger.AckedSetCodec;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
+import io.queuestarter.internal.engine.delivery.range.Progress;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
+import io.queuestarter.internal.engine.handler.AttemptOpener;
+import io.queuestarter.internal.engine.handler.HandlerRunner;
+import io.queuestarter.internal.engine.handler.Surroundings;
+import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
+import io.queuestarter.internal.engine.handler.decode.PartDecoder;
+import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 
 /**
  * What a record costs on a worker, without Spring Kafka's way to the user's method and

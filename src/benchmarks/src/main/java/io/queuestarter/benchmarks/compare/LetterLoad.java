@@ -37,20 +37,20 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueListener;
-import io.queuestarter.browse.DeadLetterBrowser;
-import io.queuestarter.browse.LetterFilter;
-import io.queuestarter.browse.LetterSource;
-import io.queuestarter.deadletter.DeadLetterHeaders;
-import io.queuestarter.delivery.CopyFormat;
-import io.queuestarter.jobs.DeadLetterJobs;
-import io.queuestarter.jobs.JobAction;
-import io.queuestarter.jobs.JobRequest;
-import io.queuestarter.jobs.JobStatus;
-import io.queuestarter.jobs.JobTarget;
-import io.queuestarter.jobs.JobView;
-import io.queuestarter.jobs.Planner;
-import io.queuestarter.queue.Queue;
-import io.queuestarter.queue.Queues;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobRequest;
+import io.queuestarter.internal.control.jobs.model.JobStatus;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.control.jobs.model.JobView;
+import io.queuestarter.internal.control.jobs.plan.Planner;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
+import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Compares causes, plan and a purge of a random half of the dead letters with a bare

@@ -7,29 +7,29 @@ import java.util.concurrent.ScheduledExecutorService;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 
-import io.queuestarter.admission.Standstill;
-import io.queuestarter.admission.StartGate;
-import io.queuestarter.consumer.Intake;
-import io.queuestarter.consumer.IntakeCounts;
-import io.queuestarter.consumer.IntakeLimits;
-import io.queuestarter.consumer.LaneSorter;
-import io.queuestarter.delivery.ByteBudget;
-import io.queuestarter.delivery.Delivery;
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.dispatch.Dispatcher;
-import io.queuestarter.dispatch.Pace;
-import io.queuestarter.dispatch.TaskRunner;
-import io.queuestarter.outage.Circuits;
-import io.queuestarter.outage.OutageSettings;
-import io.queuestarter.settle.Backoff;
-import io.queuestarter.settle.ExceptionTypes;
-import io.queuestarter.settle.FailureRule;
-import io.queuestarter.settle.Outcomes;
-import io.queuestarter.settle.Overstays;
-import io.queuestarter.settle.Settler;
-import io.queuestarter.waiting.Routes;
-import io.queuestarter.waiting.SideTopics;
-import io.queuestarter.waiting.WaitingRoom;
+import io.queuestarter.internal.engine.admission.Standstill;
+import io.queuestarter.internal.engine.admission.StartGate;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
+import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
+import io.queuestarter.internal.engine.consumer.intake.LaneSorter;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.TaskRunner;
+import io.queuestarter.internal.engine.dispatch.limit.Pace;
+import io.queuestarter.internal.engine.outage.Circuits;
+import io.queuestarter.internal.engine.outage.OutageSettings;
+import io.queuestarter.internal.engine.settle.Backoff;
+import io.queuestarter.internal.engine.settle.ExceptionTypes;
+import io.queuestarter.internal.engine.settle.FailureRule;
+import io.queuestarter.internal.engine.settle.Outcomes;
+import io.queuestarter.internal.engine.settle.Overstays;
+import io.queuestarter.internal.engine.settle.Settler;
+import io.queuestarter.internal.engine.waiting.Routes;
+import io.queuestarter.internal.engine.waiting.SideTopics;
+import io.queuestarter.internal.engine.waiting.WaitingRoom;
 
 /**
  * The stages of a queue, wired as the queue wires them, but without dead letters.

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-import io.queuestarter.dispatch.Dispatcher;
-import io.queuestarter.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
 
 /**
  * An instance of an application, with the real dispatcher.

@@ -9,8 +9,8 @@ import com.netflix.concurrency.limits.limit.Gradient2Limit;
 import com.netflix.concurrency.limits.limit.VegasLimit;
 import com.netflix.concurrency.limits.limit.WindowedLimit;
 
-import io.queuestarter.dispatch.Dispatcher;
-import io.queuestarter.dispatch.Pace;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.limit.Pace;
 
 /**
  * The limiters that are compared. Those of other projects have their default settings,

@@ -20,7 +20,7 @@ import org.knowm.xchart.style.markers.SeriesMarkers;
 
 import io.queuestarter.benchmarks.pace.Simulation.Second;
 import io.queuestarter.benchmarks.pace.Simulation.Setting;
-import io.queuestarter.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
 
 /**
  * Compares the adaptive limit of records in flight with other algorithms and with the

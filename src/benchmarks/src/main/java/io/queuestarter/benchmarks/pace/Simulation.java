@@ -7,7 +7,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-import io.queuestarter.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
 
 /**
  * Instances of an application that call one service, in virtual time. The same seed gives

@@ -15,7 +15,7 @@ import org.knowm.xchart.CategoryChartBuilder;
 import io.queuestarter.benchmarks.pace.Simulation.Calls;
 import io.queuestarter.benchmarks.pace.Simulation.Second;
 import io.queuestarter.benchmarks.pace.Simulation.Setting;
-import io.queuestarter.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
 
 /**
  * Compares the adaptive limit with the best fixed limit, for handlers from 5 ms to 20 s.

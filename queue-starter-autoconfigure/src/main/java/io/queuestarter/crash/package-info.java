@@ -1,7 +1,0 @@
-/**
- * Finds a record that kills the process, by the marks that owners leave in their commits.
- */
-@NullMarked
-package io.queuestarter.crash;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Schedules tasks on worker threads: limits the tasks in flight, orders them by key and
- * lets partitions take turns. Pure Java.
- */
-@NullMarked
-package io.queuestarter.dispatch;
-
-import org.jspecify.annotations.NullMarked;

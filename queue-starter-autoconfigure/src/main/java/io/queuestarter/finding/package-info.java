@@ -1,7 +1,0 @@
-/**
- * Problems that operators should know of.
- */
-@NullMarked
-package io.queuestarter.finding;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Remembers processed records in the transaction of their handler.
- */
-@NullMarked
-package io.queuestarter.inbox;
-
-import org.jspecify.annotations.NullMarked;

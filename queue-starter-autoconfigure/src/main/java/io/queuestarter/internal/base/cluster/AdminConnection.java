@@ -1,0 +1,92 @@
+package io.queuestarter.internal.base.cluster;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.Supplier;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * The admin client of one user. It is created on first use and replaced when it cannot
+ * connect. A client never recovers from an expired key store, an old password, or brokers
+ * that all have moved. <em>Thread-safe.</em>
+ */
+final class AdminConnection {
+
+	/** Minimum life of a client, because each one logs a hundred lines. */
+	private static final Duration LIFE = Duration.ofMinutes(1);
+
+	private static final Duration CREATION_PAUSE = Duration.ofSeconds(10);
+
+	private final Supplier<Map<String, Object>> user;
+
+	private final ClientFactory clients;
+
+	@GuardedBy("this")
+	private @Nullable Admin client;
+
+	@GuardedBy("this")
+	private Map<String, Object> login = Map.of();
+
+	@GuardedBy("this")
+	private long createdNanos;
+
+	/** Why the last client could not be created. */
+	@GuardedBy("this")
+	private @Nullable KafkaException failure;
+
+	AdminConnection(Supplier<Map<String, Object>> user, ClientFactory clients) {
+		this.clients = clients;
+		this.user = user;
+	}
+
+	TimeSource time() {
+		return this.clients.time();
+	}
+
+	synchronized Admin client() {
+		if (this.client == null) {
+			if (this.failure != null && !isOlderThan(CREATION_PAUSE)) {
+				throw this.failure;
+			}
+			Map<String, Object> properties = this.user.get();
+			this.login = ClientProperties.login(properties);
+			this.createdNanos = this.clients.time().nanoTime();
+			this.failure = null;
+			try {
+				this.client = this.clients.admin(ClientProperties.admin(properties));
+			}
+			catch (KafkaException ex) {
+				this.failure = ex;
+				throw ex;
+			}
+		}
+		return this.client;
+	}
+
+	/** A request timed out, or the login failed. */
+	synchronized void failed() {
+		if (this.client != null && (isOlderThan(LIFE) || !this.login.equals(ClientProperties.login(this.user.get())))) {
+			disconnect();
+		}
+	}
+
+	@GuardedBy("this")
+	private boolean isOlderThan(Duration age) {
+		return this.clients.time().nanoTime() - this.createdNanos > age.toNanos();
+	}
+
+	/** Closes the client. The next request creates another. */
+	synchronized void disconnect() {
+		if (this.client != null) {
+			this.client.close(Duration.ZERO);
+			this.client = null;
+		}
+	}
+
+}

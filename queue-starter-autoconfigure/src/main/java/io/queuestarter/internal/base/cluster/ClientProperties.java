@@ -1,0 +1,162 @@
+package io.queuestarter.internal.base.cluster;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+
+import org.apache.kafka.clients.CommonClientConfigs;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.springframework.util.StringUtils;
+
+/**
+ * Derives the properties of the queues' own clients from those of the application.
+ * Properties that Kafka does not know are kept, because plug-ins read them: SSL bundles,
+ * login handlers and config providers.
+ */
+final class ClientProperties {
+
+	/** Settings of the application's producers that also apply to copies. */
+	private static final Set<String> TUNING = Set.of(ProducerConfig.COMPRESSION_TYPE_CONFIG,
+			ProducerConfig.BUFFER_MEMORY_CONFIG, ProducerConfig.BATCH_SIZE_CONFIG,
+			ProducerConfig.MAX_REQUEST_SIZE_CONFIG, ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG,
+			ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, ProducerConfig.CONNECTIONS_MAX_IDLE_MS_CONFIG,
+			ProducerConfig.METADATA_MAX_AGE_CONFIG, ProducerConfig.METADATA_MAX_IDLE_CONFIG);
+
+	/** Below 100 MiB, the broker's default for {@code socket.request.max.bytes}. */
+	private static final long BUFFER_BYTES = 64L * 1024 * 1024;
+
+	private static final int READER_FETCH_BYTES = 8 * 1024 * 1024;
+
+	private static final Pattern LOGIN = Pattern.compile("(?i)ssl|sasl|security");
+
+	/** Makes client ids unique: duplicate ids cause MBean conflicts. */
+	private static final AtomicLong NUMBER = new AtomicLong();
+
+	private ClientProperties() {
+	}
+
+	/** Bootstrap servers in one form, however they were set. */
+	static String address(Map<String, Object> properties) {
+		Object servers = properties.getOrDefault(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, "");
+		String text = (servers instanceof Collection<?> list) ? StringUtils.collectionToCommaDelimitedString(list)
+				: String.valueOf(servers);
+		return String.join(",", new TreeSet<>(List.of(StringUtils.tokenizeToStringArray(text, ","))));
+	}
+
+	/** Properties that determine the user. */
+	static Map<String, Object> login(Map<String, Object> properties) {
+		Map<String, Object> login = new HashMap<>(properties);
+		login.keySet().removeIf((name) -> !LOGIN.matcher(name).find());
+		return login;
+	}
+
+	/** Whether a property of a listener also concerns its other clients. */
+	static boolean isShared(String name) {
+		return !name.equals(CommonClientConfigs.CLIENT_ID_CONFIG)
+				&& (AdminClientConfig.configNames().contains(name) || TUNING.contains(name));
+	}
+
+	/** Properties of the application's producers, with the limits of a listener. */
+	static Map<String, Object> tuned(Map<String, Object> producer, Map<String, String> listener) {
+		Map<String, Object> properties = new HashMap<>(producer);
+		TUNING.stream().filter(listener::containsKey).forEach((name) -> properties.put(name, listener.get(name)));
+		return properties;
+	}
+
+	/** The {@code security.protocol}; empty if it is not set. */
+	static String protocol(Map<String, Object> properties) {
+		return Objects.toString(properties.get(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG), "")
+			.toUpperCase(Locale.ROOT);
+	}
+
+	private static Map<String, Object> connection(Map<String, Object> user, String client) {
+		Map<String, Object> properties = new HashMap<>(user);
+		properties.keySet()
+			.removeIf((name) -> !AdminClientConfig.configNames().contains(name)
+					&& (ConsumerConfig.configNames().contains(name) || ProducerConfig.configNames().contains(name)));
+		properties.remove(CommonClientConfigs.RETRIES_CONFIG);
+		properties.put(CommonClientConfigs.CLIENT_ID_CONFIG, client + "-" + NUMBER.incrementAndGet());
+		return properties;
+	}
+
+	static Map<String, Object> admin(Map<String, Object> user) {
+		Map<String, Object> properties = connection(user, "queue-topics");
+		// Each request has its own timeout, and the client refuses a short default.
+		properties.remove(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG);
+		// Without a broker, the client would bootstrap and log a thousand times a second.
+		// AdminConnection replaces it instead.
+		properties.put("metadata.recovery.strategy", "none");
+		properties.putIfAbsent(CommonClientConfigs.RECONNECT_BACKOFF_MAX_MS_CONFIG, 8_000);
+		return properties;
+	}
+
+	/**
+	 * Properties of a producer of copies.
+	 * @param user properties of the client whose user writes
+	 * @param producer properties of the application's producers
+	 */
+	static Map<String, Object> producer(Map<String, Object> user, Map<String, Object> producer, String client) {
+		Map<String, Object> properties = connection(user, client);
+		properties.put(ProducerConfig.BUFFER_MEMORY_CONFIG, BUFFER_BYTES);
+		properties.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, Integer.MAX_VALUE);
+		properties.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true);
+		properties.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 5_000);
+		for (Map<String, Object> application : List.of(user, producer)) {
+			TUNING.stream()
+				.filter(application::containsKey)
+				.forEach((name) -> properties.put(name, application.get(name)));
+		}
+		long request = number(properties, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);
+		properties.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, (int) Math.min(request + 10_000, Integer.MAX_VALUE));
+		properties.put(ProducerConfig.ACKS_CONFIG, "all");
+		// Requests to a new topic may overtake each other. The broker then refuses the
+		// first one until it times out.
+		properties.put(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1);
+		properties.put(ProducerConfig.LINGER_MS_CONFIG, 5);
+		properties.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 5_000);
+		return properties;
+	}
+
+	/** Properties of a consumer of dead letters, without a group. */
+	static Map<String, Object> reader(Map<String, Object> consumer) {
+		Map<String, Object> properties = new HashMap<>(consumer);
+		List.of(ConsumerConfig.GROUP_ID_CONFIG, ConsumerConfig.GROUP_INSTANCE_ID_CONFIG,
+				ConsumerConfig.GROUP_PROTOCOL_CONFIG, ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG,
+				ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG,
+				ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG)
+			.forEach(properties::remove);
+		properties.put(ConsumerConfig.CLIENT_ID_CONFIG, "queue-dead-letter-reader-" + NUMBER.incrementAndGet());
+		properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
+		properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+		properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+		atMost(properties, ConsumerConfig.FETCH_MAX_BYTES_CONFIG, READER_FETCH_BYTES);
+		atMost(properties, ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG,
+				ConsumerConfig.DEFAULT_MAX_PARTITION_FETCH_BYTES);
+		// Only this limits the memory of compressed records, with five readers at once.
+		atMost(properties, ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 20);
+		// These consumers wait for no new record, and an empty fetch delays the next.
+		properties.put(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1);
+		properties.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
+		return properties;
+	}
+
+	private static void atMost(Map<String, Object> properties, String name, int most) {
+		properties.putIfAbsent(name, most);
+		properties.put(name, Math.min(most, number(properties, name)));
+	}
+
+	private static int number(Map<String, Object> properties, String name) {
+		return (Integer) ConfigDef.parseType(name, properties.get(name), ConfigDef.Type.INT);
+	}
+
+}

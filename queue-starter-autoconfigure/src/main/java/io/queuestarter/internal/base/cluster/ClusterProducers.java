@@ -1,0 +1,204 @@
+package io.queuestarter.internal.base.cluster;
+
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
+
+/**
+ * Producers for one cluster, created on first use. A topic is written as the consumers'
+ * user, unless only the producers' user may write it. <em>Thread-safe.</em>
+ */
+final class ClusterProducers implements CopyProducers {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(ClusterProducers.class);
+
+	/**
+	 * Longer than a quota delays a write. A job does not repeat one that has timed out.
+	 */
+	private static final int JOB_TIMEOUT_MILLIS = 120_000;
+
+	private final Users users;
+
+	private final Purpose purpose;
+
+	/** By topic. */
+	private final Map<String, Writer> writers = new ConcurrentHashMap<>();
+
+	/** Volatile; set once. */
+	private volatile boolean isGzipRefused;
+
+	/** The user whose write was denied last, by topic. */
+	private final Map<String, User> denied = new ConcurrentHashMap<>();
+
+	private final Map<Variant, Producer<byte[], byte[]>> producers = new ConcurrentHashMap<>();
+
+	ClusterProducers(Users users, Purpose purpose) {
+		this.users = users;
+		this.purpose = purpose;
+	}
+
+	@Override
+	public Producer<byte[], byte[]> of(String topic, Compression compression) {
+		Writer writer = this.writers.get(topic);
+		if (writer == null) {
+			writer = choose(topic);
+			this.writers.put(topic, writer);
+		}
+		Variant wanted = variant(writer.user(), compression);
+		Producer<byte[], byte[]> producer = this.producers.get(wanted);
+		if (producer != null) {
+			return producer;
+		}
+		// A producer without an id would ask for one again and again.
+		close((other) -> !other.equals(variant(other.user(), other.compression())));
+		return this.producers.computeIfAbsent(wanted, this::create);
+	}
+
+	private Variant variant(User user, Compression compression) {
+		return new Variant(user, compression, user.isIdempotenceDenied(),
+				this.purpose == Purpose.REPORTS && !this.isGzipRefused);
+	}
+
+	private Writer choose(String topic) {
+		User consumer = this.users.consumer();
+		TopicState state = consumer.topics().quietly().state(topic);
+		Writer own = new Writer(consumer, state.allows(AclOperation.WRITE));
+		if (own.isAllowed() && !consumer.equals(this.denied.remove(topic))) {
+			return own;
+		}
+		return this.users.producer()
+			.filter((other) -> mayWrite(other, state))
+			.map((other) -> new Writer(other, true))
+			.orElse(own);
+	}
+
+	private static boolean mayWrite(User other, TopicState topic) {
+		try {
+			TopicState seen = other.topics().state(topic.name());
+			// Clusters that were set up from one template may have the same cluster id.
+			return seen.allows(AclOperation.WRITE) && (topic.isDenied() || Objects.equals(topic.id(), seen.id()));
+		}
+		catch (ClusterException ex) {
+			LOGGER.warn("The user of the application's producers cannot write copies; trying that of its consumers. {}",
+					ex.getMessage());
+			return false;
+		}
+	}
+
+	private Producer<byte[], byte[]> create(Variant variant) {
+		Map<String, Object> properties = ClientProperties.producer(variant.user().properties(),
+				this.users.producerProperties(), this.purpose.client);
+		if (variant.prefersGzip()) {
+			properties.putIfAbsent(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
+		}
+		if (variant.isIdempotenceDenied()) {
+			properties.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, false);
+		}
+		if (this.purpose == Purpose.JOBS) {
+			properties.merge(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, JOB_TIMEOUT_MILLIS,
+					(usual, job) -> Math.max((Integer) usual, (Integer) job));
+		}
+		if (variant.compression() != Compression.CONFIGURED) {
+			properties.put(ProducerConfig.COMPRESSION_TYPE_CONFIG,
+					variant.compression().name().toLowerCase(Locale.ROOT));
+		}
+		// The topics of a job exist already, so its requests may overlap.
+		if (this.purpose == Purpose.JOBS
+				&& Boolean.parseBoolean(String.valueOf(properties.get(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG)))) {
+			properties.remove(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION);
+		}
+		return variant.user().clients().producer(properties);
+	}
+
+	@Override
+	public boolean failed(String topic, Throwable error) {
+		Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
+		Writer writer = this.writers.get(topic);
+		if (writer != null && writer.isAllowed() && cause instanceof ClusterAuthorizationException) {
+			return giveUpIdempotence(writer.user());
+		}
+		if (writer != null && cause instanceof AuthorizationException) {
+			this.writers.remove(topic);
+			this.denied.put(topic, writer.user());
+		}
+		return this.purpose == Purpose.REPORTS && Compression.mayBeRefused(cause) && giveUpGzip(cause);
+	}
+
+	/** Kafka allows it to every user that may write, but some services do not. */
+	private static boolean giveUpIdempotence(User user) {
+		if (user.denyIdempotence()) {
+			LOGGER
+				.warn("Cluster {} denies idempotent writes, so the queues write without them; after a lost connection, a copy may be written twice. "
+						+ "To avoid that, grant IDEMPOTENT_WRITE on the cluster (kafka-cluster:WriteDataIdempotently on Amazon MSK), and restart",
+						user.address());
+		}
+		return user.isDenialRecent();
+	}
+
+	private boolean giveUpGzip(Throwable cause) {
+		if (!this.isGzipRefused) {
+			this.isGzipRefused = true;
+			LOGGER.info("Reports are no longer compressed by default, because the cluster has refused one: {}",
+					cause.toString());
+		}
+		return this.producers.keySet().stream().anyMatch(Variant::prefersGzip);
+	}
+
+	@Override
+	public void reset() {
+		this.writers.clear();
+		close((variant) -> true);
+	}
+
+	private void close(Predicate<Variant> which) {
+		for (Variant variant : this.producers.keySet()) {
+			Producer<byte[], byte[]> producer = which.test(variant) ? this.producers.remove(variant) : null;
+			if (producer != null) {
+				producer.close(Duration.ofSeconds(this.purpose.closeSeconds));
+			}
+		}
+	}
+
+	/** What the producers write. */
+	enum Purpose {
+
+		/** Dead letters and other copies. */
+		COPIES("queue-dead-letters", 20),
+
+		/** Merged dead letters, and notes. */
+		JOBS("queue-jobs", 20),
+
+		/** Reports, which must not delay a shutdown. */
+		REPORTS("queue-reports", 1);
+
+		private final String client;
+
+		/** Time in which a producer may finish its writes when it is closed. */
+		private final int closeSeconds;
+
+		Purpose(String client, int closeSeconds) {
+			this.client = client;
+			this.closeSeconds = closeSeconds;
+		}
+
+	}
+
+	private record Writer(User user, boolean isAllowed) {
+	}
+
+	private record Variant(User user, Compression compression, boolean isIdempotenceDenied, boolean prefersGzip) {
+	}
+
+}

@@ -1,0 +1,137 @@
+package io.queuestarter.internal.base.cluster;
+
+import java.util.Map;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.common.IsolationLevel;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.thread.QueueThreads;
+
+/**
+ * A cluster as queues connect to it. It creates all their clients, except the consumers
+ * of their containers. <em>Thread-safe.</em>
+ */
+public final class KafkaCluster {
+
+	private final Users users;
+
+	private final CopyProducers producers;
+
+	KafkaCluster(Users users) {
+		this.users = users;
+		this.producers = new ClusterProducers(users, ClusterProducers.Purpose.COPIES);
+	}
+
+	/**
+	 * Bootstrap servers.
+	 * @return the servers, sorted and separated by commas
+	 */
+	public String address() {
+		return this.users.consumer().address();
+	}
+
+	/**
+	 * Requests about topics, as the consumers' user.
+	 * @return the requests
+	 */
+	public TopicAdmin topics() {
+		return this.users.consumer().topics();
+	}
+
+	/**
+	 * Requests about consumer groups, as the consumers' user.
+	 * @return the requests
+	 */
+	public GroupAdmin groups() {
+		return this.users.consumer().groups();
+	}
+
+	/**
+	 * Requests about topics that are written, as whichever user has the permission.
+	 * @return the requests
+	 */
+	public WrittenTopics writtenTopics() {
+		return new WrittenTopics(this.users, User::topics);
+	}
+
+	/**
+	 * Producers that all queues share.
+	 * @return the producers
+	 */
+	public CopyProducers producers() {
+		return this.producers;
+	}
+
+	/**
+	 * Creates producers for existing topics, whose writes do not delay those of the
+	 * queues.
+	 * @return the producers; the caller must reset them when it is done
+	 */
+	public CopyProducers newJobProducers() {
+		return new ClusterProducers(this.users, ClusterProducers.Purpose.JOBS);
+	}
+
+	/**
+	 * Creates producers for reports, which delay neither the queues' writes nor a
+	 * shutdown.
+	 * @return the producers; the caller must reset them when it is done
+	 */
+	public CopyProducers newReportProducers() {
+		return new ClusterProducers(this.users, ClusterProducers.Purpose.REPORTS);
+	}
+
+	/**
+	 * Creates a consumer without group and auto-commit.
+	 * @param overrides properties that override the application's
+	 * @return the consumer; the caller must close it
+	 */
+	public Consumer<byte[], byte[]> newConsumer(Map<String, Object> overrides) {
+		Map<String, Object> properties = ClientProperties.reader(this.users.consumer().properties());
+		properties.putAll(overrides);
+		return this.users.consumer().clients().consumer(properties);
+	}
+
+	/**
+	 * Creates threads on which clients of this cluster can run.
+	 * @return the factory
+	 */
+	public QueueThreads threads() {
+		return this.users.consumer().clients().threads();
+	}
+
+	public TimeSource time() {
+		return this.users.consumer().clients().time();
+	}
+
+	/**
+	 * Where partitions end for the consumers of {@link #newConsumer}.
+	 * @return their isolation level
+	 */
+	public IsolationLevel isolation() {
+		String level = String.valueOf(this.users.consumer().properties().get(ConsumerConfig.ISOLATION_LEVEL_CONFIG));
+		return level.trim().equalsIgnoreCase("read_committed") ? IsolationLevel.READ_COMMITTED
+				: IsolationLevel.READ_UNCOMMITTED;
+	}
+
+	/**
+	 * Commands for operators.
+	 * @return commands with the address of this cluster
+	 */
+	public KafkaScripts scripts() {
+		return new KafkaScripts(address().split(",", 2)[0]);
+	}
+
+	/** Closes the shared clients. The next use creates new ones. */
+	void disconnect() {
+		this.users.forEach(User::disconnect);
+		this.producers.reset();
+	}
+
+	void close() {
+		this.users.forEach(User::close);
+		this.producers.reset();
+	}
+
+}

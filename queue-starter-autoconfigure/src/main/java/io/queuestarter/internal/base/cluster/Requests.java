@@ -1,0 +1,122 @@
+package io.queuestarter.internal.base.cluster;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.springframework.core.NestedExceptionUtils;
+
+/**
+ * Sends administrative requests and waits for the answers. Every failure becomes a
+ * {@link ClusterException}. <em>Thread-safe.</em>
+ *
+ * @param connection provides the client
+ * @param timeout maximum duration of a request
+ * @param isQuiet whether a recent denial is returned without a request
+ * @param denials denials by kind of request
+ * @param descriptions describes topics for checks that repeat
+ * @param commits gathers the requests for the commits of groups
+ */
+record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, Map<String, Denials> denials,
+		Descriptions descriptions, Gathering<Map<TopicPartition, OffsetAndMetadata>> commits) {
+
+	/** Lets the client end a request first, so that it is not sent after it failed. */
+	private static final long MARGIN_MILLIS = 2_000;
+
+	Requests(AdminConnection connection) {
+		this(connection, Duration.ofSeconds(10), false, new ConcurrentHashMap<>(), new Descriptions(),
+				new Gathering<>());
+	}
+
+	Requests quietly() {
+		return new Requests(this.connection, this.timeout, true, this.denials, this.descriptions, this.commits);
+	}
+
+	Requests within(Duration limit) {
+		return new Requests(this.connection, limit, this.isQuiet, this.denials, this.descriptions, this.commits);
+	}
+
+	int millis() {
+		return (int) Math.min(this.timeout.toMillis(), Integer.MAX_VALUE);
+	}
+
+	Denials denials(String kind) {
+		return this.denials.computeIfAbsent(kind, (key) -> new Denials(this.connection.time()::nanoTime));
+	}
+
+	/** Runs a request for one resource, unless a recent denial answers it. */
+	<T> T unlessDenied(String kind, String name, Supplier<Set<String>> visible, Supplier<T> request) {
+		ClusterException denial = this.isQuiet ? denials(kind).standing(name, visible) : null;
+		if (denial != null) {
+			throw denial;
+		}
+		return denials(kind).note(name, request);
+	}
+
+	<T> T send(Function<Admin, T> request) {
+		try {
+			return request.apply(this.connection.client());
+		}
+		catch (KafkaException | IllegalStateException ex) {
+			throw new ClusterException("create the admin client", NestedExceptionUtils.getMostSpecificCause(ex));
+		}
+	}
+
+	<T> T ask(String what, Function<Admin, KafkaFuture<T>> request) {
+		return await(what, send(request));
+	}
+
+	/** Returns nothing if the broker answers that the topic or group does not exist. */
+	<T> Optional<T> find(String what, KafkaFuture<T> answer) {
+		try {
+			return Optional.of(await(what, answer));
+		}
+		catch (ClusterException ex) {
+			if (ex.isAbsent()) {
+				return Optional.empty();
+			}
+			throw ex;
+		}
+	}
+
+	<T> T await(String what, KafkaFuture<T> answer) {
+		try {
+			return answer.get(millis() + MARGIN_MILLIS, TimeUnit.MILLISECONDS);
+		}
+		catch (ExecutionException ex) {
+			throw failed(what, Objects.requireNonNullElse(ex.getCause(), ex));
+		}
+		catch (TimeoutException ex) {
+			throw failed(what,
+					new org.apache.kafka.common.errors.TimeoutException("No answer within " + this.timeout, ex));
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new ClusterException(what, ex);
+		}
+	}
+
+	private ClusterException failed(String what, Throwable cause) {
+		ClusterException error = new ClusterException(what, cause);
+		// A caller that had little time left says nothing about the connection.
+		if ((error.isUnanswered() && millis() > MARGIN_MILLIS) || cause instanceof AuthenticationException) {
+			this.connection.failed();
+		}
+		return error;
+	}
+
+}

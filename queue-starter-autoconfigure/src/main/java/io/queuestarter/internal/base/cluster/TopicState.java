@@ -1,0 +1,151 @@
+package io.queuestarter.internal.base.cluster;
+
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the cluster says about a topic: it exists, it does not, or the application may not
+ * know.
+ *
+ * @param name name of the topic
+ * @param description its description, or {@code null} if it is absent or denied
+ * @param isDenied whether the application may not describe it
+ * @param allowed operations that the application may use on an existing topic
+ */
+public record TopicState(String name, @Nullable TopicDescription description, boolean isDenied,
+		Set<AclOperation> allowed) {
+
+	/**
+	 * Maximum length of a topic name.
+	 */
+	public static final int LONGEST_NAME = 249;
+
+	static TopicState of(TopicDescription topic) {
+		// Some clusters do not list operations. Only a request shows what they allow.
+		Set<AclOperation> listed = topic.authorizedOperations();
+		return new TopicState(topic.name(), topic, false,
+				(listed == null || listed.isEmpty()) ? EnumSet.allOf(AclOperation.class) : listed);
+	}
+
+	static TopicState absent(String name) {
+		return new TopicState(name, null, false, Set.of());
+	}
+
+	static TopicState denied(String name) {
+		return new TopicState(name, null, true, Set.of());
+	}
+
+	/**
+	 * Whether the topic exists.
+	 * @return {@code false} only if the cluster says so
+	 * @throws ClusterException if the topic is denied
+	 */
+	public boolean exists() {
+		if (this.isDenied) {
+			throw denial("READ or WRITE");
+		}
+		return this.description != null;
+	}
+
+	/**
+	 * Whether the topic exists and the application has a permission for it.
+	 * @param operation the operation
+	 * @return {@code false} also for an absent or denied topic
+	 */
+	public boolean allows(AclOperation operation) {
+		return this.allowed.contains(operation);
+	}
+
+	/**
+	 * Requires a permission, if the topic exists.
+	 * @param operation the operation
+	 * @throws ClusterException if it is missing
+	 */
+	public void require(AclOperation operation) {
+		if (this.isDenied || (this.description != null && !allows(operation))) {
+			throw denial(operation.name());
+		}
+	}
+
+	private ClusterException denial(String operation) {
+		return new ClusterException("use topic '" + this.name + "'",
+				new TopicAuthorizationException("Grant this application " + operation + " on the topic"));
+	}
+
+	/**
+	 * Id of the topic, which changes if it is deleted and created again.
+	 * @return the id, or {@code null} if the topic does not exist
+	 * @throws ClusterException if the topic is denied
+	 */
+	public @Nullable Uuid id() {
+		return exists() ? Objects.requireNonNull(this.description).topicId() : null;
+	}
+
+	/**
+	 * What tells a topic from its copies.
+	 * @param topic the topic
+	 * @return its id, or its name if the cluster has no ids
+	 */
+	public static String identity(TopicDescription topic) {
+		return Uuid.ZERO_UUID.equals(topic.topicId()) ? topic.name() : topic.topicId().toString();
+	}
+
+	/**
+	 * What tells this topic from its copies.
+	 * @return its id, or its name if it has none
+	 */
+	public String identity() {
+		return (this.description != null) ? identity(this.description) : this.name;
+	}
+
+	/**
+	 * Partitions of the topic.
+	 * @return the partitions; none if it does not exist
+	 * @throws ClusterException if the topic is denied
+	 */
+	public List<TopicPartition> partitions() {
+		return placement().stream().map((partition) -> new TopicPartition(this.name, partition.partition())).toList();
+	}
+
+	List<TopicPartitionInfo> placement() {
+		return exists() ? Objects.requireNonNull(this.description).partitions() : List.of();
+	}
+
+	/** The fewest of any partition: one that is being moved has more for a while. */
+	int replicas() {
+		return placement().stream().mapToInt((partition) -> partition.replicas().size()).min().orElse(0);
+	}
+
+	/** Adds what a second user sees of the topic, and its permission to write. */
+	TopicState with(TopicState writer) {
+		if (writer.isDenied || (!this.isDenied && !Objects.equals(id(), writer.id()))) {
+			return this;
+		}
+		Set<AclOperation> both = new HashSet<>(this.allowed);
+		if (writer.allows(AclOperation.WRITE)) {
+			both.add(AclOperation.WRITE);
+		}
+		return new TopicState(this.name, writer.description, false, both);
+	}
+
+	/**
+	 * Makes a text fit for the name of a topic.
+	 * @param text the text
+	 * @return the text with '_' for each character that Kafka does not allow
+	 */
+	public static String legal(String text) {
+		return text.replaceAll("[^a-zA-Z0-9._-]", "_");
+	}
+
+}

@@ -1,0 +1,103 @@
+package io.queuestarter.internal.base.cluster;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.util.StringUtils;
+
+/**
+ * The users as which the application connects to one cluster: that of its consumers, and
+ * perhaps another one of its producers. <em>Thread-safe.</em>
+ */
+final class Users {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Users.class);
+
+	private final User consumer;
+
+	private final Supplier<Map<String, Object>> producerProperties;
+
+	/** By bootstrap servers. */
+	private final Map<String, User> producers = new ConcurrentHashMap<>();
+
+	/** Whether bootstrap servers lead to the consumers' cluster. */
+	private final Map<String, Boolean> sameCluster = new ConcurrentHashMap<>();
+
+	/** Whether a listener chose the cluster. The application's own may not even exist. */
+	private final boolean isOfListener;
+
+	Users(User consumer, Supplier<Map<String, Object>> producerProperties, boolean isOfListener) {
+		this.isOfListener = isOfListener;
+		this.consumer = consumer;
+		this.producerProperties = producerProperties;
+		this.sameCluster.put(consumer.address(), true);
+	}
+
+	User consumer() {
+		return this.consumer;
+	}
+
+	Map<String, Object> producerProperties() {
+		return this.producerProperties.get();
+	}
+
+	/**
+	 * The producers' user, if it is another one and known to be on the same cluster. Its
+	 * credentials go to the producers' own bootstrap servers only. May block.
+	 */
+	Optional<User> producer() {
+		Map<String, Object> properties = producerProperties();
+		String address = ClientProperties.address(properties);
+		if (address.isEmpty() || !isSecondUser(properties)) {
+			return Optional.empty();
+		}
+		return Optional
+			.of(this.producers.computeIfAbsent(address,
+					(key) -> new User(properties, this.producerProperties, this.consumer.clients())))
+			.filter(this::isOnSameCluster);
+	}
+
+	/**
+	 * Spring Boot also configures producers that nobody uses. One that speaks plain text
+	 * to a TLS port takes the answer for a length, and runs out of memory.
+	 */
+	private boolean isSecondUser(Map<String, Object> producer) {
+		Map<String, Object> own = this.consumer.properties();
+		String protocol = ClientProperties.protocol(producer);
+		boolean fits = ClientProperties.address(producer).equals(this.consumer.address())
+				? protocol.equals(ClientProperties.protocol(own)) : !this.isOfListener;
+		return fits && !protocol.isEmpty() && !ClientProperties.login(producer).equals(ClientProperties.login(own));
+	}
+
+	private boolean isOnSameCluster(User user) {
+		Boolean known = this.sameCluster.get(user.address());
+		if (known != null) {
+			return known;
+		}
+		try {
+			String id = user.topics().clusterId();
+			boolean isSame = StringUtils.hasText(id) && id.equals(this.consumer.topics().clusterId());
+			this.sameCluster.put(user.address(), isSame);
+			if (!isSame) {
+				user.disconnect();
+			}
+			return isSame;
+		}
+		catch (ClusterException ex) {
+			// The caller reports what the consumers' user may not do.
+			LOGGER.debug("The cluster of the application's producers is unknown", ex);
+			return false;
+		}
+	}
+
+	void forEach(Consumer<User> action) {
+		action.accept(this.consumer);
+		this.producers.values().forEach(action);
+	}
+
+}

@@ -1,0 +1,162 @@
+package io.queuestarter.internal.base.cluster;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * Describes and creates topics that queues write to. If the consumers' user lacks a
+ * permission for that, the producers' user is tried. <em>Thread-safe.</em>
+ */
+public final class WrittenTopics {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(WrittenTopics.class);
+
+	/** Time in which brokers learn what the controller has created. */
+	private static final Duration PROPAGATION = Duration.ofSeconds(5);
+
+	private final Users users;
+
+	private final Function<User, TopicAdmin> admin;
+
+	WrittenTopics(Users users, Function<User, TopicAdmin> admin) {
+		this.users = users;
+		this.admin = admin;
+	}
+
+	/**
+	 * For background checks, which must not repeat denied requests all the time.
+	 * @return a view that may answer with a recent denial
+	 */
+	public WrittenTopics quietly() {
+		return new WrittenTopics(this.users, (user) -> user.topics().quietly());
+	}
+
+	/**
+	 * Describes a topic.
+	 * @param topic its name
+	 * @return its state; it allows writing if either user may write
+	 */
+	public TopicState state(String topic) {
+		return Objects.requireNonNull(states(List.of(topic)).get(topic));
+	}
+
+	/**
+	 * Describes topics.
+	 * @param topics their names
+	 * @return the state of each; it allows writing if either user may write
+	 */
+	public Map<String, TopicState> states(Collection<String> topics) {
+		Map<String, TopicState> states = this.admin.apply(this.users.consumer()).states(topics);
+		List<String> closed = states.values()
+			.stream()
+			.filter((topic) -> topic.isDenied() || (topic.exists() && !topic.allows(AclOperation.WRITE)))
+			.map(TopicState::name)
+			.toList();
+		if (!closed.isEmpty()) {
+			try {
+				this.users.producer()
+					.ifPresent((other) -> this.admin.apply(other)
+						.states(closed)
+						.forEach((name, seen) -> states.merge(name, seen, TopicState::with)));
+			}
+			catch (ClusterException ex) {
+				// The caller reports what the consumers' user may not do.
+				LOGGER.debug("Permissions of the application's producers are unknown", ex);
+			}
+		}
+		return states;
+	}
+
+	/**
+	 * Creates a topic. Settings that the cluster refuses are left out.
+	 * @param topic its name
+	 * @param partitions number of partitions
+	 * @param safety its replicas and settings
+	 * @return its state afterwards
+	 */
+	public TopicState create(String topic, int partitions, TopicSafety safety) {
+		return create(topic, partitions, safety.choices());
+	}
+
+	/**
+	 * Creates a topic with the first settings that the cluster accepts.
+	 * @param topic its name
+	 * @param partitions number of partitions
+	 * @param choices its replicas and settings
+	 * @return its state afterwards
+	 */
+	public TopicState create(String topic, int partitions, TopicChoices choices) {
+		return this.admin.apply(this.users.consumer())
+			.unlessRefused(topic, () -> createAsAllowed(topic, partitions, choices));
+	}
+
+	private TopicState createAsAllowed(String topic, int partitions, TopicChoices choices) {
+		ClusterException refusal = null;
+		for (Map<String, String> choice : choices.all()) {
+			Map<String, String> settings = new TreeMap<>(choice);
+			Optional<Short> replicas = Optional.ofNullable(settings.remove(TopicChoices.REPLICAS)).map(Short::valueOf);
+			try {
+				if (create(new NewTopic(topic, Optional.of(partitions), replicas).configs(settings))) {
+					LOGGER.info("Created topic '{}' with {} partitions, {} replicas and {}", topic, partitions,
+							replicas.map(String::valueOf).orElse("the default number of"), settings);
+					if (refusal != null) {
+						Map<String, String> refused = new TreeMap<>(choices.best());
+						choice.forEach(refused::remove);
+						LOGGER.warn("Topic '{}' was created without {}: {}", topic, refused,
+								String.valueOf(refusal.getCause()));
+					}
+				}
+				return awaitVisible(topic);
+			}
+			catch (ClusterException ex) {
+				if (!ex.isRefused()) {
+					throw ex;
+				}
+				refusal = (refusal != null) ? refusal : ex;
+			}
+		}
+		throw Objects.requireNonNull(refusal);
+	}
+
+	private boolean create(NewTopic topic) {
+		try {
+			return this.admin.apply(this.users.consumer()).create(topic);
+		}
+		catch (ClusterException ex) {
+			if (!ex.isDenied()) {
+				throw ex;
+			}
+			return this.admin.apply(this.users.producer().orElseThrow(() -> ex)).create(topic);
+		}
+	}
+
+	private TopicState awaitVisible(String topic) {
+		TimeSource time = this.users.consumer().clients().time();
+		long limit = time.nanoTime() + PROPAGATION.toNanos();
+		TopicState state = state(topic);
+		while (!state.exists()) {
+			if (time.nanoTime() - limit > 0) {
+				throw new ClusterException("describe the new topic '" + topic + "'",
+						new UnknownTopicOrPartitionException("The brokers do not know it yet"));
+			}
+			time.sleep(Duration.ofMillis(20));
+			state = state(topic);
+		}
+		return state;
+	}
+
+}

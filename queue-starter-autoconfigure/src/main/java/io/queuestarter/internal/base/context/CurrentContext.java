@@ -1,0 +1,36 @@
+package io.queuestarter.internal.base.context;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueContext;
+import io.queuestarter.context.ContextInterceptor;
+
+/**
+ * The current attempt of the calling thread. {@link ContextInterceptor} reads it when the
+ * handler sends records.
+ */
+public final class CurrentContext {
+
+	private static final ThreadLocal<@Nullable QueueContext> CURRENT = new ThreadLocal<>();
+
+	private CurrentContext() {
+	}
+
+	/**
+	 * Sets or clears the attempt of the calling thread.
+	 * @param context the attempt, or {@code null} to clear it
+	 */
+	public static void set(@Nullable QueueContext context) {
+		if (context != null) {
+			CURRENT.set(context);
+		}
+		else {
+			CURRENT.remove();
+		}
+	}
+
+	public static @Nullable QueueContext get() {
+		return CURRENT.get();
+	}
+
+}

@@ -1,0 +1,181 @@
+package io.queuestarter.internal.base.context;
+
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.log.Text;
+
+/**
+ * Maps the value of a header to a lane or zone name. A value that matches nothing as it
+ * was sent is tried without spaces and quotes, and then in any case and with '_' for '-'.
+ * Patterns match text only, never binary values. A header with a {@code null} value
+ * counts as absent. <em>Immutable.</em>
+ */
+public final class HeaderNames {
+
+	/** Replaces undecodable bytes in a string. */
+	private static final char NO_TEXT = '\uFFFD';
+
+	/**
+	 * Longest value that is compared with patterns, in bytes. Matching runs on the
+	 * consumer thread, and some patterns take very long for long values.
+	 */
+	private static final int MAX_BYTES = 256;
+
+	private final String header;
+
+	private final Map<String, String> names = new LinkedHashMap<>();
+
+	private final Map<String, Pattern> patterns = new LinkedHashMap<>();
+
+	/** Names by folded value. More than one name makes a value ambiguous. */
+	private final Map<String, Set<String>> folded = new HashMap<>();
+
+	private final Map<String, Pattern> anyCase = new LinkedHashMap<>();
+
+	private final @Nullable String unknown;
+
+	/**
+	 * Creates a mapping.
+	 * @param header key of the header
+	 * @param rules header values by name; a name without values matches itself
+	 * @param unknown name for values without exactly one match, and for records whose
+	 * headers have several names; {@code null} to use an unmapped value as the name
+	 * @throws IllegalArgumentException if a value belongs to several names
+	 */
+	public HeaderNames(String header, Map<String, Values> rules, @Nullable String unknown) {
+		this.header = header;
+		this.unknown = unknown;
+		rules.forEach((name, values) -> {
+			if (values.pattern() != null) {
+				this.patterns.put(name, values.pattern());
+				this.anyCase.put(name, Pattern.compile(values.pattern().pattern(),
+						values.pattern().flags() | Pattern.CASE_INSENSITIVE));
+			}
+			for (String value : values.of(name)) {
+				this.folded.computeIfAbsent(fold(value), (same) -> new HashSet<>()).add(name);
+				String other = this.names.put(value, name);
+				if (other != null && !other.equals(name)) {
+					throw new IllegalArgumentException(
+							"value '" + value + "' belongs to both '" + other + "' and '" + name + "'");
+				}
+			}
+		});
+	}
+
+	/**
+	 * Key of the header.
+	 * @return the key
+	 */
+	public String header() {
+		return this.header;
+	}
+
+	/**
+	 * Returns the name for the headers of a record.
+	 * @param headers the headers
+	 * @return the name, or {@code null} if the header is absent
+	 */
+	public @Nullable String nameIn(Headers headers) {
+		String found = null;
+		Header[] all = headers.toArray();
+		boolean isExact = TypedHeaders.hasExactly(all, this.header);
+		for (Header candidate : all) {
+			if ((isExact ? candidate.key().equals(this.header) : TypedHeaders.isNamed(candidate.key(), this.header))
+					&& candidate.value() != null) {
+				String name = nameOf(candidate.value());
+				if (found != null && !found.equals(name)) {
+					return this.unknown;
+				}
+				found = name;
+			}
+		}
+		return found;
+	}
+
+	private @Nullable String nameOf(byte[] bytes) {
+		if (bytes.length > MAX_BYTES) {
+			return (this.unknown != null) ? this.unknown
+					: Text.printable(new String(bytes, 0, MAX_BYTES, StandardCharsets.UTF_8));
+		}
+		return nameOf(new String(bytes, StandardCharsets.UTF_8));
+	}
+
+	private @Nullable String nameOf(String value) {
+		String name = this.names.get(value);
+		if (name != null) {
+			return name;
+		}
+		try {
+			Set<String> found = candidates(value);
+			if (found.size() == 1) {
+				return found.iterator().next();
+			}
+			return (this.unknown != null || !found.isEmpty()) ? this.unknown
+					: Text.printable(TypedHeaders.plain(value));
+		}
+		catch (StackOverflowError ex) {
+			// The value is too long for a pattern with repeated alternatives.
+			return this.unknown;
+		}
+	}
+
+	private Set<String> candidates(String value) {
+		Set<String> found = matches(this.patterns, value);
+		if (!found.isEmpty()) {
+			return found;
+		}
+		String plain = TypedHeaders.plain(value);
+		String name = this.names.get(plain);
+		found = (name != null) ? Set.of(name) : matches(this.patterns, plain);
+		if (found.isEmpty()) {
+			found = matches(this.anyCase, plain);
+			found.addAll(this.folded.getOrDefault(fold(plain), Set.of()));
+		}
+		return found;
+	}
+
+	private static Set<String> matches(Map<String, Pattern> rules, String value) {
+		Set<String> found = new HashSet<>();
+		if (value.indexOf(NO_TEXT) < 0) {
+			rules.forEach((name, pattern) -> {
+				if (pattern.matcher(value).matches()) {
+					found.add(name);
+				}
+			});
+		}
+		return found;
+	}
+
+	/** The enum constant {@code LOAD_TEST} stands for {@code load-test}. */
+	private static String fold(String value) {
+		return TypedHeaders.plain(value).toLowerCase(Locale.ROOT).replace('_', '-');
+	}
+
+	/**
+	 * Header values of one name.
+	 *
+	 * @param exact the values
+	 * @param pattern pattern for further values, or {@code null}; it must match the whole
+	 * value
+	 */
+	public record Values(List<String> exact, @Nullable Pattern pattern) {
+
+		List<String> of(String name) {
+			return (this.exact.isEmpty() && this.pattern == null) ? List.of(name) : this.exact;
+		}
+
+	}
+
+}

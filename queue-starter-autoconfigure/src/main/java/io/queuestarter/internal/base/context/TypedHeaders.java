@@ -1,0 +1,100 @@
+package io.queuestarter.internal.base.context;
+
+import java.nio.charset.StandardCharsets;
+
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads headers that producers set. Gateways change the case and the dashes of names, and
+ * Spring writes values such as enums as JSON.
+ */
+public final class TypedHeaders {
+
+	private TypedHeaders() {
+	}
+
+	/**
+	 * Finds the last header with a name, or else with {@link #isNamed another spelling}
+	 * of it.
+	 * @param headers headers of a record
+	 * @param name the name
+	 * @return the header, or {@code null}
+	 */
+	public static @Nullable Header last(Headers headers, String name) {
+		Header found = null;
+		for (Header header : headers.toArray()) {
+			if (isNamed(header.key(), name)
+					&& (found == null || header.key().equals(name) || !found.key().equals(name))) {
+				found = header;
+			}
+		}
+		return found;
+	}
+
+	/**
+	 * Compares the names of headers, without case, surrounding spaces, and the difference
+	 * between '-' and '_'.
+	 * @param key the name in a record
+	 * @param name the expected name
+	 * @return whether they are the same
+	 */
+	public static boolean isNamed(String key, String name) {
+		String typed = key.strip();
+		boolean isSame = typed.length() == name.length();
+		for (int index = 0; isSame && index < name.length(); index++) {
+			isSame = fold(typed.charAt(index)) == fold(name.charAt(index));
+		}
+		return isSame;
+	}
+
+	private static char fold(char character) {
+		return (character == '_') ? '-' : Character.toLowerCase(character);
+	}
+
+	/**
+	 * Reads the value of {@link #last} as {@link #plain} text.
+	 * @param headers headers of a record
+	 * @param name name of the header
+	 * @return the text, or {@code null} if there is no value
+	 */
+	public static @Nullable String text(Headers headers, String name) {
+		Header header = last(headers, name);
+		byte[] value = (header != null) ? header.value() : null;
+		return (value != null) ? plain(new String(value, StandardCharsets.UTF_8)) : null;
+	}
+
+	/**
+	 * Removes the spaces and quotes around a value.
+	 * @param value the value as it was sent
+	 * @return the value itself
+	 */
+	public static String plain(String value) {
+		int start = 0;
+		int end = value.length();
+		while (start < end && isPadding(value.charAt(start))) {
+			start++;
+		}
+		while (end > start && isPadding(value.charAt(end - 1))) {
+			end--;
+		}
+		return value.substring(start, end);
+	}
+
+	private static boolean isPadding(char character) {
+		return Character.isWhitespace(character) || Character.isSpaceChar(character) || character == '"'
+				|| character == '\'' || character == '\uFEFF';
+	}
+
+	/** Whether the exact name has a value, so that other spellings do not count. */
+	static boolean hasExactly(Header[] headers, String name) {
+		for (Header header : headers) {
+			if (header.key().equals(name) && header.value() != null) {
+				return true;
+			}
+		}
+		return false;
+	}
+
+}

@@ -1,0 +1,90 @@
+package io.queuestarter.internal.base.finding;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * The findings that checks have reported for one queue. Each is logged once when it
+ * appears and once when it clears. <em>Thread-safe.</em>
+ */
+public final class ActiveFindings {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(ActiveFindings.class);
+
+	private final String queue;
+
+	private final TimeSource time;
+
+	/** By the check that reports them. */
+	@GuardedBy("this")
+	private final Map<String, List<Finding>> current = new TreeMap<>();
+
+	@GuardedBy("this")
+	private boolean isClosed;
+
+	public ActiveFindings(String queue, TimeSource time) {
+		this.queue = queue;
+		this.time = time;
+	}
+
+	/**
+	 * Replaces the findings of a check. One that it has reported before keeps its time.
+	 */
+	public synchronized void report(String check, List<Finding> findings) {
+		if (this.isClosed || Thread.currentThread().isInterrupted()) {
+			return;
+		}
+		List<Finding> before = new ArrayList<>(this.current.getOrDefault(check, List.of()));
+		List<Finding> now = new ArrayList<>();
+		for (Finding found : findings) {
+			Finding known = before.stream()
+				.filter((other) -> subject(other).equals(subject(found)))
+				.findAny()
+				.orElse(null);
+			// Other texts quote errors, which differ each time.
+			if (known == null
+					|| (found.kind() == Finding.Kind.PERMISSION_MISSING && !known.text().equals(found.text()))) {
+				LOGGER.warn("{}: {}", subject(found), found.text());
+			}
+			before.remove(known);
+			now.add((known != null) ? new Finding(found.kind(), found.topic(), found.partition(), found.offset(),
+					known.since(), found.text()) : found);
+		}
+		before.forEach((finding) -> LOGGER.info("{}: cleared", subject(finding)));
+		this.current.put(check, now);
+	}
+
+	/** Reports that a check has failed. */
+	public void unknown(String check, String consequence, RuntimeException error) {
+		report(check, List.of(Finding.of(Finding.Kind.STATE_UNKNOWN, null, this.time.now(), consequence
+				+ "; the queue keeps trying. " + ((error instanceof QueueException) ? error.getMessage() : error))));
+	}
+
+	private String subject(Finding finding) {
+		return finding.kind() + " of queue '" + this.queue + "'"
+				+ ((finding.topic() != null) ? ", " + finding.place() : "");
+	}
+
+	public synchronized List<Finding> all() {
+		return this.current.values().stream().flatMap(List::stream).toList();
+	}
+
+	public boolean has(Finding.Kind kind) {
+		return all().stream().anyMatch((finding) -> finding.kind() == kind);
+	}
+
+	/** Checks that the shutdown cuts short are not reported. */
+	public synchronized void close() {
+		this.isClosed = true;
+	}
+
+}

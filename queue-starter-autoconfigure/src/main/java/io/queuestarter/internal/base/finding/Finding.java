@@ -1,0 +1,135 @@
+package io.queuestarter.internal.base.finding;
+
+import java.time.Instant;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A problem that can cause lost, repeated or delayed records, or overload the brokers.
+ *
+ * @param kind kind of problem
+ * @param topic topic of the affected partition, or {@code null} if the finding has no
+ * partition
+ * @param partition number of the affected partition, or {@code null}
+ * @param offset lowest affected offset, or {@code null}
+ * @param since when the problem started
+ * @param text description for operators
+ */
+public record Finding(Kind kind, @Nullable String topic, @Nullable Integer partition, @Nullable Long offset,
+		Instant since, String text) {
+
+	/** Creates a finding without a partition. */
+	public static Finding of(Kind kind, @Nullable String topic, Instant since, String text) {
+		return new Finding(kind, topic, null, null, since, text);
+	}
+
+	/**
+	 * Kind of problem.
+	 */
+	public enum Kind {
+
+		/**
+		 * The oldest unsettled record is close to expiry, or a backlog goes first to
+		 * avoid that.
+		 */
+		RETENTION,
+
+		/** Commits keep failing. */
+		COMMITS_FAILING,
+
+		/** The partition has lag, but its watermark does not move. */
+		WATERMARK_STUCK,
+
+		/** A subscribed topic does not exist, or no topic matches the pattern. */
+		TOPIC_MISSING,
+
+		/** No consumer of the group has partitions. */
+		NO_PARTITIONS,
+
+		/** No broker answers, or it denies what the queue needs. */
+		BROKER,
+
+		/**
+		 * A consumer has so many partitions that its fetches can overload the brokers.
+		 */
+		FETCH_TOO_WIDE,
+
+		/** The topic pattern matches more and more topics. */
+		PATTERN_GROWING,
+
+		/** Consumers of the group restart again and again. */
+		CONSUMERS_RESTARTING,
+
+		/**
+		 * A circuit breaker is open, or an operator or the application has paused the
+		 * queue, a lane or a partition.
+		 */
+		PAUSED,
+
+		/** A function is off, because a permission is missing. */
+		PERMISSION_MISSING,
+
+		/** A topic that the queue writes to is missing or cannot be used. */
+		TOPIC_UNUSABLE,
+
+		/** A topic that the queue writes to is weaker than its source. */
+		TOPIC_WEAK,
+
+		/** State that the queue keeps in the cluster could not be read or renewed. */
+		STATE_UNKNOWN,
+
+		/** Stored state is damaged, or has the format of a later version. */
+		STATE_UNREADABLE,
+
+		/** A topic that the queue no longer writes to can be deleted. */
+		TOPIC_DRAINED,
+
+		/** Dead letters are kept longer than the ids of the inbox. */
+		INBOX_OUTLIVED,
+
+		/** Records are held back, because one of them may kill the process. */
+		CRASH_SEARCH,
+
+		/** Handlers that ignore their interrupt keep slots. */
+		HANDLERS_STUCK,
+
+		/** Many records time out, while others succeed. */
+		PARTIAL_OUTAGE,
+
+		/** The group does not answer, so no record starts on this instance. */
+		CUT_OFF,
+
+		/** Records wait for a source topic that the queue no longer has. */
+		SOURCE_REMOVED,
+
+		/**
+		 * Slow records hold most slots while quick ones wait, and no header names the
+		 * tenant.
+		 */
+		SLOW_RECORDS;
+
+		/**
+		 * Value of the meter tag {@code kind}.
+		 * @return the name in lower case
+		 */
+		public String tag() {
+			return name().toLowerCase(java.util.Locale.ROOT);
+		}
+
+	}
+
+	/**
+	 * Affected topic or partition; only for findings with a topic.
+	 * @return its name
+	 */
+	public String place() {
+		return this.topic + ((this.partition != null) ? "-" + this.partition : "");
+	}
+
+	@Override
+	public String toString() {
+		String place = (this.topic != null) ? place() + ((this.offset != null) ? "@" + this.offset : "") + ": " : "";
+		return place + this.text + " (since " + this.since + ")";
+	}
+
+}

@@ -1,0 +1,136 @@
+package io.queuestarter.internal.base.log;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Limits warnings of one kind to about one in 10 seconds. <em>Thread-safe.</em>
+ * <p>
+ * The first event is logged at once. Later events are counted. After 10 seconds, the last
+ * of them is logged with its age and the number of the others. Each suppressed event is
+ * also logged at DEBUG.
+ */
+public final class LogLimit {
+
+	private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+	private final LongSupplier nanoTime;
+
+	/**
+	 * Runs the delayed warning. By default this is the timer's own thread, because
+	 * starting a new thread may fail under load.
+	 */
+	private final Executor later;
+
+	/** Time from which the next event is logged at once; changed by compare-and-set. */
+	private final AtomicLong next;
+
+	private final LongAdder untold = new LongAdder();
+
+	/** Whether a delayed warning is scheduled. */
+	private final AtomicBoolean pending = new AtomicBoolean();
+
+	/** Last suppressed event. */
+	private volatile @Nullable Event last;
+
+	/**
+	 * Creates a limit.
+	 * @param nanoTime nanoseconds since an arbitrary origin, never decreasing
+	 */
+	public LogLimit(LongSupplier nanoTime) {
+		this(nanoTime, CompletableFuture.delayedExecutor(INTERVAL_NANOS, TimeUnit.NANOSECONDS, Runnable::run));
+	}
+
+	LogLimit(LongSupplier nanoTime, Executor later) {
+		this.nanoTime = nanoTime;
+		this.later = later;
+		this.next = new AtomicLong(nanoTime.getAsLong());
+	}
+
+	/**
+	 * Logs or counts an event. Never throws, even if an argument's {@code toString} does.
+	 * @param logger the logger
+	 * @param text what happened, a sentence without a full stop
+	 * @param arguments values for the placeholders, optionally followed by an exception
+	 */
+	public void warn(Logger logger, String text, @Nullable Object... arguments) {
+		long nowNanos = this.nanoTime.getAsLong();
+		long due = this.next.get();
+		if (nowNanos - due >= 0 && this.next.compareAndSet(due, nowNanos + INTERVAL_NANOS)) {
+			tell(new Event(logger, text, arguments, nowNanos), 0, this.untold.sumThenReset());
+			return;
+		}
+		// Count first: a thread that reads the event must also see its count.
+		this.untold.increment();
+		this.last = new Event(logger, text, arguments, nowNanos);
+		if (this.pending.compareAndSet(false, true)) {
+			tellLater();
+		}
+		log((line, values) -> logger.debug(line, values), text, arguments);
+	}
+
+	private void tellLater() {
+		try {
+			this.later.execute(this::tellLast);
+		}
+		catch (Throwable ex) {
+			// No thread available. The next event schedules the warning again.
+			this.pending.set(false);
+		}
+	}
+
+	/** Logs the last event of the interval. */
+	private void tellLast() {
+		this.pending.set(false);
+		Event event = this.last;
+		this.last = null;
+		// Another event may have logged the count meanwhile.
+		long count = (event != null) ? this.untold.sumThenReset() : 0;
+		if (event != null && count > 0) {
+			long nowNanos = this.nanoTime.getAsLong();
+			this.next.set(nowNanos + INTERVAL_NANOS);
+			tell(event, TimeUnit.NANOSECONDS.toSeconds(nowNanos - event.nanos), count - 1);
+		}
+	}
+
+	private static void tell(Event event, long ageSeconds, long more) {
+		String age = (ageSeconds > 0) ? " (logged " + ageSeconds + " s later)" : "";
+		String others = (more > 0) ? ", and " + more + " more since the last such line" : "";
+		log((line, values) -> event.logger.warn(line, values), event.text + age + others, event.arguments);
+	}
+
+	private static void log(BiConsumer<String, @Nullable Object[]> line, String text, @Nullable Object[] arguments) {
+		try {
+			line.accept(text, arguments);
+		}
+		catch (Throwable ex) {
+			line.accept(text + ": {}", byName(arguments));
+		}
+	}
+
+	/** Replaces exceptions by their class names, so that no user code is called. */
+	private static @Nullable Object[] byName(@Nullable Object[] arguments) {
+		@Nullable Object[] names = arguments.clone();
+		for (int i = 0; i < names.length; i++) {
+			Object argument = names[i];
+			if (argument instanceof Throwable) {
+				names[i] = argument.getClass().getName();
+			}
+		}
+		return names;
+	}
+
+	private record Event(Logger logger, String text, @Nullable Object[] arguments, long nanos) {
+
+	}
+
+}

@@ -1,0 +1,29 @@
+package io.queuestarter.internal.base.log;
+
+/**
+ * Makes text from records safe for log lines, the MDC and names.
+ */
+public final class Text {
+
+	private static final int MAX_LENGTH = 100;
+
+	private Text() {
+	}
+
+	/**
+	 * Replaces control characters, such as line breaks that would forge a log line, and
+	 * shortens the text.
+	 * @param text text that a producer may have chosen
+	 * @return the text if it is short and printable
+	 */
+	public static String printable(String text) {
+		String cut = (text.length() > MAX_LENGTH) ? text.substring(0, MAX_LENGTH - 1) + "\u2026" : text;
+		for (int i = 0; i < cut.length(); i++) {
+			if (Character.isISOControl(cut.charAt(i))) {
+				return cut.replaceAll("\\p{Cntrl}", "?");
+			}
+		}
+		return cut;
+	}
+
+}

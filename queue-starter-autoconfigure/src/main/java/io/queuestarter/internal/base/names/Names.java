@@ -1,0 +1,37 @@
+package io.queuestarter.internal.base.names;
+
+import java.util.Collection;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * Compares the names of queues and lanes as they are written in different places.
+ * {@code trip-billing}, {@code tripBilling} and {@code TRIP_BILLING} are the same name.
+ */
+public final class Names {
+
+	private Names() {
+	}
+
+	/**
+	 * Reduces a name to what all its spellings have in common.
+	 * @param name the name
+	 * @return its letters and digits, in lower case
+	 */
+	public static String fold(String name) {
+		return name.replaceAll("[^\\p{L}\\p{N}]", "").toLowerCase(Locale.ROOT);
+	}
+
+	/**
+	 * Finds the key under which a queue is configured.
+	 * @param id id of the queue
+	 * @param keys the keys of {@code kafka-queue.listeners}
+	 * @param ids ids of all queues; the exact id of one never configures another
+	 * @return the key, if there is one
+	 */
+	public static Optional<String> keyOf(String id, Collection<String> keys, Collection<String> ids) {
+		return keys.contains(id) ? Optional.of(id)
+				: keys.stream().filter((key) -> fold(key).equals(fold(id)) && !ids.contains(key)).findFirst();
+	}
+
+}

@@ -1,0 +1,48 @@
+package io.queuestarter.internal.base.names;
+
+import java.util.Collection;
+import java.util.Comparator;
+
+/**
+ * Suggests corrections for misspelled names.
+ */
+public final class Spelling {
+
+	private Spelling() {
+	}
+
+	/**
+	 * Suggests the candidate closest to a word.
+	 * @param word the misspelled word
+	 * @param candidates valid words
+	 * @return a sentence with a leading space, or an empty string if no candidate is
+	 * close
+	 */
+	public static String suggestion(String word, Collection<String> candidates) {
+		return candidates.stream()
+			.filter((candidate) -> distance(word, candidate) <= Math.max(2, word.length() / 3))
+			.min(Comparator.comparingInt((candidate) -> distance(word, candidate)))
+			.map((candidate) -> " Did you mean '" + candidate + "'?")
+			.orElse("");
+	}
+
+	/** Number of single-character edits between two words (Levenshtein). */
+	private static int distance(String left, String right) {
+		int[] row = new int[right.length() + 1];
+		for (int j = 0; j < row.length; j++) {
+			row[j] = j;
+		}
+		for (int i = 1; i <= left.length(); i++) {
+			int diagonal = row[0];
+			row[0] = i;
+			for (int j = 1; j < row.length; j++) {
+				int above = row[j];
+				int change = (left.charAt(i - 1) == right.charAt(j - 1)) ? 0 : 1;
+				row[j] = Math.min(Math.min(row[j - 1], above) + 1, diagonal + change);
+				diagonal = above;
+			}
+		}
+		return row[right.length()];
+	}
+
+}

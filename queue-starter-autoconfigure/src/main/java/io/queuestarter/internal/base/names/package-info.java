@@ -1,0 +1,7 @@
+/**
+ * Compares names as people type them.
+ */
+@NullMarked
+package io.queuestarter.internal.base.names;
+
+import org.jspecify.annotations.NullMarked;

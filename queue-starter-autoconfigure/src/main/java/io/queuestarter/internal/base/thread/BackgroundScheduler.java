@@ -1,0 +1,87 @@
+package io.queuestarter.internal.base.thread;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs {@link RecurringTask recurring tasks}. Each name has its own threads, which start
+ * as they are needed. So a task that blocks delays no other. <em>Thread-safe.</em>
+ */
+public final class BackgroundScheduler implements AutoCloseable {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(BackgroundScheduler.class);
+
+	private static final int MOST_THREADS = 32;
+
+	private static final Duration STOP_LIMIT = Duration.ofSeconds(5);
+
+	private final ScheduledExecutorService timer;
+
+	private final Function<String, ExecutorService> newThreads;
+
+	private final Map<String, ExecutorService> threads = new ConcurrentHashMap<>();
+
+	public BackgroundScheduler(ScheduledExecutorService timer, QueueThreads threads) {
+		this(timer, (name) -> new ThreadPoolExecutor(0, MOST_THREADS, 5, TimeUnit.SECONDS, new SynchronousQueue<>(),
+				threads.numbered("queue-" + name + "-")));
+	}
+
+	public BackgroundScheduler(ScheduledExecutorService timer, Function<String, ExecutorService> newThreads) {
+		this.timer = timer;
+		this.newThreads = newThreads;
+	}
+
+	/** Adds a task that sets its own intervals, and starts when it is woken. */
+	public void add(String name, RecurringTask task) {
+		task.runOn(new RecurringTask.Pool(name, this.threads.computeIfAbsent(name, this.newThreads), this.timer));
+	}
+
+	/** Starts a task that {@link #close()} leaves alone; it must end itself. */
+	public void startUninterrupted(String name, Duration delay, RecurringTask task) {
+		task.runOn(new RecurringTask.Pool(name, this.newThreads.apply(name), this.timer));
+		task.wakeAfter(delay);
+	}
+
+	public void every(String name, Duration interval, Runnable work) {
+		every(name, interval, work, () -> false);
+	}
+
+	/** Repeats work, for the first time after one interval. */
+	public void every(String name, Duration interval, Runnable work, BooleanSupplier isOver) {
+		RecurringTask task = new RecurringTask(() -> {
+			work.run();
+			return interval;
+		}, isOver);
+		add(name, task);
+		task.wakeAfter(interval);
+	}
+
+	/** Interrupts the tasks, and waits briefly for them. */
+	@Override
+	public void close() {
+		this.threads.values().forEach(ExecutorService::shutdownNow);
+		try {
+			for (Map.Entry<String, ExecutorService> named : this.threads.entrySet()) {
+				if (!named.getValue().awaitTermination(STOP_LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
+					LOGGER.warn("Background task '{}' did not stop within {}", named.getKey(), STOP_LIMIT);
+					return;
+				}
+			}
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+		}
+	}
+
+}

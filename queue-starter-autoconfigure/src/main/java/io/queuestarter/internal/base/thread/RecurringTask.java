@@ -1,0 +1,118 @@
+package io.queuestarter.internal.base.thread;
+
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Work that repeats and may wait for a broker. It first runs once it is woken and a
+ * {@link BackgroundScheduler} has it. It never runs twice at once. <em>Thread-safe.</em>
+ */
+public final class RecurringTask {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(RecurringTask.class);
+
+	/** Time until a task looks again for a free thread. */
+	private static final Duration BUSY_PAUSE = Duration.ofMillis(100);
+
+	private static final Duration FAILURE_PAUSE = Duration.ofSeconds(10);
+
+	private final Supplier<Duration> work;
+
+	private final BooleanSupplier isOver;
+
+	@GuardedBy("this")
+	private @Nullable Pool pool;
+
+	@GuardedBy("this")
+	private boolean isRunning;
+
+	@GuardedBy("this")
+	private boolean isWoken;
+
+	@GuardedBy("this")
+	private @Nullable Future<?> next;
+
+	/**
+	 * Creates a task.
+	 * @param work returns the time until its next run
+	 * @param isOver whether the task has ended for good
+	 */
+	public RecurringTask(Supplier<Duration> work, BooleanSupplier isOver) {
+		this.work = work;
+		this.isOver = isOver;
+	}
+
+	synchronized void runOn(Pool threads) {
+		this.pool = threads;
+		if (this.isWoken) {
+			wake();
+		}
+	}
+
+	/** Runs the task now, or right after its current run. Never blocks. */
+	public synchronized void wake() {
+		Pool current = this.pool;
+		this.isWoken = this.isRunning || current == null;
+		if (this.isRunning || current == null || hasEnded(current)) {
+			return;
+		}
+		if (this.next != null) {
+			this.next.cancel(false);
+		}
+		try {
+			current.threads().execute(() -> run(current));
+			this.isRunning = true;
+		}
+		catch (RejectedExecutionException | OutOfMemoryError ex) {
+			// All threads are busy, or the system starts no further one.
+			wakeAfter(BUSY_PAUSE);
+		}
+	}
+
+	private boolean hasEnded(Pool current) {
+		return current.threads().isShutdown() || this.isOver.getAsBoolean();
+	}
+
+	private void run(Pool current) {
+		Duration pause = FAILURE_PAUSE;
+		try {
+			pause = this.work.get();
+		}
+		catch (Throwable ex) {
+			if (!hasEnded(current)) {
+				LOGGER.warn("Background task '{}' failed; it runs again in {}", current.name(), pause, ex);
+			}
+		}
+		finally {
+			wakeAfter(pause);
+		}
+	}
+
+	synchronized void wakeAfter(Duration pause) {
+		this.isRunning = false;
+		try {
+			this.next = Objects.requireNonNull(this.pool)
+				.timer()
+				.schedule(this::wake, this.isWoken ? 0 : pause.toNanos(), TimeUnit.NANOSECONDS);
+		}
+		catch (RejectedExecutionException ex) {
+			LOGGER.debug("Background tasks end with the application", ex);
+		}
+	}
+
+	record Pool(String name, ExecutorService threads, ScheduledExecutorService timer) {
+	}
+
+}

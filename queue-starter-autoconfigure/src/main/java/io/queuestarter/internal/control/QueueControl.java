@@ -1,0 +1,161 @@
+package io.queuestarter.internal.control;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Set;
+import java.util.stream.Stream;
+
+import io.queuestarter.internal.base.thread.RecurringTask;
+import io.queuestarter.internal.control.commands.Commands;
+import io.queuestarter.internal.control.topics.SidePlacement;
+import io.queuestarter.internal.control.topics.TopicCatalog;
+import io.queuestarter.internal.control.topics.TopicMonitor;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueEvents;
+
+/**
+ * The control of one queue: its commands, and the tasks that read them and check its
+ * topics. It hears the queue's events, and answers with directives. <em>Thread-safe.</em>
+ */
+public final class QueueControl implements QueueEvents {
+
+	private static final Duration COMMANDS = Duration.ofSeconds(2);
+
+	private static final Duration COMMANDS_AT_REST = Duration.ofSeconds(6);
+
+	private final Queue queue;
+
+	private final TopicCatalog catalog;
+
+	private final Commands commands;
+
+	private final Rest rest;
+
+	private final TopicMonitor topics;
+
+	private final RecurringTask readCommands;
+
+	private final RecurringTask expireCommands;
+
+	private final RecurringTask surveyTopics;
+
+	private final RecurringTask placeSidePartitions;
+
+	QueueControl(Queue queue, TopicCatalog catalog) {
+		this.queue = queue;
+		this.catalog = catalog;
+		this.rest = new Rest(queue);
+		this.commands = new Commands(queue, this.rest::isResting);
+		this.readCommands = new RecurringTask(this::read, queue::isClosed);
+		this.expireCommands = new RecurringTask(this::expire, queue::isClosed);
+		this.surveyTopics = new RecurringTask(this::survey, queue::isClosed);
+		SidePlacement placement = new SidePlacement(queue, queue.topics().sideTopics());
+		this.placeSidePartitions = new RecurringTask(placement::look, queue::isClosed);
+		this.topics = new TopicMonitor(queue, catalog, () -> {
+			if (placement.surveyed()) {
+				this.placeSidePartitions.wake();
+			}
+		});
+		queue.topics().sideTopics().onChange(() -> {
+			this.placeSidePartitions.wake();
+			this.readCommands.wake();
+		});
+	}
+
+	/** The control of a queue, also after its removal. */
+	public static QueueControl of(Queue queue) {
+		if (queue.events() instanceof QueueControl control) {
+			return control;
+		}
+		throw new IllegalStateException("Queue '" + queue.id() + "' has no control; pass it to Queues.prepare");
+	}
+
+	/** Whether a check of several queues may leave out its turn. */
+	public static boolean skips(Collection<Queue> queues, String check) {
+		return !queues.isEmpty() && queues.stream().allMatch((queue) -> of(queue).rest.isResting())
+				&& of(queues.iterator().next()).rest.skips(check);
+	}
+
+	@Override
+	public void topicsChanged() {
+		this.rest.end();
+		this.topics.searchSoon();
+		Stream.of(this.readCommands, this.expireCommands, this.surveyTopics, this.placeSidePartitions)
+			.forEach(RecurringTask::wake);
+	}
+
+	@Override
+	public void firstRecordOf(String source) {
+		if (!this.queue.topics().isPrepared(source)) {
+			this.rest.end();
+			this.surveyTopics.wake();
+		}
+	}
+
+	private Duration read() {
+		this.commands.look();
+		return this.rest.isResting() ? COMMANDS_AT_REST : COMMANDS;
+	}
+
+	/** Apart from reading, so that a pause also ends in time without a broker. */
+	private Duration expire() {
+		this.commands.apply();
+		if (this.rest.look(this.commands)) {
+			this.readCommands.wake();
+		}
+		return COMMANDS.dividedBy(2);
+	}
+
+	private Duration survey() {
+		return this.topics.survey(() -> this.rest.skips("survey"), this.commands.isReadable());
+	}
+
+	/**
+	 * Commits offsets and commands again, so that they do not expire. Waits for the
+	 * broker.
+	 */
+	public void renewCommits() {
+		this.queue.renewCommits();
+		this.commands.renew();
+	}
+
+	/** Dead-letter topics that another queue of this instance has, too. */
+	public Set<String> sharedDeadLetterTopics() {
+		return this.catalog.sharedDeadLetterTopics(this.queue);
+	}
+
+	/**
+	 * Closes a queue that has stopped or never started, while the application keeps
+	 * running.
+	 */
+	public void discard() {
+		this.queue.close();
+		this.catalog.remove(this.queue);
+		this.queue.releaseBreakers(this.catalog.breakers());
+	}
+
+	public Commands commands() {
+		return this.commands;
+	}
+
+	public Rest rest() {
+		return this.rest;
+	}
+
+	public RecurringTask readCommands() {
+		return this.readCommands;
+	}
+
+	public RecurringTask expireCommands() {
+		return this.expireCommands;
+	}
+
+	public RecurringTask surveyTopics() {
+		return this.surveyTopics;
+	}
+
+	public RecurringTask placeSidePartitions() {
+		return this.placeSidePartitions;
+	}
+
+}

@@ -1,0 +1,189 @@
+package io.queuestarter.internal.control.browse;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+
+/**
+ * Searches and counts dead letters. Read-only: it commits no offsets and joins no
+ * consumer group. The configured timeout applies to the wait for other calls, and to the
+ * search. <em>Thread-safe.</em>
+ */
+public final class DeadLetterBrowser implements AutoCloseable {
+
+	private final Scanners scanners;
+
+	private final Map<KafkaCluster, LetterCensus> censuses = new ConcurrentHashMap<>();
+
+	private final SearchSettings settings;
+
+	/**
+	 * Creates a browser.
+	 * @param scanners opens a scanner
+	 * @param settings limits of a search
+	 * @param nanoTime clock for the timeout
+	 */
+	public DeadLetterBrowser(Function<KafkaCluster, LetterScanner> scanners, SearchSettings settings,
+			LongSupplier nanoTime) {
+		this.scanners = new Scanners(scanners, settings.timeout(), nanoTime);
+		this.settings = settings;
+	}
+
+	/**
+	 * Limits of a search.
+	 * @return the settings
+	 */
+	public SearchSettings settings() {
+		return this.settings;
+	}
+
+	/**
+	 * Searches dead letters, in offset order within a partition.
+	 * @param <T> type of the results
+	 * @param source topics to search
+	 * @param search search conditions
+	 * @param view converts each match
+	 * @return the matches
+	 * @throws InvalidParameterException if the cursor does not belong to these topics
+	 * @throws QueueException if the broker timed out or returned an error
+	 */
+	public <T> LetterPage<T> search(LetterSource source, LetterSearch search, LetterView<T> view) {
+		ToLongFunction<TopicPartition> cursor = (search.cursor() != null)
+				? LetterCursor.starts(search.cursor(), source.topics()) : (partition) -> 0;
+		return this.scanners.lend(source.cluster(), (scanner) -> {
+			ScanPlan plan = ScanPlan.of(logs(source, scanner), search, cursor, scanner.get(), this.scanners.deadline());
+			Deadline deadline = this.scanners.deadline();
+			List<T> found = new ArrayList<>();
+			AtomicInteger compared = new AtomicInteger();
+			long scanned = 0;
+			while (plan.left() > 0) {
+				Scan scan = scanner.get()
+					.scan(LetterCursor.window(plan), plan.ends(), Long.MAX_VALUE, deadline.remaining(), (letter) -> {
+						boolean resolved = plan.isResolved(letter);
+						if ((!resolved || search.resolvedToo()) && source.owns(letter)) {
+							compared.incrementAndGet();
+							if (search.filter().matches(letter)) {
+								found.add(view.of(letter, resolved));
+							}
+						}
+						return (found.size() < search.limit() && compared.get() < this.settings.maxScan())
+								? Verdict.NEXT : Verdict.STOP;
+					});
+				plan.positions().putAll(scan.next());
+				scanned += scan.scanned();
+				StoppedBy reason = (found.size() == search.limit()) ? StoppedBy.LIMIT
+						: (compared.get() == this.settings.maxScan()) ? StoppedBy.MAX_SCAN : scan.stoppedBy();
+				if (reason != StoppedBy.END && plan.left() > 0) {
+					return new LetterPage<>(found, scanned, false, LetterCursor.of(plan), reason);
+				}
+			}
+			return new LetterPage<>(found, scanned, true, null, StoppedBy.END);
+		});
+	}
+
+	/**
+	 * Continues a pass until it is complete or the timeout is over.
+	 * @param source the dead letters
+	 * @param pass the pass
+	 * @return {@code false} if letters were resolved since it began, so that it cannot
+	 * continue
+	 * @throws QueueException if the broker timed out or returned an error
+	 */
+	public boolean advance(LetterSource source, LetterPass pass) {
+		return this.scanners.lend(source.cluster(),
+				(scanner) -> pass.advance(logs(source, scanner), scanner.get(), this.scanners.deadline()));
+	}
+
+	/**
+	 * Lends a scanner to another kind of search. It counts toward the limit of searches
+	 * at a time.
+	 * @param <T> type of the result
+	 * @param source dead letters of a queue
+	 * @param task gets the scanner, and what reads the state of the dead-letter
+	 * partitions
+	 * @return the result of the task
+	 */
+	public <T> T lend(LetterSource source,
+			BiFunction<LetterScanner, Supplier<Map<TopicPartition, LetterLog>>, T> task) {
+		return this.scanners.lend(source.cluster(),
+				(scanner) -> task.apply(scanner.get(), () -> logs(source, scanner)));
+	}
+
+	/**
+	 * Reads one dead letter.
+	 * @param <T> type of the result
+	 * @param source dead-letter topics of the queue
+	 * @param partition partition of one of these topics
+	 * @param offset offset in the partition
+	 * @param view converts the dead letter
+	 * @return the dead letter, or empty if the offset holds no letter of the queue
+	 * @throws QueueException if the broker timed out or returned an error
+	 */
+	public <T> Optional<T> find(LetterSource source, TopicPartition partition, long offset, LetterView<T> view) {
+		return this.scanners.lend(source.cluster(), (scanner) -> {
+			LetterLog log = logs(source.only(Set.of(partition.topic())), scanner).get(partition);
+			if (log == null || offset < log.span().start() || offset >= log.span().end()) {
+				return Optional.empty();
+			}
+			AtomicReference<T> found = new AtomicReference<>();
+			Scan scan = scanner.get()
+				.scan(Map.of(partition, offset), Map.of(partition, offset + 1), 1, this.settings.timeout(),
+						(letter) -> {
+							if (source.owns(letter)) {
+								found.set(view.of(letter, log.resolved().contains(offset)));
+							}
+							return Verdict.STOP;
+						});
+			if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
+				throw new BrowseException(partition + "@" + offset + " could not be read before the timeout", null);
+			}
+			return Optional.ofNullable(found.get());
+		});
+	}
+
+	/**
+	 * Counts the dead letters of several queues. If the timeout is too short for those of
+	 * a cluster, the next call counts on. If a source cannot be read, its overview
+	 * contains the error.
+	 * @param sources dead letters by queue
+	 * @param isQuiet whether to leave out requests that were denied lately
+	 * @return one overview per source, in the same order
+	 */
+	public List<SourceOverview> overview(List<LetterSource> sources, boolean isQuiet) {
+		Map<LetterSource, SourceOverview> found = new HashMap<>();
+		sources.stream()
+			.collect(Collectors.groupingBy(LetterSource::cluster))
+			.forEach((cluster, own) -> found
+				.putAll(this.censuses.computeIfAbsent(cluster, (key) -> new LetterCensus(cluster, this.scanners))
+					.count(own, isQuiet)));
+		return sources.stream().map((source) -> Objects.requireNonNull(found.get(source))).toList();
+	}
+
+	@Override
+	public void close() {
+		this.scanners.close();
+	}
+
+	private Map<TopicPartition, LetterLog> logs(LetterSource source, Supplier<LetterScanner> scanner) {
+		return new LetterLogs(source.cluster(), List.of(source), this.settings.timeout(), false).of(source, scanner);
+	}
+
+}

@@ -1,0 +1,134 @@
+package io.queuestarter.internal.control.browse;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.ToLongFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Start position for the next page of a search, as text. Example:
+ * {@code trips-dlq/0:4711,1:20}, with partition and offset.
+ * <p>
+ * A URL cannot hold the offsets of many partitions. So a search reads only a window of
+ * them at a time, in order. A cursor that starts with {@code ~} lists that window; all
+ * other partitions before its last one are finished.
+ */
+final class LetterCursor {
+
+	private static final Pattern PART = Pattern.compile("(?:([a-zA-Z0-9._-]{1,249})/)?([0-9]{1,9}):([0-9]{1,18})");
+
+	private static final Comparator<TopicPartition> ORDER = Comparator.comparing(TopicPartition::topic)
+		.thenComparing(TopicPartition::partition);
+
+	private static final String WINDOW = "~";
+
+	/**
+	 * Leaves room for URL encoding, filters and cookies.
+	 */
+	private static final int LONGEST = 2_000;
+
+	private static final int LONGEST_POSITION = 30;
+
+	private LetterCursor() {
+	}
+
+	/**
+	 * Positions of the partitions to read next; empty at the end of the search.
+	 */
+	static Map<TopicPartition, Long> window(ScanPlan plan) {
+		Map<TopicPartition, Long> window = new HashMap<>();
+		Set<String> topics = new HashSet<>();
+		int length = 0;
+		for (Map.Entry<TopicPartition, Long> open : plan.open()
+			.entrySet()
+			.stream()
+			.sorted(Map.Entry.comparingByKey(ORDER))
+			.toList()) {
+			length += LONGEST_POSITION + (topics.add(open.getKey().topic()) ? open.getKey().topic().length() : 0);
+			if (length > LONGEST) {
+				break;
+			}
+			window.put(open.getKey(), open.getValue());
+		}
+		return window;
+	}
+
+	/**
+	 * The cursor of a search that is not at its end.
+	 */
+	static String of(ScanPlan plan) {
+		String all = write(plan.positions());
+		Map<TopicPartition, Long> listed = window(plan);
+		// Finished partitions up to the next open one must not be read again.
+		Set<TopicPartition> later = plan.open().keySet();
+		later.removeAll(listed.keySet());
+		TopicPartition last = later.isEmpty() ? Collections.max(plan.positions().keySet(), ORDER)
+				: Collections.min(later, ORDER);
+		listed.put(last, plan.positions().getOrDefault(last, 0L));
+		return (all.length() <= LONGEST) ? all : WINDOW + write(listed);
+	}
+
+	/**
+	 * The lowest offset that a cursor allows in each partition.
+	 */
+	static ToLongFunction<TopicPartition> starts(String text, Set<String> topics) {
+		boolean isWindow = text.startsWith(WINDOW);
+		Map<TopicPartition, Long> listed = read(text.substring(isWindow ? 1 : 0), topics);
+		TopicPartition last = Collections.max(listed.keySet(), ORDER);
+		return (partition) -> listed.getOrDefault(partition,
+				(isWindow && ORDER.compare(partition, last) < 0) ? Long.MAX_VALUE : 0);
+	}
+
+	static String write(Map<TopicPartition, Long> positions) {
+		Map<String, Map<Integer, Long>> topics = new TreeMap<>();
+		positions.forEach((partition, position) -> topics.computeIfAbsent(partition.topic(), (topic) -> new TreeMap<>())
+			.put(partition.partition(), position));
+		StringBuilder text = new StringBuilder();
+		topics.forEach((topic, partitions) -> {
+			text.append(text.isEmpty() ? "" : ",").append(topic).append('/');
+			String separator = "";
+			for (Map.Entry<Integer, Long> position : partitions.entrySet()) {
+				text.append(separator).append(position.getKey()).append(':').append(position.getValue());
+				separator = ",";
+			}
+		});
+		return text.toString();
+	}
+
+	/**
+	 * Parses a cursor.
+	 * @throws InvalidParameterException if the text is malformed or names other topics
+	 */
+	static Map<TopicPartition, Long> read(String text, Set<String> topics) {
+		Map<TopicPartition, Long> positions = new HashMap<>();
+		String topic = null;
+		for (String part : text.trim().split(",", -1)) {
+			Matcher matcher = PART.matcher(part);
+			if (!matcher.matches()) {
+				throw refusal(text, topics);
+			}
+			topic = (matcher.group(1) != null) ? matcher.group(1) : topic;
+			if (topic == null || !topics.contains(topic)) {
+				throw refusal(text, topics);
+			}
+			positions.put(new TopicPartition(topic, Integer.parseInt(matcher.group(2))),
+					Long.parseLong(matcher.group(3)));
+		}
+		return positions;
+	}
+
+	private static InvalidParameterException refusal(String text, Set<String> topics) {
+		return new InvalidParameterException("cursor", text,
+				"the 'nextCursor' of a previous response for " + String.join(" and ", new TreeSet<>(topics)));
+	}
+
+}

@@ -1,0 +1,138 @@
+package io.queuestarter.internal.control.browse;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.GroupAdmin;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.TopicAdmin;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+
+/**
+ * The partitions of several queues' dead letters, as the brokers describe them now. The
+ * queues share their requests, but not their errors. <em>Not thread-safe.</em>
+ */
+final class LetterLogs {
+
+	/**
+	 * A short search should be partial, not fail.
+	 */
+	private static final Duration LEAST_TIMEOUT = Duration.ofSeconds(4);
+
+	private final TopicAdmin admin;
+
+	private final Duration timeout;
+
+	private final Map<String, TopicState> topics;
+
+	private final Map<TopicPartition, Long> starts;
+
+	private final Map<TopicPartition, Long> ends;
+
+	/**
+	 * By the group of the queue.
+	 */
+	private final Map<String, Supplier<Map<TopicPartition, OffsetAndMetadata>>> commits = new HashMap<>();
+
+	/**
+	 * Asks the brokers.
+	 * @param isQuiet whether to leave out requests that were denied lately
+	 */
+	LetterLogs(KafkaCluster cluster, Collection<LetterSource> sources, Duration wanted, boolean isQuiet) {
+		Duration timeout = Collections.max(List.of(wanted, LEAST_TIMEOUT));
+		this.timeout = timeout;
+		this.admin = (isQuiet ? cluster.topics().quietly() : cluster.topics()).within(timeout);
+		// Ids first: offsets must not come from an older topic than they.
+		this.topics = this.admin.states(sources.stream().flatMap((source) -> source.topics().stream()).toList());
+		List<TopicPartition> partitions = this.topics.values()
+			.stream()
+			.filter((topic) -> !topic.isDenied())
+			.flatMap((topic) -> topic.partitions().stream())
+			.toList();
+		// A partition without a leader must leave time for the others.
+		this.starts = this.admin.within(timeout.dividedBy(2))
+			.knownOffsets(partitions, OffsetSpec.earliest(), cluster.isolation());
+		this.ends = this.admin.knownOffsets(this.starts.keySet(), OffsetSpec.latest(), cluster.isolation());
+		Set<String> filled = this.ends.entrySet()
+			.stream()
+			.filter((end) -> !end.getValue().equals(this.starts.get(end.getKey())))
+			.map((end) -> end.getKey().topic())
+			.collect(Collectors.toSet());
+		// Commits last: letters that are merged meanwhile must not count as unresolved.
+		GroupAdmin groups = (isQuiet ? cluster.groups().quietly() : cluster.groups()).within(timeout);
+		for (LetterSource source : sources) {
+			if (!source.topics().isEmpty() && isReadable(source)
+					&& (!isQuiet || !Collections.disjoint(filled, source.topics()))) {
+				this.commits.computeIfAbsent(source.group(), (group) -> groups.requestCommits(Resolved.group(group)));
+			}
+		}
+	}
+
+	/**
+	 * The partitions of one queue.
+	 * @throws QueueException if anything about them is unknown
+	 */
+	Map<TopicPartition, LetterLog> of(LetterSource source, Supplier<LetterScanner> scanner) {
+		List<TopicState> own = source.topics()
+			.stream()
+			.map((topic) -> Objects.requireNonNull(this.topics.get(topic)))
+			.toList();
+		own.forEach((topic) -> topic.require(AclOperation.READ));
+		Map<TopicPartition, OffsetAndMetadata> stored = this.commits.getOrDefault(source.group(), HashMap::new).get();
+		stored.keySet()
+			.removeIf((partition) -> !source.topics().contains(partition.topic()) || !this.ends.containsKey(partition));
+		UnreadableCommits.refuse(source, own, stored);
+		Map<TopicPartition, OffsetRanges> noted = ResolvedNotes.read(source, stored, scanner, this.timeout);
+		Map<TopicPartition, LetterLog> logs = new HashMap<>();
+		for (TopicState topic : own) {
+			for (TopicPartition partition : topic.partitions()) {
+				LogSpan span = span(partition);
+				OffsetAndMetadata commit = stored.get(partition);
+				// A job may have resolved letters that came after the end was read.
+				long end = (commit != null && commit.offset() > span.end())
+						? this.admin.offsets(List.of(partition), OffsetSpec.latest()).getOrDefault(partition, 0L)
+						: span.end();
+				logs.put(partition, new LetterLog(Objects.requireNonNull(topic.id()), span,
+						Resolved.of(commit, noted.get(partition), end)));
+			}
+		}
+		return logs;
+	}
+
+	/**
+	 * Otherwise nobody reads the answer about its commits, and a denied request would be
+	 * repeated at each count.
+	 */
+	private boolean isReadable(LetterSource source) {
+		return source.topics()
+			.stream()
+			.map((topic) -> Objects.requireNonNull(this.topics.get(topic)))
+			.allMatch((topic) -> !topic.isDenied() && (!topic.exists() || topic.allows(AclOperation.READ)));
+	}
+
+	private LogSpan span(TopicPartition partition) {
+		Long start = this.starts.get(partition);
+		Long end = this.ends.get(partition);
+		if (start == null || end == null) {
+			throw new BrowseException("Could not read the offsets of '" + partition + "': its leader did not answer",
+					null);
+		}
+		return new LogSpan(start, end);
+	}
+
+}

@@ -1,0 +1,98 @@
+package io.queuestarter.internal.control.browse;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
+
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * One pass over all records that a filter may match. It can take several calls of
+ * {@link DeadLetterBrowser#advance}. <em>Not thread-safe.</em>
+ */
+public final class LetterPass {
+
+	private final LetterSearch search;
+
+	private final BiConsumer<DeadLetter, Boolean> visitor;
+
+	private final Map<TopicPartition, Long> positions = new HashMap<>();
+
+	private final Map<String, Uuid> topics = new HashMap<>();
+
+	/**
+	 * Hashes of what was resolved when the partitions were read.
+	 */
+	private final Map<TopicPartition, Integer> resolved = new HashMap<>();
+
+	private long scanned;
+
+	private long left;
+
+	/**
+	 * Creates a pass.
+	 * @param filter limits the offsets
+	 * @param resolvedToo whether to begin at the start of each partition
+	 * @param visitor gets each record at these offsets once, and whether it is resolved
+	 */
+	public LetterPass(LetterFilter filter, boolean resolvedToo, BiConsumer<DeadLetter, Boolean> visitor) {
+		this.search = new LetterSearch(filter, resolvedToo, Integer.MAX_VALUE, null);
+		this.visitor = visitor;
+	}
+
+	boolean advance(Map<TopicPartition, LetterLog> logs, LetterScanner scanner, Deadline deadline) {
+		for (Map.Entry<TopicPartition, LetterLog> entry : logs.entrySet()) {
+			LetterLog log = entry.getValue();
+			int hash = log.resolved().hashCode();
+			if (!log.topic().equals(this.topics.computeIfAbsent(entry.getKey().topic(), (topic) -> log.topic()))
+					|| hash != this.resolved.computeIfAbsent(entry.getKey(), (partition) -> hash)) {
+				return false;
+			}
+		}
+		ScanPlan plan = ScanPlan.of(logs, this.search, (partition) -> this.positions.getOrDefault(partition, 0L),
+				scanner, deadline);
+		Scan scan = scanner.scan(plan.positions(), plan.ends(), Long.MAX_VALUE, deadline.remaining(), (letter) -> {
+			this.visitor.accept(letter, plan.isResolved(letter));
+			return Verdict.NEXT;
+		});
+		plan.positions().putAll(scan.next());
+		this.positions.putAll(scan.next());
+		this.scanned += scan.scanned();
+		this.left = plan.left();
+		return true;
+	}
+
+	/**
+	 * How far the pass has come.
+	 * @return next offset by partition
+	 */
+	public Map<TopicPartition, Long> positions() {
+		return Map.copyOf(this.positions);
+	}
+
+	/**
+	 * The topics that these offsets belong to.
+	 * @return their ids by name
+	 */
+	public Map<String, Uuid> topics() {
+		return Map.copyOf(this.topics);
+	}
+
+	/**
+	 * Records read so far.
+	 * @return their number
+	 */
+	public long scanned() {
+		return this.scanned;
+	}
+
+	/**
+	 * Offsets that are left to read.
+	 * @return their number; 0 if the pass is complete
+	 */
+	public long left() {
+		return this.left;
+	}
+
+}

@@ -1,0 +1,97 @@
+package io.queuestarter.internal.control.browse;
+
+import java.util.List;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.cluster.UnreadableException;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+
+/**
+ * Resolved (merged, replayed or purged) dead letters of a partition. Stored as a
+ * {@link ResolvedCommit}, in a consumer group used only by jobs.
+ *
+ * @param watermark lowest unresolved offset
+ * @param above resolved offsets above the watermark
+ */
+public record Resolved(long watermark, OffsetRanges above) {
+
+	/**
+	 * Nothing is resolved.
+	 */
+	public static final Resolved NOTHING = new Resolved(0, OffsetRanges.EMPTY);
+
+	/**
+	 * Consumer group that stores the resolved offsets.
+	 * @param group consumer group of the queue
+	 * @return the group id
+	 */
+	public static String group(String group) {
+		return group + ".dlq";
+	}
+
+	/**
+	 * Decodes a committed offset. Commits without metadata are ignored: they were not
+	 * written by a job. Commits beyond the end offset are ignored too: the topic was
+	 * created again. Their dead letters count as unresolved, so none is hidden. Check for
+	 * {@link UnreadableCommits} first.
+	 * @param commit the committed offset, or {@code null} if there is none
+	 * @param end end offset of the partition
+	 * @return the resolved dead letters
+	 */
+	public static Resolved of(@Nullable OffsetAndMetadata commit, long end) {
+		return of(commit, null, end);
+	}
+
+	/**
+	 * The same for a commit that may refer to notes.
+	 * @param commit the committed offset, or {@code null}
+	 * @param noted the offsets in its notes, or {@code null} if it has none
+	 * @param end end offset of the partition
+	 * @return the resolved dead letters
+	 */
+	public static Resolved of(@Nullable OffsetAndMetadata commit, @Nullable OffsetRanges noted, long end) {
+		if (commit == null || commit.metadata().isEmpty() || commit.offset() > end) {
+			return NOTHING;
+		}
+		OffsetRanges listed = ResolvedCommit.read(commit)
+			.filter((read) -> read.notes() == null || noted != null)
+			.orElseThrow(() -> new UnreadableException(
+					"The resolved dead letters at offset " + commit.offset() + " cannot be read"))
+			.listed();
+		return new Resolved(commit.offset(),
+				((noted != null) ? OffsetRanges.union(List.of(listed, noted)) : listed).between(commit.offset(), end));
+	}
+
+	/**
+	 * Whether a dead letter is resolved.
+	 * @param offset its offset
+	 * @return {@code true} if it is
+	 */
+	public boolean contains(long offset) {
+		return offset < this.watermark || this.above.contains(offset);
+	}
+
+	/**
+	 * Counts unresolved offsets.
+	 * @param start start offset of the partition
+	 * @param end end offset of the partition
+	 * @return the number, at least 0
+	 */
+	public long unresolved(long start, long end) {
+		long from = Math.max(start, this.watermark);
+		if (from >= end) {
+			return 0;
+		}
+		return end - from - this.above.between(from, end).count();
+	}
+
+	/**
+	 * Lowest unresolved offset at or above an offset.
+	 */
+	long next(long offset) {
+		return this.above.nextMissing(Math.max(offset, this.watermark));
+	}
+
+}

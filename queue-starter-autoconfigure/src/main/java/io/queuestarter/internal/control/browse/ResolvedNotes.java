@@ -1,0 +1,178 @@
+package io.queuestarter.internal.control.browse;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.springframework.kafka.support.KafkaHeaders;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.TopicAdmin;
+import io.queuestarter.internal.base.cluster.UnreadableException;
+import io.queuestarter.internal.engine.deadletter.WriterLabel;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+
+/**
+ * Resolved offsets that do not fit into a commit, as records of the dead-letter partition
+ * itself.
+ */
+/*
+ * A note comes after the letters that it lists, so it is never deleted before them. It
+ * lists only what is already resolved. A note that a crash leaves without a commit is
+ * therefore harmless, whether it is read or not.
+ *
+ * The header has the offset to which the value, a text of AckedSetCodec, is relative. The
+ * group header names the group of the commits, so no release takes a note for a letter of
+ * its own group.
+ */
+public final class ResolvedNotes {
+
+	/**
+	 * Header that marks a note.
+	 */
+	public static final String HEADER = "kafka_queue-resolved";
+
+	/**
+	 * More ranges than one text can hold.
+	 */
+	private static final int RANGES = 13_000;
+
+	private ResolvedNotes() {
+	}
+
+	/**
+	 * Whether a record is a note. A producer may set the header, too, but the dead letter
+	 * of its record has an origin.
+	 * @param record a record of a dead-letter topic
+	 * @return {@code true} for a note of any group
+	 */
+	public static boolean isNote(DeadLetter record) {
+		return record.record().headers().lastHeader(HEADER) != null && record.originTopic() == null
+				&& record.group() != null;
+	}
+
+	/**
+	 * Creates notes of about 4 KB each.
+	 * @param group consumer group of the queue
+	 * @param partition partition of the letters
+	 * @param offsets the resolved offsets, all above 0
+	 * @return records for that partition
+	 */
+	public static List<ProducerRecord<byte[], byte[]>> of(String group, TopicPartition partition,
+			OffsetRanges offsets) {
+		List<ProducerRecord<byte[], byte[]>> notes = new ArrayList<>();
+		AckedSetCodec codec = new AckedSetCodec();
+		long from = 0;
+		for (int range = 0; range < offsets.size(); range++) {
+			while (from <= offsets.last(range)) {
+				long base = Math.max(from, offsets.first(range)) - 1;
+				OffsetRanges next = offsets.between(base + 1,
+						offsets.last(Math.min(range + RANGES, offsets.size() - 1)) + 1);
+				String text = codec.encode(base, new AckedSet(next, base + 1)).text();
+				OffsetRanges held = AckedSetCodec.decode(base, text).orElseThrow().settled();
+				from = held.last(held.size() - 1) + 1;
+				// With a key of its own, compaction keeps it.
+				ProducerRecord<byte[], byte[]> note = new ProducerRecord<>(partition.topic(), partition.partition(),
+						bytes(HEADER + "-" + UUID.randomUUID()), bytes(text));
+				note.headers()
+					.add(HEADER, bytes(Long.toString(base)))
+					.add(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, bytes(Resolved.group(group)));
+				notes.add(WriterLabel.internal(group).addTo(note));
+			}
+		}
+		return notes;
+	}
+
+	private static byte[] bytes(String text) {
+		return text.getBytes(StandardCharsets.UTF_8);
+	}
+
+	/**
+	 * Reads the notes that commits refer to.
+	 * @param source the dead letters
+	 * @param commits readable commits of their partitions
+	 * @param scanner is asked only if there are notes
+	 * @param timeout maximum duration
+	 * @return the offsets in the notes, for each commit that has any
+	 * @throws QueueException if a note is missing, damaged or not read in time
+	 */
+	public static Map<TopicPartition, OffsetRanges> read(LetterSource source,
+			Map<TopicPartition, OffsetAndMetadata> commits, Supplier<LetterScanner> scanner, Duration timeout) {
+		Map<TopicPartition, Long> starts = new HashMap<>();
+		Map<TopicPartition, Long> ends = new HashMap<>();
+		commits.forEach((partition, commit) -> Optional.ofNullable(commit)
+			.flatMap(ResolvedCommit::read)
+			.map(ResolvedCommit::notes)
+			.ifPresent((span) -> {
+				starts.put(partition, span.start());
+				ends.put(partition, span.end());
+			}));
+		if (starts.isEmpty()) {
+			return Map.of();
+		}
+		TopicAdmin admin = source.cluster().topics().within(timeout);
+		Map<TopicPartition, Long> logStarts = admin.offsets(ends.keySet(), OffsetSpec.earliest());
+		Map<TopicPartition, Long> limits = admin.offsets(ends.keySet(), OffsetSpec.latest());
+		ends.forEach((partition, end) -> limits.merge(partition, end, Math::min));
+		logStarts.forEach((partition, start) -> starts.merge(partition, start, Math::max));
+		Map<TopicPartition, Map<Long, OffsetRanges>> found = scan(source, scanner.get(), starts, limits, timeout);
+		Map<TopicPartition, OffsetRanges> offsets = new HashMap<>();
+		ends.forEach((partition, end) -> {
+			Map<Long, OffsetRanges> notes = found.getOrDefault(partition, Map.of());
+			if (end > starts.getOrDefault(partition, 0L) && !notes.containsKey(end - 1)) {
+				throw unreadable(source, partition, end - 1);
+			}
+			offsets.put(partition, OffsetRanges.union(List.copyOf(notes.values())));
+		});
+		return offsets;
+	}
+
+	private static Map<TopicPartition, Map<Long, OffsetRanges>> scan(LetterSource source, LetterScanner scanner,
+			Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends, Duration timeout) {
+		Map<TopicPartition, Map<Long, OffsetRanges>> found = new HashMap<>();
+		Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, timeout, (record) -> {
+			if (isNote(record) && Resolved.group(source.group()).equals(record.group())) {
+				found.computeIfAbsent(record.partition(), (partition) -> new HashMap<>())
+					.put(record.offset(), offsetsIn(record.record())
+						.orElseThrow(() -> unreadable(source, record.partition(), record.offset())));
+			}
+			return Verdict.NEXT;
+		});
+		if (scan.stoppedBy() != StoppedBy.END) {
+			throw new BrowseException(
+					"Could not read in time which dead letters of " + source.topics() + " are resolved", null);
+		}
+		return found;
+	}
+
+	static Optional<OffsetRanges> offsetsIn(ConsumerRecord<byte[], byte[]> note) {
+		String base = new LetterHeaders(note.headers()).name(HEADER);
+		return (base == null || !base.matches("[0-9]{1,18}") || note.value() == null) ? Optional.empty()
+				: AckedSetCodec.decode(Long.parseLong(base), new String(note.value(), StandardCharsets.UTF_8))
+					.map(AckedSet::settled)
+					.filter((offsets) -> !offsets.isEmpty());
+	}
+
+	private static UnreadableException unreadable(LetterSource source, TopicPartition partition, long offset) {
+		return new UnreadableException("The record " + partition + "@" + offset
+				+ " lists resolved dead letters, but is missing or damaged. To count all letters of the partition "
+				+ "as unresolved, also merged and purged ones, stop all instances and run:\n"
+				+ source.cluster()
+					.scripts()
+					.deleteOffsets(Resolved.group(source.group()), partition.topic(), List.of(partition.partition())));
+	}
+
+}

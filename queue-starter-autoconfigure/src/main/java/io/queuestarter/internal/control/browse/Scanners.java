@@ -1,0 +1,103 @@
+package io.queuestarter.internal.control.browse;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+
+/**
+ * Lends scanners, at most four at once. One idle scanner per cluster is kept, because
+ * Kafka's client logs dozens of lines for each new consumer. <em>Thread-safe.</em>
+ */
+final class Scanners implements AutoCloseable {
+
+	private static final int MOST_AT_ONCE = 4;
+
+	/** Each keeps a thread of the application's web server. */
+	private static final int MOST_WAITING = 32;
+
+	private final Function<KafkaCluster, LetterScanner> opener;
+
+	private final Duration timeout;
+
+	private final LongSupplier nanoTime;
+
+	/**
+	 * Each scanner holds up to one fetch of records in memory.
+	 */
+	private final Semaphore free = new Semaphore(MOST_AT_ONCE, true);
+
+	private final Map<KafkaCluster, LetterScanner> idle = new ConcurrentHashMap<>();
+
+	/**
+	 * Volatile; set once.
+	 */
+	private volatile boolean closed;
+
+	Scanners(Function<KafkaCluster, LetterScanner> opener, Duration timeout, LongSupplier nanoTime) {
+		this.opener = opener;
+		this.timeout = timeout;
+		this.nanoTime = nanoTime;
+	}
+
+	/**
+	 * The end of a request that begins now.
+	 */
+	Deadline deadline() {
+		return new Deadline(this.timeout, this.nanoTime);
+	}
+
+	/**
+	 * Runs a task. Its scanner is opened on first use, because most queues have no dead
+	 * letters, and is closed after an error.
+	 */
+	<T> T lend(KafkaCluster cluster, Function<Supplier<LetterScanner>, T> task) {
+		if (!acquire(this.free)) {
+			throw new BrowseException("Waited " + this.timeout.toSeconds() + " s for other searches; at most "
+					+ MOST_AT_ONCE + " run at once", null);
+		}
+		List<LetterScanner> lent = new ArrayList<>();
+		try {
+			T result = task.apply(() -> {
+				if (lent.isEmpty()) {
+					lent.add(
+							Objects.requireNonNullElseGet(this.idle.remove(cluster), () -> this.opener.apply(cluster)));
+				}
+				return lent.get(0);
+			});
+			lent.removeIf((scanner) -> this.idle.putIfAbsent(cluster, scanner) == null);
+			return result;
+		}
+		finally {
+			this.free.release();
+			lent.forEach(LetterScanner::close);
+			if (this.closed) {
+				close();
+			}
+		}
+	}
+
+	/** Waits for a permit until the timeout, unless too many wait already. */
+	boolean acquire(Semaphore permits) {
+		if (permits.getQueueLength() >= MOST_WAITING) {
+			throw new BrowseException(MOST_WAITING + " searches or counts wait already; try again in a few seconds",
+					null);
+		}
+		return deadline().acquire(permits);
+	}
+
+	@Override
+	public void close() {
+		this.closed = true;
+		this.idle.keySet().stream().map(this.idle::remove).filter(Objects::nonNull).forEach(LetterScanner::close);
+	}
+
+}

@@ -1,0 +1,30 @@
+package io.queuestarter.internal.control.browse;
+
+import java.util.Locale;
+
+/**
+ * Why a scan ended.
+ */
+public enum StoppedBy {
+
+	/** The page is full. */
+	LIMIT,
+
+	/** The timeout was reached. */
+	TIMEOUT,
+
+	/** The maximum number of records was read. */
+	MAX_SCAN,
+
+	/** All records up to the end offsets were read. */
+	END;
+
+	/**
+	 * The reason as shown in responses.
+	 * @return lower case with hyphens
+	 */
+	public String tag() {
+		return name().toLowerCase(Locale.ROOT).replace('_', '-');
+	}
+
+}

@@ -1,0 +1,87 @@
+package io.queuestarter.internal.control.browse;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.internal.base.cluster.KafkaScripts;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.base.cluster.UnreadableException;
+
+/**
+ * Commits for a dead-letter topic that do not tell this version which letters are
+ * resolved. A job would run merged and purged letters again, and overwrite these commits.
+ *
+ * @param topic the dead-letter topic
+ * @param partitions partitions with such a commit
+ * @param isNewer whether a later version wrote one of them
+ */
+public record UnreadableCommits(String topic, List<Integer> partitions, boolean isNewer) {
+
+	/**
+	 * Checks commits.
+	 * @param topics dead-letter topics; denied ones are left out
+	 * @param commits commits of the {@linkplain Resolved#group group for resolved
+	 * letters}
+	 * @return one entry for each topic with unreadable commits
+	 */
+	public static List<UnreadableCommits> find(Collection<TopicState> topics,
+			Map<TopicPartition, OffsetAndMetadata> commits) {
+		List<UnreadableCommits> found = new ArrayList<>();
+		for (TopicState topic : topics) {
+			List<Integer> partitions = new ArrayList<>();
+			boolean isNewer = false;
+			for (TopicPartition partition : topic.isDenied() ? List.<TopicPartition>of() : topic.partitions()) {
+				OffsetAndMetadata commit = commits.get(partition);
+				if (commit != null && ResolvedCommit.read(commit)
+					.filter((text) -> text.stamp().fits(topic.identity(), partition.partition()))
+					.isEmpty()) {
+					partitions.add(partition.partition());
+					isNewer |= ResolvedCommit.isNewer(commit.metadata());
+				}
+			}
+			if (!partitions.isEmpty()) {
+				found.add(new UnreadableCommits(topic.name(), partitions, isNewer));
+			}
+		}
+		return found;
+	}
+
+	/**
+	 * Requires readable commits.
+	 * @param source the dead letters of a queue
+	 * @param topics their topics
+	 * @param commits commits of the group for resolved letters
+	 * @throws UnreadableException if one is not
+	 */
+	public static void refuse(LetterSource source, Collection<TopicState> topics,
+			Map<TopicPartition, OffsetAndMetadata> commits) {
+		List<UnreadableCommits> found = find(topics, commits);
+		if (!found.isEmpty()) {
+			throw new UnreadableException(
+					StringUtils.capitalize(found.get(0).text(source.group(), source.cluster().scripts())));
+		}
+	}
+
+	/**
+	 * Consequence, cause and fix.
+	 * @param group consumer group of the queue
+	 * @param scripts commands for its cluster
+	 * @return the text
+	 */
+	public String text(String group, KafkaScripts scripts) {
+		String start = "dead letters in '" + this.topic + "' cannot be counted, browsed, merged or purged: group '"
+				+ Resolved.group(group) + "' stores which of them are resolved, but ";
+		return start + (this.isNewer ? "a newer version of Queue Starter wrote its commits. Use that version. "
+				: "its commits are damaged or were copied from another topic. Meanwhile, all its commits can expire. ")
+				+ "To count all letters of these partitions as unresolved, also merged and purged ones, "
+				+ (this.isNewer ? "stop all instances and " : "") + "run:\n"
+				+ scripts.deleteOffsets(Resolved.group(group), this.topic, this.partitions);
+	}
+
+}

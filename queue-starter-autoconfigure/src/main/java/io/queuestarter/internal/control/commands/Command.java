@@ -1,0 +1,162 @@
+package io.queuestarter.internal.control.commands;
+
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Command of an operator to a queue.
+ *
+ * @param action the action
+ * @param target name of a lane, a partition such as {@code trips-0}, a record such as
+ * {@code trips-0@1042}, or an empty text for the whole queue; targets of limits and jobs
+ * contain a slash
+ * @param since when it was given
+ * @param until when it ends by itself, or {@code null} for never
+ * @param by who gave it
+ * @param reason why
+ * @param value the new value of a limit, otherwise {@code null}
+ */
+public record Command(Action action, String target, Instant since, @Nullable Instant until, String by, String reason,
+		@Nullable String value) {
+
+	/** The target of {@link Action#END_SEARCH}. */
+	public static final String SEARCH = "/crash-search";
+
+	/**
+	 * Creates a command without a value.
+	 * @param action the action
+	 * @param target what it applies to
+	 * @param since when it was given
+	 * @param until when it ends by itself, or {@code null} for never
+	 * @param by who gave it
+	 * @param reason why
+	 */
+	public Command(Action action, String target, Instant since, @Nullable Instant until, String by, String reason) {
+		this(action, target, since, until, by, reason, null);
+	}
+
+	/**
+	 * Names the command in reports.
+	 * @return a text that no other command has
+	 */
+	public String id() {
+		return this.since + " " + this.target;
+	}
+
+	/** Whether another one differs at most by a shortened author or reason. */
+	boolean isSame(Command other) {
+		return id().equals(other.id());
+	}
+
+	public boolean isOver(Instant now) {
+		return this.until != null && !this.until.isAfter(now);
+	}
+
+	/**
+	 * Partition of a target.
+	 * @param target name of a partition or record, or something else
+	 * @return the partition, or {@code null} if the target is something else
+	 */
+	public static @Nullable TopicPartition partitionOf(String target) {
+		String place = target.replaceFirst("@\\d+$", "");
+		int dash = place.lastIndexOf('-');
+		return place.matches(".+-\\d{1,9}")
+				? new TopicPartition(place.substring(0, dash), Integer.parseInt(place.substring(dash + 1))) : null;
+	}
+
+	/**
+	 * Offset of the target.
+	 * @return the offset; only for a record
+	 */
+	public long offset() {
+		return Long.parseLong(this.target.substring(this.target.lastIndexOf('@') + 1));
+	}
+
+	@Override
+	public String toString() {
+		String subject = (this.action == Action.GIVE_UP) ? "records that wait for the end of an outage"
+				: this.target.replaceFirst("^/", "");
+		return (subject.isEmpty() ? "" : subject + " ") + this.action.done
+				+ ((this.value != null) ? " to " + this.value : "") + " by " + this.by
+				+ ((this.action.lasts() && this.until != null) ? " until " + this.until.truncatedTo(ChronoUnit.SECONDS)
+						: "")
+				+ (this.reason.isEmpty() ? "" : ": " + this.reason);
+	}
+
+	/**
+	 * What to do.
+	 */
+	public enum Action {
+
+		/** Starts no further records of a queue, lane or partition. */
+		PAUSE("paused"),
+
+		/** Cancels the attempt of a record, and processes it again at once. */
+		RETRY("retried"),
+
+		/** Dead-letters a record. */
+		DEAD_LETTER("dead-lettered"),
+
+		/** Settles a record without processing it. */
+		SKIP("skipped"),
+
+		/** Changes a {@link LiveSetting}. */
+		LIMIT("set"),
+
+		/** Dead-letters the records that wait for the end of an outage. */
+		GIVE_UP("dead-lettered"),
+
+		/** Pauses a job. */
+		PAUSE_JOB("paused"),
+
+		/** Resumes a job. */
+		RESUME_JOB("resumed"),
+
+		/** Cancels a job. */
+		CANCEL_JOB("cancelled"),
+
+		/** Ends the searches for a record that kills the process. */
+		END_SEARCH("ended");
+
+		private final String done;
+
+		Action(String done) {
+			this.done = done;
+		}
+
+		/** Whether it holds until it ends, instead of being carried out once. */
+		boolean lasts() {
+			return this == PAUSE || this == LIMIT;
+		}
+
+		/**
+		 * Whether its target is one record.
+		 * @return {@code true} for retry, dead-letter and skip
+		 */
+		public boolean isForRecord() {
+			return this == RETRY || this == DEAD_LETTER || this == SKIP;
+		}
+
+		/**
+		 * Name in requests.
+		 * @return the name in lower case, with hyphens
+		 */
+		public String id() {
+			return name().toLowerCase(Locale.ROOT).replace('_', '-');
+		}
+
+		/**
+		 * Name of the audit event, after {@code QUEUE_}.
+		 * @return what was done, in upper case
+		 */
+		public String past() {
+			return this.done.toUpperCase(Locale.ROOT).replace('-', '_');
+		}
+
+	}
+
+}

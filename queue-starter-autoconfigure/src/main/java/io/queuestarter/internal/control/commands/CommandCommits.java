@@ -1,0 +1,226 @@
+package io.queuestarter.internal.control.commands;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.GroupAdmin;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+
+/**
+ * Reads and writes the commits that store the commands of one queue. Their offsets carry
+ * no information. They follow the ends of their partitions, so that they show no lag.
+ * <em>Not thread-safe.</em>
+ */
+final class CommandCommits {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(CommandCommits.class);
+
+	/** Longer than a request may take, and than any instance needs to see a change. */
+	static final Duration SETTLED = Duration.ofSeconds(15);
+
+	/** To which authors and reasons are cut, until the broker accepts a commit. */
+	private static final List<Integer> TEXT_LENGTHS = List.of(AckedSetCodec.MAX_LENGTH, 400, 200, 100, 50, 25);
+
+	/** A command must also work while a partition has no leader. */
+	private static final Duration END_TIMEOUT = Duration.ofSeconds(2);
+
+	private final String group;
+
+	private final CommandPlaces places;
+
+	private final TimeSource time;
+
+	/** As last read or written. */
+	private final Map<TopicPartition, Stored> stored = new HashMap<>();
+
+	CommandCommits(String group, CommandPlaces places, TimeSource time) {
+		this.group = group;
+		this.places = places;
+		this.time = time;
+	}
+
+	private KafkaCluster cluster() {
+		return this.places.cluster().get();
+	}
+
+	/** Returns the sheets of the queue. */
+	Map<TopicPartition, CommandSheet> read(boolean isQuiet) {
+		GroupAdmin groups = cluster().groups();
+		Map<TopicPartition, CommandSheet> sheets = new HashMap<>();
+		(isQuiet ? groups.quietly() : groups).commits(this.group).forEach((place, commit) -> {
+			CommandSheet sheet = CommandSheet.of(commit);
+			if (this.places.owns(place, sheet)) {
+				sheets.put(place, sheet);
+				note(place, commit, sheet);
+			}
+		});
+		this.stored.keySet().retainAll(sheets.keySet());
+		return sheets;
+	}
+
+	private void note(TopicPartition place, OffsetAndMetadata commit, CommandSheet sheet) {
+		Stored last = this.stored.get(place);
+		long since = (last != null && last.sheet().equals(sheet)) ? last.sinceNanos() : this.time.nanoTime();
+		this.stored.put(place, new Stored(commit, sheet, since));
+	}
+
+	/** Whether this instance has seen a sheet unchanged for some time. */
+	boolean isUnchangedFor(TopicPartition place, Duration time) {
+		Stored last = this.stored.get(place);
+		return last != null && this.time.nanoTime() - last.sinceNanos() >= time.toNanos();
+	}
+
+	/**
+	 * Whether an unreadable line may be a pause. Only format version 2 has no heading; it
+	 * commits offset 0 of a source. If another commit has lost its heading, it may have
+	 * lost anything.
+	 */
+	boolean mayHidePause(TopicPartition place) {
+		Stored last = this.stored.get(place);
+		return last != null && (last.sheet().mayHidePause()
+				|| (last.isUnknown() && (last.commit().offset() > 0 || !this.places.isOnSource(place, last.sheet()))));
+	}
+
+	/**
+	 * Whether a commit shows that a topic has had records. Earlier versions say so with
+	 * an empty one.
+	 */
+	boolean showsRecords(String topic) {
+		return this.stored.entrySet()
+			.stream()
+			.filter((entry) -> entry.getKey().topic().equals(topic))
+			.map((entry) -> entry.getValue().commit())
+			.anyMatch((commit) -> commit.offset() > 0 || commit.metadata().isEmpty());
+	}
+
+	/** Reads the ends of those partitions whose leader answers. */
+	Map<TopicPartition, Long> ends(Collection<TopicPartition> partitions) {
+		return partitions.isEmpty() ? Map.of()
+				: cluster().topics()
+					.within(END_TIMEOUT)
+					.knownOffsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
+	}
+
+	/** The same for some of the partitions that have a commit. */
+	Map<TopicPartition, Long> ends(Predicate<TopicPartition> which) {
+		return ends(this.stored.keySet().stream().filter(which).toList());
+	}
+
+	/**
+	 * Writes a sheet. The broker's limit cannot be read without a permission for the
+	 * cluster, so shorter and shorter forms are tried.
+	 * @param reservesPause whether room for a pause of the whole queue must be left
+	 * @return the form that was stored, or nothing if none fits
+	 */
+	Optional<CommandSheet> write(TopicPartition place, CommandSheet sheet, boolean reservesPause) {
+		Stored last = this.stored.get(place);
+		long offset = (last != null) ? last.commit().offset() : ends(List.of(place)).getOrDefault(place, 0L);
+		for (CommandSheet form : TEXT_LENGTHS.stream().map(sheet::shortened).distinct().toList()) {
+			String text = form.text(reservesPause);
+			if (text.length() <= AckedSetCodec.MAX_LENGTH && fits(place, new OffsetAndMetadata(offset, text))) {
+				return Optional.of(form);
+			}
+		}
+		return Optional.empty();
+	}
+
+	private boolean fits(TopicPartition place, OffsetAndMetadata commit) {
+		try {
+			commit(Map.of(place, commit));
+			return true;
+		}
+		catch (ClusterException ex) {
+			if (!(ex.getCause() instanceof OffsetMetadataTooLarge)) {
+				throw ex;
+			}
+			LOGGER.debug("The broker refused {} characters of commands", commit.metadata().length(), ex);
+			return false;
+		}
+	}
+
+	/**
+	 * Moves offsets up to the ends of their partitions. A higher one waits for the
+	 * renewal: an instance of format version 9 would restore it at once.
+	 */
+	void advance(Map<TopicPartition, Long> ends) {
+		recommit(ends, (last, end) -> last.commit().offset() < end);
+	}
+
+	/** Corrects all offsets, and keeps the sheets with content from expiring. */
+	void renew(Map<TopicPartition, Long> ends) {
+		recommit(ends, (last, end) -> last.commit().offset() != end || !last.sheet().isEmpty(this.time.now()));
+	}
+
+	private void recommit(Map<TopicPartition, Long> ends, BiPredicate<Stored, Long> isDue) {
+		Map<TopicPartition, OffsetAndMetadata> due = new HashMap<>();
+		this.stored.forEach((place, last) -> {
+			long offset = last.isUnknown() ? last.commit().offset() : ends.getOrDefault(place, last.commit().offset());
+			if (!isDue.test(last, offset)) {
+				return;
+			}
+			if (last.sheet().queue() != null || !last.sheet().isEmpty(this.time.now())) {
+				due.put(place, new OffsetAndMetadata(offset, last.commit().metadata()));
+			}
+			else if (isUnchangedFor(place, SETTLED)) {
+				// Nobody repairs a change that a commit without a heading has
+				// overwritten.
+				due.put(place, new OffsetAndMetadata(offset, CommandSheet.emptyOf(this.places.queue()).text(false)));
+			}
+		});
+		if (!due.isEmpty()) {
+			commit(due);
+		}
+	}
+
+	private void commit(Map<TopicPartition, OffsetAndMetadata> commits) {
+		cluster().groups().commit(this.group, commits);
+		commits.forEach((place, commit) -> note(place, commit, CommandSheet.of(commit)));
+	}
+
+	/** Needs the permission DELETE on the group. */
+	void delete(Set<TopicPartition> partitions) {
+		cluster().groups().deleteCommits(this.group, partitions);
+		this.stored.keySet().removeAll(partitions);
+	}
+
+	/** The shell commands with which an operator deletes commits. */
+	String deletion(Collection<TopicPartition> partitions) {
+		return partitions.stream()
+			.map((place) -> cluster().scripts().deleteOffsets(this.group, place.topic(), List.of(place.partition())))
+			.sorted()
+			.collect(Collectors.joining("\n"));
+	}
+
+	String group() {
+		return this.group;
+	}
+
+	private record Stored(OffsetAndMetadata commit, CommandSheet sheet, long sinceNanos) {
+
+		/** Whether its format is unknown, so that its offset may mean something. */
+		boolean isUnknown() {
+			return this.sheet.queue() == null && !this.sheet.unreadable().isEmpty();
+		}
+
+	}
+
+}

@@ -1,0 +1,140 @@
+package io.queuestarter.internal.control.commands;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClusterException;
+
+/**
+ * Moves commands from the commits of source topics to those of side topics, and deletes
+ * the empty commits. <em>Not thread-safe.</em>
+ */
+/*
+ * A command is copied, then removed, and then its commit is deleted. Each step waits
+ * until the last one has stood for a while, because another instance may overwrite it. So
+ * any instance can continue, and a crash loses nothing. All versions read both places.
+ */
+final class CommandMigration {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(CommandMigration.class);
+
+	/** Each denied request adds a line to the brokers' audit log. */
+	private static final Duration AFTER_DENIAL = Duration.ofMinutes(10);
+
+	private final CommandStore store;
+
+	private final CommandPlaces places;
+
+	private final TimeSource time;
+
+	private @Nullable Long deniedNanos;
+
+	CommandMigration(CommandStore store, CommandPlaces places, TimeSource time) {
+		this.store = store;
+		this.places = places;
+		this.time = time;
+	}
+
+	/**
+	 * Takes the steps that are due. Call it after the store was read. Waits for the
+	 * broker.
+	 */
+	void proceed() {
+		if (this.store.mayHidePause()) {
+			return;
+		}
+		Map<TopicPartition, CommandSheet> empty = onSources(CommandStore.WATCH);
+		empty.values().removeIf((sheet) -> !sheet.isEmpty(this.time.now()));
+		delete(empty.keySet());
+		if (this.places.sideTopics().exist()) {
+			onSources(CommandCommits.SETTLED).forEach((place, sheet) -> sheet.inForce(this.time.now())
+				.stream()
+				.filter((command) -> command.action().lasts())
+				.forEach((command) -> move(place, command)));
+		}
+	}
+
+	private Map<TopicPartition, CommandSheet> onSources(Duration unchanged) {
+		Map<TopicPartition, CommandSheet> sheets = new HashMap<>(this.store.sheets());
+		sheets.entrySet()
+			.removeIf((sheet) -> !this.places.isOnSource(sheet.getKey(), sheet.getValue())
+					|| !this.store.commits().isUnchangedFor(sheet.getKey(), unchanged));
+		return sheets;
+	}
+
+	private void move(TopicPartition from, Command command) {
+		List<TopicPartition> side = this.places.candidates(command.target())
+			.stream()
+			.filter((place) -> !this.places.isOnSource(place, CommandSheet.EMPTY))
+			.toList();
+		if (side.isEmpty()) {
+			return;
+		}
+		CommandSheet.Source source = this.places.source(side.get(0).topic());
+		this.store.read();
+		if (this.store.repair() || this.store.mayHidePause() || !commandsAt(from).contains(command)) {
+			return;
+		}
+		Optional<TopicPartition> copy = side.stream()
+			.filter((place) -> commandsAt(place).stream()
+				.anyMatch(
+						(other) -> other.target().equals(command.target()) && !other.since().isBefore(command.since())))
+			.findAny();
+		if (copy.isEmpty()) {
+			this.store.put(side, source, command.target(), List.of(command))
+				.ifPresent((to) -> undoIfEnded(from, to, command));
+		}
+		else if (this.store.commits().isUnchangedFor(copy.get(), CommandCommits.SETTLED)) {
+			this.store.remove(from, command.target());
+		}
+	}
+
+	/**
+	 * An earlier version may have ended the command meanwhile, without knowing of the
+	 * copy.
+	 */
+	private void undoIfEnded(TopicPartition from, TopicPartition to, Command command) {
+		this.store.read();
+		if (this.store.sheets().containsKey(from) && commandsAt(from).stream().noneMatch(command::isSame)
+				&& commandsAt(to).stream().anyMatch(command::isSame)
+				&& !this.store.commits().isUnchangedFor(to, CommandCommits.SETTLED)) {
+			this.store.remove(to, command.target());
+		}
+	}
+
+	private List<Command> commandsAt(TopicPartition place) {
+		return this.store.sheets().getOrDefault(place, CommandSheet.EMPTY).inForce(this.time.now());
+	}
+
+	private void delete(Set<TopicPartition> empty) {
+		Long denied = this.deniedNanos;
+		if (empty.isEmpty() || (denied != null && this.time.nanoTime() - denied < AFTER_DENIAL.toNanos())) {
+			return;
+		}
+		try {
+			this.store.commits().delete(empty);
+		}
+		catch (ClusterException ex) {
+			if (!ex.isDenied() && !ex.isUnsupported()) {
+				throw ex;
+			}
+			this.deniedNanos = this.time.nanoTime();
+			if (denied == null) {
+				LOGGER.info(
+						"Queue '{}' may not delete the empty commits of group '{}'. They show lag while no instance runs. To delete them, run:\n{}",
+						this.places.queue(), this.store.commits().group(), this.store.commits().deletion(empty));
+			}
+		}
+	}
+
+}

@@ -1,0 +1,364 @@
+package io.queuestarter.internal.control.commands;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
+
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.UnreadableException;
+
+/**
+ * Stores operators' commands as the commit metadata of a consumer group that nobody
+ * joins. So instances need neither a topic nor a connection between them. <em>Not
+ * thread-safe.</em>
+ */
+/*
+ * Kafka has no conditional commit, so one instance can overwrite what another has just
+ * written. Two rules repair that. A sheet has a revision, which a change raises and a
+ * renewal does not; whoever sees it fall writes the later sheet again. And a sheet lists
+ * the changes that it follows; an instance that misses its own applies it again. Format
+ * version 2 has neither.
+ */
+public final class CommandStore {
+
+	/** Longer than another instance can take from its read to its write. */
+	static final Duration WATCH = Duration.ofMinutes(1);
+
+	private final CommandPlaces places;
+
+	private final CommandCommits commits;
+
+	private final TimeSource time;
+
+	private final String writer = Integer.toUnsignedString(UUID.randomUUID().hashCode(), Character.MAX_RADIX);
+
+	private Map<TopicPartition, CommandSheet> known = new HashMap<>();
+
+	/** Known sheets that the cluster does not hold. */
+	private final Set<TopicPartition> unsaved = new HashSet<>();
+
+	/**
+	 * Sheets whose commands were stored anew. Kafka only hides those of a denied topic,
+	 * so they may return.
+	 */
+	private final Map<TopicPartition, CommandSheet> replaced = new HashMap<>();
+
+	/** Recent changes by this instance, oldest first. */
+	private final List<Change> watched = new ArrayList<>();
+
+	private long revision;
+
+	private long readNanos;
+
+	CommandStore(String group, CommandPlaces places, TimeSource time) {
+		this.places = places;
+		this.commits = new CommandCommits(groupOf(group), places, time);
+		this.time = time;
+	}
+
+	/** The group that stores the commands for a queue's group. */
+	public static String groupOf(String group) {
+		return group + ".control";
+	}
+
+	CommandCommits commits() {
+		return this.commits;
+	}
+
+	/** The sheets after the last request. */
+	Map<TopicPartition, CommandSheet> sheets() {
+		return Map.copyOf(this.known);
+	}
+
+	/** Commands in force after the last request; for each target the latest. */
+	List<Command> commands() {
+		Map<String, Command> latest = new LinkedHashMap<>();
+		this.known.values()
+			.stream()
+			.flatMap((sheet) -> sheet.inForce(this.time.now()).stream())
+			.sorted(Comparator.comparing(Command::since))
+			.forEach((command) -> latest.put(command.target(), command));
+		return List.copyOf(latest.values());
+	}
+
+	/** Whether the queue may be paused by a command that cannot be read. */
+	boolean mayHidePause() {
+		return this.known.keySet().stream().anyMatch(this.commits::mayHidePause);
+	}
+
+	/** Describes the commands that cannot be read, with the fix. */
+	Optional<String> unreadable() {
+		List<TopicPartition> damaged = placesOf((sheet) -> !sheet.unreadable().isEmpty());
+		return damaged.isEmpty() ? Optional.empty()
+				: Optional.of("group '" + this.commits.group() + "' stores a command that this version cannot read. "
+						+ (mayHidePause() ? "It may be a pause, so no record starts and no command is accepted. "
+								: "It is kept, but not carried out. ")
+						+ "Use the version of Queue Starter that wrote it, or delete it:\n"
+						+ this.commits.deletion(damaged));
+	}
+
+	private List<TopicPartition> placesOf(Predicate<CommandSheet> which) {
+		return this.known.keySet().stream().filter((place) -> which.test(at(this.known, place))).toList();
+	}
+
+	private static CommandSheet at(Map<TopicPartition, CommandSheet> sheets, TopicPartition place) {
+		return sheets.getOrDefault(place, CommandSheet.EMPTY);
+	}
+
+	/** Reads the commands, in a background check. */
+	void read() {
+		read(true);
+	}
+
+	private void read(boolean isQuiet) {
+		long start = this.time.nanoTime();
+		Map<TopicPartition, CommandSheet> stored = this.commits.read(isQuiet);
+		Map<TopicPartition, CommandSheet> sheets = new HashMap<>(stored);
+		restoreOverwritten(sheets);
+		restoreVanished(sheets);
+		sheets.replaceAll((place, sheet) -> withoutDeletedRecords(sheet));
+		this.known = sheets;
+		this.readNanos = start;
+		this.unsaved.clear();
+		sheets.keySet()
+			.stream()
+			.filter((place) -> at(sheets, place).revision() != at(stored, place).revision())
+			.forEach(this.unsaved::add);
+	}
+
+	private void restoreOverwritten(Map<TopicPartition, CommandSheet> sheets) {
+		this.watched.removeIf((change) -> isPast(change.nanos()) || at(sheets, change.place()).queue() == null);
+		sheets.replaceAll((place, theirs) -> {
+			CommandSheet mine = at(this.known, place);
+			return (theirs.queue() != null && theirs.revision() < mine.revision() && mine.covers(theirs)) ? mine
+					: theirs;
+		});
+		this.watched.stream()
+			.filter((change) -> !at(sheets, change.place()).follows(this.writer, change.revision()))
+			.filter((change) -> !change.isOutdatedBy(at(sheets, change.place()).inForce(this.time.now())))
+			.toList()
+			.forEach((lost) -> redo(sheets, lost.place(), lost.target(), lost.added()));
+	}
+
+	private boolean isPast(long nanos) {
+		return this.time.nanoTime() - nanos >= WATCH.toNanos();
+	}
+
+	/** A pause or limit outlives the topic that held it. */
+	private void restoreVanished(Map<TopicPartition, CommandSheet> sheets) {
+		sheets.replaceAll(
+				(place, sheet) -> sheet.equals(this.replaced.get(place)) ? signed(sheet.with(List.of())) : sheet);
+		Map<TopicPartition, CommandSheet> vanished = new HashMap<>(this.known);
+		vanished.entrySet()
+			.removeIf((mine) -> sheets.containsKey(mine.getKey()) || wasCleanedUp(mine.getKey(), mine.getValue()));
+		vanished.values()
+			.stream()
+			.flatMap((sheet) -> sheet.inForce(this.time.now()).stream())
+			.filter((command) -> command.action().lasts()
+					&& sheets.values().stream().noneMatch((sheet) -> sheet.has(command.target(), this.time.now())))
+			.toList()
+			.forEach((command) -> redo(sheets, this.places.candidates(command.target()).get(0), command.target(),
+					List.of(command)));
+		vanished.entrySet().removeIf((mine) -> sheets.containsKey(mine.getKey()) || mine.getValue().revision() == 0);
+		this.replaced.putAll(vanished);
+	}
+
+	/**
+	 * Whether this instance has missed that {@link CommandMigration} deleted a sheet
+	 * after its commands had ended.
+	 */
+	private boolean wasCleanedUp(TopicPartition place, CommandSheet sheet) {
+		return isPast(this.readNanos) && !this.unsaved.contains(place) && this.places.isOnSource(place, sheet)
+				&& ((sheet.source() != null) ? this.places.source(place.topic()).equals(sheet.source())
+						: this.places.exists(place));
+	}
+
+	private CommandSheet withoutDeletedRecords(CommandSheet sheet) {
+		CommandSheet.Source source = sheet.source();
+		return (source != null && sheet.inForce(this.time.now()).stream().anyMatch(sheet::isForSourceRecord))
+				? sheet.forSource(this.places.source(source.topic())) : sheet;
+	}
+
+	private void redo(Map<TopicPartition, CommandSheet> sheets, TopicPartition place, String target,
+			List<Command> added) {
+		if (!this.commits.mayHidePause(place)) {
+			CommandSheet sheet = added.isEmpty() ? at(sheets, place)
+					: at(sheets, place).forSource(this.places.source(place.topic()));
+			sheets.put(place, signed(sheet.with(target, added, this.time.now())));
+		}
+	}
+
+	/** Revisions follow the clock, so that they also rise after a commit has expired. */
+	private CommandSheet signed(CommandSheet sheet) {
+		this.revision = Math.max(this.time.now().toEpochMilli(), Math.max(this.revision, sheet.revision()) + 1);
+		return sheet.signed(this.places.queue(), this.writer, this.revision);
+	}
+
+	/** Writes again what the last read found lost. Returns whether there was any. */
+	boolean repair() {
+		List<TopicPartition> lost = this.unsaved.stream().filter(this.places::exists).toList();
+		for (TopicPartition place : lost) {
+			if (!write(place, at(this.known, place), false)) {
+				spread(place);
+			}
+		}
+		return !lost.isEmpty();
+	}
+
+	/** Stores the commands of a sheet that is too large one by one, pauses first. */
+	private void spread(TopicPartition place) {
+		CommandSheet sheet = at(this.known, place);
+		this.known.put(place, sheet.with(List.of()));
+		for (Command command : sheet.inForce(this.time.now())
+			.stream()
+			.sorted(Comparator.comparing(Command::action))
+			.toList()) {
+			List<TopicPartition> candidates = this.places.candidates(command.target());
+			require(put(candidates, this.places.source(candidates.get(0).topic()), command.target(), List.of(command))
+				.isPresent());
+		}
+	}
+
+	/**
+	 * Throws if an instance of format version 2 has overwritten a change. Nothing repairs
+	 * that, because it may have been on purpose.
+	 */
+	void requireKept(String target, List<Command> added) {
+		boolean isLost = added.isEmpty()
+				? !placesOf((sheet) -> sheet.queue() == null && sheet.has(target, this.time.now())).isEmpty()
+				: this.watched.stream().noneMatch((change) -> change.added().equals(added))
+						&& placesOf((sheet) -> sheet.has(target, this.time.now())).isEmpty();
+		if (isLost) {
+			throw new QueueException("An older instance changed the commands of queue '" + this.places.queue()
+					+ "' at the same time; this one does not hold", null);
+		}
+	}
+
+	/** Commits the commands again, also unreadable ones, so that they do not expire. */
+	void renew() {
+		// First, so that little time passes between the read and the write.
+		Map<TopicPartition, Long> ends = this.commits.ends((place) -> true);
+		read();
+		this.commits.renew(ends);
+		repair();
+	}
+
+	/** Replaces the commands for a target. */
+	void change(String target, List<Command> added) {
+		List<TopicPartition> candidates = this.places.candidates(target);
+		CommandSheet.Source source = this.places.source(candidates.get(0).topic());
+		read(false);
+		if (mayHidePause()) {
+			throw new UnreadableException(StringUtils.capitalize(unreadable().orElseThrow()));
+		}
+		Set<TopicPartition> former = new HashSet<>(placesOf((sheet) -> sheet.has(target, this.time.now())));
+		if (!added.isEmpty()) {
+			Optional<TopicPartition> place = put(candidates, source, target, added);
+			require(place.isPresent());
+			former.remove(place.orElseThrow());
+			watch(place.orElseThrow(), target, added);
+		}
+		else if (!former.isEmpty() && !former.contains(candidates.get(0)) && this.places.exists(candidates.get(0))) {
+			// Another instance may be copying the command to this place.
+			put(candidates.subList(0, 1), source, target, added).ifPresent((place) -> watch(place, target, added));
+		}
+		for (TopicPartition place : former) {
+			remove(place, target);
+			watch(place, target, List.of());
+		}
+	}
+
+	private void watch(TopicPartition place, String target, List<Command> added) {
+		this.watched.add(new Change(place, target, added, this.revision, this.time.nanoTime()));
+	}
+
+	/** Stores commands in the first place that takes them, and returns that. */
+	Optional<TopicPartition> put(List<TopicPartition> candidates, CommandSheet.Source source, String target,
+			List<Command> added) {
+		TopicPartition last = candidates.get(candidates.size() - 1);
+		for (TopicPartition place : candidates) {
+			CommandSheet sheet = signed(at(this.known, place).forSource(source).with(target, added, this.time.now()));
+			// A pause of the whole queue can always use this partition.
+			boolean reservesPause = !target.isEmpty() && place.equals(new TopicPartition(source.topic(), 0));
+			try {
+				if (write(place, sheet, reservesPause)) {
+					return Optional.of(place);
+				}
+			}
+			catch (ClusterException ex) {
+				// Some clusters do not tell beforehand what they allow.
+				if (!(ex.getCause() instanceof TopicAuthorizationException) || place.equals(last)) {
+					throw ex;
+				}
+			}
+		}
+		return Optional.empty();
+	}
+
+	/** Writes a sheet without any command, unless a partition has one. */
+	void touch(TopicPartition place, CommandSheet.Source source) {
+		if (!this.known.containsKey(place)) {
+			require(write(place, signed(CommandSheet.EMPTY.forSource(source)), false));
+		}
+	}
+
+	/**
+	 * Removes the commands for a target from one place. Those of a deleted partition are
+	 * only in memory.
+	 */
+	void remove(TopicPartition place, String target) {
+		CommandSheet sheet = signed(at(this.known, place).with(target, List.of(), this.time.now()));
+		if (this.unsaved.contains(place) && !this.places.exists(place)) {
+			this.known.put(place, sheet);
+		}
+		else {
+			require(write(place, sheet, false));
+		}
+	}
+
+	private boolean write(TopicPartition place, CommandSheet sheet, boolean reservesPause) {
+		Optional<CommandSheet> written = this.commits.write(place, sheet, reservesPause);
+		written.ifPresent((form) -> {
+			this.known.put(place, form);
+			this.unsaved.remove(place);
+		});
+		return written.isPresent();
+	}
+
+	private void require(boolean fits) {
+		if (!fits) {
+			throw new QueueException("Too many commands for queue '" + this.places.queue()
+					+ "': they exceed the broker's offset.metadata.max.bytes. "
+					+ "End a limit or a pause, or try again in a minute", null);
+		}
+	}
+
+	private record Change(TopicPartition place, String target, List<Command> added, long revision, long nanos) {
+
+		/**
+		 * Whether somebody gave a later command for the target.
+		 */
+		boolean isOutdatedBy(List<Command> stored) {
+			return stored.stream()
+				.anyMatch(
+						(other) -> other.target().equals(this.target) && other.since().toEpochMilli() > this.revision);
+		}
+
+	}
+
+}

@@ -1,0 +1,330 @@
+package io.queuestarter.internal.control.commands;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.queue.Directives;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueEngine;
+import io.queuestarter.internal.engine.queue.QueueTopics;
+
+/**
+ * Commands of operators to a queue: pauses, limits, and {@link Errands}.
+ * <p>
+ * All instances follow within seconds. No record starts before the stored commands are
+ * read. <em>Thread-safe.</em>
+ */
+public final class Commands {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Commands.class);
+
+	/** Usual time in which another instance completes a write that it has begun. */
+	private static final long CONFIRM_MILLIS = 150;
+
+	private static final int MOST_CONFIRMATIONS = 10;
+
+	private final Queue queue;
+
+	private final TimeSource time;
+
+	/** Its own lock, which is held during requests and taken before this object's. */
+	private final CommandStore store;
+
+	/** Used under the lock of the store. */
+	private final Announcements announcements;
+
+	/** Used under the lock of the store. */
+	private final CommandMigration migration;
+
+	private final BooleanSupplier isResting;
+
+	/** Volatile; the last known commands. Some may be over. */
+	private volatile List<Command> known = List.of();
+
+	/** Volatile; whether a command that cannot be read may be a pause. */
+	private volatile boolean mayHidePause;
+
+	/** The queue's request for directives when the last successful read began. */
+	@GuardedBy("this")
+	private int answered;
+
+	/** Volatile; whether the last look has read the commands. */
+	private volatile boolean isReadable;
+
+	/** Pauses and limits in force at the last look. */
+	@GuardedBy("this")
+	private List<Command> followed = List.of();
+
+	private final Errands errands;
+
+	/** Volatile; called after other commands were found. */
+	private volatile Runnable listener = () -> {
+	};
+
+	public Commands(Queue queue, BooleanSupplier isResting) {
+		QueueTopics topics = queue.topics();
+		this.queue = queue;
+		this.time = queue.time();
+		this.isResting = isResting;
+		this.errands = new Errands(queue);
+		CommandPlaces places = new CommandPlaces(queue.id(), topics::consumes, topics.sideTopics(), this::subject,
+				queue::cluster);
+		this.store = new CommandStore(queue.group(), places, this.time);
+		this.announcements = new Announcements(topics, places);
+		this.migration = new CommandMigration(this.store, places, this.time);
+	}
+
+	public boolean isReadable() {
+		return this.isReadable;
+	}
+
+	/**
+	 * Pauses of the queue, its lanes and partitions.
+	 * @return the pauses that are in force
+	 */
+	public List<Command> pauses() {
+		return inForce(Command.Action.PAUSE);
+	}
+
+	/**
+	 * Changes of {@link LiveSetting settings}.
+	 * @return the changes that are in force
+	 */
+	public List<Command> limits() {
+		return inForce(Command.Action.LIMIT);
+	}
+
+	private List<Command> inForce(Command.Action action) {
+		Instant now = this.time.now();
+		return this.known.stream().filter((command) -> command.action() == action && !command.isOver(now)).toList();
+	}
+
+	/**
+	 * Pauses and limits that the lanes of this instance follow.
+	 * @return the commands
+	 */
+	public synchronized List<Command> followed() {
+		return this.followed;
+	}
+
+	/**
+	 * Commands that apply once.
+	 * @return their results
+	 */
+	public Errands errands() {
+		return this.errands;
+	}
+
+	/**
+	 * Sets who is told that this instance has followed new commands.
+	 * @param changed must not block
+	 */
+	public void onChange(Runnable changed) {
+		this.listener = changed;
+	}
+
+	/**
+	 * Gives a command to all instances. It replaces an earlier one with the same target.
+	 * @param command the command
+	 * @throws QueueException if the broker did not accept or confirm it
+	 */
+	public void give(Command command) {
+		change(command.target(), List.of(command));
+	}
+
+	/**
+	 * Ends a pause or another command on all instances.
+	 * @param target target of the command
+	 * @throws QueueException if the broker did not accept or confirm the change
+	 */
+	public void resume(String target) {
+		change(target, List.of());
+	}
+
+	/**
+	 * Returns once the change has stood for a moment. If a slower instance overwrites it
+	 * later, the next look repairs that.
+	 */
+	private void change(String target, List<Command> added) {
+		synchronized (this.store) {
+			this.store.change(target, added);
+			added.stream()
+				.filter((command) -> !this.store.commands().contains(command))
+				.forEach((command) -> LOGGER.info("Queue '{}' stores this command with a shorter text: {}",
+						this.queue.id(), command));
+			followStore();
+		}
+		for (int round = 0; round < MOST_CONFIRMATIONS; round++) {
+			if (isConfirmed(target, added)) {
+				return;
+			}
+		}
+		throw new UnconfirmedException(
+				"Other instances keep changing the commands of queue '" + this.queue.id() + "'; this one may not hold",
+				null);
+	}
+
+	private boolean isConfirmed(String target, List<Command> added) {
+		// At random, so that two instances do not repair at the same time.
+		this.time.sleep(Duration.ofMillis(ThreadLocalRandom.current().nextLong(CONFIRM_MILLIS, 2 * CONFIRM_MILLIS)));
+		if (Thread.currentThread().isInterrupted()) {
+			throw new UnconfirmedException("The command was stored, but the wait for other instances was interrupted",
+					null);
+		}
+		try {
+			synchronized (this.store) {
+				this.store.read();
+				followStore();
+				this.store.requireKept(target, added);
+				return !this.store.repair();
+			}
+		}
+		catch (ClusterException ex) {
+			throw new UnconfirmedException("The command was stored, but may not hold. " + ex.getMessage(), ex);
+		}
+	}
+
+	private void followStore() {
+		follow(this.store.commands(), this.store.mayHidePause());
+		this.queue.findings()
+			.report("unreadable commands",
+					this.store.unreadable()
+						.map((text) -> Finding.of(Finding.Kind.STATE_UNREADABLE, null, this.time.now(), text))
+						.stream()
+						.toList());
+	}
+
+	/**
+	 * Follows commands that other instances received. Waits for the broker.
+	 */
+	public void look() {
+		synchronized (this.store) {
+			int asked = this.queue.pausesAndLimits().request();
+			try {
+				Map<TopicPartition, Long> ends = ownEnds();
+				this.store.read();
+				advance(ends);
+				this.isReadable = true;
+				followStore();
+				answer(asked);
+				this.store.repair();
+				this.announcements.exchange(this.store);
+			}
+			catch (QueueException ex) {
+				this.isReadable = false;
+				if (!(ex instanceof ClusterException cause && (cause.isDenied() || cause.isUnsupported()))) {
+					this.queue.findings()
+						.unknown("commands",
+								this.queue.pausesAndLimits().areKnown()
+										? "commands of operators do not reach this instance"
+										: "no new record starts until the stored commands of operators are read",
+								ex);
+					return;
+				}
+				// A queue must run with the permissions of a plain listener. TopicSurvey
+				// reports the missing one.
+				answer(asked);
+			}
+			this.queue.findings().report("commands", List.of());
+		}
+	}
+
+	private synchronized void answer(int request) {
+		if (this.answered != request) {
+			this.answered = request;
+			apply();
+		}
+	}
+
+	/** Between renewals, only the owner of a partition moves the offset of its commit. */
+	private Map<TopicPartition, Long> ownEnds() {
+		return (this.isResting.getAsBoolean() || !this.isReadable) ? Map.of() : this.store.commits()
+			.ends((place) -> this.queue.records().stream().anyMatch((records) -> records.partition().equals(place)));
+	}
+
+	private void advance(Map<TopicPartition, Long> ends) {
+		try {
+			this.store.commits().advance(ends);
+		}
+		catch (ClusterException ex) {
+			LOGGER.debug("The commands of queue '{}' show lag; the next renewal reports why", this.queue.id(), ex);
+		}
+	}
+
+	/** Keeps the stored commands from expiring. Waits for the broker. */
+	public void renew() {
+		synchronized (this.store) {
+			if (!this.isReadable || !this.store.sheets().isEmpty()) {
+				this.store.renew();
+				this.migration.proceed();
+			}
+		}
+	}
+
+	/** The partition of a target, or any source partition. */
+	private @Nullable TopicPartition subject(String target) {
+		TopicPartition partition = Command.partitionOf(target);
+		if (partition != null && this.queue.engines().stream().noneMatch((engine) -> engine.lane().equals(target))) {
+			return partition;
+		}
+		String any = this.queue.topics().any();
+		return (any != null) ? new TopicPartition(any, 0) : null;
+	}
+
+	/** Applies the stored commands. */
+	private synchronized void follow(List<Command> found, boolean mayBePaused) {
+		this.mayHidePause = mayBePaused;
+		boolean isNew = !Set.copyOf(found).equals(Set.copyOf(this.known));
+		this.known = found;
+		apply();
+		this.errands.follow(found);
+		if (isNew) {
+			this.listener.run();
+		}
+	}
+
+	/**
+	 * Tells the queue the pauses and limits in force. Call it regularly, so that they end
+	 * in time.
+	 */
+	public synchronized void apply() {
+		List<Command> pauses = pauses();
+		List<Command> limits = limits();
+		List<Command> now = Stream.concat(pauses.stream(), limits.stream()).toList();
+		Set<String> paused = pauses.stream().map(Command::target).collect(Collectors.toCollection(HashSet::new));
+		if (this.mayHidePause) {
+			paused.add("");
+		}
+		this.queue.follow(new Directives(this.answered, paused,
+				this.queue.engines()
+					.stream()
+					.collect(Collectors.toMap(QueueEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits)))));
+		List<Command> before = this.followed;
+		this.followed = now;
+		now.stream()
+			.filter((added) -> before.stream().noneMatch(added::isSame))
+			.forEach((added) -> LOGGER.warn("Queue '{}': {}", this.queue.id(), added));
+		before.stream()
+			.filter((ended) -> now.stream().noneMatch(ended::isSame))
+			.forEach((ended) -> LOGGER.info("Queue '{}': {} ended ({})", this.queue.id(), ended.action().id(), ended));
+	}
+
+}

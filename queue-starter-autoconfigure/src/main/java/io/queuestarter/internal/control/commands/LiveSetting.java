@@ -1,0 +1,194 @@
+package io.queuestarter.internal.control.commands;
+
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.queue.QueueEngine;
+import io.queuestarter.internal.engine.queue.limits.Limits;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * A setting that operators can change for a running consumer group.
+ */
+public enum LiveSetting {
+
+	/** Maximum number of records in flight on each instance. */
+	MAX_IN_FLIGHT("max-in-flight", "dispatch.max-in-flight", "a whole number from 1 to 100000"),
+
+	/** Maximum number of records per second. */
+	RATE("rate", "dispatch.rate.", "a whole number of records per second, from 1 to 999999999"),
+
+	/** Maximum duration of an attempt. */
+	TIMEOUT("timeout", "timeout", "a duration from 1ms to 1d, such as 30s"),
+
+	/** Age from which new records go before a backlog. */
+	FRESH_FIRST("fresh-first", "fresh-first.", "'on', 'off', or an age from 1s to 365d, such as 1m");
+
+	/** The value that switches {@link #FRESH_FIRST} off. */
+	public static final String OFF = "off";
+
+	private static final int MOST_IN_FLIGHT = 100_000;
+
+	private final String id;
+
+	/** Start of its keys. */
+	private final String key;
+
+	private final String allowed;
+
+	LiveSetting(String id, String key, String allowed) {
+		this.id = id;
+		this.key = key;
+		this.allowed = allowed;
+	}
+
+	/**
+	 * The settings that a queue allows.
+	 * @param settings its configuration
+	 * @return all, or all but {@link #FRESH_FIRST}
+	 */
+	public static List<LiveSetting> of(QueueSettings settings) {
+		return Stream.of(values())
+			.filter((setting) -> setting != FRESH_FIRST || settings.properties().allowsFreshFirst())
+			.toList();
+	}
+
+	/**
+	 * Whether a lane can have a value of its own.
+	 * @return {@code false} if it applies to the whole queue
+	 */
+	public boolean isForLanes() {
+		return this != FRESH_FIRST;
+	}
+
+	/**
+	 * Name in requests.
+	 * @return the name
+	 */
+	public String id() {
+		return this.id;
+	}
+
+	/**
+	 * Valid values.
+	 * @return a description for operators
+	 */
+	public String allowed() {
+		return this.allowed;
+	}
+
+	/**
+	 * Target of the command that changes the setting.
+	 * @param lane name of a lane; empty for the queue
+	 * @return the target
+	 */
+	public String target(String lane) {
+		return lane + "/" + this.id;
+	}
+
+	/**
+	 * Checks a stored value.
+	 * @param value a number, or a duration in the format of ISO 8601
+	 * @return whether it is within the limits of the setting
+	 */
+	public boolean accepts(String value) {
+		return switch (this) {
+			case MAX_IN_FLIGHT, RATE ->
+				value.matches("[1-9][0-9]{0,8}") && (this == RATE || Integer.parseInt(value) <= MOST_IN_FLIGHT);
+			case TIMEOUT -> isBetween(value, Duration.ofMillis(1), Duration.ofDays(1));
+			case FRESH_FIRST -> value.equals(OFF) || isBetween(value, Duration.ofSeconds(1), Duration.ofDays(365));
+		};
+	}
+
+	private static boolean isBetween(String value, Duration least, Duration most) {
+		try {
+			Duration duration = Duration.parse(value);
+			return duration.compareTo(least) >= 0 && duration.compareTo(most) <= 0;
+		}
+		catch (DateTimeException ex) {
+			return false;
+		}
+	}
+
+	/**
+	 * Reads the setting.
+	 * @param limits limits of a queue or lane
+	 * @return the value as it is stored, or {@code null} for no limit
+	 */
+	public @Nullable String of(Limits limits) {
+		return switch (this) {
+			case MAX_IN_FLIGHT -> Integer.toString(limits.maxInFlight());
+			case RATE -> Objects.toString(limits.rate().records(), null);
+			case TIMEOUT -> limits.timeout().toString();
+			case FRESH_FIRST -> Objects.toString(limits.freshFirst(), OFF);
+		};
+	}
+
+	/** Whether a command changes a known setting to a valid value. */
+	static boolean isValid(Command command) {
+		return Stream.of(values())
+			.anyMatch((setting) -> command.target().endsWith(setting.target(""))
+					&& setting.accepts(String.valueOf(command.value())));
+	}
+
+	/**
+	 * The limits of a lane. It inherits a change for the queue unless it has a value of
+	 * its own.
+	 */
+	static Limits limitsOf(QueueEngine engine, List<Command> changes) {
+		QueueSettings settings = engine.settings();
+		String lane = engine.lane();
+		Limits limits = engine.ownLimits();
+		if (changes.isEmpty()) {
+			return limits;
+		}
+		for (LiveSetting setting : of(settings)) {
+			String own = setting.valueIn(changes, lane);
+			String shared = setting.isSetFor(lane, settings) ? null : setting.valueIn(changes, "");
+			if (own != null) {
+				limits = setting.change(limits, own, lane);
+			}
+			else if (shared != null) {
+				limits = setting.change(limits, shared, "");
+			}
+		}
+		return limits;
+	}
+
+	private Limits change(Limits limits, String value, String owner) {
+		return switch (this) {
+			case MAX_IN_FLIGHT -> new Limits(Integer.parseInt(value), limits.timeout(), limits.rate(),
+					limits.rateOwner(), limits.freshFirst());
+			case TIMEOUT -> new Limits(limits.maxInFlight(), Duration.parse(value), limits.rate(), limits.rateOwner(),
+					limits.freshFirst());
+			case RATE -> new Limits(limits.maxInFlight(), limits.timeout(),
+					new QueueProperties.Rate(Integer.valueOf(value), limits.rate().size(), limits.rate().scope()),
+					owner, limits.freshFirst());
+			case FRESH_FIRST -> new Limits(limits.maxInFlight(), limits.timeout(), limits.rate(), limits.rateOwner(),
+					value.equals(OFF) ? null : Duration.parse(value));
+		};
+	}
+
+	private @Nullable String valueIn(List<Command> changes, String lane) {
+		return changes.stream()
+			.filter((change) -> change.target().equals(target(lane)))
+			.findAny()
+			.map(Command::value)
+			.orElse(null);
+	}
+
+	/** Whether the configuration gives a lane a value of its own. */
+	private boolean isSetFor(String lane, QueueSettings settings) {
+		return settings.origins()
+			.keySet()
+			.stream()
+			.anyMatch((name) -> name.startsWith("lanes.named." + lane + "." + this.key));
+	}
+
+}

@@ -1,0 +1,311 @@
+package io.queuestarter.internal.control.jobs;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.SmartLifecycle;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.Resolved;
+import io.queuestarter.internal.control.browse.UnreadableCommits;
+import io.queuestarter.internal.control.jobs.lock.JobLock;
+import io.queuestarter.internal.control.jobs.model.Job;
+import io.queuestarter.internal.control.jobs.model.JobFailedException;
+import io.queuestarter.internal.control.jobs.model.JobRequest;
+import io.queuestarter.internal.control.jobs.model.JobTotals;
+import io.queuestarter.internal.control.jobs.model.JobView;
+import io.queuestarter.internal.control.jobs.model.MergeRules;
+import io.queuestarter.internal.control.jobs.run.JobClients;
+import io.queuestarter.internal.control.jobs.run.JobRun;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Starts, cancels and lists the jobs of this instance. <em>Thread-safe.</em>
+ * <p>
+ * Only one job at a time can run per consumer group, across all instances. Each job has
+ * its own thread. At shutdown, jobs are cancelled before the queues stop.
+ */
+public final class DeadLetterJobs implements SmartLifecycle {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(DeadLetterJobs.class);
+
+	/** Number of ended jobs to keep. */
+	private static final int HISTORY = 100;
+
+	private static final Duration STOP_LIMIT = Duration.ofSeconds(60);
+
+	private final JobClients clients;
+
+	private final String instance;
+
+	private final MergeRules rules;
+
+	private final List<JobListener> listeners;
+
+	private final JobTotals totals = new JobTotals();
+
+	/** Oldest first. Guarded by this. */
+	private final Map<String, Job> jobs = new LinkedHashMap<>();
+
+	/** Guarded by this. */
+	private final Map<String, Thread> threads = new LinkedHashMap<>();
+
+	private volatile boolean running;
+
+	private final TimeSource time;
+
+	/**
+	 * Creates the job registry.
+	 * @param clients creates Kafka clients
+	 * @param instance name of this instance
+	 * @param rules which dead letters can be merged
+	 * @param listeners called when jobs start, are cancelled or end
+	 * @param time the clock
+	 */
+	public DeadLetterJobs(JobClients clients, String instance, MergeRules rules, List<JobListener> listeners,
+			TimeSource time) {
+		this.time = time;
+		this.clients = clients;
+		this.instance = instance;
+		this.rules = rules;
+		this.listeners = List.copyOf(listeners);
+	}
+
+	/**
+	 * Name of this instance.
+	 * @return the name
+	 */
+	public String instance() {
+		return this.instance;
+	}
+
+	/**
+	 * Which dead letters can be merged.
+	 * @return the rules
+	 */
+	public MergeRules rules() {
+		return this.rules;
+	}
+
+	/**
+	 * Results of all jobs since startup.
+	 * @return live counters
+	 */
+	public JobTotals totals() {
+		return this.totals;
+	}
+
+	/**
+	 * Number of active jobs of a queue on this instance.
+	 * @param queue id of the queue
+	 * @return the number
+	 */
+	public synchronized long active(String queue) {
+		return this.jobs.values()
+			.stream()
+			.filter((job) -> job.queue().equals(queue) && !job.status().isEnded())
+			.count();
+	}
+
+	/**
+	 * Starts a job in the background. First asks the broker whether another instance runs
+	 * a job for the same consumer group, which can take seconds.
+	 * @param queue queue of the dead letters
+	 * @param request parameters of the job
+	 * @return the job
+	 * @throws JobRunningException if another job is running
+	 */
+	public JobView start(Queue queue, JobRequest request) {
+		Job job;
+		synchronized (this) {
+			this.jobs.values()
+				.stream()
+				.filter((other) -> other.queue().equals(queue.id()) && !other.status().isEnded())
+				.findFirst()
+				.ifPresent((other) -> {
+					throw new JobRunningException(other.id(), this.instance, null);
+				});
+			if (!this.running) {
+				throw new JobFailedException("The application is shutting down", null);
+			}
+			job = new Job(newId(), queue.id(), this.instance, request, this.totals, this.time);
+			this.jobs.put(job.id(), job);
+		}
+		try {
+			JobLock.Owner owner = JobLock.owner(queue.cluster(), Resolved.group(queue.group()), null);
+			if (owner != null) {
+				throw new JobRunningException(owner.job(), owner.instance(), owner.host());
+			}
+			refuseUnreadable(queue);
+			begin(job, queue);
+		}
+		catch (RuntimeException ex) {
+			synchronized (this) {
+				this.jobs.remove(job.id());
+			}
+			throw ex;
+		}
+		return job.view();
+	}
+
+	private static void refuseUnreadable(Queue queue) {
+		KafkaCluster cluster = queue.cluster();
+		LetterSource source = LetterSource.of(queue);
+		UnreadableCommits.refuse(source, cluster.topics().states(source.topics()).values(),
+				cluster.groups().commits(Resolved.group(queue.group())));
+	}
+
+	private void begin(Job job, Queue queue) {
+		tell((listener) -> listener.started(job.view()));
+		JobRun run = new JobRun(job, queue, this.clients, this.instance, this.rules);
+		Thread thread = queue.cluster().threads().create("queue-job-" + job.id(), () -> {
+			run.run();
+			ended(job);
+		});
+		synchronized (this) {
+			if (!this.running) {
+				throw new JobFailedException("The application is shutting down", null);
+			}
+			this.threads.put(job.id(), thread);
+			thread.start();
+		}
+	}
+
+	private void ended(Job job) {
+		synchronized (this) {
+			this.threads.remove(job.id());
+			List<String> over = new ArrayList<>();
+			this.jobs.values().stream().filter((other) -> other.status().isEnded()).map(Job::id).forEach(over::add);
+			over.stream().limit(Math.max(0, over.size() - HISTORY)).forEach(this.jobs::remove);
+		}
+		tell((listener) -> listener.ended(job.view()));
+	}
+
+	/** Exceptions of listeners, which are user code, do not affect the job. */
+	private void tell(Consumer<JobListener> event) {
+		for (JobListener listener : this.listeners) {
+			try {
+				event.accept(listener);
+			}
+			catch (RuntimeException ex) {
+				LOGGER.warn("Job listener {} failed; the job continues", listener.getClass().getName(), ex);
+			}
+		}
+	}
+
+	private static String newId() {
+		return "j" + UUID.randomUUID().toString().substring(0, 8);
+	}
+
+	/**
+	 * Cancels a job. The job first waits for dead letters in flight. This takes seconds,
+	 * or up to a minute if the broker does not respond.
+	 * @param id id of the job
+	 * @param by who cancels it
+	 * @return {@code false} if the job is unknown or has already ended
+	 */
+	public boolean cancel(String id, String by) {
+		Job job = job(id);
+		if (job == null || !job.cancel()) {
+			return false;
+		}
+		tell((listener) -> listener.cancelled(job.view(), by));
+		return true;
+	}
+
+	/**
+	 * Pauses or resumes a job. A paused job finishes the dead letters in flight and keeps
+	 * other jobs from starting.
+	 * @param id id of the job
+	 * @param paused {@code false} to resume it
+	 * @param by who does that
+	 * @return {@code false} if the job is unknown or not in a status that allows it
+	 */
+	public boolean pause(String id, boolean paused, String by) {
+		Job job = job(id);
+		if (job == null || !job.pause(paused)) {
+			return false;
+		}
+		LOGGER.info("{} {} by {}", job, paused ? "paused" : "resumed", by);
+		return true;
+	}
+
+	private synchronized @Nullable Job job(String id) {
+		return this.jobs.get(id);
+	}
+
+	/**
+	 * Finds a job.
+	 * @param id id of the job
+	 * @return the job, if it is known
+	 */
+	public Optional<JobView> find(String id) {
+		return Optional.ofNullable(job(id)).map(Job::view);
+	}
+
+	/**
+	 * Active and recently ended jobs of this instance.
+	 * @return the jobs, newest first
+	 */
+	public List<JobView> all() {
+		List<Job> known;
+		synchronized (this) {
+			known = new ArrayList<>(this.jobs.values());
+		}
+		Collections.reverse(known);
+		return known.stream().map(Job::view).toList();
+	}
+
+	@Override
+	public void start() {
+		this.running = true;
+	}
+
+	/** Cancels all jobs and waits until they end. */
+	@Override
+	public void stop() {
+		List<Thread> left;
+		synchronized (this) {
+			this.running = false;
+			this.threads.keySet().forEach((id) -> Optional.ofNullable(this.jobs.get(id)).ifPresent(Job::cancel));
+			left = new ArrayList<>(this.threads.values());
+		}
+		long limit = this.time.nanoTime() + STOP_LIMIT.toNanos();
+		for (Thread thread : left) {
+			try {
+				thread.join(Math.max(1, (limit - this.time.nanoTime()) / 1_000_000));
+			}
+			catch (InterruptedException ex) {
+				Thread.currentThread().interrupt();
+				return;
+			}
+			if (thread.isAlive()) {
+				LOGGER.warn("Job thread '{}' did not end within {}; shutdown continues", thread.getName(), STOP_LIMIT);
+			}
+		}
+	}
+
+	@Override
+	public boolean isRunning() {
+		return this.running;
+	}
+
+	/** Starts last and stops first, before the consumers. */
+	@Override
+	public int getPhase() {
+		return Integer.MAX_VALUE;
+	}
+
+}

@@ -1,0 +1,30 @@
+package io.queuestarter.internal.control.jobs;
+
+import io.queuestarter.internal.control.jobs.model.JobView;
+
+/**
+ * Receives events of jobs. Called on the thread that starts or cancels the job, or on the
+ * job's thread.
+ */
+public interface JobListener {
+
+	/**
+	 * A job was started.
+	 * @param job the job
+	 */
+	void started(JobView job);
+
+	/**
+	 * A job was cancelled. It may still wait for dead letters in flight.
+	 * @param job the job
+	 * @param by who cancelled it
+	 */
+	void cancelled(JobView job, String by);
+
+	/**
+	 * A job has ended.
+	 * @param job the job
+	 */
+	void ended(JobView job);
+
+}

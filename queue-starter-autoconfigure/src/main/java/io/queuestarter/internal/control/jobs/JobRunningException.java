@@ -1,0 +1,41 @@
+package io.queuestarter.internal.control.jobs;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueException;
+
+/**
+ * Thrown when a job cannot start because another job works on the same dead letters.
+ */
+public final class JobRunningException extends QueueException {
+
+	private static final long serialVersionUID = 1L;
+
+	private final String job;
+
+	private final String instance;
+
+	JobRunningException(String job, String instance, @Nullable String host) {
+		super("Job '" + job + "' is already working on these dead letters, on instance " + instance
+				+ ((host != null) ? " (" + host + ")" : ""), null);
+		this.job = job;
+		this.instance = instance;
+	}
+
+	/**
+	 * Id of the other job.
+	 * @return the id
+	 */
+	public String getJob() {
+		return this.job;
+	}
+
+	/**
+	 * Instance that runs the other job.
+	 * @return name of the instance
+	 */
+	public String getInstance() {
+		return this.instance;
+	}
+
+}

@@ -1,0 +1,147 @@
+package io.queuestarter.internal.control.jobs.lock;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+import org.apache.kafka.clients.admin.MemberDescription;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.control.renewal.ResolvedKeeper;
+
+/**
+ * Ensures that only one job at a time works on a dead-letter topic, across all instances.
+ * Each job joins the consumer group that stores the resolved offsets. Only the member
+ * that is assigned all partitions may work. <em>Job thread only</em>, except
+ * {@link #owner}.
+ */
+public final class JobLock implements ConsumerRebalanceListener {
+
+	/** Time until the group removes a crashed instance. */
+	static final Duration SESSION = Duration.ofSeconds(10);
+
+	/** Job id of the member that {@link ResolvedKeeper} creates; it is no job. */
+	public static final String KEEPER = "keeper";
+
+	private static final String CLIENT_ID_PREFIX = "queue-job-";
+
+	private final Set<TopicPartition> owned = new HashSet<>();
+
+	private final Collection<String> topics;
+
+	private boolean decided;
+
+	private boolean lost;
+
+	/**
+	 * Creates a lock.
+	 * @param topics topics that the job needs exclusively; other topics may be revoked
+	 */
+	public JobLock(Collection<String> topics) {
+		this.topics = Set.copyOf(topics);
+	}
+
+	/**
+	 * Topics to subscribe to: those of the job, and all others for which the group has
+	 * committed offsets. While a group has members, Kafka deletes old offsets of topics
+	 * that no member subscribes to.
+	 */
+	public static Set<String> subscription(KafkaCluster cluster, String group, Collection<String> topics) {
+		Set<String> all = new HashSet<>(topics);
+		List<String> committed = cluster.groups().commits(group).keySet().stream().map(TopicPartition::topic).toList();
+		cluster.topics()
+			.states(committed)
+			.values()
+			.stream()
+			.filter((topic) -> topic.allows(AclOperation.READ))
+			.forEach((topic) -> all.add(topic.name()));
+		return all;
+	}
+
+	/** Consumer properties of a job. */
+	public static Map<String, Object> settings(String group, String job, String instance, long startMillis) {
+		Map<String, Object> settings = new HashMap<>();
+		settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
+		settings.put(ConsumerConfig.CLIENT_ID_CONFIG, CLIENT_ID_PREFIX + job + "@" + instance);
+		settings.put(ConsumerConfig.GROUP_PROTOCOL_CONFIG, "classic");
+		settings.put(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, OldestJobAssignor.class.getName());
+		settings.put(OldestJobAssignor.JOB, String.format("%016d %s", startMillis, job));
+		settings.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, (int) SESSION.toMillis());
+		settings.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, 1_000);
+		settings.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 60_000);
+		return settings;
+	}
+
+	@Override
+	public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+		this.decided = true;
+		this.owned.addAll(partitions);
+	}
+
+	@Override
+	public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+		this.lost |= this.decided
+				&& partitions.stream().anyMatch((partition) -> this.topics.contains(partition.topic()));
+		this.owned.removeAll(partitions);
+	}
+
+	/** Whether the group has assigned partitions, even none. */
+	public boolean isDecided() {
+		return this.decided;
+	}
+
+	/**
+	 * Whether these partitions are assigned to this job and were never revoked. After a
+	 * revocation, another job may have worked on them, so this job's state is stale.
+	 */
+	boolean owns(Collection<TopicPartition> partitions) {
+		return !this.lost && this.owned.containsAll(partitions);
+	}
+
+	/**
+	 * Finds the job that is a member of a group.
+	 * @param cluster asks the broker
+	 * @param group group that stores the resolved offsets
+	 * @param except id of a job to ignore, or {@code null}
+	 * @return the job, or {@code null} if there is none
+	 */
+	public static @Nullable Owner owner(KafkaCluster cluster, String group, @Nullable String except) {
+		return cluster.groups()
+			.members(group)
+			.stream()
+			.map(Owner::of)
+			.filter((owner) -> !owner.job().equals(except) && !owner.job().equals(KEEPER))
+			.findFirst()
+			.orElse(null);
+	}
+
+	/**
+	 * A running job.
+	 *
+	 * @param job id of the job
+	 * @param instance instance that runs it
+	 * @param host client host as seen by the broker
+	 */
+	public record Owner(String job, String instance, String host) {
+
+		private static Owner of(MemberDescription member) {
+			String client = member.clientId();
+			int at = client.indexOf('@');
+			if (!client.startsWith(CLIENT_ID_PREFIX) || at < 0) {
+				return new Owner("?", client, member.host());
+			}
+			return new Owner(client.substring(CLIENT_ID_PREFIX.length(), at), client.substring(at + 1), member.host());
+		}
+
+	}
+
+}

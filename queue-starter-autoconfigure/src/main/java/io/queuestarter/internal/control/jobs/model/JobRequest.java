@@ -1,0 +1,84 @@
+package io.queuestarter.internal.control.jobs.model;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.control.browse.LetterFilter;
+
+/**
+ * Parameters of a job.
+ *
+ * @param action what to do with the dead letters
+ * @param filter selects the dead letters
+ * @param target where to send them; ignored by a purge
+ * @param rate maximum number per second; 0 for no limit
+ * @param max maximum number in total
+ * @param edit changes for a replay, or {@code null}
+ * @param ends end offsets of the plan, which limit the job to these partitions and
+ * offsets; {@code null} without a plan
+ * @param by who requested the job
+ * @param reason reason given by the requester
+ */
+public record JobRequest(JobAction action, LetterFilter filter, JobTarget target, int rate, long max,
+		@Nullable Edit edit, @Nullable PlanEnds ends, @Nullable String by, @Nullable String reason) {
+
+	/**
+	 * Returns a copy limited to the end offsets of a plan.
+	 * @param limits end offsets of the plan
+	 * @return the copy
+	 */
+	public JobRequest until(PlanEnds limits) {
+		return new JobRequest(this.action, this.filter, this.target, this.rate, this.max, this.edit, limits, this.by,
+				this.reason);
+	}
+
+	/**
+	 * Determines where the job stops.
+	 * @param begins start offsets
+	 * @param now end offsets when the job starts
+	 * @return end offsets of the job, exclusive
+	 */
+	public Map<TopicPartition, Long> bounds(Map<TopicPartition, Long> begins, Map<TopicPartition, Long> now) {
+		Map<TopicPartition, Long> bounds = new HashMap<>();
+		begins.forEach((partition, begin) -> {
+			long end = now.getOrDefault(partition, begin);
+			long planned = (this.ends != null) ? this.ends.offsets().getOrDefault(partition, begin) : end;
+			long last = this.filter.highest(partition).orElse(end - 1);
+			bounds.put(partition, Math.max(begin, Math.min(Math.min(end, planned), last + 1)));
+		});
+		return bounds;
+	}
+
+	/**
+	 * Returns a copy with another requester.
+	 * @param who the new requester
+	 * @param why the new reason, or {@code null} to keep the current one
+	 * @return the request
+	 */
+	public JobRequest by(@Nullable String who, @Nullable String why) {
+		return new JobRequest(this.action, this.filter, this.target, this.rate, this.max, this.edit, this.ends, who,
+				(why != null) ? why : this.reason);
+	}
+
+	/**
+	 * Whether this is a purge of whole topics. It deletes the records instead of marking
+	 * them as resolved.
+	 * @return {@code false} for a purge with a filter, and for a merge
+	 */
+	public boolean isPurgeOfAll() {
+		return this.action == JobAction.PURGE && isOfAll();
+	}
+
+	/**
+	 * Whether the job covers whole topics.
+	 * @return {@code false} if a filter or a maximum limits it
+	 */
+	public boolean isOfAll() {
+		return Set.of("topic").containsAll(this.filter.understood().keySet()) && this.max == Long.MAX_VALUE;
+	}
+
+}

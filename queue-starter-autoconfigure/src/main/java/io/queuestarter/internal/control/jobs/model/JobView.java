@@ -1,0 +1,79 @@
+package io.queuestarter.internal.control.jobs.model;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Snapshot of a job.
+ *
+ * @param id id of the job
+ * @param queue id of the queue
+ * @param action what it does
+ * @param status status of the job
+ * @param by who requested it
+ * @param reason reason given by the requester
+ * @param filter conditions that select the dead letters
+ * @param target where merged dead letters go, or {@code null} for a purge
+ * @param edited parts changed by a replay: {@code value} and names of headers
+ * @param rate maximum number per second; 0 for no limit
+ * @param max maximum number in total, or {@code null}
+ * @param instance instance that runs the job
+ * @param created when it was requested
+ * @param started when it began to run
+ * @param ended when it ended
+ * @param snapshotEnd end offsets by partition, exclusive
+ * @param position current offsets by partition
+ * @param toScan number of offsets to read in total
+ * @param scanned number of dead letters read, including resolved ones
+ * @param moved number of dead letters processed, written to a topic or purged
+ * @param notDeleted how many letters a purge of all only marks as resolved, because
+ * letters of other queues come before them
+ * @param failedAgain how many of {@code moved} failed again and were dead-lettered anew
+ * @param skipped number of matching dead letters that were skipped, by reason
+ * @param skippedLetters the first 100 skipped or failed dead letters
+ * @param failed number of dead letters that could not be moved; they stay
+ * @param inFlight number of dead letters in flight
+ * @param ratePerSecond average number moved per second
+ * @param eta estimated remaining time, or {@code null} if unknown
+ * @param waitsFor what currently blocks the job, or {@code null}
+ * @param lastError the last error, or {@code null}
+ */
+public record JobView(String id, String queue, JobAction action, JobStatus status, @Nullable String by,
+		@Nullable String reason, Map<String, Object> filter, @Nullable String target, @Nullable List<String> edited,
+		int rate, @Nullable Long max, String instance, Instant created, @Nullable Instant started,
+		@Nullable Instant ended, Map<String, Long> snapshotEnd, Map<String, Long> position, long toScan, long scanned,
+		long moved, long notDeleted, long failedAgain, Map<String, Long> skipped, List<Skipped> skippedLetters,
+		long failed, int inFlight, double ratePerSecond, @Nullable Duration eta, @Nullable String waitsFor,
+		@Nullable String lastError) {
+
+	/**
+	 * Copies the snapshot for another instance.
+	 * @param shownFilter the conditions that it may see
+	 * @param newStatus status of the job
+	 * @param newEnd when it ended, or {@code null}
+	 * @param newError the last error, or {@code null}
+	 * @return the copy
+	 */
+	public JobView with(Map<String, Object> shownFilter, JobStatus newStatus, @Nullable Instant newEnd,
+			@Nullable String newError) {
+		return new JobView(this.id, this.queue, this.action, newStatus, this.by, this.reason, shownFilter, this.target,
+				this.edited, this.rate, this.max, this.instance, this.created, this.started, newEnd, this.snapshotEnd,
+				this.position, this.toScan, this.scanned, this.moved, this.notDeleted, this.failedAgain, this.skipped,
+				this.skippedLetters, this.failed, this.inFlight, this.ratePerSecond, this.eta, this.waitsFor, newError);
+	}
+
+	/**
+	 * A dead letter that was skipped or failed.
+	 *
+	 * @param dlq its position, {@code topic-partition@offset}
+	 * @param reason why it stays
+	 */
+	public record Skipped(String dlq, String reason) {
+
+	}
+
+}

@@ -1,0 +1,36 @@
+package io.queuestarter.internal.control.jobs.model;
+
+import java.util.Locale;
+
+/**
+ * Why a job skips a dead letter that matches the filter.
+ */
+public enum SkipReason {
+
+	/** It has reached the maximum number of merges. */
+	MAX_MERGES,
+
+	/** Its headers do not name a source topic. */
+	NO_ORIGIN,
+
+	/** The queue does not consume its source topic. */
+	FOREIGN_ORIGIN,
+
+	/** Its source topic no longer exists. */
+	VANISHED_ORIGIN,
+
+	/** It has no value, because the value was too large for the dead-letter topic. */
+	NO_VALUE,
+
+	/** A later version wrote it, in a format that this one cannot read. */
+	UNREADABLE;
+
+	/**
+	 * The reason as shown in responses.
+	 * @return lower case with underscores
+	 */
+	public String tag() {
+		return name().toLowerCase(Locale.ROOT);
+	}
+
+}

@@ -1,0 +1,120 @@
+package io.queuestarter.internal.control.jobs.move;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.jobs.model.Edit;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+
+/**
+ * Delivers dead letters to the handler of their queue.
+ */
+public final class HandlerMover implements Mover {
+
+	private static final long HELD_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+	private final Redelivery redelivery;
+
+	private final @Nullable Edit edit;
+
+	private final List<Pending> pending = new ArrayList<>();
+
+	/** Time of the last result, or at which none was expected. */
+	private long movedNanos;
+
+	private final TimeSource time;
+
+	public HandlerMover(Redelivery redelivery, @Nullable Edit edit, TimeSource time) {
+		this.time = time;
+		this.movedNanos = this.time.nanoTime();
+		this.redelivery = redelivery;
+		this.edit = edit;
+	}
+
+	@Override
+	public @Nullable String obstacle() {
+		return this.redelivery.obstacle();
+	}
+
+	@Override
+	public @Nullable String holdUp() {
+		if (this.pending.isEmpty() || this.time.nanoTime() - this.movedNanos < HELD_UP_NANOS) {
+			return null;
+		}
+		WaitReason reason = this.pending.get(0).delivery().waitsFor();
+		return (reason != null) ? reason.text() : null;
+	}
+
+	@Override
+	public boolean hasRoom() {
+		return this.redelivery.hasRoom();
+	}
+
+	@Override
+	public void move(DeadLetter letter) {
+		String source = Objects.requireNonNull(letter.originTopic());
+		ConsumerRecord<byte[], byte[]> record = (this.edit != null) ? this.edit.apply(letter.record())
+				: letter.record();
+		this.pending.add(new Pending(letter, this.redelivery.deliver(record, source)));
+	}
+
+	@Override
+	public void collect(BiConsumer<DeadLetter, MoveResult> sink) {
+		this.redelivery.flush();
+		int before = this.pending.size();
+		Iterator<Pending> iterator = this.pending.iterator();
+		while (iterator.hasNext()) {
+			Pending next = iterator.next();
+			MoveResult result = next.result();
+			if (result != null) {
+				iterator.remove();
+				sink.accept(next.letter(), result);
+			}
+		}
+		if (before == 0 || this.pending.size() < before) {
+			this.movedNanos = this.time.nanoTime();
+		}
+	}
+
+	@Override
+	public int inFlight() {
+		return this.pending.size();
+	}
+
+	@Override
+	public void stop() {
+		this.redelivery.letGoIdle();
+	}
+
+	@Override
+	public void close() {
+		this.redelivery.close();
+	}
+
+	/**
+	 * A dead letter that is in flight.
+	 */
+	private record Pending(DeadLetter letter, Delivery delivery) {
+
+		@Nullable MoveResult result() {
+			return switch (this.delivery.state()) {
+				case SETTLED -> MoveResult.DONE;
+				case REDIRECTED -> this.delivery.waitedFor(WaitReason.MOVE) ? MoveResult.DONE : MoveResult.FAILED_AGAIN;
+				case LET_GO -> MoveResult.LET_GO;
+				default -> null;
+			};
+		}
+
+	}
+
+}

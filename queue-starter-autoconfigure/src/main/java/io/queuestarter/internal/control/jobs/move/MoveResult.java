@@ -1,0 +1,53 @@
+package io.queuestarter.internal.control.jobs.move;
+
+import org.apache.kafka.common.errors.RecordBatchTooLargeException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.SerializationException;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.deadletter.Refusals;
+
+/**
+ * Result of moving a dead letter.
+ *
+ * @param end kind of result
+ * @param error the error, or {@code null}
+ */
+public record MoveResult(End end, @Nullable Throwable error) {
+
+	static final MoveResult DONE = new MoveResult(End.DONE, null);
+
+	static final MoveResult FAILED_AGAIN = new MoveResult(End.FAILED_AGAIN, null);
+
+	static final MoveResult LET_GO = new MoveResult(End.LET_GO, null);
+
+	static MoveResult failed(Throwable error) {
+		return new MoveResult(isOfLetter(error) ? End.UNFIT : End.FAILED, error);
+	}
+
+	/** Whether the error concerns only this record, not the target. */
+	private static boolean isOfLetter(Throwable error) {
+		return error instanceof RecordTooLargeException || error instanceof RecordBatchTooLargeException
+				|| Refusals.isOfRecord(error) || error instanceof SerializationException;
+	}
+
+	public enum End {
+
+		/** Processed, written or marked as resolved. */
+		DONE,
+
+		/** The handler failed again, and the broker acknowledged the new dead letter. */
+		FAILED_AGAIN,
+
+		/** Cancelled; it stays. */
+		LET_GO,
+
+		/** The target topic does not accept this record; it stays. */
+		UNFIT,
+
+		/** The move failed for another reason; it stays. */
+		FAILED
+
+	}
+
+}

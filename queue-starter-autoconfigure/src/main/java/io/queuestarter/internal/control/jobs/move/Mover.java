@@ -1,0 +1,47 @@
+package io.queuestarter.internal.control.jobs.move;
+
+import java.util.function.BiConsumer;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.control.browse.DeadLetter;
+
+/**
+ * Moves dead letters to the target of a job. <em>Job thread only.</em>
+ */
+public interface Mover extends AutoCloseable {
+
+	/** What currently blocks all moves, or null. */
+	@Nullable String obstacle();
+
+	/**
+	 * What the oldest dead letter in flight waits for, if no result has come for a while;
+	 * or null.
+	 */
+	default @Nullable String holdUp() {
+		return null;
+	}
+
+	/** Whether another dead letter can be moved now. */
+	boolean hasRoom();
+
+	/** Starts to move a dead letter. Never blocks for long. */
+	void move(DeadLetter letter);
+
+	/**
+	 * Reports the results since the last call.
+	 * @param sink receives each result once
+	 */
+	void collect(BiConsumer<DeadLetter, MoveResult> sink);
+
+	/** Number of dead letters in flight. */
+	int inFlight();
+
+	/** Cancels moves that have not started. */
+	void stop();
+
+	/** Cancels all moves in flight. */
+	@Override
+	void close();
+
+}

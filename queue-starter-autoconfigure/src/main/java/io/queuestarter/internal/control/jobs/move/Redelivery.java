@@ -1,0 +1,193 @@
+package io.queuestarter.internal.control.jobs.move;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
+import io.queuestarter.internal.engine.delivery.range.Progress;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.PartitionLedger;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueState;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * Delivers dead letters to a queue's handler. They take turns with the partitions of
+ * their priority, and use only a share of the slots while new records wait. Their offsets
+ * are tracked for this job only and never committed. <em>Job thread only.</em>
+ */
+public final class Redelivery implements AutoCloseable {
+
+	/** Larger than the number of dead letters a job has in flight. */
+	private static final int WINDOW = 10_000;
+
+	private static final Runnable NOBODY = () -> {
+	};
+
+	private final Queue queue;
+
+	/**
+	 * The job reads only a few letters ahead. For {@code priority.max-delta}, all wait
+	 * since its start.
+	 */
+	private final long startedNanos;
+
+	private final AckedSetCodec codec = new AckedSetCodec();
+
+	/** By priority, and then by lane index. */
+	private final Map<Integer, List<TaskQueue<Delivery>>> tasks = new HashMap<>();
+
+	/** Dead letters that wait for others, so that they form a batch. */
+	private final Map<TaskQueue<Delivery>, List<Delivery>> gathered = new LinkedHashMap<>();
+
+	private final Map<Stage, Map<TopicPartition, Assignment>> assignments = new HashMap<>();
+
+	public Redelivery(Queue queue) {
+		this.queue = queue;
+		this.startedNanos = queue.time().nanoTime();
+	}
+
+	/** Why the handler cannot be called now, or null if it can. */
+	@Nullable String obstacle() {
+		QueueState state = this.queue.state();
+		boolean paused = this.queue.isPaused();
+		if (state != QueueState.RUNNING && state != QueueState.STARTING && !paused) {
+			return "queue is " + state;
+		}
+		if (!this.queue.pausesAndLimits().areKnown()) {
+			return "commands of operators are not read yet";
+		}
+		if (paused && assignments().anyMatch((assignment) -> assignment.outstanding() > 0)) {
+			// One dead letter is tried: if it succeeds, the pause ends.
+			return "queue is PAUSED because record after record failed";
+		}
+		return this.queue.bytes().isSpent() ? "buffer.max-size is reached" : null;
+	}
+
+	/**
+	 * Whether another dead letter can be delivered now. Limits the number that wait for a
+	 * slot and the offsets tracked per partition.
+	 */
+	boolean hasRoom() {
+		for (List<TaskQueue<Delivery>> lanes : this.tasks.values()) {
+			for (int lane = 0; lane < lanes.size(); lane++) {
+				if (lanes.get(lane).waiting() >= this.queue.engines().get(lane).dispatcher().limit()) {
+					return false;
+				}
+			}
+		}
+		return !this.queue.bytes().isSpent() && assignments().allMatch(Redelivery::hasRoom);
+	}
+
+	/**
+	 * Removes cancelled dead letters, which stay in their topic, when the ledger is half
+	 * full.
+	 */
+	private static boolean hasRoom(Assignment assignment) {
+		PartitionLedger<Delivery> ledger = assignment.ledger();
+		if (ledger.tracked() >= WINDOW / 2) {
+			ledger.forEachOutstanding(assignment::forget);
+			ledger.advance();
+		}
+		return ledger.tracked() < WINDOW / 2;
+	}
+
+	private Stream<Assignment> assignments() {
+		return this.assignments.values().stream().flatMap((partitions) -> partitions.values().stream());
+	}
+
+	private RecordContext contextOf(ConsumerRecord<byte[], byte[]> letter) {
+		return this.queue.settings().lanes().rules().of(letter.headers());
+	}
+
+	/**
+	 * Delivers a dead letter to the handler. It is processed, dead-lettered again, moved
+	 * to the owner of its source partition, or cancelled if the queue stops.
+	 * @param letter the dead letter; in ascending offset order per partition
+	 * @param source its source topic
+	 * @return the delivery, whose state shows the result
+	 */
+	Delivery deliver(ConsumerRecord<byte[], byte[]> letter, String source) {
+		Assignment assignment = this.assignments.computeIfAbsent(Stage.merge(source), (stage) -> new HashMap<>())
+			.computeIfAbsent(new TopicPartition(letter.topic(), letter.partition()),
+					(partition) -> assignment(partition, source, letter.offset()));
+		assignment.ledger().advance();
+		RecordContext context = contextOf(letter);
+		if (!context.isServed()) {
+			throw new IllegalArgumentException("Lane of " + letter + " is not served");
+		}
+		Delivery delivery = assignment.admit(letter, context, this.startedNanos);
+		if (this.queue.admission().admits(delivery)) {
+			gather(delivery);
+		}
+		return delivery;
+	}
+
+	private void gather(Delivery delivery) {
+		int lane = delivery.context().index();
+		QueueProperties.Batch batch = this.queue.engines().get(lane).settings().properties().batch();
+		List<Delivery> together = this.gathered.computeIfAbsent(delivery.assignment().queues().own().get(lane),
+				(same) -> new ArrayList<>());
+		together.add(delivery);
+		if (batch == null || together.size() >= batch.size()) {
+			flush();
+		}
+	}
+
+	/**
+	 * Submits the dead letters whose batch is not full. Call it when no further one can
+	 * be delivered now.
+	 */
+	void flush() {
+		this.gathered.forEach(TaskQueue::submit);
+		this.gathered.clear();
+	}
+
+	private Assignment assignment(TopicPartition partition, String source, long offset) {
+		List<TaskQueue<Delivery>> lanes = this.tasks.computeIfAbsent(
+				this.queue.settings().properties().priority().rankOf(source),
+				(rank) -> this.queue.engines()
+					.stream()
+					.map((engine) -> engine.dispatcher().openForReruns(rank))
+					.toList());
+		return new Assignment(partition, Stage.merge(source), new Progress(offset, AckedSet.EMPTY, -1), WINDOW,
+				this.codec, new PartitionTasks(lanes, List.of(), List.of()), this.queue.bytes(),
+				new ByteBudget(Long.MAX_VALUE, NOBODY), NOBODY);
+	}
+
+	/**
+	 * Cancels all dead letters that are not being processed, and starts no others.
+	 */
+	void letGoIdle() {
+		this.tasks.values().forEach((lanes) -> lanes.forEach(TaskQueue::close));
+		forEachOutstanding(Delivery::letGoIfIdle);
+	}
+
+	/** Cancels all dead letters, including those being processed. */
+	@Override
+	public void close() {
+		this.tasks.values().forEach((lanes) -> lanes.forEach(TaskQueue::close));
+		forEachOutstanding(Delivery::letGo);
+	}
+
+	private void forEachOutstanding(Consumer<Delivery> action) {
+		assignments().forEach((assignment) -> assignment.ledger().forEachOutstanding(action));
+	}
+
+}

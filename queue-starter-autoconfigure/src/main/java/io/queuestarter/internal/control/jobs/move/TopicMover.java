@@ -1,0 +1,204 @@
+package io.queuestarter.internal.control.jobs.move;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+import com.netflix.concurrency.limits.limit.Gradient2Limit;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.BufferExhaustedException;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.Compression;
+import io.queuestarter.internal.base.cluster.CopyProducers;
+import io.queuestarter.internal.base.cluster.WriteWindow;
+import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.jobs.model.Edit;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.deadletter.Refusals;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.delivery.headers.Provenance;
+import io.queuestarter.internal.engine.delivery.range.RangeMemory;
+
+/**
+ * Writes dead letters to a named topic or to their source topics. The result of each is
+ * the broker's response to its write. The idempotent producer retries writes within its
+ * delivery timeout. This class only repeats writes that need compression, or failed for a
+ * passing reason before they were written.
+ * <p>
+ * When the write latency rises, the job reduces the number of writes in flight. This uses
+ * the gradient limit of Netflix's concurrency-limits.
+ */
+public final class TopicMover implements Mover {
+
+	/** Minimum number of writes in flight, and the step by which the limit grows. */
+	private static final int LEAST_LIMIT = 100;
+
+	/** Factor by which latency may exceed its average before the limit shrinks. */
+	private static final double TOLERANCE = 4;
+
+	/**
+	 * Maximum number of writes of one record whose batch is refused because of others.
+	 */
+	private static final int MOST_TIMES = 5;
+
+	private final WriteWindow window;
+
+	private final CopyProducers producers;
+
+	private final JobTarget target;
+
+	private final @Nullable Edit edit;
+
+	private final Gradient2Limit limit;
+
+	/** Filled by the producer's thread, emptied by the job's thread. */
+	private final ConcurrentLinkedQueue<Ended> ended = new ConcurrentLinkedQueue<>();
+
+	private final Map<String, Integer> partitions = new HashMap<>();
+
+	/**
+	 * Failed writes that are not collected yet. Later records must not overtake their
+	 * repeats.
+	 */
+	private final AtomicInteger failures = new AtomicInteger();
+
+	private int inFlight;
+
+	/** Repeated writes in flight. */
+	private int repeats;
+
+	private final TimeSource time;
+
+	public TopicMover(CopyProducers producers, JobTarget target, @Nullable Edit edit, int most, TimeSource time) {
+		this.time = time;
+		this.window = new WriteWindow(this.time::nanoTime);
+		this.producers = producers;
+		this.target = target;
+		this.edit = edit;
+		this.limit = Gradient2Limit.newBuilder()
+			.initialLimit(most)
+			.minLimit(Math.min(LEAST_LIMIT, most))
+			.queueSize(Math.min(LEAST_LIMIT, most))
+			.rttTolerance(TOLERANCE)
+			.maxConcurrency(most)
+			.build();
+	}
+
+	@Override
+	public @Nullable String obstacle() {
+		return null;
+	}
+
+	@Override
+	public boolean hasRoom() {
+		// Repeated records need their own batch, or they might be refused again.
+		return this.repeats == 0 && this.failures.get() == 0 && this.window.hasRoom()
+				&& this.inFlight < this.limit.getLimit();
+	}
+
+	@Override
+	public void move(DeadLetter letter) {
+		ConsumerRecord<byte[], byte[]> record = (this.edit != null) ? this.edit.apply(letter.record())
+				: letter.record();
+		ProducerRecord<byte[], byte[]> copy = new Provenance(Origin.of(letter.record(), true), letter.merges() + 1)
+			.copy(record, topicOf(letter), partitionOf(letter), DeadLetterHeaders.original(record), this.time.now());
+		send(letter, copy, Compression.CONFIGURED, 1);
+	}
+
+	private void send(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression, int time) {
+		int before = this.inFlight++;
+		this.window.sent(RangeMemory.sizeOf(letter.record()));
+		this.repeats += (time > 1) ? 1 : 0;
+		long start = this.time.nanoTime();
+		// The producer may accept the record, throw, and still run the callback later.
+		AtomicBoolean isEnded = new AtomicBoolean();
+		Consumer<@Nullable Exception> end = (error) -> {
+			if (!isEnded.getAndSet(true)) {
+				this.failures.addAndGet((error != null) ? 1 : 0);
+				this.ended.add(
+						new Ended(letter, copy, compression, time, start, this.time.nanoTime() - start, before, error));
+			}
+		};
+		try {
+			this.producers.of(copy.topic(), compression).send(copy, (metadata, error) -> end.accept(error));
+		}
+		catch (RuntimeException ex) {
+			end.accept(ex);
+		}
+	}
+
+	private String topicOf(DeadLetter letter) {
+		return Objects
+			.requireNonNull((this.target.kind() == JobTarget.Kind.SOURCE) ? letter.originTopic() : this.target.topic());
+	}
+
+	/** Keeps the original partition, so that records with the same key stay in order. */
+	private @Nullable Integer partitionOf(DeadLetter letter) {
+		Integer origin = letter.originPartition();
+		if (origin == null || this.target.kind() != JobTarget.Kind.SOURCE) {
+			return null;
+		}
+		int count = this.partitions.computeIfAbsent(topicOf(letter),
+				(topic) -> this.producers.of(topic, Compression.CONFIGURED).partitionsFor(topic).size());
+		return (origin < count) ? origin : null;
+	}
+
+	@Override
+	public void collect(BiConsumer<DeadLetter, MoveResult> sink) {
+		Ended next = this.ended.poll();
+		while (next != null) {
+			this.inFlight--;
+			this.failures.addAndGet((next.error() != null) ? -1 : 0);
+			this.window.answered(RangeMemory.sizeOf(next.letter().record()), next.error() == null);
+			this.repeats -= (next.time() > 1) ? 1 : 0;
+			this.limit.onSample(next.startNanos(), Math.max(1, next.latencyNanos()), next.before() + 1,
+					next.error() != null);
+			Compression smaller = (next.error() != null) ? next.compression().after(next.error()) : null;
+			if (smaller != null) {
+				send(next.letter(), next.copy(), smaller, next.time() + 1);
+			}
+			else if (next.error() != null && isPassing(next.copy().topic(), next.error()) && next.time() < MOST_TIMES) {
+				send(next.letter(), next.copy(), next.compression(), next.time() + 1);
+			}
+			else {
+				sink.accept(next.letter(), (next.error() == null) ? MoveResult.DONE : MoveResult.failed(next.error()));
+			}
+			next = this.ended.poll();
+		}
+	}
+
+	private boolean isPassing(String topic, Exception error) {
+		return this.producers.failed(topic, error) || Refusals.isOfAnother(error)
+				|| error instanceof BufferExhaustedException;
+	}
+
+	@Override
+	public int inFlight() {
+		return this.inFlight;
+	}
+
+	@Override
+	public void stop() {
+		// Writes that the producer has accepted cannot be cancelled.
+	}
+
+	@Override
+	public void close() {
+		this.producers.reset();
+	}
+
+	private record Ended(DeadLetter letter, ProducerRecord<byte[], byte[]> copy, Compression compression, int time,
+			long startNanos, long latencyNanos, int before, @Nullable Exception error) {
+
+	}
+
+}

@@ -1,0 +1,106 @@
+package io.queuestarter.internal.control.jobs.plan;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.internal.control.browse.CountedNames;
+import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.LetterPass;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobRequest;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.control.jobs.model.PlanEnds;
+import io.queuestarter.internal.control.jobs.model.SkipReason;
+import io.queuestarter.internal.control.jobs.run.LetterJudge;
+
+/**
+ * What a job would do with the dead letters that were read so far. <em>Not
+ * thread-safe.</em>
+ */
+final class PlanCount {
+
+	private final JobRequest request;
+
+	private final LetterJudge judge;
+
+	private final LetterPass pass;
+
+	private final Map<String, Long> perException = new HashMap<>();
+
+	private final Map<String, Long> perTarget = new HashMap<>();
+
+	private final Map<String, Long> skipped = new HashMap<>();
+
+	/**
+	 * Where the dead letters end that the maximum allows.
+	 */
+	private final Map<TopicPartition, Long> reached = new HashMap<>();
+
+	private final CountedNames exceptions = new CountedNames();
+
+	private long matched;
+
+	private long moves;
+
+	private long notDeleted;
+
+	private long old;
+
+	PlanCount(JobRequest request, LetterJudge judge) {
+		this.request = request;
+		this.judge = judge;
+		this.pass = new LetterPass(request.filter(), request.isPurgeOfAll(), this::add);
+	}
+
+	LetterPass pass() {
+		return this.pass;
+	}
+
+	private void add(DeadLetter letter, boolean isResolved) {
+		boolean isKept = this.judge.keeps(letter);
+		if (isResolved || !this.judge.selects(letter)) {
+			return;
+		}
+		this.matched++;
+		SkipReason reason = this.judge.reasonToStay(letter);
+		if (reason != null || this.judge.refusal(letter) != null) {
+			this.skipped.merge((reason != null) ? reason.tag() : "refused", 1L, Long::sum);
+		}
+		else if (this.moves < this.request.max()) {
+			this.moves++;
+			this.notDeleted += isKept ? 1 : 0;
+			this.old += this.judge.isOld(letter) ? 1 : 0;
+			this.reached.put(letter.partition(), letter.offset() + 1);
+			this.perException.merge(this.exceptions.of(letter.kind()), 1L, Long::sum);
+			this.perTarget.merge(target(letter), 1L, Long::sum);
+		}
+	}
+
+	private String target(DeadLetter letter) {
+		if (this.request.action() == JobAction.PURGE) {
+			return letter.partition().topic();
+		}
+		return (this.request.target().kind() == JobTarget.Kind.SOURCE) ? String.valueOf(letter.originTopic())
+				: this.request.target().toString();
+	}
+
+	/**
+	 * The plan for the counted letters. Its job ends where they do, even if somebody
+	 * repeats it.
+	 */
+	Plan plan(Map<String, String> obstacles) {
+		PlanEnds ends = new PlanEnds(
+				(this.moves == this.request.max()) ? Map.copyOf(this.reached) : this.pass.positions(),
+				this.pass.topics());
+		return new Plan(this.request.until(ends), this.matched, this.moves, this.notDeleted, this.pass.scanned(),
+				this.pass.scanned() + this.pass.left(), this.pass.left() == 0, new TreeMap<>(this.perException),
+				new TreeMap<>(this.perTarget), this.old, new TreeMap<>(this.skipped),
+				(this.request.rate() > 0) ? Duration.ofSeconds(-Math.floorDiv(-this.moves, this.request.rate())) : null,
+				obstacles);
+	}
+
+}

@@ -1,0 +1,78 @@
+package io.queuestarter.internal.control.jobs.plan;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.jobs.model.JobRequest;
+import io.queuestarter.internal.control.jobs.model.MergeRules;
+import io.queuestarter.internal.control.jobs.run.LetterJudge;
+import io.queuestarter.internal.control.jobs.run.PrefixPurge;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Creates plans (dry runs) of jobs. <em>Thread-safe.</em>
+ */
+public final class Planner {
+
+	/**
+	 * How long a partial count waits for the next request. That limits their number,
+	 * because each takes the time of a search.
+	 */
+	private static final Duration PATIENCE = Duration.ofMinutes(5);
+
+	private final Map<List<Object>, Unfinished> unfinished = new ConcurrentHashMap<>();
+
+	private final DeadLetterBrowser browser;
+
+	private final MergeRules rules;
+
+	/**
+	 * Creates a planner.
+	 * @param browser reads dead letters
+	 * @param rules which dead letters can be merged
+	 */
+	public Planner(DeadLetterBrowser browser, MergeRules rules) {
+		this.browser = browser;
+		this.rules = rules;
+	}
+
+	/**
+	 * Creates a plan. If the time of a search is too short, the plan is partial, and the
+	 * same request counts on.
+	 * @param queue queue of the dead letters
+	 * @param request parameters of the job
+	 * @return the plan; its job covers the counted letters and no others
+	 */
+	public Plan plan(Queue queue, JobRequest request) {
+		LetterSource source = LetterSource.of(queue);
+		List<Object> key = List.of(queue.id(), request.action(), request.filter().understood(), request.target(),
+				request.rate(), request.max());
+		this.unfinished.values().removeIf((other) -> other.expires().isBefore(queue.time().now()));
+		Unfinished earlier = this.unfinished.remove(key);
+		PlanCount count = (earlier != null) ? earlier.count() : null;
+		if (count == null || !this.browser.advance(source, count.pass())) {
+			count = new PlanCount(request, new LetterJudge(queue, request, this.rules, source));
+			this.browser.advance(source, count.pass());
+		}
+		Map<String, String> obstacles = new TreeMap<>();
+		if (request.isPurgeOfAll()) {
+			new PrefixPurge(source.cluster().topics()).obstacles(count.pass().positions().keySet())
+				.forEach((partition, obstacle) -> obstacles.put(partition.toString(), obstacle));
+		}
+		Plan plan = count.plan(obstacles);
+		if (!plan.complete() && request.edit() == null) {
+			this.unfinished.put(key, new Unfinished(count, queue.time().now().plus(PATIENCE)));
+		}
+		return plan;
+	}
+
+	private record Unfinished(PlanCount count, Instant expires) {
+	}
+
+}

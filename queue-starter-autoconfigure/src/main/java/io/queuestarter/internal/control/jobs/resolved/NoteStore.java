@@ -1,0 +1,98 @@
+package io.queuestarter.internal.control.jobs.resolved;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RetriableException;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.Compression;
+import io.queuestarter.internal.base.cluster.CopyProducers;
+import io.queuestarter.internal.control.browse.LetterScanner;
+import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.LogSpan;
+import io.queuestarter.internal.control.browse.ResolvedNotes;
+import io.queuestarter.internal.control.jobs.model.JobFailedException;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+
+/**
+ * Reads and writes the {@link ResolvedNotes} of a job. Its clients are created when they
+ * are needed. <em>Job thread only.</em>
+ */
+final class NoteStore implements AutoCloseable {
+
+	/**
+	 * The job must poll within a minute to keep its lock.
+	 */
+	private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+	private final LetterSource source;
+
+	private final CopyProducers producers;
+
+	NoteStore(LetterSource source) {
+		this.source = source;
+		this.producers = source.cluster().newJobProducers();
+	}
+
+	Map<TopicPartition, OffsetRanges> read(Map<TopicPartition, OffsetAndMetadata> commits) {
+		List<LetterScanner> opened = new ArrayList<>();
+		try {
+			return ResolvedNotes.read(this.source, commits, () -> {
+				opened.add(LetterScanner.open(this.source.cluster(), this.source.cluster().time()::nanoTime));
+				return opened.get(0);
+			}, TIMEOUT);
+		}
+		finally {
+			opened.forEach(LetterScanner::close);
+		}
+	}
+
+	/**
+	 * Writes notes and waits for the broker.
+	 * @return where they are
+	 * @throws JobFailedException if they are refused
+	 * @throws QueueException if another attempt may succeed
+	 */
+	LogSpan write(TopicPartition partition, OffsetRanges offsets) {
+		String failure = "Could not write to '" + partition + "' which dead letters are resolved: ";
+		Producer<byte[], byte[]> producer = this.producers.of(partition.topic(), Compression.CONFIGURED);
+		LongSummaryStatistics written = new LongSummaryStatistics();
+		try {
+			for (ProducerRecord<byte[], byte[]> note : ResolvedNotes.of(this.source.group(), partition, offsets)) {
+				written.accept(producer.send(note).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).offset());
+			}
+			return new LogSpan(written.getMin(), written.getMax() + 1);
+		}
+		catch (ExecutionException | KafkaException ex) {
+			Throwable cause = Objects.requireNonNullElse(ex.getCause(), ex);
+			throw (this.producers.failed(partition.topic(), cause) || cause instanceof RetriableException)
+					? new QueueException(failure + cause, ex) : new JobFailedException(failure + cause, ex);
+		}
+		catch (TimeoutException ex) {
+			throw new QueueException(failure + "no broker answered in time", ex);
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new JobFailedException(failure + "interrupted", ex);
+		}
+	}
+
+	@Override
+	public void close() {
+		this.producers.reset();
+	}
+
+}

@@ -1,0 +1,271 @@
+package io.queuestarter.internal.control.jobs.resolved;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.RetriableCommitFailedException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.Resolved;
+import io.queuestarter.internal.control.browse.ResolvedCommit;
+import io.queuestarter.internal.control.browse.UnreadableCommits;
+import io.queuestarter.internal.control.jobs.model.JobFailedException;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
+
+/**
+ * Tracks and commits the resolved offsets of a job. <em>Job thread only.</em>
+ * <p>
+ * At most one commit is in flight. After a crash, the next job repeats everything that
+ * was not committed. Callers therefore limit {@link #unsaved()}.
+ */
+public final class ResolvedLog implements AutoCloseable {
+
+	private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+	/** How long commits may keep failing; longer than a coordinator failover takes. */
+	private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+	private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+
+	private static final Duration SAVE_LIMIT = Duration.ofSeconds(30);
+
+	private static final Duration POLL = Duration.ofMillis(50);
+
+	/**
+	 * Enough for a commit that only refers to notes.
+	 */
+	private static final int LEAST_ROOM = 256;
+
+	private final Consumer<byte[], byte[]> consumer;
+
+	private final Runnable check;
+
+	private final Map<TopicPartition, ResolvedOffsets> partitions = new HashMap<>();
+
+	private final AckedSetCodec codec = new AckedSetCodec();
+
+	private final NoteStore notes;
+
+	/**
+	 * Length of metadata that the broker is believed to accept.
+	 */
+	private int room = AckedSetCodec.MAX_LENGTH;
+
+	private int unsaved;
+
+	private boolean inFlight;
+
+	private long nextCheck;
+
+	private long firstFailureNanos;
+
+	private boolean failing;
+
+	private @Nullable RuntimeException fatal;
+
+	private final TimeSource time;
+
+	/**
+	 * Reads the offsets that earlier jobs resolved.
+	 * @param source the dead letters
+	 * @param consumer reads and commits offsets
+	 * @param starts start offsets by partition
+	 * @param check throws if this job must no longer commit
+	 */
+	public ResolvedLog(LetterSource source, Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> starts,
+			Runnable check) {
+		this.time = source.cluster().time();
+		this.nextCheck = this.time.nanoTime();
+		this.consumer = consumer;
+		this.check = check;
+		Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(starts.keySet(), TIMEOUT);
+		Map<TopicPartition, Long> ends = consumer.endOffsets(starts.keySet(), TIMEOUT);
+		Map<String, TopicState> topics = source.cluster().topics().states(source.topics());
+		UnreadableCommits.refuse(source, topics.values(), committed);
+		this.notes = new NoteStore(source);
+		Map<TopicPartition, OffsetRanges> noted = this.notes.read(committed);
+		starts.forEach((partition, start) -> this.partitions.put(partition,
+				new ResolvedOffsets(
+						Resolved.of(committed.get(partition), noted.get(partition), ends.getOrDefault(partition, 0L)),
+						Optional.ofNullable(committed.get(partition)).flatMap(ResolvedCommit::read).orElse(null), start,
+						PartitionStamp.of(Objects.requireNonNull(topics.get(partition.topic())).identity(),
+								partition.partition()))));
+	}
+
+	public ResolvedOffsets of(TopicPartition partition) {
+		return Objects.requireNonNull(this.partitions.get(partition));
+	}
+
+	public void resolved(TopicPartition partition, long offset) {
+		of(partition).add(offset, offset);
+		this.unsaved++;
+	}
+
+	/** Number of resolved dead letters that are not committed yet. */
+	public int unsaved() {
+		return this.unsaved;
+	}
+
+	/** Commits changes, unless a commit is in flight. */
+	public void commit() {
+		if (this.fatal != null) {
+			throw this.fatal;
+		}
+		if (this.inFlight) {
+			return;
+		}
+		Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();
+		if (!succeeds(() -> collect(changes)) || changes.isEmpty() || !mayCommit()) {
+			changes.keySet().forEach((partition) -> of(partition).touch());
+			return;
+		}
+		int saves = this.unsaved;
+		int tried = this.room;
+		this.inFlight = true;
+		this.consumer.commitAsync(changes, (offsets, error) -> {
+			this.inFlight = false;
+			if (error == null) {
+				this.unsaved -= saves;
+				this.failing = false;
+			}
+			else {
+				changes.keySet().forEach((partition) -> of(partition).touch());
+				if (!(isRetriable(error) || shortens(error, tried)) || hasFailedForLong()) {
+					this.fatal = new JobFailedException("Resolved offsets could not be committed: " + error, error);
+				}
+			}
+		});
+	}
+
+	private boolean hasFailedForLong() {
+		long now = this.time.nanoTime();
+		if (!this.failing) {
+			this.failing = true;
+			this.firstFailureNanos = now;
+		}
+		return now - this.firstFailureNanos > PATIENCE.toNanos();
+	}
+
+	/**
+	 * Lowers the length of metadata if the broker has refused it. Its limit cannot be
+	 * read without a permission for the cluster.
+	 */
+	private boolean shortens(Exception error, int tried) {
+		if (error instanceof OffsetMetadataTooLarge && tried > LEAST_ROOM) {
+			this.room = Math.min(this.room, tried / 4);
+			return true;
+		}
+		return false;
+	}
+
+	/** A group rejects commits during a rebalance; they can be retried. */
+	private static boolean isRetriable(Exception error) {
+		return error instanceof RetriableException || error instanceof RetriableCommitFailedException
+				|| error instanceof RebalanceInProgressException;
+	}
+
+	/** Checks only at intervals, because a check takes about as long as a commit. */
+	private boolean mayCommit() {
+		return this.time.nanoTime() - this.nextCheck < 0 || isChecked();
+	}
+
+	/** Returns false if the broker does not respond; nothing is committed then. */
+	private boolean isChecked() {
+		return succeeds(() -> {
+			this.check.run();
+			this.nextCheck = this.time.nanoTime() + CHECK_INTERVAL.toNanos();
+		});
+	}
+
+	private boolean succeeds(Runnable request) {
+		try {
+			request.run();
+			return true;
+		}
+		catch (JobFailedException ex) {
+			throw ex;
+		}
+		catch (QueueException ex) {
+			if (hasFailedForLong()) {
+				throw ex;
+			}
+			return false;
+		}
+	}
+
+	/** Throws if this job must no longer commit. */
+	public void check() {
+		this.check.run();
+	}
+
+	/**
+	 * Commits all changes and waits for the response. Call it last, because it discards
+	 * the records it polls.
+	 */
+	public void save() {
+		long limit = this.time.nanoTime() + SAVE_LIMIT.toNanos();
+		while (!isChecked() || !saveAll()) {
+			if (this.time.nanoTime() - limit > 0) {
+				throw new JobFailedException("Resolved offsets could not be committed within " + SAVE_LIMIT, null);
+			}
+			this.consumer.pause(this.consumer.assignment());
+			this.consumer.poll(POLL);
+		}
+	}
+
+	/** Returns false if it may succeed after another poll. */
+	private boolean saveAll() {
+		this.partitions.values().forEach(ResolvedOffsets::touch);
+		Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();
+		int tried = this.room;
+		if (!succeeds(() -> collect(changes))) {
+			return false;
+		}
+		try {
+			this.consumer.commitSync(changes, TIMEOUT);
+			this.unsaved = 0;
+			return true;
+		}
+		catch (KafkaException ex) {
+			if (isRetriable(ex) || shortens(ex, tried)) {
+				return false;
+			}
+			throw ex;
+		}
+	}
+
+	private void collect(Map<TopicPartition, OffsetAndMetadata> changes) {
+		this.partitions.forEach((partition, resolved) -> {
+			OffsetAndMetadata change = resolved.changes(this.codec, this.room, (offsets) -> {
+				// In a topic that was created again, the note would hide other letters.
+				check();
+				return this.notes.write(partition, offsets);
+			});
+			if (change != null) {
+				changes.put(partition, change);
+			}
+		});
+	}
+
+	@Override
+	public void close() {
+		this.notes.close();
+	}
+
+}

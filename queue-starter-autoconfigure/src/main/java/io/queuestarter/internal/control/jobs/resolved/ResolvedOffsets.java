@@ -1,0 +1,163 @@
+package io.queuestarter.internal.control.jobs.resolved;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.control.browse.LogSpan;
+import io.queuestarter.internal.control.browse.Resolved;
+import io.queuestarter.internal.control.browse.ResolvedCommit;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
+
+/**
+ * Resolved offsets of one partition, updated by a job. The commit lists the recent ones,
+ * and notes hold the rest. <em>Job thread only.</em>
+ */
+public final class ResolvedOffsets {
+
+	/**
+	 * Readers scan from the first note to the last. With more other records in between,
+	 * all notes are written anew.
+	 */
+	private static final int MOST_BETWEEN = 2_000;
+
+	private final PartitionStamp stamp;
+
+	private long watermark;
+
+	/**
+	 * First and last offset of each range that the commit must list.
+	 */
+	private final TreeMap<Long, Long> recent = new TreeMap<>();
+
+	/**
+	 * The offsets in the notes. It may repeat recent ones.
+	 */
+	private OffsetRanges noted = OffsetRanges.EMPTY;
+
+	private @Nullable LogSpan notes;
+
+	/**
+	 * Records between the first and the last note that this job did not write.
+	 */
+	private long between;
+
+	private boolean changed;
+
+	/**
+	 * Continues from the offsets that earlier jobs resolved.
+	 * @param before all of them
+	 * @param commit their commit, or {@code null}
+	 * @param start start offset of the partition
+	 * @param stamp stamp of the partition
+	 */
+	ResolvedOffsets(Resolved before, @Nullable ResolvedCommit commit, long start, PartitionStamp stamp) {
+		this.stamp = stamp;
+		this.watermark = before.watermark();
+		OffsetRanges listed = before.above();
+		if (commit != null && commit.notes() != null && !listed.isEmpty()) {
+			this.noted = listed;
+			this.notes = commit.notes();
+			this.between = this.notes.size();
+			listed = commit.listed().below(listed.last(listed.size() - 1) + 1);
+		}
+		for (int range = 0; range < listed.size(); range++) {
+			add(listed.first(range), listed.last(range));
+		}
+		add(0, start - 1);
+		this.changed = false;
+	}
+
+	/**
+	 * Marks offsets as resolved, including the last.
+	 */
+	public void add(long first, long last) {
+		long from = first;
+		long to = last;
+		Map.Entry<Long, Long> near = this.recent.floorEntry(to + 1);
+		while (near != null && near.getValue() >= from - 1) {
+			from = Math.min(from, near.getKey());
+			to = Math.max(to, near.getValue());
+			this.recent.remove(near.getKey());
+			near = this.recent.floorEntry(to + 1);
+		}
+		this.recent.put(from, to);
+		this.changed = true;
+		while (!this.recent.isEmpty() && this.recent.firstKey() <= this.watermark) {
+			this.watermark = this.noted
+				.nextMissing(Math.max(this.watermark, this.recent.pollFirstEntry().getValue() + 1));
+		}
+	}
+
+	public boolean contains(long offset) {
+		Map.Entry<Long, Long> range = this.recent.floorEntry(offset);
+		return offset < this.watermark || (range != null && range.getValue() >= offset) || this.noted.contains(offset);
+	}
+
+	/**
+	 * Lowest unresolved offset.
+	 */
+	public long watermark() {
+		return this.watermark;
+	}
+
+	/**
+	 * Returns what to commit.
+	 * @param codec encodes the metadata
+	 * @param room maximum length of the metadata
+	 * @param writer writes notes and returns their offsets, if the metadata has no room
+	 * @return offset and metadata, or {@code null} if nothing has changed
+	 */
+	@Nullable OffsetAndMetadata changes(AckedSetCodec codec, int room, Function<OffsetRanges, LogSpan> writer) {
+		if (!this.changed) {
+			return null;
+		}
+		if (this.noted.isEmpty() || this.noted.last(this.noted.size() - 1) < this.watermark) {
+			this.notes = null;
+		}
+		OffsetRanges.Builder builder = new OffsetRanges.Builder();
+		this.recent.forEach(builder::add);
+		OffsetRanges listed = builder.build();
+		OffsetAndMetadata commit = new ResolvedCommit(this.watermark, listed, this.notes, this.stamp).write(codec, room)
+			.orElseGet(() -> {
+				note(listed, writer);
+				return new ResolvedCommit(this.watermark, OffsetRanges.EMPTY, this.notes, this.stamp).write(codec, room)
+					.orElseThrow();
+			});
+		this.changed = false;
+		return commit;
+	}
+
+	/**
+	 * Changes nothing if a write fails.
+	 */
+	private void note(OffsetRanges listed, Function<OffsetRanges, LogSpan> writer) {
+		OffsetRanges all = OffsetRanges.union(List.of(this.noted, listed));
+		LogSpan written = writer.apply(listed);
+		LogSpan earlier = this.notes;
+		long others = (earlier != null) ? this.between + written.start() - earlier.end() : 0;
+		if (others > MOST_BETWEEN) {
+			written = writer.apply(all.between(this.watermark, Long.MAX_VALUE));
+			earlier = null;
+			others = 0;
+		}
+		this.notes = new LogSpan((earlier != null) ? earlier.start() : written.start(), written.end());
+		this.between = others;
+		this.noted = all;
+		this.recent.clear();
+	}
+
+	/**
+	 * Forces another commit, after one that failed or whose result is unknown.
+	 */
+	void touch() {
+		this.changed = true;
+	}
+
+}

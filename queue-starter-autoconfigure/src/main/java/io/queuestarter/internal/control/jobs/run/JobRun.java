@@ -1,0 +1,234 @@
+package io.queuestarter.internal.control.jobs.run;
+
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.control.browse.LetterFilter;
+import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.Resolved;
+import io.queuestarter.internal.control.jobs.lock.JobLock;
+import io.queuestarter.internal.control.jobs.lock.Ownership;
+import io.queuestarter.internal.control.jobs.model.Job;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobFailedException;
+import io.queuestarter.internal.control.jobs.model.JobRequest;
+import io.queuestarter.internal.control.jobs.model.JobStatus;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.control.jobs.model.MergeRules;
+import io.queuestarter.internal.control.jobs.move.HandlerMover;
+import io.queuestarter.internal.control.jobs.move.MarkMover;
+import io.queuestarter.internal.control.jobs.move.Mover;
+import io.queuestarter.internal.control.jobs.move.Redelivery;
+import io.queuestarter.internal.control.jobs.move.TopicMover;
+import io.queuestarter.internal.control.jobs.resolved.ResolvedLog;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Runs one job on its own thread.
+ */
+public final class JobRun implements Runnable {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(JobRun.class);
+
+	/**
+	 * Maximum number of dead letters in flight or uncommitted. Limits duplicates after a
+	 * crash and the time a cancelled job needs to end.
+	 */
+	static final int BATCH = 500;
+
+	/** The same for writes to topics, which are faster than handlers. */
+	static final int TOPIC_BATCH = 5_000;
+
+	/**
+	 * The same for a purge, which does no harm if it is repeated.
+	 */
+	private static final int PURGE_BATCH = 100_000;
+
+	private final Job job;
+
+	private final Queue queue;
+
+	private final JobClients clients;
+
+	private final KafkaCluster cluster;
+
+	private final LetterSource source;
+
+	private final String instance;
+
+	private final MergeRules rules;
+
+	public JobRun(Job job, Queue queue, JobClients clients, String instance, MergeRules rules) {
+		this.job = job;
+		this.queue = queue;
+		this.clients = clients;
+		this.source = LetterSource.of(queue);
+		this.cluster = this.source.cluster();
+		this.instance = instance;
+		this.rules = rules;
+	}
+
+	@Override
+	public void run() {
+		LOGGER.info("{} starts, requested by {}: {}", this.job, this.job.request().by(), describe(this.job.request()));
+		try {
+			work();
+			boolean isCancelled = this.job.isCancelled();
+			this.job.end(isCancelled ? JobStatus.CANCELLED : JobStatus.COMPLETED, this.job.time().now(), null);
+			LOGGER.info("{} {}: {}", this.job, isCancelled ? "was cancelled" : "completed", this.job.summary());
+		}
+		catch (Throwable ex) {
+			this.job.end(JobStatus.FAILED, this.job.time().now(),
+					(ex instanceof QueueException) ? ex.getMessage() : ex.toString());
+			LOGGER.error("{} failed: {}", this.job, this.job.summary(), ex);
+		}
+	}
+
+	/** Filter values and the reason may contain record data, so they are left out. */
+	private static String describe(JobRequest request) {
+		Set<String> filters = request.filter().understood().keySet();
+		return (filters.isEmpty() ? "all dead letters" : "dead letters filtered by " + String.join(", ", filters))
+				+ ((request.action() != JobAction.PURGE) ? ", to " + request.target() : "")
+				+ ((request.rate() > 0) ? ", at most " + request.rate() + " per second" : "");
+	}
+
+	private void work() {
+		checkTarget();
+		Collection<String> topics = topics();
+		Ownership ownership = new Ownership(this.job, group(), topics, this.cluster);
+		try (Consumer<byte[], byte[]> consumer = this.clients.consumer(this.cluster,
+				JobLock.settings(group(), this.job.id(), this.instance, this.job.created().toEpochMilli()))) {
+			consumer.subscribe(JobLock.subscription(this.cluster, group(), this.queue.topics().deadLetters()),
+					ownership.lock());
+			if (!ownership.await(consumer)) {
+				return;
+			}
+			ownership.checkAll();
+			Map<TopicPartition, Long> begins = consumer.beginningOffsets(ownership.partitions());
+			try (ResolvedLog resolved = new ResolvedLog(this.source.only(topics), consumer, begins,
+					ownership::checkAll)) {
+				PrefixPurge purge = this.job.request().isPurgeOfAll() ? new PrefixPurge(this.cluster.topics()) : null;
+				if (purge != null) {
+					purge.check(begins.keySet());
+				}
+				Map<TopicPartition, Long> deletable = move(ownership, consumer, begins, resolved);
+				if (purge != null && !this.job.isCancelled()) {
+					resolved.check();
+					purge.run(begins, deletable);
+				}
+			}
+			if (this.job.request().action() == JobAction.REPLAY && !this.job.isCancelled() && !this.job.hasFound()) {
+				throw new JobFailedException("Dead letter not found or already resolved; nothing was replayed", null);
+			}
+		}
+	}
+
+	/** The target may have been deleted since the plan was made. */
+	private void checkTarget() {
+		String topic = this.job.request().target().topic();
+		if (topic != null && !this.cluster.writtenTopics().state(topic).exists()) {
+			throw new JobFailedException("Topic '" + topic + "', the target of the job, no longer exists", null);
+		}
+	}
+
+	private String group() {
+		return Resolved.group(this.queue.group());
+	}
+
+	private Collection<String> topics() {
+		String topic = this.job.request().filter().topic();
+		return this.queue.topics()
+			.deadLetters()
+			.stream()
+			.filter((candidate) -> topic == null || topic.equals(candidate))
+			.toList();
+	}
+
+	/**
+	 * Returns the offsets below which a purge of all may delete.
+	 */
+	private Map<TopicPartition, Long> move(Ownership ownership, Consumer<byte[], byte[]> consumer,
+			Map<TopicPartition, Long> begins, ResolvedLog resolved) {
+		Map<TopicPartition, Long> ends = this.job.request().bounds(begins, consumer.endOffsets(begins.keySet()));
+		// Letters of other queues may lie below the watermark, too.
+		LetterFeed feed = new LetterFeed(consumer,
+				this.job.request().isPurgeOfAll() ? begins : starts(consumer, ends, resolved), ends,
+				this.job.request().action() != JobAction.PURGE || this.job.request().max() < Long.MAX_VALUE);
+		LetterJudge judge = new LetterJudge(this.queue, this.job.request(), this.rules, this.source);
+		this.job.running(this.job.time().now(), feed.positions(), ends);
+		try (Mover mover = mover()) {
+			LetterLoop loop = new LetterLoop(this.job, batch(), ownership::check, feed, resolved, mover, judge);
+			try {
+				loop.run();
+			}
+			catch (RuntimeException ex) {
+				finish(loop, ex);
+				throw ex;
+			}
+			loop.finish();
+		}
+		return judge.deletable(feed.positions());
+	}
+
+	/** Tries to commit the resolved offsets of a failed job. */
+	private static void finish(LetterLoop loop, RuntimeException cause) {
+		try {
+			loop.finish();
+		}
+		catch (RuntimeException ex) {
+			cause.addSuppressed(ex);
+		}
+	}
+
+	/** Start offsets, limited to what the filter can match. */
+	private Map<TopicPartition, Long> starts(Consumer<?, ?> consumer, Map<TopicPartition, Long> ends,
+			ResolvedLog resolved) {
+		LetterFilter filter = this.job.request().filter();
+		Map<TopicPartition, Long> starts = new HashMap<>();
+		ends.forEach((partition, end) -> {
+			long watermark = resolved.of(partition).watermark();
+			starts.put(partition,
+					filter.admits(partition) ? Math.max(watermark, filter.lowest(partition).orElse(watermark)) : end);
+		});
+		Instant from = filter.from();
+		if (from != null) {
+			Map<TopicPartition, Long> times = new HashMap<>();
+			starts.keySet().forEach((partition) -> times.put(partition, from.toEpochMilli()));
+			consumer.offsetsForTimes(times).forEach((partition, first) -> {
+				if (first != null) {
+					starts.merge(partition, first.offset(), Math::max);
+				}
+			});
+		}
+		return starts;
+	}
+
+	private Mover mover() {
+		JobRequest request = this.job.request();
+		if (request.action() == JobAction.PURGE) {
+			return new MarkMover();
+		}
+		return (request.target().kind() == JobTarget.Kind.HANDLER)
+				? new HandlerMover(new Redelivery(this.queue), request.edit(), this.job.time()) : new TopicMover(
+						this.cluster.newJobProducers(), request.target(), request.edit(), batch(), this.job.time());
+	}
+
+	private int batch() {
+		JobRequest request = this.job.request();
+		int most = (request.action() == JobAction.PURGE) ? PURGE_BATCH
+				: (request.action() == JobAction.MERGE && request.target().kind() == JobTarget.Kind.HANDLER) ? BATCH
+						: TOPIC_BATCH;
+		return (request.rate() > 0) ? Math.min(most, Math.max(1, request.rate())) : most;
+	}
+
+}

@@ -1,0 +1,213 @@
+package io.queuestarter.internal.control.jobs.run;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Set;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.range.RangeMemory;
+
+/**
+ * Supplies the dead letters of all partitions, oldest first, up to given end offsets.
+ * While its memory is full, it supplies the oldest of those that it has polled. <em>Job
+ * thread only.</em>
+ */
+final class LetterFeed {
+
+	/** Polled records to buffer, over all partitions. */
+	private static final int AHEAD = 5_000;
+
+	/** The same in bytes. */
+	private static final long AHEAD_BYTES = 32L * 1024 * 1024;
+
+	private final Consumer<byte[], byte[]> consumer;
+
+	private final int ahead;
+
+	/**
+	 * Whether to wait for the first record of each partition. A purge needs no order.
+	 */
+	private final boolean isOrdered;
+
+	/**
+	 * The first polled record of each partition.
+	 */
+	private final PriorityQueue<ConsumerRecord<byte[], byte[]>> firsts = new PriorityQueue<>(
+			Comparator.comparingLong(ConsumerRecord::timestamp));
+
+	/**
+	 * Partitions that have more records, but none that is polled.
+	 */
+	private final Set<TopicPartition> awaited = new HashSet<>();
+
+	private final Map<TopicPartition, Long> ends;
+
+	/** Next offset by partition. */
+	private final Map<TopicPartition, Long> positions;
+
+	private final Map<TopicPartition, ArrayDeque<ConsumerRecord<byte[], byte[]>>> polled = new HashMap<>();
+
+	/** Bytes of all polled records. */
+	private long bytes;
+
+	/** Partitions with nothing left to poll. */
+	private final Set<TopicPartition> exhausted = new HashSet<>();
+
+	/** Partitions that were polled up to their end offset. */
+	private final Set<TopicPartition> read = new HashSet<>();
+
+	LetterFeed(Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends,
+			boolean isOrdered) {
+		this.isOrdered = isOrdered;
+		this.consumer = consumer;
+		this.positions = new HashMap<>(starts);
+		this.ends = ends;
+		this.ahead = isOrdered ? Math.max(1, AHEAD / Math.max(1, starts.size())) : AHEAD;
+		starts.forEach((partition, start) -> {
+			this.polled.put(partition, new ArrayDeque<>());
+			if (start < ends.getOrDefault(partition, 0L)) {
+				consumer.seek(partition, start);
+				this.awaited.add(partition);
+			}
+			else {
+				this.exhausted.add(partition);
+			}
+		});
+	}
+
+	/** Whether all records were taken. */
+	boolean isExhausted() {
+		return this.awaited.isEmpty() && this.firsts.isEmpty();
+	}
+
+	/**
+	 * Polls partitions with few buffered records. Call it regularly, also without
+	 * fetching, to stay in the group.
+	 * @param consumes whether to fetch records
+	 */
+	void poll(Duration timeout, boolean consumes) {
+		Set<TopicPartition> assigned = this.consumer.assignment();
+		List<TopicPartition> wanted = new ArrayList<>();
+		if (consumes && this.bytes < AHEAD_BYTES) {
+			this.polled.forEach((partition, waiting) -> {
+				if (waiting.size() < this.ahead && !this.exhausted.contains(partition)
+						&& assigned.contains(partition)) {
+					wanted.add(partition);
+				}
+			});
+		}
+		Collection<TopicPartition> others = new HashSet<>(assigned);
+		others.removeAll(wanted);
+		this.consumer.pause(others);
+		this.consumer.resume(wanted);
+		ConsumerRecords<byte[], byte[]> records = this.consumer.poll(timeout);
+		// A poll is small, and the steps around it take time for each partition.
+		for (int count = add(records); !records.isEmpty() && count < AHEAD / 2
+				&& this.bytes < AHEAD_BYTES; count += add(records)) {
+			records = this.consumer.poll(Duration.ZERO);
+		}
+		Set<TopicPartition> left = this.consumer.assignment();
+		for (TopicPartition partition : wanted) {
+			if (left.contains(partition)
+					&& this.consumer.position(partition) >= this.ends.getOrDefault(partition, 0L)) {
+				this.exhausted.add(partition);
+				this.read.add(partition);
+				this.awaited.remove(partition);
+			}
+		}
+	}
+
+	private int add(ConsumerRecords<byte[], byte[]> records) {
+		for (TopicPartition partition : records.partitions()) {
+			ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = this.polled.get(partition);
+			long end = this.ends.getOrDefault(partition, 0L);
+			for (ConsumerRecord<byte[], byte[]> record : records.records(partition)) {
+				if (waiting != null && record.offset() < end) {
+					if (this.awaited.remove(partition)) {
+						this.firsts.add(record);
+					}
+					waiting.add(record);
+					this.bytes += RangeMemory.sizeOf(record);
+				}
+			}
+		}
+		return records.count();
+	}
+
+	/**
+	 * Returns the oldest record, or null if a partition must be polled first.
+	 */
+	@Nullable ConsumerRecord<byte[], byte[]> peek() {
+		return (this.isOrdered && !this.awaited.isEmpty() && this.bytes < AHEAD_BYTES) ? null : this.firsts.peek();
+	}
+
+	/**
+	 * Removes the record that {@link #peek()} returned.
+	 * @return the expected offset; offsets between it and the record hold no records
+	 */
+	long take(ConsumerRecord<byte[], byte[]> record) {
+		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
+		ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = Objects.requireNonNull(this.polled.get(partition));
+		waiting.remove();
+		this.firsts.remove();
+		if (!waiting.isEmpty()) {
+			this.firsts.add(waiting.element());
+		}
+		else if (!this.exhausted.contains(partition)) {
+			this.awaited.add(partition);
+		}
+		this.bytes -= RangeMemory.sizeOf(record);
+		Long expected = this.positions.put(partition, record.offset() + 1);
+		return (expected != null) ? expected : record.offset();
+	}
+
+	/**
+	 * Reports the offsets after the last record of each partition that was read
+	 * completely.
+	 * @param sink receives the partition and the first and last of these offsets
+	 */
+	void forEachTail(TailSink sink) {
+		for (TopicPartition partition : this.read) {
+			ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = this.polled.get(partition);
+			Long position = this.positions.get(partition);
+			long end = this.ends.getOrDefault(partition, 0L);
+			if (position != null && position < end && (waiting == null || waiting.isEmpty())) {
+				sink.accept(partition, position, end - 1);
+			}
+		}
+	}
+
+	/** Next offset by partition, or its end offset. */
+	Map<TopicPartition, Long> positions() {
+		Map<TopicPartition, Long> reached = new HashMap<>(this.positions);
+		for (TopicPartition partition : this.exhausted) {
+			ArrayDeque<ConsumerRecord<byte[], byte[]>> waiting = this.polled.get(partition);
+			if (waiting == null || waiting.isEmpty()) {
+				reached.merge(partition, this.ends.getOrDefault(partition, 0L), Math::max);
+			}
+		}
+		return reached;
+	}
+
+	/** Receives ranges of offsets without records. */
+	interface TailSink {
+
+		void accept(TopicPartition partition, long first, long last);
+
+	}
+
+}

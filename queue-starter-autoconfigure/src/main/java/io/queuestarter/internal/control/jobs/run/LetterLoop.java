@@ -1,0 +1,280 @@
+package io.queuestarter.internal.control.jobs.run;
+
+import java.time.Duration;
+
+import io.github.resilience4j.ratelimiter.RateLimiter;
+import io.github.resilience4j.ratelimiter.RateLimiterConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.ResolvedNotes;
+import io.queuestarter.internal.control.jobs.model.Job;
+import io.queuestarter.internal.control.jobs.model.JobFailedException;
+import io.queuestarter.internal.control.jobs.model.SkipReason;
+import io.queuestarter.internal.control.jobs.move.MoveResult;
+import io.queuestarter.internal.control.jobs.move.Mover;
+import io.queuestarter.internal.control.jobs.resolved.ResolvedLog;
+
+/**
+ * Main loop of a job: moves dead letters, oldest first, and commits which are resolved.
+ * <em>Job thread only.</em>
+ */
+/*
+ * After a crash, the next job repeats all dead letters that were in flight or resolved
+ * but not committed. The batch size limits their number. A dead letter is resolved only
+ * after its handler succeeded, or after the broker acknowledged its copy or its new dead
+ * letter.
+ */
+final class LetterLoop {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(LetterLoop.class);
+
+	/** The job fails after this many consecutive failures. */
+	private static final int MOST_FAILURES = 20;
+
+	private static final Duration POLL = Duration.ofMillis(50);
+
+	private static final Duration TAKE = Duration.ofSeconds(1);
+
+	private static final Duration BUSY_POLL = Duration.ofMillis(2);
+
+	private static final Duration COMMIT_INTERVAL = Duration.ofMillis(200);
+
+	private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
+
+	private static final Duration DRAIN = Duration.ofSeconds(10);
+
+	private final Job job;
+
+	private final int batch;
+
+	private final Runnable lockCheck;
+
+	private final LetterFeed feed;
+
+	private final ResolvedLog resolved;
+
+	private final Mover mover;
+
+	private final LetterJudge judge;
+
+	private final @Nullable RateLimiter limiter;
+
+	private long begun;
+
+	private int failuresInARow;
+
+	private boolean finishing;
+
+	private boolean warnedOld;
+
+	private long nextCommit;
+
+	private long nextLog;
+
+	private final TimeSource time;
+
+	/**
+	 * Creates a loop.
+	 * @param job the job
+	 * @param batch maximum number of dead letters in flight or resolved but not committed
+	 * @param lockCheck throws if the partitions no longer belong to this job
+	 * @param feed supplies the dead letters
+	 * @param resolved stores which are resolved
+	 * @param mover moves them
+	 * @param judge decides which to skip
+	 */
+	LetterLoop(Job job, int batch, Runnable lockCheck, LetterFeed feed, ResolvedLog resolved, Mover mover,
+			LetterJudge judge) {
+		this.time = job.time();
+		this.nextCommit = this.time.nanoTime();
+		this.nextLog = this.time.nanoTime() + LOG_INTERVAL.toNanos();
+		this.job = job;
+		this.batch = batch;
+		this.lockCheck = lockCheck;
+		this.feed = feed;
+		this.resolved = resolved;
+		this.mover = mover;
+		this.judge = judge;
+		this.limiter = limiter(job.request().rate());
+	}
+
+	/**
+	 * Splits the rate into ten portions per second, or single dead letters for low rates.
+	 */
+	private static @Nullable RateLimiter limiter(int rate) {
+		if (rate <= 0) {
+			return null;
+		}
+		int portion = Math.max(1, rate / 10);
+		return RateLimiter.of("merge",
+				RateLimiterConfig.custom()
+					.limitForPeriod(portion)
+					.limitRefreshPeriod(Duration.ofNanos(1_000_000_000L * portion / rate))
+					.timeoutDuration(Duration.ZERO)
+					.build());
+	}
+
+	void run() {
+		while (!this.job.isCancelled() && !(isDone() && this.mover.inFlight() == 0)) {
+			this.lockCheck.run();
+			collect();
+			String obstacle = this.job.isPaused() ? "action resume" : this.mover.obstacle();
+			boolean more = obstacle == null && takeAll();
+			this.job.progress(this.feed.positions(), this.mover.inFlight(),
+					(obstacle != null) ? obstacle : this.mover.holdUp());
+			commitIfDue();
+			logIfDue();
+			boolean busy = more || this.mover.inFlight() > 0 || this.resolved.unsaved() > 0;
+			this.feed.poll(busy ? BUSY_POLL : POLL, !isDone());
+		}
+	}
+
+	private boolean isDone() {
+		return this.feed.isExhausted() || this.begun >= this.job.request().max();
+	}
+
+	/**
+	 * Moves as many dead letters as possible. Returns after a second at the latest,
+	 * because the consumer must poll. Returns true if more can be moved after the next
+	 * poll.
+	 */
+	private boolean takeAll() {
+		long limit = this.time.nanoTime() + TAKE.toNanos();
+		while (this.begun < this.job.request().max()) {
+			if (this.time.nanoTime() - limit > 0) {
+				return true;
+			}
+			ConsumerRecord<byte[], byte[]> record = this.feed.peek();
+			if (record == null) {
+				return !this.feed.isExhausted();
+			}
+			if (!take(record)) {
+				return false;
+			}
+		}
+		return false;
+	}
+
+	/** Returns false if the dead letter must wait. */
+	private boolean take(ConsumerRecord<byte[], byte[]> record) {
+		DeadLetter letter = DeadLetter.of(record);
+		TopicPartition partition = letter.partition();
+		boolean matches = !this.resolved.of(partition).contains(record.offset()) && this.judge.selects(letter);
+		SkipReason reason = matches ? this.judge.reasonToStay(letter) : null;
+		String refusal = (matches && reason == null) ? this.judge.refusal(letter) : null;
+		boolean moves = matches && reason == null && refusal == null;
+		if (moves && !mayMove()) {
+			return false;
+		}
+		long expected = this.feed.take(record);
+		if (expected < record.offset()) {
+			this.resolved.of(partition).add(expected, record.offset() - 1);
+		}
+		if (!matches && ResolvedNotes.isNote(letter)) {
+			this.resolved.of(partition).add(record.offset(), record.offset());
+		}
+		boolean isKept = this.judge.keeps(letter);
+		this.job.scanned(moves && isKept);
+		if (reason != null) {
+			this.job.skipped(letter, reason);
+		}
+		if (refusal != null) {
+			this.job.failed(letter, refusal, refusal);
+		}
+		if (moves) {
+			this.begun++;
+			warnIfOld(letter);
+			this.mover.move(letter);
+		}
+		return true;
+	}
+
+	private void warnIfOld(DeadLetter letter) {
+		if (!this.warnedOld && this.judge.isOld(letter)) {
+			this.warnedOld = true;
+			LOGGER.warn(
+					"{} moves dead letters older than {}, for example {}@{}; services may have forgotten their "
+							+ "idempotency keys and charge again",
+					this.job, this.judge.warnAge(), letter.partition(), letter.offset());
+		}
+	}
+
+	private boolean mayMove() {
+		return this.mover.inFlight() + this.resolved.unsaved() < this.batch && this.mover.hasRoom()
+				&& (this.limiter == null || this.limiter.acquirePermission());
+	}
+
+	private void collect() {
+		this.mover.collect((letter, result) -> {
+			switch (result.end()) {
+				case DONE, FAILED_AGAIN -> {
+					this.failuresInARow = 0;
+					this.resolved.resolved(letter.partition(), letter.offset());
+					this.job.moved(result.end() == MoveResult.End.FAILED_AGAIN);
+				}
+				case LET_GO -> {
+					if (!this.finishing) {
+						this.job.failed(letter, "cancelled", "cancelled because the queue stopped");
+					}
+				}
+				case UNFIT -> this.job.failed(letter, name(result), String.valueOf(result.error()));
+				case FAILED -> failed(letter, result);
+			}
+		});
+	}
+
+	private void failed(DeadLetter letter, MoveResult result) {
+		this.job.failed(letter, name(result), String.valueOf(result.error()));
+		if (++this.failuresInARow >= MOST_FAILURES && !this.finishing) {
+			throw new JobFailedException(MOST_FAILURES
+					+ " dead letters in a row could not be moved; they stay. Last error: " + result.error(), null);
+		}
+	}
+
+	private static String name(MoveResult result) {
+		return (result.error() != null) ? result.error().getClass().getSimpleName() : "unknown";
+	}
+
+	private void commitIfDue() {
+		long now = this.time.nanoTime();
+		if (now - this.nextCommit >= 0 || this.resolved.unsaved() >= this.batch / 2) {
+			this.nextCommit = now + COMMIT_INTERVAL.toNanos();
+			this.resolved.commit();
+		}
+	}
+
+	private void logIfDue() {
+		long now = this.time.nanoTime();
+		if (now - this.nextLog >= 0) {
+			this.nextLog = now + LOG_INTERVAL.toNanos();
+			LOGGER.info("{} so far: {}", this.job, this.job.summary());
+		}
+	}
+
+	/**
+	 * Waits for dead letters in flight and cancels those that take too long. Then commits
+	 * the resolved offsets, last, so that the commit includes every result.
+	 */
+	void finish() {
+		this.finishing = true;
+		this.mover.stop();
+		long limit = this.time.nanoTime() + DRAIN.toNanos();
+		collect();
+		while (this.mover.inFlight() > 0 && this.time.nanoTime() - limit < 0) {
+			this.feed.poll(BUSY_POLL, false);
+			collect();
+		}
+		this.mover.close();
+		collect();
+		this.job.progress(this.feed.positions(), this.mover.inFlight(), null);
+		this.feed.forEachTail((partition, first, last) -> this.resolved.of(partition).add(first, last));
+		this.resolved.save();
+	}
+
+}

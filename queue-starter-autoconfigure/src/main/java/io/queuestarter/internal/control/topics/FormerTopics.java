@@ -1,0 +1,193 @@
+package io.queuestarter.internal.control.topics;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueTopics;
+
+/**
+ * Drains topics that a queue no longer writes to: the retry and park topics of format
+ * version 1, and side and schedule topics of an earlier id or name. <em>Confined to the
+ * survey</em>, except {@link #searchSoon()}.
+ */
+final class FormerTopics {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(FormerTopics.class);
+
+	/**
+	 * An instance that left the group may have left a topic, which brokers list a little
+	 * later.
+	 */
+	private static final long EAGER_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+	/** Time between later searches. Each lists all topics of the cluster. */
+	private static final long SEARCH_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+	private static final String NOT_READ = "records that wait in topics of an earlier version or id are not processed";
+
+	private final Queue queue;
+
+	private final QueueTopics topics;
+
+	private final TopicCatalog catalog;
+
+	private final Map<String, Stage> found = new HashMap<>();
+
+	/** Those with unprocessed records. */
+	private final Set<String> draining = new HashSet<>();
+
+	/** Those without records. Whoever writes to one later may be somebody else. */
+	private final Set<String> empty = new HashSet<>();
+
+	/** The last result of {@link RemovedSources}. */
+	private List<Finding> removed = List.of();
+
+	/** Volatile; time of the last reason to search. */
+	private volatile long doubtedNanos;
+
+	private long searchedNanos;
+
+	private final TimeSource time;
+
+	FormerTopics(Queue queue, QueueTopics topics, TopicCatalog catalog) {
+		this.time = queue.time();
+		this.doubtedNanos = this.time.nanoTime();
+		this.searchedNanos = this.time.nanoTime() - SEARCH_NANOS;
+		this.queue = queue;
+		this.topics = topics;
+		this.catalog = catalog;
+	}
+
+	/** Makes the next looks search for further topics. */
+	void searchSoon() {
+		this.doubtedNanos = this.time.nanoTime();
+	}
+
+	boolean isDraining() {
+		return !this.draining.isEmpty();
+	}
+
+	/**
+	 * Reads former topics that hold records.
+	 * @param commits commits of the queue's group
+	 * @param grants receives missing permissions
+	 * @return topics that can be deleted, or could not be checked
+	 */
+	List<Finding> look(Map<TopicPartition, OffsetAndMetadata> commits, MissingGrants grants) {
+		long now = this.time.nanoTime();
+		FormerTopicSearch search = new FormerTopicSearch(this.queue, this.catalog, commits);
+		Set<String> names = new HashSet<>(this.found.keySet());
+		boolean searches = now - this.doubtedNanos < EAGER_NANOS || now - this.searchedNanos >= SEARCH_NANOS;
+		if (searches) {
+			names.addAll(search.candidates(this.topics.sources()));
+		}
+		List<Finding> findings = new ArrayList<>();
+		for (TopicState topic : new TreeMap<>(this.queue.cluster().topics().quietly().states(names)).values()) {
+			try {
+				if (isReadable(topic, search, grants)) {
+					Optional.ofNullable(this.found.get(topic.name()))
+						.or(() -> search.stageOf(topic))
+						.flatMap((stage) -> drain(topic, stage, commits))
+						.ifPresent(findings::add);
+				}
+			}
+			catch (QueueException ex) {
+				searchSoon();
+				findings.add(Finding.of(Finding.Kind.STATE_UNKNOWN, topic.name(), this.time.now(),
+						"records may wait in this topic; the queue keeps trying. " + ex.getMessage()));
+			}
+		}
+		if (searches || !this.removed.isEmpty()) {
+			this.removed = findRemoved(commits);
+		}
+		findings.addAll(this.removed);
+		this.searchedNanos = searches ? now : this.searchedNanos;
+		return findings;
+	}
+
+	private List<Finding> findRemoved(Map<TopicPartition, OffsetAndMetadata> commits) {
+		try {
+			return new RemovedSources(this.queue, this.catalog, commits, this.removed).find();
+		}
+		catch (QueueException ex) {
+			return List.of(Finding.of(Finding.Kind.STATE_UNKNOWN, null, this.time.now(),
+					"records of a removed source may wait; the queue keeps trying. " + ex.getMessage()));
+		}
+	}
+
+	/** Forgets a topic that is deleted, or is denied after it was drained. */
+	private boolean isReadable(TopicState topic, FormerTopicSearch search, MissingGrants grants) {
+		String name = topic.name();
+		if (topic.allows(AclOperation.READ)) {
+			return true;
+		}
+		Stage stage = this.found.get(name);
+		if (stage != null) {
+			this.topics.sideTopics().former(name, stage, false);
+		}
+		if ((topic.isDenied() || topic.exists()) && (this.draining.contains(name) || search.isLikely(name))) {
+			grants.needed(topic, AclOperation.READ, NOT_READ);
+			searchSoon();
+		}
+		else {
+			this.found.remove(name);
+			this.draining.remove(name);
+		}
+		return false;
+	}
+
+	/**
+	 * A drained topic is read for as long as it holds records. Otherwise its commits
+	 * would expire, and the records would run again.
+	 */
+	private Optional<Finding> drain(TopicState topic, Stage stage, Map<TopicPartition, OffsetAndMetadata> commits) {
+		String name = topic.name();
+		Map<TopicPartition, Long> ends = TopicCatalog.ends(this.queue.cluster(), topic);
+		if (ends.isEmpty()) {
+			this.empty.add(name);
+		}
+		else if (this.empty.remove(name)) {
+			this.found.remove(name);
+			searchSoon();
+			return Optional.empty();
+		}
+		this.found.put(name, stage);
+		this.topics.sideTopics().deny(name, false);
+		this.topics.sideTopics().former(name, stage, !ends.isEmpty());
+		commits.forEach((partition, commit) -> ends.remove(partition, commit.offset()));
+		if (!ends.isEmpty()) {
+			if (this.draining.add(name)) {
+				LOGGER.info(
+						"Queue '{}' processes the records that an earlier version or id left in '{}'; "
+								+ "the finding TOPIC_DRAINED will say when the topic can be deleted",
+						this.queue.id(), name);
+			}
+			return Optional.empty();
+		}
+		this.draining.remove(name);
+		return Optional.of(Finding.of(Finding.Kind.TOPIC_DRAINED, name, this.time.now(),
+				"this instance does not write to this topic, and none of the queue's records waits there. "
+						+ "Delete it once all instances have this version and queue id, unless another group uses it:\n"
+						+ this.queue.cluster().scripts().delete(name)));
+	}
+
+}

@@ -1,0 +1,178 @@
+package io.queuestarter.internal.control.topics;
+
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.engine.deadletter.TargetTopic;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.waiting.SideTopics;
+
+/**
+ * Finds out which partitions the side and schedule topics have, so that the consumers can
+ * read them. It sends no request while these topics are empty. <em>Confined to its
+ * check</em>, except {@link #surveyed()}.
+ */
+public final class SidePlacement {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(SidePlacement.class);
+
+	private static final Duration USUAL = Duration.ofSeconds(15);
+
+	/** While the group rebalances, or an instance of an earlier version is in it. */
+	private static final Duration SOON = Duration.ofSeconds(1);
+
+	private static final int FAILURES_UNTIL_FINDING = 3;
+
+	private final Queue queue;
+
+	private final SideTopics topics;
+
+	/** Whether the queue knows if it can use its side topics. */
+	private final AtomicBoolean isSurveyed = new AtomicBoolean();
+
+	private int failures;
+
+	/** Topics that were not missing from the start. */
+	private final Set<String> existed = new HashSet<>();
+
+	public SidePlacement(Queue queue, SideTopics topics) {
+		this.queue = queue;
+		this.topics = topics;
+	}
+
+	/** Returns whether this was the first survey. */
+	public boolean surveyed() {
+		return !this.isSurveyed.getAndSet(true);
+	}
+
+	/** Returns the time until the next look. Waits for the broker. */
+	public Duration look() {
+		if (!this.isSurveyed.get()) {
+			return USUAL;
+		}
+		try {
+			boolean isCalm = place(this.topics.toRead());
+			this.failures = 0;
+			this.queue.findings().report("placement", List.of());
+			return isCalm ? USUAL : SOON;
+		}
+		catch (QueueException ex) {
+			if (++this.failures < FAILURES_UNTIL_FINDING) {
+				LOGGER.debug("Queue '{}' could not place its side partitions", this.queue.id(), ex);
+				return SOON;
+			}
+			this.queue.findings().unknown("placement", "records in side and schedule topics may not be read", ex);
+			return USUAL;
+		}
+	}
+
+	/** Returns whether nothing is about to change. */
+	private boolean place(Set<String> read) {
+		if (read.isEmpty()) {
+			this.topics.orphans(read);
+			this.topics.place((topic) -> 0, Set.of());
+			return true;
+		}
+		Set<String> names = new HashSet<>(read);
+		read.forEach((topic) -> names.add(this.topics.stage(topic).source()));
+		Map<String, TopicState> states = this.queue.cluster().topics().quietly().states(names);
+		Function<String, TopicState> state = (topic) -> Objects.requireNonNull(states.get(topic));
+		read.stream().map(state).forEach(this::checkExists);
+		Set<String> orphans = read.stream()
+			.filter((topic) -> state.apply(topic).description() != null)
+			.filter((topic) -> isAbsent(state.apply(this.topics.stage(topic).source())))
+			.collect(Collectors.toSet());
+		this.topics.orphans(orphans);
+		Set<TopicPartition> taken = assigned();
+		if (taken == null) {
+			return this.queue.partitions().isEmpty();
+		}
+		taken.removeIf((partition) -> !read.contains(partition.topic()) || orphans.contains(partition.topic()));
+		this.topics.place((topic) -> {
+			TopicState found = states.get(topic);
+			return (found != null && found.description() != null) ? found.partitions().size() : 0;
+		}, taken);
+		return taken.isEmpty();
+	}
+
+	private static boolean isAbsent(TopicState topic) {
+		return !topic.isDenied() && !topic.exists();
+	}
+
+	/** A write to a deleted topic would wait a minute before it fails and creates it. */
+	private void checkExists(TopicState topic) {
+		if (!isAbsent(topic)) {
+			this.existed.add(topic.name());
+			return;
+		}
+		if (!this.existed.contains(topic.name())) {
+			return;
+		}
+		long lost = this.queue.partitions()
+			.stream()
+			.filter((view) -> view.partition().topic().equals(topic.name()))
+			.mapToLong((view) -> Math.max(view.outstanding(), view.lag() - view.settled()))
+			.sum();
+		if (lost > 0) {
+			LOGGER.error(
+					"Topic '{}' was deleted while records of queue '{}' waited in it; {} of this instance are lost",
+					topic.name(), this.queue.id(), lost);
+		}
+		if (this.queue.deadLetters().moving() > 0) {
+			this.queue.topics()
+				.targets()
+				.stream()
+				.filter((target) -> target.name().equals(topic.name()))
+				.forEach(this::create);
+		}
+	}
+
+	private void create(TargetTopic target) {
+		try {
+			this.queue.topics().ensure(target.sources().get(0), target.name(), target.kind(), this.queue.cluster());
+		}
+		catch (QueueException ex) {
+			LOGGER.debug("{} was not created again; the next write reports why", target, ex);
+		}
+	}
+
+	/**
+	 * Partitions of the group's members. Instances of earlier versions subscribe to side
+	 * and schedule topics.
+	 * @return the partitions, or {@code null} during a rebalance, when Kafka lists none
+	 */
+	private @Nullable Set<TopicPartition> assigned() {
+		try {
+			Set<TopicPartition> assigned = new HashSet<>();
+			this.queue.cluster()
+				.groups()
+				.quietly()
+				.members(this.queue.group())
+				.forEach((member) -> assigned.addAll(member.assignment().topicPartitions()));
+			return assigned.isEmpty() ? null : assigned;
+		}
+		catch (ClusterException ex) {
+			if (ex.isDenied() || ex.isUnsupported()) {
+				// A second reader would only repeat records.
+				return new HashSet<>();
+			}
+			throw ex;
+		}
+	}
+
+}

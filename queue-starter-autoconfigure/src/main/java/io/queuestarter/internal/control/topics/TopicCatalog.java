@@ -1,0 +1,111 @@
+package io.queuestarter.internal.control.topics;
+
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.engine.deadletter.TargetTopic;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.outage.CircuitState;
+
+/**
+ * What the queues of an instance know about other topics than their own. They share it,
+ * so that a hundred queues ask no more than one. <em>Thread-safe.</em>
+ */
+public final class TopicCatalog {
+
+	private static final long LISTING_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+	private final List<Queue> queues = new CopyOnWriteArrayList<>();
+
+	private final Map<KafkaCluster, Listing> listings = new ConcurrentHashMap<>();
+
+	/** By the identity of the topic. Who writes a topic does not change. */
+	private final Map<String, TopicSample> samples = new ConcurrentHashMap<>();
+
+	public void add(Queue queue) {
+		this.queues.add(queue);
+	}
+
+	public void remove(Queue queue) {
+		this.queues.remove(queue);
+	}
+
+	/** Names of the circuit breakers that the queues use. */
+	public Set<String> breakers() {
+		return this.queues.stream()
+			.flatMap((queue) -> queue.circuitStates().stream())
+			.map(CircuitState::name)
+			.collect(Collectors.toSet());
+	}
+
+	/** Tells the sources and targets of this instance's queues in a group. */
+	Predicate<String> usedBy(KafkaCluster cluster, String group) {
+		List<Queue> own = this.queues.stream()
+			.filter((queue) -> queue.group().equals(group) && queue.cluster().address().equals(cluster.address()))
+			.toList();
+		Set<String> targets = own.stream()
+			.flatMap((queue) -> queue.topics().targets().stream())
+			.map(TargetTopic::name)
+			.collect(Collectors.toSet());
+		return (topic) -> targets.contains(topic) || own.stream().anyMatch((queue) -> queue.topics().consumes(topic));
+	}
+
+	/**
+	 * Dead-letter topics of a queue that another queue of this instance has, too.
+	 */
+	public Set<String> sharedDeadLetterTopics(Queue queue) {
+		return this.queues.stream()
+			.filter((other) -> !other.id().equals(queue.id())
+					&& other.cluster().address().equals(queue.cluster().address()))
+			.flatMap((other) -> other.topics().deadLetters().stream())
+			.filter(queue.topics().deadLetters()::contains)
+			.collect(Collectors.toSet());
+	}
+
+	/** Topics that the application may see. May block. */
+	NavigableSet<String> names(KafkaCluster cluster) {
+		Listing last = this.listings.get(cluster);
+		if (last == null || cluster.time().nanoTime() - last.nanos() > LISTING_NANOS) {
+			last = new Listing(new TreeSet<>(cluster.topics().names()), cluster.time().nanoTime());
+			this.listings.put(cluster, last);
+		}
+		return last.names();
+	}
+
+	/** Returns nothing if the topic is empty. May block. */
+	Optional<TopicSample> sample(KafkaCluster cluster, TopicState topic) {
+		TopicSample sample = this.samples.get(topic.identity());
+		List<TopicPartition> filled = (sample != null) ? List.of() : List.copyOf(ends(cluster, topic).keySet());
+		if (!filled.isEmpty()) {
+			sample = TopicSample.read(cluster, filled);
+			this.samples.put(topic.identity(), sample);
+		}
+		return Optional.ofNullable(sample);
+	}
+
+	/** End offsets of the partitions that hold records. Blocks. */
+	static Map<TopicPartition, Long> ends(KafkaCluster cluster, TopicState topic) {
+		Map<TopicPartition, Long> starts = cluster.topics().offsets(topic.partitions(), OffsetSpec.earliest());
+		Map<TopicPartition, Long> ends = cluster.topics().offsets(topic.partitions(), OffsetSpec.latest());
+		ends.entrySet().removeAll(starts.entrySet());
+		return ends;
+	}
+
+	private record Listing(NavigableSet<String> names, long nanos) {
+	}
+
+}

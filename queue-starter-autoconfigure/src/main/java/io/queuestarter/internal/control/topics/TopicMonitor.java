@@ -1,0 +1,100 @@
+package io.queuestarter.internal.control.topics;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Repeats the {@link TopicSurvey} of one queue, and reports its findings. <em>Confined to
+ * its task</em>, except {@link #searchSoon()}.
+ */
+public final class TopicMonitor {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(TopicMonitor.class);
+
+	private static final Duration SURVEY = Duration.ofSeconds(30);
+
+	/** Time between two surveys while something is wrong. */
+	private static final Duration SURVEY_SOON = Duration.ofSeconds(10);
+
+	private static final Duration SECOND_TRY = Duration.ofSeconds(1);
+
+	private final Queue queue;
+
+	private final FormerTopics former;
+
+	private final NestedTopics nested;
+
+	/** Runs in each survey, once missing topics are created. */
+	private final Runnable prepared;
+
+	/** The last message about optional permissions. */
+	private String hint = "";
+
+	private boolean hasFailed;
+
+	public TopicMonitor(Queue queue, TopicCatalog catalog, Runnable prepared) {
+		this.queue = queue;
+		this.former = new FormerTopics(queue, queue.topics(), catalog);
+		this.nested = new NestedTopics(queue, catalog);
+		this.prepared = prepared;
+	}
+
+	/** Makes the next surveys search for former topics. */
+	public void searchSoon() {
+		this.former.searchSoon();
+	}
+
+	/** Returns the time until the next survey. Waits for the broker. */
+	public Duration survey(BooleanSupplier maySkip, boolean readsCommands) {
+		if (this.hint.isEmpty() && !this.former.isDraining() && maySkip.getAsBoolean()) {
+			return SURVEY;
+		}
+		KafkaCluster cluster = this.queue.cluster();
+		TopicSurvey survey = new TopicSurvey(cluster, this.queue.topics(), this.former, this.queue.group());
+		try {
+			survey.run(this.prepared, readsCommands);
+		}
+		catch (QueueException ex) {
+			return failed(ex);
+		}
+		this.hasFailed = false;
+		List<Finding> found = new ArrayList<>(survey.findings());
+		this.nested.look().ifPresent(found::add);
+		String missing = survey.grants().text(cluster.scripts());
+		if (survey.grants().isSerious()) {
+			found.add(Finding.of(Finding.Kind.PERMISSION_MISSING, null, this.queue.time().now(), missing));
+		}
+		else if (!missing.isEmpty() && !missing.equals(this.hint)) {
+			LOGGER.info("Queue '{}': optional {}", this.queue.id(), missing);
+		}
+		this.hint = missing;
+		this.queue.findings().report("survey", List.of());
+		this.queue.findings().report("topics", found);
+		boolean isCalm = !this.former.isDraining()
+				&& found.stream().allMatch((finding) -> finding.kind() == Finding.Kind.TOPIC_DRAINED);
+		return isCalm ? SURVEY : SURVEY_SOON;
+	}
+
+	/** One failure is normal: a broker may not know yet what another has described. */
+	private Duration failed(QueueException error) {
+		if (!this.hasFailed) {
+			this.hasFailed = true;
+			LOGGER.debug("Queue '{}' could not check its topics", this.queue.id(), error);
+			return SECOND_TRY;
+		}
+		this.queue.findings()
+			.unknown("survey", "the queue's topics could not be checked, so records may wait in them unnoticed", error);
+		return SURVEY_SOON;
+	}
+
+}

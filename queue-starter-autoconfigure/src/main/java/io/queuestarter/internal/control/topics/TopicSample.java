@@ -1,0 +1,164 @@
+package io.queuestarter.internal.control.topics;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.springframework.kafka.support.KafkaHeaders;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.LetterScanner;
+import io.queuestarter.internal.control.browse.Scan;
+import io.queuestarter.internal.control.browse.StoppedBy;
+import io.queuestarter.internal.control.browse.Verdict;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.delivery.headers.History;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.waiting.SideTopics;
+
+/**
+ * What the first and last records of a topic say about who wrote it. A name alone proves
+ * nothing: {@code trips-eu-billing-retry} may belong to {@code trips} or to
+ * {@code trips-eu}.
+ *
+ * @param copies the different kinds of copies that were found
+ * @param hasOthers whether a record was found that no queue wrote
+ */
+record TopicSample(Set<Copy> copies, boolean hasOthers) {
+
+	private static final int RECORDS = 10;
+
+	private static final int MOST_PARTITIONS = 8;
+
+	private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+	/**
+	 * Reads a few records of a topic.
+	 * @throws QueueException if the broker does not answer
+	 */
+	static TopicSample read(KafkaCluster cluster, List<TopicPartition> filled) {
+		List<Optional<Copy>> found = new ArrayList<>();
+		try (LetterScanner scanner = LetterScanner.open(cluster, cluster.time()::nanoTime)) {
+			scanner.spans(filled.stream().limit(MOST_PARTITIONS).toList(), TIMEOUT).forEach((partition, span) -> {
+				for (long start : new TreeSet<>(List.of(span.start(), Math.max(span.start(), span.end() - RECORDS)))) {
+					Scan scan = scanner.scan(Map.of(partition, start), Map.of(partition, span.end()), RECORDS, TIMEOUT,
+							(record) -> {
+								found.add(Copy.of(record));
+								return Verdict.NEXT;
+							});
+					if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
+						throw new QueueException("'" + partition + "' could not be read in time", null);
+					}
+				}
+			});
+		}
+		return new TopicSample(found.stream().flatMap(Optional::stream).collect(Collectors.toSet()),
+				found.contains(Optional.<Copy>empty()));
+	}
+
+	/**
+	 * Searches the records behind the commits of a group.
+	 * @throws QueueException if they cannot be read in time
+	 */
+	static Optional<Copy> findUncommitted(KafkaCluster cluster, TopicState topic,
+			Map<TopicPartition, OffsetAndMetadata> commits, Predicate<Copy> isWanted) {
+		List<Copy> found = new ArrayList<>();
+		try (LetterScanner scanner = LetterScanner.open(cluster, cluster.time()::nanoTime)) {
+			Map<TopicPartition, Long> starts = new HashMap<>();
+			Map<TopicPartition, Long> ends = new HashMap<>();
+			scanner.spans(topic.partitions(), TIMEOUT).forEach((partition, span) -> {
+				OffsetAndMetadata commit = commits.get(partition);
+				starts.put(partition, Math.max(span.start(), (commit != null) ? commit.offset() : 0));
+				ends.put(partition, span.end());
+			});
+			Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, TIMEOUT, (record) -> {
+				Copy.of(record).filter(isWanted).ifPresent(found::add);
+				return found.isEmpty() ? Verdict.NEXT : Verdict.STOP;
+			});
+			if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
+				throw new QueueException("'" + topic.name() + "' could not be read in time", null);
+			}
+		}
+		return found.stream().findAny();
+	}
+
+	/**
+	 * Whether the topic holds nothing but waiting records. Dead letters have nearly the
+	 * same headers.
+	 * @param isCommitted whether the group has read the topic, which it does not do with
+	 * dead letters
+	 */
+	boolean isOnlyWaiting(boolean isCommitted) {
+		Set<Shape> shapes = this.copies.stream().map(Copy::shape).collect(Collectors.toSet());
+		return !this.hasOthers && !shapes.contains(Shape.DEAD)
+				&& (isCommitted || shapes.contains(Shape.WAITING) || shapes.contains(Shape.SCHEDULED));
+	}
+
+	/** What the headers of a copy allow. */
+	enum Shape {
+
+		SCHEDULED, WAITING, WAITING_OR_DEAD, DEAD
+
+	}
+
+	/**
+	 * A record that a queue wrote.
+	 *
+	 * @param group consumer group of the queue
+	 * @param source source topic of the record
+	 * @param shape why it was written
+	 */
+	record Copy(String group, String source, Shape shape) {
+
+		static Optional<Copy> of(DeadLetter copy) {
+			String group = copy.group();
+			String source = copy.originTopic();
+			ConsumerRecord<?, ?> record = copy.record();
+			boolean isScheduled = record.topic().endsWith(SideTopics.SCHEDULED)
+					&& TypedHeaders.last(record.headers(), QueueSchedule.HEADER) != null;
+			// Spring Kafka's dead letters have no listener either, but an exception.
+			boolean isHealthy = copy.listener() == null
+					&& record.headers().lastHeader(KafkaHeaders.DLT_EXCEPTION_FQCN) == null;
+			if (group == null || source == null || (!isScheduled && !isHealthy && copy.listener() == null)) {
+				return Optional.empty();
+			}
+			return Optional.of(new Copy(group, source,
+					isScheduled ? Shape.SCHEDULED : isHealthy ? Shape.WAITING_OR_DEAD : shapeOf(copy)));
+		}
+
+		/**
+		 * Format version 1 gave both counts to waiting records, and only counts above 0
+		 * to dead letters.
+		 */
+		private static Shape shapeOf(DeadLetter copy) {
+			List<String> counts = List.of(DeadLetterHeaders.RETRIES, DeadLetterHeaders.TIMEOUTS);
+			if (counts.stream().allMatch((name) -> copy.record().headers().lastHeader(name) != null)) {
+				return counts.stream().anyMatch((name) -> History.number(copy.record(), name) == 0) ? Shape.WAITING
+						: Shape.WAITING_OR_DEAD;
+			}
+			return DeadLetterReason.BLOCKING.tag().equals(copy.reason()) ? Shape.WAITING_OR_DEAD : Shape.DEAD;
+		}
+
+		Stage stage() {
+			return (this.shape == Shape.SCHEDULED) ? Stage.schedule(this.source) : Stage.side(this.source);
+		}
+
+	}
+
+}

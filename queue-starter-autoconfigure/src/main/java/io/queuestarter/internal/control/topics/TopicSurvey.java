@@ -1,0 +1,266 @@
+package io.queuestarter.internal.control.topics;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.TopicSafety;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.browse.Resolved;
+import io.queuestarter.internal.control.browse.UnreadableCommits;
+import io.queuestarter.internal.control.commands.CommandStore;
+import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.deadletter.TargetTopic;
+import io.queuestarter.internal.engine.queue.QueueTopics;
+
+/**
+ * One check of a queue's topics and permissions. It creates missing topics, and finds the
+ * side and schedule topics that hold records. <em>Not thread-safe.</em>
+ */
+final class TopicSurvey {
+
+	private static final String NOT_BROWSED = "dead letters cannot be counted, browsed, merged or purged";
+
+	private static final String NOT_CHECKED = "the retention and other settings of topics are not checked";
+
+	private final KafkaCluster cluster;
+
+	private final QueueTopics topics;
+
+	private final FormerTopics former;
+
+	private final String group;
+
+	private final List<TargetTopic> targets;
+
+	private final Map<String, TopicState> states = new HashMap<>();
+
+	private final MissingGrants grants = new MissingGrants();
+
+	private final List<Finding> findings = new ArrayList<>();
+
+	TopicSurvey(KafkaCluster cluster, QueueTopics topics, FormerTopics former, String group) {
+		this.cluster = cluster;
+		this.topics = topics;
+		this.former = former;
+		this.group = group;
+		this.targets = new ArrayList<>(topics.targets());
+	}
+
+	/**
+	 * Runs the check.
+	 * @param prepared runs once it is known which topics can be used
+	 * @param readsCommands whether the queue is known to have the permission for its
+	 * commands
+	 * @throws ClusterException if the cluster does not answer
+	 */
+	void run(Runnable prepared, boolean readsCommands) {
+		Set<String> sources = new TreeSet<>(this.topics.sources());
+		this.targets.forEach((target) -> sources.addAll(target.sources()));
+		this.states.putAll(this.cluster.writtenTopics()
+			.quietly()
+			.states(Stream.concat(sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
+		this.targets.removeIf(this::isUnneeded);
+		this.targets.forEach(this::prepare);
+		prepared.run();
+		this.targets.forEach(this::checkPermissions);
+		commitsOf(this.group, "no record is processed").ifPresent((commits) -> {
+			findWaitingRecords(commits.keySet());
+			this.findings.addAll(this.former.look(commits, this.grants));
+		});
+		if (!readsCommands) {
+			commitsOf(CommandStore.groupOf(this.group),
+					"operators cannot pause the queue or act on records, and a stored pause is not seen");
+		}
+		if (hasDeadLetters()) {
+			commitsOf(Resolved.group(this.group), NOT_BROWSED).ifPresent(this::checkResolved);
+		}
+		sources.forEach((source) -> checkSource(state(source)));
+		compareWithSources();
+	}
+
+	List<Finding> findings() {
+		return this.findings;
+	}
+
+	MissingGrants grants() {
+		return this.grants;
+	}
+
+	private TopicState state(String topic) {
+		return Objects.requireNonNull(this.states.get(topic));
+	}
+
+	/** Nobody should be asked to create or grant a topic for a neighbour's side topic. */
+	private boolean isUnneeded(TargetTopic target) {
+		return state(target.name()).description() == null && !this.topics.sideTopics().isRead(target.name())
+				&& target.sources().stream().allMatch(this.topics::isLikelyOfNeighbour);
+	}
+
+	private boolean hasDeadLetters() {
+		return this.targets.stream().anyMatch((target) -> target.kind() == Destination.Kind.DEAD_LETTER);
+	}
+
+	private List<TopicState> visibleSources(TargetTopic target) {
+		return target.sources().stream().map(this::state).filter((source) -> source.description() != null).toList();
+	}
+
+	private void prepare(TargetTopic target) {
+		TopicState state = state(target.name());
+		try {
+			target.requireLegalName();
+			if (!state.isDenied()
+					&& (state.exists() || (this.topics.isAwaited(target) && !visibleSources(target).isEmpty()))) {
+				state = target.ensure(state, this.cluster,
+						this.topics.creates() ? this.cluster.writtenTopics().quietly() : null);
+				this.states.put(target.name(), state);
+			}
+		}
+		catch (QueueException ex) {
+			if (ex.getCause() instanceof ClusterException cause && cause.isDenied()) {
+				this.grants.needed(state, AclOperation.CREATE, target.consequence());
+			}
+			else {
+				this.findings.add(Finding.of(Finding.Kind.TOPIC_UNUSABLE, target.name(), this.cluster.time().now(),
+						target.consequence() + ": " + ex.getMessage()));
+			}
+		}
+		this.topics.found(target, state);
+	}
+
+	/**
+	 * Reads side and schedule topics that hold records, because the instance that wrote
+	 * them may have stopped. Also those with commits, which only their reader renews.
+	 */
+	private void findWaitingRecords(Set<TopicPartition> committed) {
+		List<TopicPartition> partitions = this.targets.stream()
+			.filter((target) -> target.kind().isRead() && !this.topics.sideTopics().isRead(target.name()))
+			.map((target) -> state(target.name()))
+			.filter((topic) -> topic.allows(AclOperation.READ))
+			.flatMap((topic) -> topic.partitions().stream())
+			.toList();
+		if (partitions.isEmpty()) {
+			return;
+		}
+
+		Map<TopicPartition, Long> ends = this.cluster.topics()
+			.knownOffsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
+		Map<TopicPartition, Long> starts = ends.values().stream().allMatch((end) -> end == 0) ? Map.of()
+				: this.cluster.topics()
+					.knownOffsets(partitions, OffsetSpec.earliest(), IsolationLevel.READ_UNCOMMITTED);
+		Set<String> unknown = new TreeSet<>();
+		for (TopicPartition partition : partitions) {
+			Long end = ends.get(partition);
+			if (committed.contains(partition) || (end != null && end > starts.getOrDefault(partition, 0L))) {
+				this.topics.sideTopics().read(partition.topic());
+			}
+			else if (end == null) {
+				unknown.add(partition.topic());
+			}
+		}
+		unknown.forEach(
+				(topic) -> this.findings.add(Finding.of(Finding.Kind.STATE_UNKNOWN, topic, this.cluster.time().now(),
+						"records may wait in this topic, but its leader does not answer; the queue keeps trying")));
+	}
+
+	private void checkResolved(Map<TopicPartition, OffsetAndMetadata> commits) {
+		List<TopicState> letters = this.targets.stream()
+			.filter((target) -> target.kind() == Destination.Kind.DEAD_LETTER)
+			.map((target) -> state(target.name()))
+			.toList();
+		UnreadableCommits.find(letters, commits)
+			.forEach((found) -> this.findings.add(Finding.of(Finding.Kind.STATE_UNREADABLE, found.topic(),
+					this.cluster.time().now(), found.text(this.group, this.cluster.scripts()))));
+	}
+
+	/** Returns nothing if the group is denied. */
+	private Optional<Map<TopicPartition, OffsetAndMetadata>> commitsOf(String name, String consequence) {
+		try {
+			return Optional.of(this.cluster.groups().quietly().commits(name));
+		}
+		catch (ClusterException ex) {
+			if (!ex.isDenied()) {
+				throw ex;
+			}
+			this.grants.needed(ResourceType.GROUP, name, AclOperation.READ, consequence);
+			return Optional.empty();
+		}
+	}
+
+	private void checkSource(TopicState source) {
+		if (source.isDenied() || source.exists()) {
+			this.grants.needed(source, AclOperation.READ, "no record is processed");
+			this.grants.optional(source, AclOperation.DESCRIBE_CONFIGS, NOT_CHECKED);
+			if (hasDeadLetters()) {
+				this.grants.optional(source, AclOperation.WRITE, "dead letters cannot be merged to their source topic");
+			}
+		}
+	}
+
+	private void checkPermissions(TargetTopic target) {
+		TopicState topic = state(target.name());
+		if (!topic.isDenied() && !topic.exists()) {
+			return;
+		}
+		this.grants.needed(topic, AclOperation.WRITE, target.consequence());
+		if (topic.isDenied() && this.topics.creates()) {
+			this.grants.needed(topic, AclOperation.CREATE, target.consequence());
+		}
+		if (target.kind().isRead()) {
+			this.grants.needed(topic, AclOperation.READ,
+					"records that already wait in a side or schedule topic are not processed");
+		}
+		if (target.kind() == Destination.Kind.DEAD_LETTER) {
+			this.grants.needed(topic, AclOperation.READ, NOT_BROWSED);
+			this.grants.optional(topic, AclOperation.DELETE, "a purge cannot delete all dead letters at once");
+		}
+		this.grants.optional(topic, AclOperation.DESCRIBE_CONFIGS, NOT_CHECKED);
+	}
+
+	private void compareWithSources() {
+		Map<String, Config> configs = this.cluster.topics().configs(this.states.values());
+		for (TargetTopic target : this.targets) {
+			TopicState topic = state(target.name());
+			String weakness = (topic.description() != null) ? new TopicSafety(visibleSources(target), configs)
+				.weakness(topic, configs.get(target.name()), this.cluster.scripts()) : null;
+			String text = Stream
+				.of((weakness != null) ? target + " can lose or refuse records: " + weakness : null,
+						(topic.description() != null) ? narrowness(target, topic) : null)
+				.filter(Objects::nonNull)
+				.collect(Collectors.joining("\n"));
+			if (!text.isEmpty()) {
+				this.findings.add(Finding.of(Finding.Kind.TOPIC_WEAK, target.name(), this.cluster.time().now(), text));
+			}
+		}
+	}
+
+	private @Nullable String narrowness(TargetTopic target, TopicState topic) {
+		String cost = (target.kind() == Destination.Kind.SIDE) ? this.topics.costOfFewSidePartitions() : null;
+		int wanted = visibleSources(target).stream().mapToInt((source) -> source.partitions().size()).max().orElse(0);
+		return (cost != null && topic.partitions().size() < wanted)
+				? target + " has fewer partitions than its source, so " + cost + ". Add some:\n"
+						+ this.cluster.scripts().grow(target.name(), wanted)
+				: null;
+	}
+
+}

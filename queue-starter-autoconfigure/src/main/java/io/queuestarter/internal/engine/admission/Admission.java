@@ -1,0 +1,138 @@
+package io.queuestarter.internal.engine.admission;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.deadletter.DeadLetterPublisher;
+import io.queuestarter.internal.engine.deadletter.DeadLetters;
+import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.headers.Stage.Kind;
+import io.queuestarter.internal.engine.waiting.Shelf;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * Decides what happens to a record that was just polled or merged. The first rule that
+ * applies decides; if none does, the record waits for a slot. {@link StartGate} checks it
+ * again when it has one, and {@link Relief} when its partition is nearly full.
+ * <em>Thread-safe; never blocks.</em>
+ */
+public final class Admission {
+
+	private final List<Lane> lanes;
+
+	private final Policy policy;
+
+	private final DeadLetters copies;
+
+	private final SurplusRule surplus;
+
+	private final LongAdder skipped = new LongAdder();
+
+	/** The rules for each kind of topic, in their order. */
+	private final Map<Kind, List<Rule>> rules = new EnumMap<>(Kind.class);
+
+	/**
+	 * Creates the rules of a queue.
+	 * @param lanes lanes that this instance serves, by index
+	 * @param policy settings of the queue
+	 * @param copies writes records to other topics
+	 * @param time clock
+	 */
+	public Admission(List<Lane> lanes, Policy policy, DeadLetterPublisher copies, TimeSource time) {
+		this.lanes = lanes;
+		this.policy = policy;
+		this.copies = copies;
+		QueueProperties settings = policy.settings();
+		boolean isOrdered = settings.isOrdered();
+		this.surplus = new SurplusRule(new SlowLanes(lanes, policy.defaultLane(), time), isOrdered, copies::isFailing);
+		// @formatter:off
+		add(policy.neighbours(),                                                 Kind.SOURCE);
+		add(new OtherGroupRule(policy.group()),                                  Kind.SIDE, Kind.SCHEDULED);
+		add(new UnreadableRule(),                                                Kind.SIDE, Kind.SCHEDULED);
+		add(new ForeignRule(policy.group(), settings.lanes(), policy.foreignRoutes(), new LogLimit(time::nanoTime)), Kind.values());
+		add(new FailOverRule(settings.zone(), time),                             Kind.SOURCE, Kind.SIDE);
+		add(new ScheduleRule(isOrdered, time),                                   Kind.SOURCE);
+		add(new CountdownRule(isOrdered, time),                                  Kind.SCHEDULED);
+		add(new DueRule(isOrdered, time),                                        Kind.SIDE);
+		add(new DueRule(false, time),                                            Kind.SCHEDULED, Kind.DEAD_LETTER);
+		add(new OwnerRule(() -> true, !isOrdered, time),                         Kind.SCHEDULED);
+		add(new OwnerRule(() -> isOrdered || policy.hasNoRate().getAsBoolean(), false, time), Kind.DEAD_LETTER);
+		add(this.surplus,                                                        Kind.SOURCE);
+		// @formatter:on
+	}
+
+	private void add(Rule rule, Kind... kinds) {
+		for (Kind kind : kinds) {
+			this.rules.computeIfAbsent(kind, (same) -> new ArrayList<>()).add(rule);
+		}
+	}
+
+	/**
+	 * Applies the rules to a record.
+	 * @param delivery a record that has just entered its ledger
+	 * @return {@code true} if the caller must submit it; otherwise it waits, moves or is
+	 * skipped
+	 */
+	public boolean admits(Delivery delivery) {
+		ConsumerRecord<byte[], byte[]> record = delivery.record();
+		if (record == null) {
+			// An operator was quicker.
+			return false;
+		}
+		// Records of other lanes get no further than the rule for them.
+		Lane lane = this.lanes.get(Math.max(0, delivery.context().index()));
+		lane.label(delivery, record);
+		for (Rule rule : Objects.requireNonNull(this.rules.get(delivery.assignment().stage().kind()))) {
+			Verdict verdict = rule.check(delivery, record, lane);
+			if (verdict != null) {
+				this.skipped.add((verdict instanceof Verdict.Skip) ? 1 : 0);
+				verdict.apply(delivery, lane.room(), this.copies);
+				return false;
+			}
+		}
+		return true;
+	}
+
+	/**
+	 * The dead-letter topic of a record, also if its lane is not served.
+	 * @param delivery the record
+	 * @return the topic, or {@code null} if it has none
+	 */
+	public @Nullable Destination deadLetterOf(Delivery delivery) {
+		RecordContext context = delivery.context();
+		return (context.isServed() ? this.lanes.get(context.index()).routes() : this.policy.foreignRoutes())
+			.deadLetter(delivery);
+	}
+
+	/**
+	 * Creates the relief of one consumer.
+	 * @param shelf the consumer's shelf
+	 * @param moves limits the log lines about moved records
+	 * @param nowNanos current time
+	 * @return the relief
+	 */
+	public Relief relief(Shelf shelf, LogLimit moves, long nowNanos) {
+		return new Relief(this.lanes, this.policy.settings().isOrdered(), shelf, moves,
+				new QueuedSurplus(this.lanes, this.surplus, this.copies, nowNanos), nowNanos);
+	}
+
+	/**
+	 * Records settled without processing, because they are for another consumer group.
+	 * @return the number
+	 */
+	public long skipped() {
+		return this.skipped.sum();
+	}
+
+}

@@ -1,0 +1,37 @@
+package io.queuestarter.internal.engine.admission;
+
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.deadletter.Failure;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
+
+/**
+ * Moves a record of the schedule topic to a partition with a shorter wait. When at most
+ * twelve seconds are left, it moves to the side partition of its source partition.
+ *
+ * @param isOrdered whether the queue is ordered, so that the record must not run here
+ * @param time clock
+ */
+record CountdownRule(boolean isOrdered, TimeSource time) implements Rule {
+
+	@Override
+	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+		long due = Schedule.dueMillis(record, this.time);
+		long left = due - this.time.now().toEpochMilli();
+		if (due == 0 || left <= 0) {
+			return null;
+		}
+		long dueNanos = this.time.nanoTime() + TimeUnit.MILLISECONDS.toNanos(left);
+		Destination next = Schedule.isFar(left) ? lane.routes().schedule(delivery, dueNanos)
+				: lane.routes().side(delivery);
+		return (next != null) ? new Verdict.Move(next, Failure.NONE, this.isOrdered ? Delivery.NOT_KNOWN : dueNanos)
+				: null;
+	}
+
+}

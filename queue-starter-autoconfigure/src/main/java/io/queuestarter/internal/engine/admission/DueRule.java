@@ -1,0 +1,35 @@
+package io.queuestarter.internal.engine.admission;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
+
+/**
+ * Lets a record wait in memory until its due time.
+ *
+ * @param sortsLate whether late records wait a moment, too, because they arrive in any
+ * order
+ * @param time clock
+ */
+record DueRule(boolean sortsLate, TimeSource time) implements Rule {
+
+	@Override
+	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+		long due = Schedule.dueMillis(record, this.time);
+		return (due != 0) ? check(delivery, due, due - this.time.now().toEpochMilli(), lane) : null;
+	}
+
+	@Nullable Verdict check(Delivery delivery, long due, long left, Lane lane) {
+		if (left > 0 || this.sortsLate) {
+			boolean isRetry = delivery.history().attempts() > 0;
+			return new Verdict.WaitUntil(isRetry ? WaitReason.RETRY_AFTER : WaitReason.SCHEDULE, due);
+		}
+		lane.room().wakeDue();
+		return null;
+	}
+
+}

@@ -1,0 +1,35 @@
+package io.queuestarter.internal.engine.admission;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.setting.QueueProperties.Zone;
+import io.queuestarter.setting.QueueProperties.ZoneMode;
+
+/**
+ * Gives the instances of a record's own zone some time to process it. That time counts
+ * from the record's timestamp in its source topic. A schedule that ends later takes its
+ * place.
+ *
+ * @param zone what happens to records of other zones
+ * @param time clock
+ */
+record FailOverRule(Zone zone, TimeSource time) implements Rule {
+
+	@Override
+	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+		if (!delivery.context().remote() || this.zone.mode() != ZoneMode.STRICT) {
+			return null;
+		}
+		long now = this.time.now().toEpochMilli();
+		long sent = delivery.assignment().stage().original(record).timestamp();
+		long due = Math.min(sent, now) + this.zone.failOverAfter().toMillis();
+		boolean isLast = due > now && due >= Schedule.dueMillis(record, this.time);
+		return isLast ? new Verdict.WaitUntil(WaitReason.ZONE, due) : null;
+	}
+
+}

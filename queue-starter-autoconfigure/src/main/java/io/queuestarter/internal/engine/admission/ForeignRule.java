@@ -1,0 +1,73 @@
+package io.queuestarter.internal.engine.admission;
+
+import java.util.Objects;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.context.Foreign;
+import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.deadletter.Failure;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.waiting.Routes;
+import io.queuestarter.setting.QueueProperties.Lanes;
+
+/**
+ * Keeps records from the handlers of lanes to which they do not belong.
+ *
+ * @param lanes says what happens to records of lanes that are not served
+ * @param routes their dead-letter topic
+ */
+record ForeignRule(String group, Lanes lanes, Routes routes, LogLimit unknown) implements Rule {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(ForeignRule.class);
+
+	@Override
+	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+		RecordContext context = delivery.context();
+		if (context.isServed()) {
+			return null;
+		}
+		boolean isUnknown = context.lane().equals(ContextRules.UNKNOWN_LANE);
+		if (isUnknown && (this.lanes.onForeign() == Foreign.SKIP || this.lanes.onForeign() == Foreign.HOLD)) {
+			this.unknown.warn(LOGGER, "Group '{}' {} {}: {}. Add the value to a lane, or serve the lane 'unknown'",
+					this.group, (this.lanes.onForeign() == Foreign.SKIP) ? "skips" : "holds", delivery,
+					valueIn(record));
+		}
+		return switch (this.lanes.onForeign()) {
+			case SKIP -> new Verdict.Skip();
+			case HOLD -> new Verdict.Keep(WaitReason.FOREIGN_LANE);
+			case DEAD_LETTER, FORWARD -> move(delivery, context.lane(), isUnknown ? ": " + valueIn(record) : "");
+		};
+	}
+
+	private String valueIn(ConsumerRecord<?, ?> record) {
+		String header = Objects.toString(this.lanes.header());
+		return "header '" + header + "' is '"
+				+ Text.printable(Objects.toString(TypedHeaders.text(record.headers(), header)))
+				+ "', which names no lane or several";
+	}
+
+	private Verdict move(Delivery delivery, String lane, String detail) {
+		String forwardTopic = this.lanes.forwardTopic();
+		Destination destination = (this.lanes.onForeign() == Foreign.FORWARD && forwardTopic != null)
+				? new Destination(Destination.Kind.FORWARD,
+						forwardTopic.replace("{topic}", delivery.source().topic()).replace("{lane}", lane))
+				: this.routes.deadLetter(delivery);
+		return (destination != null) ? new Verdict.Move(destination,
+				new Failure(DeadLetterReason.FOREIGN_LANE, 0,
+						new QueueException("Lane '" + lane + "' is not served here" + detail, null)),
+				Delivery.NOT_KNOWN) : new Verdict.Keep(WaitReason.FOREIGN_LANE);
+	}
+
+}

@@ -1,0 +1,45 @@
+package io.queuestarter.internal.engine.admission;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.kafka.support.KafkaHeaders;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+
+/**
+ * Skips records that another consumer group wrote to a side or schedule topic that both
+ * share. <em>Thread-safe.</em>
+ */
+final class OtherGroupRule implements Rule {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(OtherGroupRule.class);
+
+	private final byte[] group;
+
+	private final Set<String> shared = ConcurrentHashMap.newKeySet();
+
+	OtherGroupRule(String group) {
+		this.group = group.getBytes(StandardCharsets.UTF_8);
+	}
+
+	@Override
+	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+		Header writer = record.headers().lastHeader(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP);
+		if (writer == null || writer.value() == null || Arrays.equals(this.group, writer.value())) {
+			return null;
+		}
+		if (this.shared.add(record.topic())) {
+			LOGGER.info("'{}' contains records of other consumer groups, which are skipped", record.topic());
+		}
+		return new Verdict.Skip();
+	}
+
+}

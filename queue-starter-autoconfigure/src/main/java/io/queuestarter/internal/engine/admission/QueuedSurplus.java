@@ -1,0 +1,99 @@
+package io.queuestarter.internal.engine.admission;
+
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+import io.queuestarter.internal.engine.deadletter.DeadLetters;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.range.Assignment;
+
+/**
+ * Applies the {@link SurplusRule} again to records that wait for a slot. They can fill a
+ * partition before it is known whose calls are slow. <em>Consumer thread only.</em>
+ */
+final class QueuedSurplus {
+
+	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+	private final List<Lane> lanes;
+
+	private final SurplusRule rule;
+
+	private final DeadLetters copies;
+
+	private long lookedNanos;
+
+	QueuedSurplus(List<Lane> lanes, SurplusRule rule, DeadLetters copies, long nowNanos) {
+		this.lanes = lanes;
+		this.rule = rule;
+		this.copies = copies;
+		this.lookedNanos = nowNanos;
+	}
+
+	boolean isOfSlowLane(Delivery delivery, long nowNanos) {
+		return this.rule.slowLanes().isSurplus(delivery, nowNanos);
+	}
+
+	void lookIfDue(Iterable<Assignment> assignments, long nowNanos) {
+		if (nowNanos - this.lookedNanos < INTERVAL_NANOS) {
+			return;
+		}
+		this.lookedNanos = nowNanos;
+		this.rule.slowLanes().lookIfDue(nowNanos);
+		for (int index = 0; index < this.lanes.size(); index++) {
+			Lane lane = this.lanes.get(index);
+			if (!lane.isPaused() && (lane.tenants() != null || this.rule.slowLanes().delaysOthers(index))) {
+				look(assignments, index, nowNanos);
+			}
+		}
+	}
+
+	private void look(Iterable<Assignment> assignments, int index, long nowNanos) {
+		Lane lane = this.lanes.get(index);
+		boolean isCrowded = lane.tenants() != null && lane.tenants().isBufferCrowded();
+		Map<Delivery, Verdict> surplus = new LinkedHashMap<>();
+		for (Assignment assignment : assignments) {
+			if (this.rule.appliesTo(assignment) && !assignment.queues().isPaused()
+					&& (isCrowded || assignment.window().isTight())) {
+				assignment.ledger().forEachOutstanding((delivery) -> {
+					Verdict verdict = (delivery.context().index() == index && mayMove(delivery))
+							? this.rule.decide(delivery, lane, true, nowNanos) : null;
+					if (verdict != null) {
+						surplus.put(delivery, verdict);
+					}
+				});
+			}
+		}
+		// A few stay, for the slots that become free before the side topic is read.
+		int kept = Math.min(lane.dispatcher().limit(), surplus.size()) / 4;
+		surplus.keySet().stream().limit(kept).toList().forEach(surplus::remove);
+		move(surplus, lane);
+	}
+
+	/** In another topic, nobody would know that a record is a suspect. */
+	private static boolean mayMove(Delivery delivery) {
+		return delivery.state() == DeliveryState.QUEUED && delivery.attempt() == null
+				&& !(delivery.waitedFor(WaitReason.SUSPECT) && delivery.assignment().suspects().exist());
+	}
+
+	/** Records leave their queue first, so that none of them starts meanwhile. */
+	private void move(Map<Delivery, Verdict> surplus, Lane lane) {
+		Set<Delivery> taken = new HashSet<>();
+		surplus.keySet()
+			.stream()
+			.map((delivery) -> Objects.requireNonNull(delivery.queue()))
+			.distinct()
+			.forEach((queue) -> queue.drop(
+					(delivery) -> surplus.containsKey(delivery) && delivery.attempt() == null && taken.add(delivery)));
+		surplus.keySet().retainAll(taken);
+		surplus.forEach((delivery, verdict) -> verdict.apply(delivery, lane.room(), this.copies));
+	}
+
+}

@@ -1,0 +1,103 @@
+package io.queuestarter.internal.engine.admission;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+import io.queuestarter.internal.engine.dispatch.CallTime;
+import io.queuestarter.internal.engine.dispatch.TenantLoad;
+
+/**
+ * Which of the active tenants of a lane are slow or quick at one moment.
+ * <em>Thread-safe.</em>
+ */
+final class TenantComparison {
+
+	/** A tenant with one in this many of the used slots is large. */
+	private static final int PARTS = 50;
+
+	private final Map<String, TenantLoad> loads;
+
+	private final long takenNanos;
+
+	private final double largeSlots;
+
+	private final Optional<CallTime> quickest;
+
+	/** Tenants that have more records than slots. */
+	private final List<TenantLoad> overloaded;
+
+	private final double mostOverloadedSlots;
+
+	/** Results of {@link #slowerThan}. */
+	private final Map<CallTime, Long> slower = new ConcurrentHashMap<>();
+
+	TenantComparison(List<TenantLoad> all, Set<String> moving, long nowNanos) {
+		this.loads = all.stream().collect(Collectors.toMap(TenantLoad::name, Function.identity()));
+		this.takenNanos = nowNanos;
+		this.largeSlots = all.stream().mapToDouble(TenantLoad::slots).sum() / PARTS;
+		this.quickest = all.stream()
+			.filter((load) -> !load.isNew() || load.inFlight() == 0)
+			.map(TenantLoad::callTime)
+			.min(Comparator.comparingDouble((time) -> time.recentNanos() + time.usualNanos()));
+		this.overloaded = all.stream()
+			.filter((load) -> moving.contains(load.name()) || load.waiting() > (isLarge(load) ? 0 : load.inFlight()))
+			.toList();
+		this.mostOverloadedSlots = this.overloaded.stream().mapToDouble(TenantLoad::slots).max().orElse(0);
+	}
+
+	long takenNanos() {
+		return this.takenNanos;
+	}
+
+	/** A tenant that has not had a slot lately counts as new. */
+	TenantLoad of(String tenant) {
+		TenantLoad load = this.loads.get(tenant);
+		return (load != null) ? load : new TenantLoad(tenant, 0, 0, 0, CallTime.NONE, true);
+	}
+
+	private boolean isLarge(TenantLoad load) {
+		return load.slots() > this.largeSlots;
+	}
+
+	/** Whether the calls of another tenant are much quicker. */
+	boolean isSlow(TenantLoad load) {
+		return this.quickest.filter((time) -> time.isQuickerThan(load.callTime())).isPresent();
+	}
+
+	/**
+	 * Whether a slow tenant takes room, with waiting records or with many running ones.
+	 */
+	boolean delaysOthers(TenantLoad load) {
+		return isSlow(load) && (load.waiting() > 0 || isLarge(load));
+	}
+
+	/** Whether a tenant may yet turn out to be quicker than an overloaded one. */
+	boolean isUndecided(TenantLoad load) {
+		return load.isNew() && (!this.loads.containsKey(load.name())
+				|| this.overloaded.stream().anyMatch((other) -> !other.name().equals(load.name())));
+	}
+
+	/** Number of overloaded tenants whose calls are much slower. */
+	long slowerThan(TenantLoad load) {
+		return this.slower.computeIfAbsent(load.callTime(),
+				(time) -> this.overloaded.stream().filter((other) -> time.isQuickerThan(other.callTime())).count());
+	}
+
+	/**
+	 * Whether more of its records wait than run, although it has its share of the slots.
+	 */
+	boolean isBehind(TenantLoad load) {
+		return load.waiting() > load.inFlight() && this.mostOverloadedSlots <= 2 * load.slots();
+	}
+
+	int size() {
+		return this.loads.size();
+	}
+
+}

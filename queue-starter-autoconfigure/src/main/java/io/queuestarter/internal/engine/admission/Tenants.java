@@ -1,0 +1,138 @@
+package io.queuestarter.internal.engine.admission;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.TenantLoad;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * Finds the records by which a tenant would keep those of the others from being read.
+ * <em>Thread-safe.</em>
+ */
+public final class Tenants {
+
+	private static final long COMPARE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+	/** A tenant counts as moving for this time after its last surplus. */
+	private static final long MOVING_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+	private final Dispatcher<?> dispatcher;
+
+	private final int limit;
+
+	/** Half of the records that one partition may buffer. */
+	private final int crowded;
+
+	private final QuickBacklog quick;
+
+	/** Contains only tenants with unfinished records in source partitions. */
+	private final Map<String, Integer> unfinished = new ConcurrentHashMap<>();
+
+	/** Time of the last surplus, by tenant. */
+	private final Map<String, Long> moving = new ConcurrentHashMap<>();
+
+	/** Volatile; operators change it. */
+	private volatile int most;
+
+	/** Volatile; any recent one will do. */
+	private volatile @Nullable TenantComparison comparison;
+
+	private Tenants(QueueProperties settings, Dispatcher<?> dispatcher, TimeSource time) {
+		this.dispatcher = dispatcher;
+		this.limit = limitOf(settings);
+		this.crowded = Math.max(1, settings.buffer().partition().maxRecords() / 2);
+		this.quick = new QuickBacklog(time);
+		resize(settings.dispatch().maxInFlight());
+	}
+
+	/**
+	 * Creates the tenants of a lane.
+	 * @param settings settings of the lane
+	 * @param dispatcher its dispatcher
+	 * @param time clock
+	 * @return the tenants, or {@code null} without {@code tenant-header}
+	 */
+	public static @Nullable Tenants of(QueueProperties settings, Dispatcher<?> dispatcher, TimeSource time) {
+		return (settings.dispatch().tenantHeader() != null) ? new Tenants(settings, dispatcher, time) : null;
+	}
+
+	/**
+	 * Maximum number of slots of one tenant.
+	 * @param settings settings of a lane
+	 * @return the number, or {@link Integer#MAX_VALUE}
+	 */
+	public static int limitOf(QueueProperties settings) {
+		return Objects.requireNonNullElse(settings.dispatch().tenantMaxInFlight(), Integer.MAX_VALUE);
+	}
+
+	/**
+	 * Follows the slots of the lane.
+	 * @param slots their number
+	 */
+	public void resize(int slots) {
+		// With some to spare, a tenant can use all the slots that it may have.
+		this.most = Math.min(slots, this.limit) + (slots + 3) / 4;
+	}
+
+	/** Counts a record that stays in its partition, until it is finished. */
+	void count(Delivery delivery) {
+		String tenant = delivery.tenant();
+		this.unfinished.merge(tenant, 1, Integer::sum);
+		delivery.onEnd(() -> this.unfinished.computeIfPresent(tenant, (key, count) -> (count > 1) ? count - 1 : null));
+	}
+
+	boolean isBufferCrowded() {
+		return this.dispatcher.buffered() >= this.crowded;
+	}
+
+	/**
+	 * Whether a record should move. Call it on the thread of its consumer.
+	 * @param isCounted whether it was counted already
+	 * @param isOfSlowLane whether its lane must make room
+	 */
+	boolean isSurplus(Delivery delivery, boolean isCounted, boolean isOfSlowLane, long nowNanos) {
+		String tenant = delivery.tenant();
+		boolean isTooMany = this.unfinished.getOrDefault(tenant, 0) + (isCounted ? 0 : 1) > this.most;
+		boolean isShortOfRoom = isBufferCrowded() || delivery.assignment().window().isTight();
+		if (!isTooMany && !isShortOfRoom && !isOfSlowLane && !this.moving.containsKey(tenant)) {
+			return false;
+		}
+		TenantComparison all = compare(nowNanos);
+		TenantLoad load = all.of(tenant);
+		// Slow records between quick ones would hold the window.
+		boolean followsMoved = this.moving.containsKey(tenant) && load.waiting() > 0 && all.isSlow(load)
+				&& !delivery.assignment().stretches().isFreshFirst();
+		boolean isOwn = (isTooMany || followsMoved || (isShortOfRoom && all.delaysOthers(load)))
+				&& !all.isUndecided(load);
+		if (!isOwn && !isOfSlowLane) {
+			return false;
+		}
+		long slower = all.slowerThan(load);
+		if (slower > 0 && this.quick.stays(tenant, delivery, all.isBehind(load), all.size() > slower + 1, nowNanos)) {
+			return false;
+		}
+		if (isOwn) {
+			this.moving.put(tenant, nowNanos);
+		}
+		return true;
+	}
+
+	private TenantComparison compare(long nowNanos) {
+		TenantComparison current = this.comparison;
+		if (current == null || nowNanos - current.takenNanos() >= COMPARE_NANOS) {
+			this.moving.values().removeIf((nanos) -> nowNanos - nanos > MOVING_NANOS);
+			current = new TenantComparison(this.dispatcher.tenants(), this.moving.keySet(), nowNanos);
+			this.comparison = current;
+		}
+		return current;
+	}
+
+}

@@ -1,0 +1,218 @@
+package io.queuestarter.internal.engine.consumer;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.WakeupException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proxy between Spring Kafka's container and the Kafka consumer. It routes polls, pauses,
+ * rebalances and the close to the {@link QueueConsumer}. <em>Consumer thread only</em>,
+ * except the consumer's {@code wakeup}.
+ */
+/*
+ * A dynamic proxy, since every minor version of Kafka adds methods to the Consumer
+ * interface. The reflective call costs time per poll, not per record.
+ */
+public final class ConsumerGate implements InvocationHandler {
+
+	private final Consumer<byte[], byte[]> consumer;
+
+	private final QueueConsumer queue;
+
+	/** The {@code subscribe} method that the container called. */
+	private @Nullable Method subscribe;
+
+	private @Nullable Object @Nullable [] subscription;
+
+	/** Topics without a source that the current subscription includes. */
+	private Set<String> orphans = Set.of();
+
+	/**
+	 * Creates a gate.
+	 * @param consumer the Kafka consumer
+	 * @param queue the queue's side of the consumer
+	 */
+	public ConsumerGate(Consumer<byte[], byte[]> consumer, QueueConsumer queue) {
+		this.consumer = consumer;
+		this.queue = queue;
+	}
+
+	/**
+	 * The consumer for the container.
+	 * @return a proxy of the Kafka consumer
+	 */
+	@SuppressWarnings("unchecked")
+	public Consumer<byte[], byte[]> proxy() {
+		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(getClass().getClassLoader(),
+				new Class<?>[] { Consumer.class, GatedConsumer.class }, this);
+	}
+
+	@Override
+	public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args) throws Throwable {
+		Object first = (args != null && args.length > 0) ? args[0] : null;
+		switch (method.getName()) {
+			case "queue" -> {
+				return this.queue;
+			}
+			case "equals" -> {
+				return proxy == first;
+			}
+			case "hashCode" -> {
+				return System.identityHashCode(proxy);
+			}
+			case "poll" -> {
+				return poll((first instanceof Duration timeout) ? timeout : Duration.ZERO);
+			}
+			case "pause" -> {
+				this.queue.pauses().pause(partitionsIn(first));
+				return null;
+			}
+			case "resume" -> {
+				this.queue.pauses().resume(partitionsIn(first));
+				return null;
+			}
+			case "paused" -> {
+				return this.queue.pauses().byContainer();
+			}
+			case "commitSync", "commitAsync" -> throw new IllegalStateException("Queue '" + this.queue.queue().id()
+					+ "' commits its offsets itself; use ack() of QueueContext to settle a record");
+			case "wakeup" -> this.queue.signal().raise();
+			case "subscribe" -> {
+				this.subscribe = method;
+				this.subscription = args;
+				this.orphans = this.queue.queue().sideTopics().orphans();
+			}
+			case "unsubscribe" -> this.queue.leave();
+			case "close" -> {
+				this.queue.leave();
+				return close(method, args);
+			}
+			default -> {
+				// Passed on unchanged.
+			}
+		}
+		Object result = pass(method, args);
+		if (method.getName().startsWith("seek")) {
+			this.queue.rebalances().restart(partitionsIn(first));
+		}
+		return result;
+	}
+
+	/**
+	 * Reports failed polls to the queue: the container retries some without any event.
+	 */
+	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) throws Throwable {
+		Set<String> current = this.queue.queue().sideTopics().orphans();
+		if (!current.equals(this.orphans) && this.subscribe != null) {
+			this.orphans = current;
+			pass(this.subscribe, this.subscription);
+		}
+		try {
+			return this.queue.poll(timeout);
+		}
+		catch (WakeupException ex) {
+			throw ex;
+		}
+		catch (RuntimeException ex) {
+			if (this.queue.pollFailed(ex)) {
+				throw ex;
+			}
+			return ConsumerRecords.empty();
+		}
+	}
+
+	private @Nullable Object close(Method method, @Nullable Object @Nullable [] args) throws Throwable {
+		try {
+			return pass(method, args);
+		}
+		finally {
+			this.queue.closed();
+		}
+	}
+
+	private @Nullable Object pass(Method method, @Nullable Object @Nullable [] args) throws Throwable {
+		try {
+			return method.invoke(this.consumer, gated(method.getName().equals("subscribe"), args));
+		}
+		catch (InvocationTargetException ex) {
+			throw ex.getTargetException();
+		}
+	}
+
+	/**
+	 * Wraps the container's rebalance listener, and adds the side and schedule topics of
+	 * missing sources to its subscription.
+	 */
+	private @Nullable Object @Nullable [] gated(boolean subscribes, @Nullable Object @Nullable [] args) {
+		if (args == null) {
+			return null;
+		}
+		@Nullable Object[] gated = args.clone();
+		for (int i = 0; i < gated.length; i++) {
+			if (gated[i] instanceof ConsumerRebalanceListener listener) {
+				gated[i] = new GateRebalanceListener(listener);
+			}
+			else if (subscribes && gated[i] instanceof Collection<?> topics) {
+				gated[i] = Stream.concat(topics.stream(), this.orphans.stream()).distinct().toList();
+			}
+			else if (subscribes && gated[i] instanceof Pattern topics && !this.orphans.isEmpty()) {
+				String names = this.orphans.stream().map(Pattern::quote).collect(Collectors.joining("|"));
+				gated[i] = Pattern.compile("(?:" + topics + ")|" + names, topics.flags());
+			}
+		}
+		return gated;
+	}
+
+	private static Collection<TopicPartition> partitionsIn(@Nullable Object argument) {
+		if (argument instanceof TopicPartition partition) {
+			return List.of(partition);
+		}
+		return (argument instanceof Collection<?> partitions)
+				? partitions.stream().map(TopicPartition.class::cast).toList() : List.of();
+	}
+
+	/** Called inside the consumer's {@code poll} or {@code close}. */
+	private final class GateRebalanceListener implements ConsumerRebalanceListener {
+
+		private final ConsumerRebalanceListener container;
+
+		GateRebalanceListener(ConsumerRebalanceListener container) {
+			this.container = container;
+		}
+
+		@Override
+		public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+			ConsumerGate.this.queue.assigned(partitions);
+			this.container.onPartitionsAssigned(partitions);
+		}
+
+		@Override
+		public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+			ConsumerGate.this.queue.rebalances().revoked(partitions);
+			this.container.onPartitionsRevoked(partitions);
+		}
+
+		@Override
+		public void onPartitionsLost(Collection<TopicPartition> partitions) {
+			ConsumerGate.this.queue.rebalances().lost(partitions);
+			this.container.onPartitionsLost(partitions);
+		}
+
+	}
+
+}

@@ -1,0 +1,127 @@
+package io.queuestarter.internal.engine.consumer;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.internal.engine.consumer.client.Positions;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.consumer.intake.RetentionLoss;
+import io.queuestarter.internal.engine.consumer.topicid.TopicWatch;
+
+/**
+ * Passes polled records on to the intake. <em>Consumer thread only.</em>
+ */
+/*
+ * Records enter the ledger when the container passes them to the listener, not when poll
+ * returns them: a container that is stopped in between drops them. If it drops records
+ * and polls again, the positions are set back.
+ */
+final class PollResults {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(PollResults.class);
+
+	private final Consumer<?, ?> consumer;
+
+	private final Intake intake;
+
+	private final Positions positions;
+
+	private final RetentionLoss retentionLoss;
+
+	private final TopicWatch topics;
+
+	/** Polled, but not yet passed to the listener. */
+	private @Nullable ConsumerRecords<byte[], byte[]> handedOver;
+
+	PollResults(Consumer<?, ?> consumer, Intake intake, Positions positions, RetentionLoss retentionLoss,
+			TopicWatch topics) {
+		this.consumer = consumer;
+		this.intake = intake;
+		this.positions = positions;
+		this.retentionLoss = retentionLoss;
+		this.topics = topics;
+	}
+
+	void polled(ConsumerRecords<byte[], byte[]> records) {
+		if (records.isEmpty()) {
+			this.intake.feed().reached(this.positions.after(records));
+		}
+		else {
+			this.handedOver = records;
+		}
+	}
+
+	void setBackDropped() {
+		ConsumerRecords<byte[], byte[]> dropped = this.handedOver;
+		if (dropped == null) {
+			return;
+		}
+		this.handedOver = null;
+		Set<TopicPartition> assigned = this.consumer.assignment();
+		for (TopicPartition partition : dropped.partitions()) {
+			if (assigned.contains(partition)) {
+				long offset = dropped.records(partition).get(0).offset();
+				LOGGER.warn("{} polled records of '{}' never reached the queue; fetching them again from offset {}",
+						dropped.records(partition).size(), partition, offset);
+				this.consumer.seek(partition, offset);
+			}
+		}
+	}
+
+	/** Adds records that the container passed to the listener. */
+	void accept(ConsumerRecords<byte[], byte[]> polled) {
+		ConsumerRecords<byte[], byte[]> records = withoutRewound(polled);
+		this.retentionLoss.polled(records);
+		List<TopicPartition> startedOver = new ArrayList<>();
+		for (TopicPartition partition : records.partitions()) {
+			OwnedPartition owned = this.intake.partition(partition);
+			if (records.records(partition).get(0).offset() == 0 && owned != null && owned.reading().expected() > 0) {
+				startedOver.add(partition);
+			}
+		}
+		this.intake.accept(records);
+		records.partitions().forEach(this::noteEnd);
+		this.intake.feed().reached(this.positions.after(records));
+		startedOver.forEach((partition) -> this.topics.startedOver(this.intake.present(partition)));
+		this.handedOver = null;
+	}
+
+	/**
+	 * If a log went back, the dropped records and gaps below that point must be polled
+	 * again. Records from before a seek do not count.
+	 */
+	private ConsumerRecords<byte[], byte[]> withoutRewound(ConsumerRecords<byte[], byte[]> records) {
+		Set<TopicPartition> rewound = new HashSet<>();
+		for (TopicPartition partition : records.partitions()) {
+			OwnedPartition owned = this.intake.partition(partition);
+			long first = records.records(partition).get(0).offset();
+			if (owned != null && !owned.reading().isPlaced()) {
+				rewound.add(partition);
+			}
+			else if (owned != null && first < owned.reading().next() && first > owned.stretches().watermark()
+					&& (owned.hasDropped() || owned.stretches().isSplit())) {
+				this.intake.rewind(owned, first);
+				rewound.add(partition);
+			}
+		}
+		return rewound.isEmpty() ? records : Positions.without(rewound, records);
+	}
+
+	private void noteEnd(TopicPartition partition) {
+		OwnedPartition owned = this.intake.partition(partition);
+		if (owned != null && !owned.stage().delay().isZero()) {
+			owned.reading().pending().sawEnd(owned.reading().next() + this.positions.lag(partition));
+		}
+	}
+
+}

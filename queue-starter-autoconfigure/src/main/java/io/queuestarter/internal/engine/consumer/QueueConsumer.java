@@ -1,0 +1,339 @@
+package io.queuestarter.internal.engine.consumer;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.admission.Relief;
+import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.consumer.client.DeniedTopics;
+import io.queuestarter.internal.engine.consumer.client.JoinedConsumer;
+import io.queuestarter.internal.engine.consumer.client.Pauses;
+import io.queuestarter.internal.engine.consumer.client.Positions;
+import io.queuestarter.internal.engine.consumer.commit.Committer;
+import io.queuestarter.internal.engine.consumer.freshfirst.FreshFirst;
+import io.queuestarter.internal.engine.consumer.freshfirst.GapReader;
+import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.consumer.intake.Feed;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.Overflow;
+import io.queuestarter.internal.engine.consumer.intake.RankWatch;
+import io.queuestarter.internal.engine.consumer.intake.RetentionLoss;
+import io.queuestarter.internal.engine.consumer.membership.SessionWatch;
+import io.queuestarter.internal.engine.consumer.rebalance.Handover;
+import io.queuestarter.internal.engine.consumer.rebalance.PausedPartitions;
+import io.queuestarter.internal.engine.consumer.rebalance.RebalanceHandler;
+import io.queuestarter.internal.engine.consumer.rebalance.SidePartitions;
+import io.queuestarter.internal.engine.consumer.rebalance.Takeover;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionViews;
+import io.queuestarter.internal.engine.consumer.topicid.TopicWatch;
+import io.queuestarter.internal.engine.crash.CrashSearch;
+import io.queuestarter.internal.engine.waiting.Readers;
+
+/**
+ * The poll loop of one Kafka consumer: between two polls, it gives each part its turn.
+ * <em>Consumer thread only</em>, except {@link #views()}, {@link #records()},
+ * {@link #renewCommits()} and {@link #signal()}.
+ */
+public final class QueueConsumer {
+
+	/** Maximum duration of a poll while some partitions are paused by a limit. */
+	private static final long PAUSED_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+	/** Maximum wait while all partitions are paused. */
+	private static final long ALL_PAUSED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+	/**
+	 * Maximum duration of a poll without partitions. With the consumer protocol, Kafka's
+	 * client may not fetch in the poll that assigns the first ones.
+	 */
+	private static final long UNASSIGNED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+	private final ConsumerHost queue;
+
+	private final Consumer<byte[], byte[]> consumer;
+
+	private final TimeSource time;
+
+	private final ConsumerSignal signal;
+
+	private final Intake intake;
+
+	private final Feed feed;
+
+	private final Committer committer;
+
+	private final PausedPartitions pauses;
+
+	private final PollResults results;
+
+	private final RebalanceHandler rebalances;
+
+	private final RetentionLoss retentionLoss;
+
+	private final TopicWatch topics;
+
+	private final PartitionViews views;
+
+	private final Positions positions;
+
+	private final Takeover takeover;
+
+	private final Handover handover;
+
+	private final Relief relief;
+
+	private final Overflow overflow;
+
+	private final DeniedTopics denied;
+
+	private final RankWatch ranks;
+
+	private final CrashSearch crashes;
+
+	private final GapReader gaps;
+
+	private final FreshFirst freshFirst;
+
+	private final SessionWatch session;
+
+	/**
+	 * Begins to work on a consumer.
+	 * @param queue queue of the consumer
+	 * @param member the Kafka consumer
+	 * @param readers creates the consumers for side and schedule partitions, and for gaps
+	 * @param time clock
+	 * @param signal wakes the consumer thread when there is room for records
+	 * @param intake receives the polled records
+	 * @param relief moves records that block a partition
+	 * @param latest whether partitions without a committed offset are read from their end
+	 */
+	public QueueConsumer(ConsumerHost queue, Consumer<byte[], byte[]> member, Readers readers, TimeSource time,
+			ConsumerSignal signal, Intake intake, Relief relief, boolean latest) {
+		JoinedConsumer joined = new JoinedConsumer(member, readers);
+		Consumer<byte[], byte[]> consumer = joined.proxy();
+		this.session = new SessionWatch(member);
+		SidePartitions side = new SidePartitions(queue, joined);
+		this.ranks = new RankWatch(consumer, intake, time);
+		this.queue = queue;
+		this.consumer = consumer;
+		this.time = time;
+		this.signal = signal;
+		this.intake = intake;
+		this.feed = intake.feed();
+		this.relief = relief;
+		this.denied = new DeniedTopics(consumer);
+		this.overflow = new Overflow(consumer, this.feed, time.nanoTime());
+		this.topics = new TopicWatch(queue.topicLives());
+		this.committer = new Committer(queue, consumer, time, intake, this.topics);
+		this.positions = new Positions(consumer);
+		this.gaps = new GapReader(queue, readers, intake, time);
+		this.freshFirst = new FreshFirst(queue, intake, this.gaps, this.positions, time);
+		this.views = new PartitionViews(consumer, intake, this.committer.commits(), this.freshFirst, queue, time);
+		this.retentionLoss = new RetentionLoss(queue.id(), joined::of, this.positions, this.feed, intake.counts(),
+				time.nanoTime());
+		this.crashes = new CrashSearch(queue.crashes());
+		this.takeover = new Takeover(queue, consumer, time, intake, this.topics, this.crashes, latest);
+		this.handover = new Handover(queue, consumer, time, signal, this.topics, this.crashes);
+		this.pauses = new PausedPartitions(queue, new Pauses(queue.id(), consumer), intake, this.takeover, side);
+		this.results = new PollResults(consumer, intake, this.positions, this.retentionLoss, this.topics);
+		this.rebalances = new RebalanceHandler(queue, consumer, intake, side, this.takeover, this.handover, this.pauses,
+				this.views::take);
+	}
+
+	/**
+	 * Wakes the consumer thread when there is room for records. Thread-safe.
+	 * @return the signal
+	 */
+	public ConsumerSignal signal() {
+		return this.signal;
+	}
+
+	/**
+	 * Latest snapshots of the partitions. Thread-safe.
+	 * @return the snapshots
+	 */
+	public List<PartitionView> views() {
+		return this.views.latest();
+	}
+
+	/**
+	 * Polled and unsettled records, by partition. Thread-safe.
+	 * @return one element per partition
+	 */
+	public List<OpenRecords> records() {
+		return this.views.records();
+	}
+
+	/**
+	 * Makes the next commit include all partitions, also unchanged ones. Thread-safe.
+	 */
+	public void renewCommits() {
+		this.committer.renew();
+	}
+
+	ConsumerHost queue() {
+		return this.queue;
+	}
+
+	Intake intake() {
+		return this.intake;
+	}
+
+	PausedPartitions pauses() {
+		return this.pauses;
+	}
+
+	RebalanceHandler rebalances() {
+		return this.rebalances;
+	}
+
+	/** Polls, after all work that is due between two polls. */
+	ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
+		this.results.setBackDropped();
+		proceed();
+		awaitRoom();
+		this.pauses.apply();
+		long slice = pollNanos(timeout.toNanos());
+		boolean waits = this.feed.isAllPaused();
+		ConsumerRecords<byte[], byte[]> records = this.handover
+			.owned(Positions.withoutEmptyLists(this.consumer.poll(waits ? Duration.ZERO : Duration.ofNanos(slice))));
+		if (waits && records.isEmpty()) {
+			this.signal.await(slice);
+		}
+		this.queue.polled(this.time.now());
+		this.results.polled(records);
+		return records;
+	}
+
+	/**
+	 * Notes a failed poll. A denied side or schedule topic is no longer read.
+	 * @return whether the container must know; it stops polling for a while then
+	 */
+	boolean pollFailed(RuntimeException error) {
+		this.queue.pollFailed(error);
+		Set<String> names = (error instanceof TopicAuthorizationException denial) ? denial.unauthorizedTopics()
+				: Set.of();
+		this.denied.add(names, this.time.nanoTime());
+		if (names.isEmpty() || !names.stream().allMatch(this.queue.sideTopics()::isRead)) {
+			return true;
+		}
+		names.forEach((topic) -> this.queue.sideTopics().deny(topic, true));
+		this.signal.await(ALL_PAUSED_NANOS);
+		return false;
+	}
+
+	private void proceed() {
+		if (this.committer.isRebalancing()) {
+			this.session.rebalancing(this.time.nanoTime());
+		}
+		this.pauses.cutOff(this.session.isLapsed(this.queue.longestSilence(), this.time.nanoTime())
+				? this.consumer.assignment() : Set.of());
+		this.rebalances.followPlacement(this.time.nanoTime());
+		long now = this.time.nanoTime();
+		this.topics.lookIfDue(this.intake.partitions(), now);
+		this.takeover.beginAnew(this.topics.outlived(this.intake.partitions()));
+		this.rebalances.askAgainIfDue();
+		this.denied.askIfDue(now);
+		this.retentionLoss.lookIfDue(now);
+		this.takeover.notePositions(this.positions);
+		boolean hasJumped = this.freshFirst.lookIfDue(this.pauses.byContainer());
+		this.gaps.look(this.pauses.byContainer());
+		this.takeover.place();
+		this.crashes.look(now);
+		this.feed.readAhead(this.positions, now);
+		admit();
+		this.overflow.look(now);
+		this.relief.lookIfDue(this.intake.assignments(), now);
+		this.relief.shelf().look(this.intake.assignments(), now);
+		this.committer.commits().hurry(this.crashes.commitNanos(now));
+		this.committer.commitIfDue(now);
+		if (hasJumped) {
+			this.views.take();
+		}
+		this.views.takeIfDue();
+	}
+
+	/** Polled records stay pending until the pauses of operators are known. */
+	private void admit() {
+		boolean isHeld = !this.queue.arePausesKnown();
+		int floor = this.queue.isRanked() ? this.ranks.floor(this.pauses.byContainer()) : Integer.MIN_VALUE;
+		this.intake.proceed(isHeld, floor);
+	}
+
+	/**
+	 * If all partitions are paused, waits briefly for room. Pausing and resuming all of
+	 * them costs more than fast handlers take.
+	 */
+	private void awaitRoom() {
+		if (this.feed.isAllPaused() && this.feed.isShortOfRoom() && this.intake.split().isEmpty()) {
+			this.signal.await(PAUSED_POLL_NANOS);
+			admit();
+		}
+	}
+
+	/** Maximum duration of the next poll. */
+	private long pollNanos(long timeoutNanos) {
+		long slice = this.takeover.waiting().isEmpty() ? timeoutNanos
+				: Math.min(timeoutNanos, Takeover.ASK_AGAIN_NANOS);
+		if (this.feed.readings().isEmpty()) {
+			slice = Math.min(slice, UNASSIGNED_NANOS);
+		}
+		if (this.committer.hasUncommitted()) {
+			long due = this.committer.commits().nanosUntilDue(this.time.nanoTime());
+			long interval = this.queue.commitInterval().toNanos();
+			slice = Math.min(slice, Math.max(Math.min(due, interval), TimeUnit.MILLISECONDS.toNanos(1)));
+		}
+		slice = Math.min(slice, Math.min(this.relief.shelf().nanosUntilLook(), this.freshFirst.nanosUntilLook()));
+		if (this.crashes.isWaitedFor()) {
+			slice = Math.min(slice, PAUSED_POLL_NANOS);
+		}
+		long due = this.feed.nanosUntilDue();
+		if (due < Long.MAX_VALUE) {
+			// Kafka would not wait for less than a millisecond, and operators watch.
+			slice = Math.min(slice, Math.max(Math.min(due, ALL_PAUSED_NANOS), TimeUnit.MILLISECONDS.toNanos(1)));
+		}
+		if (this.feed.isAllPaused() && !this.feed.isCrowded() && !this.feed.isOverflowing()) {
+			// No signal tells that there is room for lower priorities.
+			return Math.min(slice, this.feed.hasLower() ? PAUSED_POLL_NANOS : ALL_PAUSED_NANOS);
+		}
+		return this.feed.isShortOfRoom() ? Math.min(slice, PAUSED_POLL_NANOS) : slice;
+	}
+
+	/** Adds records that the container passed to the listener. */
+	void accept(ConsumerRecords<byte[], byte[]> polled) {
+		this.results.accept(polled);
+		admit();
+	}
+
+	void assigned(Collection<TopicPartition> partitions) {
+		this.session.assigned(this.time.nanoTime());
+		this.rebalances.assigned(partitions);
+		this.ranks.assigned();
+	}
+
+	void leave() {
+		this.rebalances.leave(() -> {
+			this.crashes.close();
+			this.relief.shelf().close();
+			this.gaps.close();
+		});
+	}
+
+	void closed() {
+		this.pauses.cutOff(Set.of());
+		this.pauses.forget(this.pauses.byContainer());
+		this.queue.closed(this);
+	}
+
+}

@@ -1,0 +1,166 @@
+package io.queuestarter.internal.engine.consumer.client;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.waiting.Readers;
+
+/**
+ * Makes a member of the group and the reader of its side and schedule partitions look
+ * like one consumer. The member commits for both, so the group refuses the commits of an
+ * instance that it has dropped. The reader exists only while it has partitions.
+ * <em>Consumer thread only</em>, except the consumer's {@code wakeup}.
+ */
+public final class JoinedConsumer implements InvocationHandler {
+
+	/** One thread polls both, so the member must not wait for long. */
+	private static final Duration IDLE_POLL = Duration.ofMillis(50);
+
+	/** The same while the reader connects, or has records to fetch. */
+	private static final Duration BUSY_POLL = Duration.ofMillis(2);
+
+	private final Consumer<byte[], byte[]> member;
+
+	private final Readers readers;
+
+	private @Nullable Consumer<byte[], byte[]> reader;
+
+	private Set<TopicPartition> read = Set.of();
+
+	/** Whether the reader's last poll returned records. */
+	private boolean isReading;
+
+	/** Failure of the reader that would have dropped the member's records. */
+	private @Nullable RuntimeException deferred;
+
+	public JoinedConsumer(Consumer<byte[], byte[]> member, Readers readers) {
+		this.member = member;
+		this.readers = readers;
+	}
+
+	@SuppressWarnings("unchecked")
+	public Consumer<byte[], byte[]> proxy() {
+		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(getClass().getClassLoader(),
+				new Class<?>[] { Consumer.class }, this);
+	}
+
+	/** Partitions of the reader. */
+	Set<TopicPartition> read() {
+		return this.read;
+	}
+
+	/** Sets the partitions of the reader. New ones need a seek before the next poll. */
+	public void read(Set<TopicPartition> partitions) {
+		if (partitions.isEmpty() && this.reader != null) {
+			Readers.close(this.reader);
+			this.reader = null;
+			this.deferred = null;
+		}
+		else if (!partitions.isEmpty()) {
+			this.reader = (this.reader != null) ? this.reader : this.readers.open(Readers.Purpose.SIDE);
+			this.reader.assign(partitions);
+		}
+		this.read = Set.copyOf(partitions);
+	}
+
+	/** The consumer that fetches a partition. */
+	public Consumer<byte[], byte[]> of(TopicPartition partition) {
+		return (this.reader != null && this.read.contains(partition)) ? this.reader : this.member;
+	}
+
+	@Override
+	public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args) throws Throwable {
+		Object first = (args != null && args.length > 0) ? args[0] : null;
+		if (method.getName().equals("wakeup") || this.reader == null) {
+			return pass(this.member, method, args);
+		}
+		return switch (method.getName()) {
+			case "poll" -> poll((Duration) Objects.requireNonNull(first));
+			case "assignment" -> union(this.member.assignment(), this.read);
+			case "paused" -> union(this.member.paused(), this.reader.paused());
+			case "pause", "resume", "seekToBeginning", "seekToEnd", "endOffsets" ->
+				passToBoth(method, Objects.requireNonNull(args));
+			default -> pass((first instanceof TopicPartition partition) ? of(partition) : this.member, method, args);
+		};
+	}
+
+	/** The reader is polled last, because the member's poll may revoke its partitions. */
+	private ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
+		RuntimeException failure = this.deferred;
+		if (failure != null) {
+			this.deferred = null;
+			throw failure;
+		}
+		Duration limit = this.isReading ? Duration.ZERO : isBehind() ? BUSY_POLL : IDLE_POLL;
+		ConsumerRecords<byte[], byte[]> records = this.member.poll((timeout.compareTo(limit) < 0) ? timeout : limit);
+		this.isReading = false;
+		if (this.reader == null) {
+			return records;
+		}
+		try {
+			ConsumerRecords<byte[], byte[]> moved = this.reader.poll(Duration.ZERO);
+			this.isReading = !moved.isEmpty();
+			return Positions.join(records, moved);
+		}
+		catch (RuntimeException ex) {
+			this.deferred = ex;
+			return records;
+		}
+	}
+
+	private boolean isBehind() {
+		Consumer<?, ?> current = Objects.requireNonNull(this.reader);
+		Set<TopicPartition> paused = current.paused();
+		return this.read.stream()
+			.anyMatch((partition) -> !paused.contains(partition) && current.currentLag(partition).orElse(1) > 0);
+	}
+
+	/** To Kafka, no partitions mean all. So a consumer without any is left out. */
+	private @Nullable Object passToBoth(Method method, @Nullable Object[] args) throws Throwable {
+		Map<Object, Object> answers = new HashMap<>();
+		Consumer<byte[], byte[]> current = Objects.requireNonNull(this.reader);
+		for (Consumer<?, ?> consumer : List.of(current, this.member)) {
+			List<?> own = ((Collection<?>) Objects.requireNonNull(args[0])).stream()
+				.filter((partition) -> of((TopicPartition) partition) == consumer)
+				.toList();
+			@Nullable Object[] part = args.clone();
+			part[0] = own;
+			if (!own.isEmpty() && pass(consumer, method, part) instanceof Map<?, ?> answer) {
+				answers.putAll(answer);
+			}
+		}
+		return answers;
+	}
+
+	private static Set<TopicPartition> union(Set<TopicPartition> one, Set<TopicPartition> other) {
+		Set<TopicPartition> both = new HashSet<>(one);
+		both.addAll(other);
+		return both;
+	}
+
+	private static @Nullable Object pass(Consumer<?, ?> consumer, Method method, @Nullable Object @Nullable [] args)
+			throws Throwable {
+		try {
+			return method.invoke(consumer, args);
+		}
+		catch (InvocationTargetException ex) {
+			throw ex.getTargetException();
+		}
+	}
+
+}

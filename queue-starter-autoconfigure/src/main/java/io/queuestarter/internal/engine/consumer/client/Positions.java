@@ -1,0 +1,126 @@
+package io.queuestarter.internal.engine.consumer.client;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Next offsets that a consumer fetches. <em>Consumer thread only.</em>
+ */
+public final class Positions {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Positions.class);
+
+	/** Kafka clients before 4.0 do not return positions with the records. */
+	private static final boolean RETURNED = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
+
+	private final Consumer<?, ?> consumer;
+
+	public Positions(Consumer<?, ?> consumer) {
+		this.consumer = consumer;
+	}
+
+	/** Positions after the last poll, which returned these records. */
+	public Map<TopicPartition, OffsetAndMetadata> after(ConsumerRecords<?, ?> records) {
+		if (RETURNED) {
+			return records.nextOffsets();
+		}
+		Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
+		for (TopicPartition partition : this.consumer.assignment()) {
+			long position = of(partition);
+			if (position >= 0) {
+				positions.put(partition, new OffsetAndMetadata(position));
+			}
+		}
+		return positions;
+	}
+
+	/** Removes partitions from the result of a poll. */
+	@SuppressWarnings({ "deprecation", "removal" })
+	public static <K, V> ConsumerRecords<K, V> without(Set<TopicPartition> partitions, ConsumerRecords<K, V> records) {
+		Map<TopicPartition, List<ConsumerRecord<K, V>>> others = new HashMap<>();
+		for (TopicPartition partition : records.partitions()) {
+			if (!partitions.contains(partition)) {
+				others.put(partition, records.records(partition));
+			}
+		}
+		if (!RETURNED) {
+			return new ConsumerRecords<>(others);
+		}
+		Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>(records.nextOffsets());
+		positions.keySet().removeAll(partitions);
+		return new ConsumerRecords<>(others, positions);
+	}
+
+	/** An interceptor that drops records may leave a partition with an empty list. */
+	public static <K, V> ConsumerRecords<K, V> withoutEmptyLists(ConsumerRecords<K, V> records) {
+		for (TopicPartition partition : records.partitions()) {
+			if (records.records(partition).isEmpty()) {
+				return join(records, ConsumerRecords.empty());
+			}
+		}
+		return records;
+	}
+
+	/** Joins the results of two consumers, which share no partition. */
+	@SuppressWarnings({ "deprecation", "removal" })
+	static <K, V> ConsumerRecords<K, V> join(ConsumerRecords<K, V> one, ConsumerRecords<K, V> other) {
+		Map<TopicPartition, List<ConsumerRecord<K, V>>> records = new HashMap<>();
+		Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
+		for (ConsumerRecords<K, V> part : List.of(one, other)) {
+			part.partitions().forEach((partition) -> records.put(partition, part.records(partition)));
+			positions.putAll(RETURNED ? part.nextOffsets() : Map.of());
+		}
+		records.values().removeIf(List::isEmpty);
+		return RETURNED ? new ConsumerRecords<>(records, positions) : new ConsumerRecords<>(records);
+	}
+
+	/**
+	 * Position of a partition, or -1 if it is unknown without a request to the broker.
+	 */
+	public long of(TopicPartition partition) {
+		try {
+			return this.consumer.currentLag(partition).isPresent() ? this.consumer.position(partition, Duration.ZERO)
+					: -1;
+		}
+		catch (KafkaException | IllegalStateException ex) {
+			LOGGER.debug("Position of '{}' is unknown", partition, ex);
+			return -1;
+		}
+	}
+
+	/** Records after the position, as of the last fetch; 0 if unknown. */
+	public long lag(TopicPartition partition) {
+		try {
+			return this.consumer.currentLag(partition).orElse(0);
+		}
+		catch (KafkaException | IllegalStateException ex) {
+			LOGGER.debug("Lag of '{}' is unknown", partition, ex);
+			return 0;
+		}
+	}
+
+	/** Whether a partition is known to have no more records. */
+	public boolean isAtEnd(TopicPartition partition) {
+		try {
+			return this.consumer.currentLag(partition).orElse(1) == 0;
+		}
+		catch (KafkaException | IllegalStateException ex) {
+			LOGGER.debug("Lag of '{}' is unknown", partition, ex);
+			return false;
+		}
+	}
+
+}

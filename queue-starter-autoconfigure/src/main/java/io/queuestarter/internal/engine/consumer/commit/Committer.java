@@ -1,0 +1,133 @@
+package io.queuestarter.internal.engine.consumer.commit;
+
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.apache.kafka.common.errors.UnknownTopicIdException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.consumer.topicid.TopicWatch;
+
+/**
+ * Sends the regular commits of one consumer, when {@link Commits} says so. <em>Consumer
+ * thread only</em>, except {@link #renew()}.
+ */
+public final class Committer {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Committer.class);
+
+	private final ConsumerHost queue;
+
+	private final Consumer<?, ?> consumer;
+
+	private final TimeSource time;
+
+	private final Intake intake;
+
+	private final TopicWatch topics;
+
+	private final Commits commits;
+
+	/** Set by any thread. */
+	private final AtomicBoolean isRenewalDue = new AtomicBoolean();
+
+	private boolean isRebalancing;
+
+	public Committer(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake, TopicWatch topics) {
+		this.queue = queue;
+		this.consumer = consumer;
+		this.time = time;
+		this.intake = intake;
+		this.topics = topics;
+		this.commits = new Commits(queue.commitInterval().toNanos(), time.nanoTime());
+	}
+
+	public Commits commits() {
+		return this.commits;
+	}
+
+	/** Makes the next commit include all partitions, also unchanged ones. */
+	public void renew() {
+		this.isRenewalDue.set(true);
+	}
+
+	/** Whether the last commit was refused for that reason. */
+	public boolean isRebalancing() {
+		return this.isRebalancing;
+	}
+
+	public boolean hasUncommitted() {
+		for (OwnedPartition partition : this.intake.partitions()) {
+			if (partition.stretches().isSplit() || partition.reading().ledger().tracked() > 0
+					|| partition.stretches().watermark() > partition.committedOffset() || partition.hasOldMark()) {
+				return true;
+			}
+		}
+		return false;
+	}
+
+	public void commitIfDue(long now) {
+		if (this.commits.nanosUntilDue(now) > 0) {
+			return;
+		}
+		if (this.isRenewalDue.getAndSet(false)) {
+			this.intake.partitions().forEach(OwnedPartition::renew);
+		}
+		this.topics.stamp(this.intake.partitions());
+		Map<OwnedPartition, OffsetAndMetadata> changes = Commits.changes(this.intake.partitions());
+		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
+		this.commits.begin(now, changes);
+		if (changes.isEmpty()) {
+			return;
+		}
+		try {
+			this.consumer.commitAsync(Commits.toSend(changes), (offsets, error) -> {
+				if (error == null) {
+					this.isRebalancing = false;
+					this.commits.succeeded();
+					this.queue.committed(null);
+				}
+				else {
+					commitFailed(error);
+				}
+			});
+		}
+		catch (RuntimeException ex) {
+			commitFailed(ex);
+		}
+	}
+
+	private void commitFailed(Exception error) {
+		this.commits.failed(this.time.now());
+		this.queue.committed(error.toString());
+		if (isUnknownTopic(error) || isUnknownTopic(error.getCause())) {
+			this.topics.doubt();
+		}
+		if (error instanceof OffsetMetadataTooLarge) {
+			this.intake.shortenCommits();
+		}
+		boolean rebalances = error instanceof RebalanceInProgressException
+				|| error.getCause() instanceof RebalanceInProgressException;
+		this.isRebalancing = rebalances;
+		if (!rebalances && Integer.bitCount(this.commits.failures()) == 1) {
+			LOGGER.warn("Commit of queue '{}' failed ({} in a row) and will be retried: {}", this.queue.id(),
+					this.commits.failures(), error.toString());
+		}
+	}
+
+	private static boolean isUnknownTopic(@Nullable Throwable error) {
+		return error instanceof UnknownTopicOrPartitionException || error instanceof UnknownTopicIdException;
+	}
+
+}

@@ -1,0 +1,132 @@
+package io.queuestarter.internal.engine.consumer.commit;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.WakeupException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * Commits partitions before they are revoked or the consumer leaves, within a time limit.
+ * <em>Consumer thread only.</em>
+ */
+/*
+ * A wakeup is meant for a poll. If it hits the commit, it is raised again after a commit
+ * inside a poll, and dropped if the consumer is leaving. With the consumer protocol, one
+ * wakeup may throw twice. During a rebalance the classic client refuses to commit, even
+ * if a cooperative assignor left the member its partitions. Only polls complete the
+ * rebalance, so a leaving consumer polls until the commit is accepted. Such a poll may
+ * revoke partitions, which is the last chance to commit them, or lose them.
+ */
+public final class LastCommit {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(LastCommit.class);
+
+	private static final Duration LIMIT = Duration.ofSeconds(5);
+
+	private static final Duration POLL = Duration.ofMillis(50);
+
+	private static final int ATTEMPTS_WITHIN_POLL = 3;
+
+	private final String queue;
+
+	private final Consumer<?, ?> consumer;
+
+	private final TimeSource time;
+
+	private final Map<TopicPartition, OffsetAndMetadata> open = new HashMap<>();
+
+	public LastCommit(String queue, Consumer<?, ?> consumer, TimeSource time) {
+		this.queue = queue;
+		this.consumer = consumer;
+		this.time = time;
+	}
+
+	/** Commits outside of a poll, before the consumer leaves its group. */
+	public void beforeLeaving(Map<TopicPartition, OffsetAndMetadata> offsets) {
+		this.open.putAll(offsets);
+		commit(this.open, true);
+		this.open.clear();
+	}
+
+	/** Commits inside a poll, before the partitions move to another member. */
+	public void beforeRevocation(Map<TopicPartition, OffsetAndMetadata> offsets) {
+		if (commit(offsets, false)) {
+			this.consumer.wakeup();
+		}
+	}
+
+	/** Partitions are revoked while the commit before leaving is still pending. */
+	public void revoked(Collection<TopicPartition> partitions) {
+		Map<TopicPartition, OffsetAndMetadata> revoked = new HashMap<>(this.open);
+		revoked.keySet().retainAll(partitions);
+		commit(revoked, false);
+		lost(partitions);
+	}
+
+	/** Another member may already own the partitions. */
+	public void lost(Collection<TopicPartition> partitions) {
+		this.open.keySet().removeAll(partitions);
+	}
+
+	/** Returns whether a wakeup was caught. */
+	private boolean commit(Map<TopicPartition, OffsetAndMetadata> offsets, boolean leaving) {
+		long start = this.time.nanoTime();
+		boolean woken = false;
+		int attempts = 0;
+		while (!offsets.isEmpty()) {
+			try {
+				this.consumer.commitSync(offsets, LIMIT);
+				return woken;
+			}
+			catch (WakeupException ex) {
+				woken = true;
+			}
+			catch (RetriableException | RebalanceInProgressException ex) {
+				attempts++;
+				if (this.time.nanoTime() - start > LIMIT.toNanos() || (!leaving && attempts == ATTEMPTS_WITHIN_POLL)) {
+					failed(offsets, ex);
+					return woken;
+				}
+				if (leaving && ex instanceof RebalanceInProgressException) {
+					poll();
+				}
+			}
+			catch (KafkaException ex) {
+				failed(offsets, ex);
+				return woken;
+			}
+		}
+		return woken;
+	}
+
+	private void failed(Map<TopicPartition, OffsetAndMetadata> offsets, KafkaException error) {
+		LOGGER.warn("Final commit of queue '{}' failed; records settled since the previous commit run again: {}",
+				this.queue, offsets.keySet(), error);
+	}
+
+	/**
+	 * Continues the rebalance. Records of new partitions are left to their next owner.
+	 */
+	private void poll() {
+		try {
+			this.consumer.pause(this.consumer.assignment());
+			this.consumer.poll(POLL);
+		}
+		catch (KafkaException ex) {
+			LOGGER.debug("Poll of queue '{}' failed while it leaves its group; it leaves anyway", this.queue, ex);
+		}
+	}
+
+}

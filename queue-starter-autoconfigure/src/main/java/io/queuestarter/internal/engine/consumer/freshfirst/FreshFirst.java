@@ -1,0 +1,203 @@
+package io.queuestarter.internal.engine.consumer.freshfirst;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.consumer.client.Positions;
+import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.consumer.intake.Reading;
+import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.Cut;
+import io.queuestarter.internal.engine.delivery.range.Stretches;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+
+/**
+ * The rule of {@code fresh-first}: a partition whose next record is too old continues at
+ * its end, and leaves a gap for the {@link GapReader}. While the rule is off, or
+ * retention threatens a gap, the oldest records go first. <em>Consumer thread only.</em>
+ */
+public final class FreshFirst {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(FreshFirst.class);
+
+	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+	/** Bounds the gaps of a partition, and the ledgers that wait for a few records. */
+	private static final int MOST_STRETCHES = 16;
+
+	private final ConsumerHost queue;
+
+	private final Intake intake;
+
+	private final GapReader reader;
+
+	private final Positions positions;
+
+	private final TimeSource time;
+
+	private final Map<OwnedPartition, CatchUp> watched = new HashMap<>();
+
+	/** Partitions whose next record was too old at the last look. */
+	private Set<OwnedPartition> late = Set.of();
+
+	private long lookedNanos;
+
+	public FreshFirst(ConsumerHost queue, Intake intake, GapReader reader, Positions positions, TimeSource time) {
+		this.queue = queue;
+		this.intake = intake;
+		this.reader = reader;
+		this.positions = positions;
+		this.time = time;
+	}
+
+	/**
+	 * Checks the partitions if a check is due. Returns whether one has jumped.
+	 * @param paused partitions that the container has paused
+	 */
+	public boolean lookIfDue(Set<TopicPartition> paused) {
+		Duration after = this.queue.freshFirst();
+		boolean isIdle = after == null && this.watched.isEmpty() && this.intake.split().isEmpty();
+		long nowNanos = this.time.nanoTime();
+		boolean isDue = nowNanos - this.lookedNanos >= INTERVAL_NANOS;
+		// The first records of a partition wait for a commit, and need not start at all.
+		if (isIdle || !this.queue.arePausesKnown()
+				|| !(isDue || this.intake.feed().busy().stream().anyMatch(Reading::isHeldBack))) {
+			return false;
+		}
+		this.lookedNanos = isDue ? nowNanos : this.lookedNanos;
+		Instant now = this.time.now();
+		watch(after != null, now, nowNanos);
+		Set<OwnedPartition> before = this.late;
+		Set<OwnedPartition> current = new HashSet<>();
+		Map<TopicPartition, Cut> cuts = new LinkedHashMap<>();
+		this.watched.forEach((partition, catchUp) -> {
+			boolean isFreshFirst = after != null && !catchUp.isThreatened();
+			order(partition, isFreshFirst);
+			Instant since = catchUp.newSince();
+			if (after != null && isFreshFirst && since != null && since.plus(after).isBefore(now)
+					&& catchUp.hasRested(after, now) && mayJump(partition, paused)) {
+				current.add(partition);
+				if ((isDue && before.contains(partition)) || isLong(partition.reading())) {
+					prepare(partition, catchUp, cuts);
+				}
+			}
+		});
+		this.late = isDue ? current : before;
+		return !cuts.isEmpty() && jump(cuts);
+	}
+
+	private void watch(boolean isOn, Instant now, long nowNanos) {
+		this.watched.keySet()
+			.removeIf((partition) -> this.intake.partition(partition.id()) != partition
+					|| !(isOn || partition.stretches().isFreshFirst() || partition.stretches().isSplit()
+							|| partition.reading().isHeld()));
+
+		for (OwnedPartition partition : isOn ? this.intake.partitions() : this.intake.split()) {
+			if (this.queue.mayHaveGaps(partition.id().topic())) {
+				this.watched.computeIfAbsent(partition, CatchUp::new);
+			}
+		}
+		this.watched
+			.forEach((partition, catchUp) -> catchUp.look(isOn ? this.queue.log(partition.id()) : null, now, nowNanos));
+	}
+
+	private void order(OwnedPartition partition, boolean isFreshFirst) {
+		partition.stretches().freshFirst(isFreshFirst, false);
+		partition.reading().hold(!isFreshFirst && !partition.stretches().gaps().isEmpty());
+		partition.stretches()
+			.all()
+			.stream()
+			.filter(Assignment::isBacklog)
+			.forEach((gap) -> gap.queues().yieldToOthers(isFreshFirst));
+	}
+
+	/** While no record can run, new ones would only grow old, too. */
+	private boolean mayJump(OwnedPartition partition, Set<TopicPartition> paused) {
+		Stretches stretches = partition.stretches();
+		return stretches.all().size() < MOST_STRETCHES && partition.reading().isPlaced()
+				&& !stretches.suspects().exist() && !stretches.last().queues().isPaused()
+				&& !paused.contains(partition.id()) && !this.queue.isHalted();
+	}
+
+	/** Fewer records may all start at once, so they get until the next look. */
+	private boolean isLong(Reading reading) {
+		return reading.pending().size() + this.positions.lag(reading.id()) > this.queue.slots();
+	}
+
+	private void prepare(OwnedPartition partition, CatchUp catchUp, Map<TopicPartition, Cut> cuts) {
+		Reading reading = partition.reading();
+		Cut cut = new Cut(reading.assignment());
+		if (!cut.fits()) {
+			// It fits once the waiting records have run, unless further ones keep coming.
+			reading.hold(reading.assignment().queues().isMoving());
+			partition.stretches().freshFirst(true, reading.isHeld());
+		}
+		else if (catchUp.hasMovedOn(cut)
+				&& (reading.nextPending() != null || cut.from() < reading.ledger().next() - 1)) {
+			cuts.put(partition.id(), cut);
+		}
+	}
+
+	/**
+	 * The last record goes with the new ones: only a settled offset marks the end of a
+	 * gap in the commit metadata.
+	 */
+	private boolean jump(Map<TopicPartition, Cut> cuts) {
+		boolean hasJumped = false;
+		for (Map.Entry<TopicPartition, Long> end : this.reader.ends(cuts.keySet()).entrySet()) {
+			OwnedPartition partition = this.intake.present(end.getKey());
+			Cut cut = Objects.requireNonNull(cuts.get(end.getKey()));
+			long offset = end.getValue() - 1;
+			// A log that went back must be noticed by the next poll.
+			long position = this.positions.of(partition.id());
+			long expected = partition.reading().expected();
+			if (offset > cut.from() && end.getValue() >= expected && (position < 0 || position >= expected)) {
+				LOGGER.info(
+						"Queue '{}' is behind in '{}': it continues at offset {}, and catches up from {} beside that",
+						this.queue.id(), partition.id(), offset, cut.from());
+				this.intake.jump(partition, cut, offset);
+				Objects.requireNonNull(this.watched.get(partition)).jumped(offset, this.time.now());
+				order(partition, true);
+				hasJumped = true;
+			}
+		}
+		return hasJumped;
+	}
+
+	/**
+	 * Longest poll. One that brings partitions with gaps returns no record, because they
+	 * wait for a seek.
+	 */
+	public long nanosUntilLook() {
+		boolean mayGetGaps = this.queue.freshFirst() != null || !this.queue.arePausesKnown();
+		return Math.min(this.reader.nanosUntilLook(), mayGetGaps ? 2 * INTERVAL_NANOS : Long.MAX_VALUE);
+	}
+
+	/**
+	 * Describes a partition for operators.
+	 * @param waitsSince timestamp of its oldest waiting record
+	 */
+	public Backlog view(OwnedPartition partition, @Nullable Instant waitsSince) {
+		CatchUp catchUp = this.watched.get(partition);
+		if (catchUp == null && !partition.stretches().isSplit()) {
+			return new Backlog(0, OffsetRanges.EMPTY, 0, CatchUp.withParked(partition, waitsSince), null);
+		}
+		return ((catchUp != null) ? catchUp : new CatchUp(partition)).view();
+	}
+
+}

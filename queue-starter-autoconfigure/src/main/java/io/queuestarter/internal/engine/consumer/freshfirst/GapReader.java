@@ -1,0 +1,276 @@
+package io.queuestarter.internal.engine.consumer.freshfirst;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.consumer.client.Pauses;
+import io.queuestarter.internal.engine.consumer.client.Positions;
+import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.consumer.intake.Feed;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.Overflow;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.consumer.intake.Reading;
+import io.queuestarter.internal.engine.consumer.intake.RetentionLoss;
+import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.waiting.Readers;
+
+/**
+ * Reads the gaps of one consumer's partitions, one gap of each at a time. Its Kafka
+ * consumer never joins the group, and exists only while there are gaps. <em>Consumer
+ * thread only.</em>
+ */
+public final class GapReader {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(GapReader.class);
+
+	private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+	private static final Duration ASK_AGAIN = Duration.ofSeconds(15);
+
+	private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+	private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+	/**
+	 * One thread polls this consumer and the member, so the member must not wait for
+	 * long.
+	 */
+	private static final long FETCHING_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+	private static final long PAUSED_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+	private final ConsumerHost queue;
+
+	private final Readers readers;
+
+	private final Intake intake;
+
+	private final Feed feed;
+
+	private final TimeSource time;
+
+	private @Nullable Connection connection;
+
+	private boolean hasFailed;
+
+	private long restUntilNanos;
+
+	private long askFromNanos;
+
+	private long askedNanos;
+
+	private long nanosUntilLook = Long.MAX_VALUE;
+
+	public GapReader(ConsumerHost queue, Readers readers, Intake intake, TimeSource time) {
+		this.queue = queue;
+		this.readers = readers;
+		this.intake = intake;
+		this.feed = intake.gaps();
+		this.time = time;
+		this.restUntilNanos = time.nanoTime();
+		this.askFromNanos = this.restUntilNanos;
+	}
+
+	/**
+	 * Asks for the ends of partitions, which shows that the reader works. Those without
+	 * an answer are left out.
+	 */
+	Map<TopicPartition, Long> ends(Collection<TopicPartition> partitions) {
+		if (isResting() || this.time.nanoTime() - this.askFromNanos < 0) {
+			return Map.of();
+		}
+		try {
+			this.askedNanos = this.time.nanoTime();
+			Consumer<?, ?> consumer = connect().consumer();
+			List<TopicPartition> led = partitions.stream()
+				.filter((partition) -> hasLeader(consumer, partition))
+				.toList();
+			return led.isEmpty() ? Map.of() : consumer.endOffsets(led, TIMEOUT);
+		}
+		catch (TimeoutException ex) {
+			LOGGER.warn("Queue '{}' could not read the ends of {}, so new records still wait; next attempt in {} s: {}",
+					this.queue.id(), partitions, ASK_AGAIN.toSeconds(), ex.toString());
+			this.askFromNanos = this.time.nanoTime() + ASK_AGAIN.toNanos();
+			return Map.of();
+		}
+		catch (KafkaException ex) {
+			failed(ex);
+			return Map.of();
+		}
+	}
+
+	private static boolean hasLeader(Consumer<?, ?> consumer, TopicPartition partition) {
+		return consumer.partitionsFor(partition.topic(), TIMEOUT)
+			.stream()
+			.anyMatch((info) -> info.partition() == partition.partition() && info.leader() != null);
+	}
+
+	/**
+	 * Polls once, without waiting.
+	 * @param paused partitions that the container has paused
+	 */
+	public void look(Set<TopicPartition> paused) {
+		this.intake.split().forEach(this::choose);
+		this.nanosUntilLook = this.feed.readings().isEmpty() ? Long.MAX_VALUE : PAUSED_NANOS;
+		if (this.feed.readings().isEmpty()) {
+			// A partition that cannot jump yet must not open a connection for each
+			// attempt.
+			if ((this.connection != null && this.time.nanoTime() - this.askedNanos > LINGER_NANOS) || hasRested()) {
+				close();
+				this.queue.gapsRead(null);
+			}
+			return;
+		}
+		try {
+			if (!isResting()) {
+				poll(connect(), paused);
+			}
+		}
+		catch (KafkaException ex) {
+			failed(ex);
+		}
+	}
+
+	/**
+	 * The oldest gap is read, after two exceptions: the first records of a new one show
+	 * whether the log was truncated, and restored ranges take commit metadata.
+	 */
+	private void choose(OwnedPartition partition) {
+		Reading current = partition.gap();
+		if (current != null && current.isAtEnd() && !current.hasPending()) {
+			current.assignment().endHere();
+		}
+		List<Assignment> gaps = partition.stretches().gaps();
+		Assignment next = Stream
+			.concat(gaps.stream().filter(Assignment::isUnconfirmed),
+					gaps.stream().filter((gap) -> gap.ledger().rangesAhead() > 0))
+			.findFirst()
+			.orElse(gaps.isEmpty() ? null : gaps.get(0));
+		if (next != ((current != null) ? current.assignment() : null)) {
+			this.intake.readGap(partition, next);
+		}
+	}
+
+	private void poll(Connection current, Set<TopicPartition> pausedByContainer) {
+		Consumer<byte[], byte[]> consumer = current.consumer();
+		Set<TopicPartition> wanted = this.feed.readings().stream().map(Reading::id).collect(Collectors.toSet());
+		if (!wanted.equals(consumer.assignment())) {
+			consumer.assign(wanted);
+		}
+		this.feed.readings()
+			.stream()
+			.filter((reading) -> !reading.isPlaced())
+			.forEach((reading) -> reading.place(consumer));
+		long now = this.time.nanoTime();
+		current.losses().lookIfDue(now);
+		current.overflow().look(now);
+		Set<TopicPartition> paused = new HashSet<>(this.feed.paused());
+		paused.addAll(pausedByContainer);
+		current.pauses().apply(paused);
+		ConsumerRecords<byte[], byte[]> records = Positions.withoutEmptyLists(consumer.poll(Duration.ZERO));
+		current.losses().polled(records);
+		for (TopicPartition partition : records.partitions()) {
+			accept(this.intake.present(partition), records.records(partition));
+		}
+		this.feed.reached(new Positions(consumer).after(records));
+		if (!records.isEmpty()) {
+			this.queue.gapsRead(null);
+		}
+		this.nanosUntilLook = !records.isEmpty() ? 0 : paused.containsAll(wanted) ? PAUSED_NANOS : FETCHING_NANOS;
+	}
+
+	/**
+	 * Later records cannot have an earlier leader epoch, unless the log was truncated
+	 * since they were read.
+	 */
+	private void accept(OwnedPartition partition, List<ConsumerRecord<byte[], byte[]>> records) {
+		Reading reading = Objects.requireNonNull(partition.gap());
+		long end = reading.assignment().end();
+		int laterEpoch = partition.stretches()
+			.all()
+			.stream()
+			.filter((stretch) -> stretch.end() > end && stretch.leaderEpoch() >= 0)
+			.mapToInt(Assignment::leaderEpoch)
+			.min()
+			.orElse(Integer.MAX_VALUE);
+		for (ConsumerRecord<byte[], byte[]> record : records) {
+			if (record.offset() < reading.next()
+					|| (record.offset() < end && record.leaderEpoch().orElse(-1) > laterEpoch)) {
+				LOGGER.warn("The log of '{}' went back; queue '{}' processes all records from offset {} on",
+						partition.id(), this.queue.id(), record.offset());
+				this.intake.rewind(partition, record.offset());
+				return;
+			}
+		}
+		this.feed.add(reading, records);
+	}
+
+	private Connection connect() {
+		if (this.connection == null) {
+			Consumer<byte[], byte[]> consumer = this.readers.open(Readers.Purpose.BACKLOG);
+			long now = this.time.nanoTime();
+			this.connection = new Connection(consumer, new Pauses(this.queue.id(), consumer),
+					new Overflow(consumer, this.feed, now), new RetentionLoss(this.queue.id(), (partition) -> consumer,
+							new Positions(consumer), this.feed, this.intake.counts(), now));
+		}
+		return this.connection;
+	}
+
+	private void failed(KafkaException error) {
+		close();
+		this.hasFailed = true;
+		this.restUntilNanos = this.time.nanoTime() + PAUSE_NANOS;
+		this.queue.gapsRead(error);
+	}
+
+	private boolean isResting() {
+		return this.time.nanoTime() - this.restUntilNanos < 0;
+	}
+
+	/**
+	 * Whether a failure no longer matters, because nothing has needed the reader since.
+	 */
+	private boolean hasRested() {
+		boolean isOver = this.hasFailed && this.time.nanoTime() - this.restUntilNanos > PAUSE_NANOS;
+		this.hasFailed &= !isOver;
+		return isOver;
+	}
+
+	/** Time after which {@link #look} should be called again. */
+	long nanosUntilLook() {
+		return this.nanosUntilLook;
+	}
+
+	public void close() {
+		if (this.connection != null) {
+			Readers.close(this.connection.consumer());
+			this.connection = null;
+		}
+		this.feed.readings().forEach(Reading::displace);
+	}
+
+	private record Connection(Consumer<byte[], byte[]> consumer, Pauses pauses, Overflow overflow,
+			RetentionLoss losses) {
+	}
+
+}

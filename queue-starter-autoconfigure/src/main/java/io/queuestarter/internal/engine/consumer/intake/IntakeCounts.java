@@ -1,0 +1,58 @@
+package io.queuestarter.internal.engine.consumer.intake;
+
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Counts polled records of all consumers of a queue since it was created.
+ * <em>Thread-safe.</em>
+ */
+public final class IntakeCounts {
+
+	private final LongAdder redelivered = new LongAdder();
+
+	private final LongAdder otherZone = new LongAdder();
+
+	private final LongAdder lostToRetention = new LongAdder();
+
+	void admitted(int redeliveredRecords, int otherZoneRecords) {
+		if ((redeliveredRecords | otherZoneRecords) != 0) {
+			this.redelivered.add(redeliveredRecords);
+			this.otherZone.add(otherZoneRecords);
+		}
+	}
+
+	/**
+	 * Polled records from another zone than that of this instance.
+	 * @return the number
+	 */
+	public long otherZone() {
+		return this.otherZone.sum();
+	}
+
+	/**
+	 * Counts records that the log no longer holds.
+	 * @param records their number
+	 */
+	public void lost(long records) {
+		this.lostToRetention.add(records);
+	}
+
+	/**
+	 * Records that retention deleted before this instance fetched them.
+	 * @return the number
+	 */
+	public long lostToRetention() {
+		return this.lostToRetention.sum();
+	}
+
+	/**
+	 * Polled records that a handler was already called with. This is known from the last
+	 * commit of the partition's previous owner. First attempts after that commit are not
+	 * counted if the owner crashed.
+	 * @return the number
+	 */
+	public long redelivered() {
+		return this.redelivered.sum();
+	}
+
+}

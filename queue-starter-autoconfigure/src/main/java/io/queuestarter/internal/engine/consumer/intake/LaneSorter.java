@@ -1,0 +1,141 @@
+package io.queuestarter.internal.engine.consumer.intake;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+
+import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
+
+/**
+ * Submits the records that may run to the dispatchers of their lanes. Records of other
+ * zones run after all others. <em>For one consumer thread.</em>
+ */
+/*
+ * Lanes share the window of a partition and the bytes of the queue. A busy lane must not
+ * stop the polls that bring records of other lanes. So the limits on buffered records
+ * apply only once every lane has reached them. Until then, window and bytes limit what is
+ * held.
+ */
+public final class LaneSorter {
+
+	private final ContextRules rules;
+
+	private final List<Dispatcher<Delivery>> dispatchers;
+
+	private final boolean hasZones;
+
+	private final Predicate<Delivery> admission;
+
+	private final Consumer<Delivery> admitted;
+
+	/**
+	 * Creates a sorter.
+	 * @param rules determine the lane and zone of a record
+	 * @param dispatchers dispatchers of the served lanes, by index
+	 * @param hasZones whether records of other zones wait for those of the own one
+	 * @param admission whether a record may run; it takes care of those that may not
+	 * @param admitted sees each record that may run, before it is submitted
+	 */
+	public LaneSorter(ContextRules rules, List<Dispatcher<Delivery>> dispatchers, boolean hasZones,
+			Predicate<Delivery> admission, Consumer<Delivery> admitted) {
+		this.rules = rules;
+		this.dispatchers = List.copyOf(dispatchers);
+		this.hasZones = hasZones;
+		this.admission = admission;
+		this.admitted = admitted;
+	}
+
+	/**
+	 * Creates a single lane, in which every record may run.
+	 * @param dispatcher dispatcher of the records
+	 */
+	public LaneSorter(Dispatcher<Delivery> dispatcher) {
+		this(ContextRules.NONE, List.of(dispatcher), false, (delivery) -> true, (delivery) -> {
+		});
+	}
+
+	/** Moved records and gaps have buffers of their own, so they stop no new records. */
+	PartitionTasks open(int lowMark, Stage stage, boolean isGap) {
+		boolean isMoved = stage.buffer() != Stage.Buffer.COMMON;
+		Function<Dispatcher<Delivery>, TaskQueue<Delivery>> own = (lane) -> isGap
+				? lane.openForBacklog(lowMark, stage.rank()) : lane.open(lowMark, stage.rank());
+		return new PartitionTasks(open(true, isMoved ? (lane) -> lane.openUnbuffered(stage.rank()) : own),
+				open(this.hasZones, (lane) -> lane.openAside(0)), open(isMoved, Dispatcher::openForRetries));
+	}
+
+	private List<TaskQueue<Delivery>> open(boolean isNeeded,
+			Function<Dispatcher<Delivery>, TaskQueue<Delivery>> queue) {
+		return isNeeded ? this.dispatchers.stream().map(queue).toList() : List.of();
+	}
+
+	RecordContext contextOf(ConsumerRecord<?, ?> record, Stage stage) {
+		return stage.canRead(record) ? this.rules.of(record.headers()) : RecordContext.UNREADABLE;
+	}
+
+	boolean admits(Delivery delivery) {
+		boolean mayRun = this.admission.test(delivery);
+		if (mayRun) {
+			this.admitted.accept(delivery);
+		}
+		return mayRun;
+	}
+
+	/**
+	 * Submits records. Throws if no worker could be started, but only after all records
+	 * were queued.
+	 */
+	void submit(Assignment assignment, List<Delivery> admitted) {
+		if (this.rules == ContextRules.NONE && assignment.queues().failed().isEmpty()) {
+			assignment.queues().own().get(0).submit(admitted);
+			return;
+		}
+		Map<TaskQueue<Delivery>, List<Delivery>> sorted = new LinkedHashMap<>();
+		// A record of the own zone goes first, also if a worker is free at once.
+		Stream
+			.concat(admitted.stream().filter((delivery) -> !delivery.context().remote()),
+					admitted.stream().filter((delivery) -> delivery.context().remote()))
+			.forEach((delivery) -> sorted
+				.computeIfAbsent(Objects.requireNonNull(delivery.queue()), (queue) -> new ArrayList<>())
+				.add(delivery));
+		submit(sorted.entrySet().iterator());
+	}
+
+	private static void submit(Iterator<Map.Entry<TaskQueue<Delivery>, List<Delivery>>> queues) {
+		if (queues.hasNext()) {
+			Map.Entry<TaskQueue<Delivery>, List<Delivery>> next = queues.next();
+			try {
+				next.getKey().submit(next.getValue());
+			}
+			finally {
+				submit(queues);
+			}
+		}
+	}
+
+	/** Number of buffered records in the lane with the fewest. */
+	int fewest(ToIntFunction<Dispatcher<Delivery>> buffered) {
+		int fewest = Integer.MAX_VALUE;
+		for (Dispatcher<Delivery> dispatcher : this.dispatchers) {
+			fewest = Math.min(fewest, buffered.applyAsInt(dispatcher));
+		}
+		return fewest;
+	}
+
+}

@@ -1,0 +1,259 @@
+package io.queuestarter.internal.engine.consumer.intake;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.Stretches;
+import io.queuestarter.internal.engine.ledger.CrashMark;
+
+/**
+ * A partition that this consumer owns: where it is read, its last commit and the life of
+ * its topic. A restart from another position creates a new object, so late results cannot
+ * change it. <em>Consumer thread only.</em>
+ */
+public final class OwnedPartition {
+
+	private final Stretches stretches;
+
+	/** Where the member of the group reads. */
+	private Reading reading;
+
+	/** Where the backlog is read, or null. */
+	private @Nullable Reading gap;
+
+	/** Last commit that the broker acknowledged. */
+	private @Nullable OffsetAndMetadata committed;
+
+	/** The mark in that commit, and in the last one that was sent; null if unknown. */
+	private @Nullable CrashMark storedMark;
+
+	private @Nullable CrashMark sentMark;
+
+	/** How far the ledgers had read when these commits were made. */
+	private long storedNext = -1;
+
+	private long sentNext = -1;
+
+	/** Number of records that may enter each ledger, as last set. */
+	private long allowed = Long.MAX_VALUE;
+
+	/** Whether to commit even if nothing has changed. */
+	private boolean isRenewalDue;
+
+	/** Fingerprints of commits without a response; the broker may hold any of them. */
+	private final Set<Long> unanswered = new HashSet<>();
+
+	/** Number of the topic's life, which grows each time it is recreated. */
+	private int life;
+
+	/**
+	 * Sightings of the topic when the client jumped back to offset 0 by itself, or -1.
+	 */
+	private int startedAt = -1;
+
+	/** Time since which the watermark has not moved although there is work. */
+	private @Nullable Instant standsSince;
+
+	private long standsAt;
+
+	/**
+	 * Begins to read a partition.
+	 * @param committed commit that the broker is known to hold, or {@code null} to commit
+	 * again
+	 */
+	public OwnedPartition(Assignment last, @Nullable OffsetAndMetadata committed, int life, IntakeCounts counts) {
+		this.stretches = last.stretches();
+		this.reading = new Reading(last, counts);
+		this.committed = committed;
+		this.life = life;
+	}
+
+	public Stretches stretches() {
+		return this.stretches;
+	}
+
+	public Reading reading() {
+		return this.reading;
+	}
+
+	public @Nullable Reading gap() {
+		return this.gap;
+	}
+
+	/** The one or two places at which it is read. */
+	public List<Reading> readings() {
+		return (this.gap != null) ? List.of(this.gap, this.reading) : List.of(this.reading);
+	}
+
+	void read(Reading next) {
+		this.reading = next;
+		next.allow(this.allowed);
+	}
+
+	void readGap(@Nullable Reading next) {
+		this.gap = next;
+		if (next != null) {
+			next.allow(this.allowed);
+		}
+	}
+
+	public TopicPartition id() {
+		return this.reading.id();
+	}
+
+	public Stage stage() {
+		return this.reading.assignment().stage();
+	}
+
+	/** Grows with each record that enters a ledger. */
+	private long admitted() {
+		return this.stretches.sum((stretch) -> stretch.ledger().next());
+	}
+
+	/**
+	 * Releases all unsettled records.
+	 * @param below an offset
+	 * @return the released records below this offset, in order
+	 */
+	List<ConsumerRecord<byte[], byte[]>> letGo(long below) {
+		List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
+		this.stretches.forEachOutstanding((delivery) -> {
+			ConsumerRecord<byte[], byte[]> record = delivery.record();
+			delivery.letGo();
+			if (record != null && delivery.state() == DeliveryState.LET_GO) {
+				records.add(record);
+			}
+		});
+		records.addAll(this.reading.pending().all());
+		records.removeIf((record) -> record.offset() >= below);
+		return records;
+	}
+
+	/** Whether the content of an unsettled record is only in the log. */
+	public boolean hasDropped() {
+		AtomicBoolean found = new AtomicBoolean();
+		this.stretches.forEachOutstanding((delivery) -> found.compareAndSet(false, delivery.isDropped()));
+		return found.get();
+	}
+
+	/** The offset to commit, or null if the broker is known to hold it. */
+	public @Nullable OffsetAndMetadata change() {
+		OffsetAndMetadata current = this.stretches.commit();
+		OffsetAndMetadata before = this.committed;
+		boolean isKnown = current != null && before != null && this.unanswered.isEmpty()
+				&& before.offset() == current.offset() && before.metadata().equals(current.metadata());
+		if (isKnown) {
+			this.storedMark = this.stretches.suspects().mark();
+			this.storedNext = admitted();
+		}
+		return (isKnown && !this.isRenewalDue) ? null : current;
+	}
+
+	public void renew() {
+		this.isRenewalDue = true;
+	}
+
+	public boolean isStored(CrashMark mark) {
+		return mark.equals(this.storedMark);
+	}
+
+	public boolean hasOldMark() {
+		return this.storedMark != null && !isStored(this.stretches.suspects().mark());
+	}
+
+	/** Whether records have entered the ledger since the last acknowledged commit. */
+	public boolean isAheadOfCommit() {
+		return admitted() != this.storedNext;
+	}
+
+	public void allow(long records) {
+		this.allowed = records;
+		readings().forEach((each) -> each.allow(records));
+	}
+
+	public void sent(OffsetAndMetadata commit) {
+		this.unanswered.add(fingerprintOf(commit));
+		this.sentMark = this.stretches.suspects().mark();
+		this.sentNext = admitted();
+		this.storedMark = isStored(this.sentMark) ? this.sentMark : null;
+	}
+
+	public void acknowledged(OffsetAndMetadata commit) {
+		this.committed = commit;
+		this.storedMark = this.sentMark;
+		this.storedNext = this.sentNext;
+		this.isRenewalDue = false;
+		this.unanswered.clear();
+	}
+
+	/** Last offset that the broker acknowledged, or -1. */
+	public long committedOffset() {
+		return (this.committed != null) ? this.committed.offset() : -1;
+	}
+
+	/** Length of the acknowledged commit metadata, in characters. */
+	public int metadataLength() {
+		return (this.committed != null) ? this.committed.metadata().length() : 0;
+	}
+
+	/** Fingerprints of all commits that the broker may hold. */
+	public Set<Long> commits() {
+		Set<Long> commits = new HashSet<>(this.unanswered);
+		if (this.committed != null) {
+			commits.add(fingerprintOf(this.committed));
+		}
+		return commits;
+	}
+
+	/** The commit's own hash code is the same for leader epoch 0 and for none. */
+	public static long fingerprintOf(OffsetAndMetadata commit) {
+		return commit.offset() ^ ((long) Objects.hash(commit.offset(), commit.metadata(),
+				commit.leaderEpoch().orElse(-1)) << Integer.SIZE);
+	}
+
+	public int life() {
+		return this.life;
+	}
+
+	/** The partition has already been read from the start of the topic's current life. */
+	public void belongsTo(int current) {
+		this.life = current;
+	}
+
+	public void startedOver(int sightings) {
+		this.startedAt = sightings;
+	}
+
+	public int startedAt() {
+		return this.startedAt;
+	}
+
+	/**
+	 * Time since which the watermark has not moved.
+	 * @param isBehind whether there are records to process
+	 */
+	public Instant standsSince(boolean isBehind, Instant now) {
+		long watermark = this.stretches.watermark();
+		Instant since = this.standsSince;
+		if (since == null || this.standsAt != watermark || !isBehind) {
+			since = now;
+			this.standsSince = since;
+			this.standsAt = watermark;
+		}
+		return since;
+	}
+
+}

@@ -1,0 +1,200 @@
+package io.queuestarter.internal.engine.consumer.intake;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.engine.delivery.range.RangeMemory;
+
+/**
+ * Polled records of one partition that have no place in the ledger yet. <em>Consumer
+ * thread only.</em>
+ */
+public final class PendingRecords {
+
+	/** Heap that a record takes in addition to its content. */
+	private static final int RECORD_BYTES = 200;
+
+	private static final int MOST_ENDS = 64;
+
+	private final ArrayDeque<ConsumerRecord<byte[], byte[]>> records = new ArrayDeque<>();
+
+	private long bytes;
+
+	/** Bytes that left for the ledger in this period. */
+	private long takenBytes;
+
+	/** The same in the period before. */
+	private long takenBefore;
+
+	/** Bytes of the largest poll, halved in each period. */
+	private long pollBytes;
+
+	/** The last poll with records. */
+	private Poll polled = new Poll(0, 0);
+
+	/** The first dropped record without its content, until it is polled again. */
+	private @Nullable ConsumerRecord<byte[], byte[]> dropped;
+
+	/** Offset after the dropped records, which keep the time of their first poll. */
+	private long droppedEnd;
+
+	private Poll firstPolled = this.polled;
+
+	/** When each end of the log was first seen; only for a delayed topic. */
+	private final NavigableMap<Long, Poll> ends = new TreeMap<>();
+
+	void add(List<ConsumerRecord<byte[], byte[]>> added, TimeSource time) {
+		this.polled = new Poll(time.now().toEpochMilli(), time.nanoTime());
+		this.dropped = null;
+		long before = this.bytes;
+		for (ConsumerRecord<byte[], byte[]> record : added) {
+			this.records.add(record);
+			this.bytes += sizeOf(record);
+		}
+		this.pollBytes = Math.max(this.pollBytes, this.bytes - before);
+	}
+
+	/** Notes that the log had records up to an offset at the last poll. */
+	public void sawEnd(long end) {
+		if (!isEmpty()) {
+			this.ends.headMap(first().offset(), true).clear();
+		}
+		if (this.ends.isEmpty() || end > this.ends.lastKey()) {
+			if (this.ends.size() == MOST_ENDS) {
+				this.ends.pollLastEntry();
+			}
+			this.ends.put(end, this.polled);
+		}
+	}
+
+	boolean isEmpty() {
+		return this.records.isEmpty();
+	}
+
+	public int size() {
+		return this.records.size();
+	}
+
+	long bytes() {
+		return this.bytes;
+	}
+
+	Collection<ConsumerRecord<byte[], byte[]>> all() {
+		return this.records;
+	}
+
+	ConsumerRecord<byte[], byte[]> first() {
+		return this.records.element();
+	}
+
+	@Nullable ConsumerRecord<byte[], byte[]> last() {
+		return this.records.peekLast();
+	}
+
+	void removeFirst() {
+		long size = sizeOf(this.records.remove());
+		this.bytes -= size;
+		this.takenBytes += size;
+	}
+
+	void beginPeriod() {
+		this.takenBefore = this.takenBytes;
+		this.takenBytes = 0;
+		this.pollBytes /= 2;
+	}
+
+	/** Bytes that the next poll may add, judged by recent ones. */
+	long pollBytes() {
+		return this.pollBytes;
+	}
+
+	/** Bytes that left for the ledger in this period and the one before. */
+	long recentBytes() {
+		return this.takenBefore + this.takenBytes;
+	}
+
+	/**
+	 * The next record, for its times and size only: it has no content if it was dropped.
+	 */
+	@Nullable ConsumerRecord<byte[], byte[]> next() {
+		return isEmpty() ? this.dropped : first();
+	}
+
+	/**
+	 * Time until the next record has a minimum age. Not affected if the system clock is
+	 * changed meanwhile. A timestamp in the future counts as the first poll at which the
+	 * record was in the log, or it could hold the partition for years.
+	 * @return the time, or 0 if nothing waits for its time
+	 */
+	long nanosUntilDue(Duration delay, TimeSource time) {
+		ConsumerRecord<byte[], byte[]> next = next();
+		if (next == null || delay.isZero()) {
+			return 0;
+		}
+		Poll poll = (next.offset() < this.droppedEnd) ? this.firstPolled : this.polled;
+		Map.Entry<Long, Poll> seen = this.ends.higherEntry(next.offset());
+		if (seen != null && seen.getValue().nanos() - poll.nanos() < 0) {
+			poll = seen.getValue();
+		}
+		long left = Math.min(next.timestamp(), poll.millis()) + delay.toMillis() - poll.millis();
+		return Math.max(0, poll.nanos() + TimeUnit.MILLISECONDS.toNanos(left) - time.nanoTime());
+	}
+
+	/** The first record that does not fit into a number of bytes, or null. */
+	@Nullable ConsumerRecord<byte[], byte[]> firstBeyond(long most) {
+		long sum = 0;
+		for (ConsumerRecord<byte[], byte[]> record : this.records) {
+			sum += sizeOf(record);
+			if (sum > most) {
+				return record;
+			}
+		}
+		return null;
+	}
+
+	/** Drops a record and all behind it. They must be polled again. */
+	void dropFrom(ConsumerRecord<byte[], byte[]> record) {
+		if (first().offset() >= this.droppedEnd) {
+			this.droppedEnd = this.records.getLast().offset() + 1;
+			this.firstPolled = this.polled;
+		}
+		while (!isEmpty() && this.records.getLast().offset() >= record.offset()) {
+			this.bytes -= sizeOf(this.records.removeLast());
+		}
+		byte[] none = {};
+		this.dropped = new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
+				record.timestampType(), 0, RangeMemory.sizeOf(record), none, none,
+				new RecordHeaders(
+						Stream.ofNullable(TypedHeaders.last(record.headers(), QueueSchedule.HEADER)).toList()),
+				record.leaderEpoch());
+	}
+
+	/** The consumer has reached a position; a dropped record below it is gone. */
+	void reached(long position) {
+		if (this.dropped != null && this.dropped.offset() < position) {
+			this.dropped = null;
+		}
+	}
+
+	private static long sizeOf(ConsumerRecord<byte[], byte[]> record) {
+		return RECORD_BYTES + (long) RangeMemory.sizeOf(record);
+	}
+
+	private record Poll(long millis, long nanos) {
+	}
+
+}

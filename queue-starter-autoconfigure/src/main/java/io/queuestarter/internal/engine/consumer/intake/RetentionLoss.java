@@ -1,0 +1,126 @@
+package io.queuestarter.internal.engine.consumer.intake;
+
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.Metric;
+import org.apache.kafka.common.MetricName;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.internal.engine.consumer.client.Positions;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+
+/**
+ * Detects records that retention deleted before they were fetched. <em>Consumer thread
+ * only.</em>
+ */
+/*
+ * Kafka's client does not report that its position was deleted; it continues at another
+ * one. That shows as a jump. A jump followed by records may also come from transaction
+ * markers or compaction, so the start of the log decides. The client knows it from the
+ * same fetch: its metric 'records-lead' is the distance from the log start to the
+ * position. Without records, all other jumps appear in the next offsets of a poll. A jump
+ * that does not is a reset position.
+ */
+public final class RetentionLoss {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(RetentionLoss.class);
+
+	/** Time between two checks of partitions without polled records. */
+	private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	private final String queue;
+
+	/** The consumer that fetches a partition. */
+	private final Function<TopicPartition, Consumer<?, ?>> consumers;
+
+	private final Positions positions;
+
+	private final Feed feed;
+
+	private final IntakeCounts counts;
+
+	private long lookedNanos;
+
+	public RetentionLoss(String queue, Function<TopicPartition, Consumer<?, ?>> consumers, Positions positions,
+			Feed feed, IntakeCounts counts, long now) {
+		this.queue = queue;
+		this.consumers = consumers;
+		this.positions = positions;
+		this.feed = feed;
+		this.counts = counts;
+		this.lookedNanos = now;
+	}
+
+	/**
+	 * Checks the records of the last poll. Must be called before they enter the ledger.
+	 */
+	public void polled(ConsumerRecords<byte[], byte[]> records) {
+		Map<TopicPartition, OffsetAndMetadata> positions = this.positions.after(records);
+		for (TopicPartition id : records.partitions()) {
+			Reading partition = this.feed.reading(id);
+			long expected = (partition != null) ? partition.expected() : -1;
+			long first = records.records(id).get(0).offset();
+			OffsetAndMetadata position = positions.get(id);
+			if (partition != null && expected >= 0 && first > expected && position != null) {
+				lost(partition, expected, Math.min(first, logStart(id, position.offset())));
+			}
+		}
+	}
+
+	/** Checks the positions of partitions without polled records. */
+	public void lookIfDue(long now) {
+		if (now - this.lookedNanos < LOOK_NANOS) {
+			return;
+		}
+		this.lookedNanos = now;
+		for (Reading partition : this.feed.readings()) {
+			long expected = partition.expected();
+			long position = (expected >= 0 && partition.isPlaced()) ? this.positions.of(partition.id()) : -1;
+			if (position > expected) {
+				lost(partition, expected, position);
+				this.feed.reached(partition, position);
+			}
+		}
+	}
+
+	private void lost(Reading partition, long from, long position) {
+		long to = Math.min(position, partition.assignment().end());
+		OffsetRanges settled = partition.ledger().settledAboveWatermark();
+		long lost = to - from - (settled.below(to).count() - settled.below(from).count());
+		if (lost > 0) {
+			this.counts.lost(lost);
+			LOGGER.warn("{} records of '{}' were lost to retention: queue '{}' had not yet fetched offsets {} to {}",
+					lost, partition.id(), this.queue, from, to - 1);
+		}
+	}
+
+	/** Start of the log, or 0 if the client does not provide it. */
+	private long logStart(TopicPartition partition, long position) {
+		Metric metric = metric(partition, partition.topic());
+		// Clients before 4.1 replace dots in the topic tag.
+		metric = (metric != null) ? metric : metric(partition, partition.topic().replace('.', '_'));
+		return (metric != null && metric.metricValue() instanceof Double lead && !lead.isNaN())
+				? position - lead.longValue() : 0;
+	}
+
+	private @Nullable Metric metric(TopicPartition partition, String topic) {
+		Map<MetricName, ? extends Metric> metrics = this.consumers.apply(partition).metrics();
+		for (MetricName name : metrics.keySet()) {
+			String clientId = name.tags().get("client-id");
+			if (clientId != null) {
+				return metrics.get(new MetricName("records-lead", "consumer-fetch-manager-metrics", "", Map
+					.of("client-id", clientId, "topic", topic, "partition", Integer.toString(partition.partition()))));
+			}
+		}
+		return null;
+	}
+
+}

@@ -1,0 +1,102 @@
+package io.queuestarter.internal.engine.consumer.membership;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * Consumers of a queue with a {@code group.instance.id}, and why the group refuses them.
+ * <em>Thread-safe.</em>
+ */
+public final class StaticMembers {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(StaticMembers.class);
+
+	private final String queue;
+
+	private final String group;
+
+	private final java.util.function.Consumer<Throwable> stop;
+
+	private final AtomicBoolean fenced = new AtomicBoolean();
+
+	/** Why the group refuses members, by their {@code group.instance.id}. */
+	private final Map<String, QueueException> refused = new ConcurrentHashMap<>();
+
+	private final TimeSource time;
+
+	/**
+	 * Creates an empty list.
+	 * @param queue id of the queue
+	 * @param group its consumer group
+	 * @param stop stops the queue
+	 * @param time the clock
+	 */
+	public StaticMembers(String queue, String group, java.util.function.Consumer<Throwable> stop, TimeSource time) {
+		this.time = time;
+		this.queue = queue;
+		this.group = group;
+		this.stop = stop;
+	}
+
+	/**
+	 * Forgets the problems of the last run.
+	 */
+	public void starting() {
+		this.fenced.set(false);
+		this.refused.clear();
+	}
+
+	/**
+	 * Creates a member of the group.
+	 * @param instanceId its {@code group.instance.id}
+	 * @param consumers creates its Kafka consumer, and a new one each time it is refused
+	 * @return the consumer
+	 */
+	public Consumer<byte[], byte[]> member(String instanceId, Supplier<Consumer<byte[], byte[]>> consumers) {
+		return new StaticMember(this, instanceId, consumers, this.time).proxy();
+	}
+
+	/** Another instance replaced a member: stops the queue, once. */
+	void fenced(String instanceId, KafkaException error) {
+		if (this.fenced.compareAndSet(false, true)) {
+			this.stop
+				.accept(new QueueException("Another instance joined group '" + this.group + "' with group.instance.id '"
+						+ instanceId + "' of queue '" + this.queue + "'; give each instance its own id", error));
+		}
+	}
+
+	/** Another instance has the id of a member. */
+	void refused(String instanceId, KafkaException error) {
+		QueueException problem = new QueueException("Group '" + this.group + "' refuses queue '" + this.queue
+				+ "': another instance has its group.instance.id '" + instanceId
+				+ "'; the queue joins when that instance leaves or its session expires", error);
+		if (this.refused.put(instanceId, problem) == null) {
+			LOGGER.error(problem.getMessage());
+		}
+	}
+
+	/** A member joined the group or was closed. */
+	void noLongerRefused(String instanceId) {
+		this.refused.remove(instanceId);
+	}
+
+	/**
+	 * Why the group refuses a member.
+	 * @return the reason, or {@code null} if no member is refused
+	 */
+	public @Nullable QueueException problem() {
+		return this.refused.values().stream().findFirst().orElse(null);
+	}
+
+}

@@ -1,0 +1,168 @@
+package io.queuestarter.internal.engine.consumer.rebalance;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+
+/**
+ * Begins and ends the partitions of one consumer, together with their side partitions.
+ * <em>Consumer thread only.</em>
+ */
+public final class RebalanceHandler {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(RebalanceHandler.class);
+
+	private final ConsumerHost queue;
+
+	private final Consumer<?, ?> consumer;
+
+	private final Intake intake;
+
+	private final SidePartitions side;
+
+	private final Takeover takeover;
+
+	private final Handover handover;
+
+	private final PausedPartitions pauses;
+
+	private final Runnable snapshot;
+
+	public RebalanceHandler(ConsumerHost queue, Consumer<?, ?> consumer, Intake intake, SidePartitions side,
+			Takeover takeover, Handover handover, PausedPartitions pauses, Runnable snapshot) {
+		this.queue = queue;
+		this.consumer = consumer;
+		this.intake = intake;
+		this.side = side;
+		this.takeover = takeover;
+		this.handover = handover;
+		this.pauses = pauses;
+		this.snapshot = snapshot;
+	}
+
+	/** Follows a new placement of the side partitions. */
+	public void followPlacement(long nowNanos) {
+		this.side.follow(this::revoked, this::begin, nowNanos);
+	}
+
+	/** Begins partitions whose committed offsets could not be read so far. */
+	public void askAgainIfDue() {
+		if (this.takeover.askAgainIfDue()) {
+			regrouped();
+		}
+	}
+
+	public void assigned(Collection<TopicPartition> partitions) {
+		List<TopicPartition> orphans = this.side.among(partitions);
+		if (!orphans.isEmpty()) {
+			revoked(orphans);
+		}
+		this.queue.assigned(partitions, this.consumer.subscription(), this::partitionsOf);
+		this.side.assigned(partitions);
+		begin(partitions);
+	}
+
+	private void begin(Collection<TopicPartition> partitions) {
+		this.handover.received(partitions);
+		if (!partitions.isEmpty() && this.takeover.begin(partitions)) {
+			regrouped();
+		}
+	}
+
+	private void regrouped() {
+		this.snapshot.run();
+		this.queue.regrouped();
+	}
+
+	/** Usually known without a request. Returns 0 if the broker does not answer. */
+	private int partitionsOf(String topic) {
+		try {
+			return this.consumer.partitionsFor(topic, Duration.ofSeconds(5)).size();
+		}
+		catch (KafkaException ex) {
+			LOGGER.warn("Queue '{}' could not count the partitions of '{}'; until the next rebalance it may exceed "
+					+ "its share of the group's limits", this.queue.id(), topic, ex);
+			return 0;
+		}
+	}
+
+	/**
+	 * Restarts partitions after a seek. Without names, all of them, as in Kafka's
+	 * consumer.
+	 */
+	public void restart(Collection<TopicPartition> partitions) {
+		List<TopicPartition> all = this.intake.partitions()
+			.stream()
+			.filter((partition) -> partition.stage().allowsSkipping())
+			.map(OwnedPartition::id)
+			.toList();
+		(partitions.isEmpty() ? all : partitions).forEach(this.takeover::restart);
+	}
+
+	/** Hands over revoked partitions, and those that go with them. */
+	public void revoked(Collection<TopicPartition> revoked) {
+		List<TopicPartition> partitions = this.side.with(Set.copyOf(revoked));
+		try {
+			this.handover.revoked(close(partitions), partitions);
+		}
+		finally {
+			ended(partitions);
+		}
+	}
+
+	/** Drops partitions that another member may already own. */
+	public void lost(Collection<TopicPartition> lost) {
+		List<TopicPartition> partitions = this.side.with(Set.copyOf(lost));
+		this.handover.lost(close(partitions), partitions);
+		ended(partitions);
+	}
+
+	/**
+	 * Hands over all partitions before the consumer leaves its group. Must not throw: the
+	 * consumer has to be closed, or its sockets leak.
+	 */
+	public void leave(Runnable closeReaders) {
+		boolean interrupted = Thread.interrupted();
+		try {
+			List<TopicPartition> all = this.intake.partitions().stream().map(OwnedPartition::id).toList();
+			this.takeover.waiting().clear();
+			this.handover.leave(close(all));
+			this.snapshot.run();
+		}
+		catch (RuntimeException ex) {
+			LOGGER.error("Queue '{}' could not drain and commit its partitions; records settled since the last "
+					+ "commit run again", this.queue.id(), ex);
+		}
+		finally {
+			this.side.endAll();
+			closeReaders.run();
+			if (interrupted) {
+				Thread.currentThread().interrupt();
+			}
+		}
+	}
+
+	private List<OwnedPartition> close(Collection<TopicPartition> partitions) {
+		return partitions.stream().map(this.intake::close).filter(Objects::nonNull).toList();
+	}
+
+	private void ended(Collection<TopicPartition> partitions) {
+		this.side.ended(partitions);
+		this.takeover.forget(partitions);
+		this.pauses.forget(partitions);
+		regrouped();
+	}
+
+}

@@ -1,0 +1,61 @@
+package io.queuestarter.internal.engine.consumer.snapshot;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.consumer.freshfirst.Backlog;
+
+/**
+ * How {@code fresh-first} is doing, on one instance or on all.
+ *
+ * @param backlog number of old records that are read beside new ones
+ * @param secondsLeft time until they are finished at their recent pace, or {@code null}
+ * if that is unknown
+ * @param ageSeconds time for which the oldest waiting new record has waited
+ */
+public record BacklogFigures(long backlog, @Nullable Double secondsLeft, double ageSeconds) {
+
+	/** Nothing waits. */
+	public static final BacklogFigures NONE = new BacklogFigures(0, 0.0, 0);
+
+	/**
+	 * Sums up the partitions of an instance. They share its slots, so they share the
+	 * pace.
+	 * @param views the partitions
+	 * @param now current time
+	 * @return the figures
+	 */
+	public static BacklogFigures of(List<PartitionView> views, Instant now) {
+		long records = 0;
+		double perSecond = 0;
+		Instant oldest = now;
+		for (PartitionView view : views) {
+			Backlog old = view.old();
+			records += old.records();
+			perSecond += old.perSecond();
+			oldest = (old.newSince() != null && old.newSince().isBefore(oldest)) ? old.newSince() : oldest;
+		}
+		Double left = (perSecond > 0) ? Double.valueOf(Math.ceil(records / perSecond)) : null;
+		return new BacklogFigures(records, (records > 0) ? left : NONE.secondsLeft,
+				Duration.between(oldest, now).toMillis() / 1000.0);
+	}
+
+	/**
+	 * Adds another instance. The slower one decides the time.
+	 * @param other its figures
+	 * @return those of both
+	 */
+	public BacklogFigures plus(BacklogFigures other) {
+		double age = Math.max(this.ageSeconds, other.ageSeconds);
+		if (other.backlog == 0) {
+			return new BacklogFigures(this.backlog, this.secondsLeft, age);
+		}
+		Double left = (this.secondsLeft != null && other.secondsLeft != null)
+				? Double.valueOf(Math.max(this.secondsLeft, other.secondsLeft)) : null;
+		return new BacklogFigures(this.backlog + other.backlog, left, age);
+	}
+
+}

@@ -1,0 +1,86 @@
+package io.queuestarter.internal.engine.consumer.snapshot;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.record.TimestampType;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+
+/**
+ * A record that was polled and is not settled, for operators.
+ *
+ * @param record the record; without key, value and headers while its content is dropped
+ * @param lane lane of the record
+ * @param age time since the record entered the ledger
+ * @param state state of the record
+ * @param waitsFor what it waits for, or {@code null} while it runs
+ * @param running time since its handler was called, or {@code null} if none runs
+ * @param attempt number of the last attempt, or 0 before the first
+ * @param error failure of the last attempt, or {@code null}
+ * @param nextAttempt time of the next attempt, or {@code null} if none is scheduled or it
+ * waits for the end of a pause
+ * @param stack tells what its handler is doing at the time of the call
+ */
+public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Duration age, String state,
+		@Nullable WaitReason waitsFor, @Nullable Duration running, int attempt, @Nullable String error,
+		@Nullable Instant nextAttempt, Supplier<List<String>> stack) {
+
+	/**
+	 * Offset of the record.
+	 * @return the offset
+	 */
+	public long offset() {
+		return this.record.offset();
+	}
+
+	/**
+	 * Timestamp of the record.
+	 * @return the time
+	 */
+	public Instant timestamp() {
+		return Instant.ofEpochMilli(this.record.timestamp());
+	}
+
+	/** Describes a record; null if it was just settled. */
+	static @Nullable OpenRecord of(Delivery delivery, TimeSource time) {
+		ConsumerRecord<byte[], byte[]> record = delivery.isDropped() ? outline(delivery) : delivery.record();
+		if (record == null) {
+			return null;
+		}
+		Attempt attempt = delivery.attempt();
+		long nowNanos = time.nanoTime();
+		long end = delivery.waitsUntil();
+		Instant next = (delivery.state() == DeliveryState.BACKOFF && end != Delivery.NOT_KNOWN)
+				? time.now().plusNanos(end - nowNanos) : null;
+		return new OpenRecord(record, delivery.context().lane(), millis(nowNanos - delivery.admittedNanos()),
+				delivery.state().name(), delivery.waitsFor(),
+				(attempt != null && !attempt.hasLeft()) ? millis(nowNanos - attempt.startedNanos()) : null,
+				(attempt != null) ? attempt.attempt() : delivery.history().attempts(), delivery.lastError(), next,
+				(attempt != null) ? () -> attempt.stack().stream().map(StackTraceElement::toString).toList()
+						: List::of);
+	}
+
+	private static ConsumerRecord<byte[], byte[]> outline(Delivery delivery) {
+		TopicPartition partition = delivery.assignment().partition();
+		return new ConsumerRecord<>(partition.topic(), partition.partition(), delivery.offset(), delivery.timestamp(),
+				TimestampType.CREATE_TIME, -1, -1, null, null, new RecordHeaders(), Optional.empty());
+	}
+
+	private static Duration millis(long nanos) {
+		return Duration.ofMillis(TimeUnit.NANOSECONDS.toMillis(nanos));
+	}
+
+}

@@ -1,0 +1,199 @@
+package io.queuestarter.internal.engine.consumer.snapshot;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.Stretches;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+
+/**
+ * The records of one partition that are polled and not settled, as they are at the time
+ * of a call. <em>Thread-safe.</em>
+ */
+public final class OpenRecords {
+
+	private static final int MOST_CELLS = 200;
+
+	private final Stretches stretches;
+
+	/** As of the snapshot. */
+	private final OffsetRanges unread;
+
+	private final Assignment last;
+
+	private final TimeSource time;
+
+	OpenRecords(Stretches stretches, TimeSource time) {
+		this.stretches = stretches;
+		this.unread = stretches.unread();
+		this.last = stretches.last();
+		this.time = time;
+	}
+
+	/**
+	 * Partition of the records.
+	 * @return topic and number
+	 */
+	public TopicPartition partition() {
+		return this.last.partition();
+	}
+
+	/**
+	 * Whether records are held back because of crashes.
+	 * @return {@code true} during the search for a deadly record
+	 */
+	public boolean hasSuspects() {
+		return this.stretches.suspects().exist();
+	}
+
+	/**
+	 * Whether the partition has left a new gap since this object was created.
+	 * @return {@code true} if unsettled records may have left the ledger
+	 */
+	public boolean hasJumped() {
+		return this.stretches.last() != this.last;
+	}
+
+	/**
+	 * Finds a record.
+	 * @param offset offset of the record
+	 * @return the record, or {@code null} if it is settled or not polled yet
+	 */
+	public @Nullable Delivery find(long offset) {
+		List<Delivery> found = new ArrayList<>(1);
+		this.stretches.forEachOutstanding((delivery) -> {
+			if (delivery.offset() == offset && !delivery.isEnded()) {
+				found.add(delivery);
+			}
+		});
+		return found.isEmpty() ? null : found.get(0);
+	}
+
+	/**
+	 * Records that hold up the watermark or will do so next.
+	 * @param most maximum number of records
+	 * @return the records, lowest offset first
+	 */
+	public List<OpenRecord> first(int most) {
+		List<Delivery> first = new ArrayList<>();
+		for (Assignment stretch : this.stretches.all()) {
+			long limit = (long) first.size() + most;
+			stretch.ledger().forEachOutstanding((delivery) -> {
+				if (first.size() < limit) {
+					first.add(delivery);
+				}
+			});
+		}
+		return first.stream()
+			.sorted(Comparator.comparingLong(Delivery::offset))
+			.limit(most)
+			.map((delivery) -> OpenRecord.of(delivery, this.time))
+			.filter(Objects::nonNull)
+			.toList();
+	}
+
+	/**
+	 * Counts the records that wait.
+	 * @param counts numbers by reason, to which they are added
+	 */
+	public void countWaiting(Map<WaitReason, Integer> counts) {
+		this.stretches.forEachOutstanding((delivery) -> {
+			WaitReason reason = delivery.waitsFor();
+			if (reason != null) {
+				counts.merge(reason, 1, Integer::sum);
+			}
+		});
+	}
+
+	/**
+	 * Visits the records that are not settled, also those that a rebalance has taken
+	 * away.
+	 * @param visitor called for each; in each stretch, the lowest offset first
+	 */
+	public void forEach(Consumer<Delivery> visitor) {
+		this.stretches.forEachOutstanding((delivery) -> {
+			if (!delivery.isEnded() || delivery.state() == DeliveryState.LET_GO) {
+				visitor.accept(delivery);
+			}
+		});
+	}
+
+	/**
+	 * Draws the partition as a row of cells, each for the same number of offsets.
+	 * @param from first offset
+	 * @param end offset after the last one
+	 * @return the state of each cell, at most 200
+	 */
+	public List<Cell> cells(long from, long end) {
+		int number = (int) Math.min(Math.max(0, end - from), MOST_CELLS);
+		Cell[] cells = new Cell[number];
+		Arrays.fill(cells, Cell.FINISHED);
+		OffsetRanges gaps = this.unread.between(from, end);
+		for (int gap = 0; gap < gaps.size(); gap++) {
+			Arrays.fill(cells, (int) ((gaps.first(gap) - from) * number / (end - from)),
+					(int) ((gaps.last(gap) - from) * number / (end - from)) + 1, Cell.WAITING);
+		}
+		this.stretches.forEachOutstanding((delivery) -> {
+			if (delivery.offset() >= from && delivery.offset() < end) {
+				int cell = (int) ((delivery.offset() - from) * number / (end - from));
+				Cell own = Cell.of(delivery);
+				cells[cell] = (own.compareTo(cells[cell]) > 0) ? own : cells[cell];
+			}
+		});
+		return List.of(cells);
+	}
+
+	/**
+	 * Pauses or continues the partition. Records in flight finish, and no other starts.
+	 * @param isPaused whether to start none
+	 */
+	public void pause(boolean isPaused) {
+		this.stretches.all().forEach((stretch) -> stretch.queues().pause(isPaused));
+	}
+
+	/**
+	 * State of a cell: the last one that applies to any of its records.
+	 */
+	public enum Cell {
+
+		/** All records are finished. */
+		FINISHED,
+
+		/** A record waits for its first attempt. */
+		WAITING,
+
+		/** A handler runs. */
+		RUNNING,
+
+		/**
+		 * A record has failed and runs again later, or waits for its dead-letter topic.
+		 */
+		FAILED;
+
+		static Cell of(Delivery delivery) {
+			DeliveryState state = delivery.state();
+			if (delivery.isEnded()) {
+				return FINISHED;
+			}
+			if (state == DeliveryState.IN_FLIGHT || state == DeliveryState.DECIDED) {
+				return RUNNING;
+			}
+			return delivery.hasFailed() ? FAILED : WAITING;
+		}
+
+	}
+
+}

@@ -1,0 +1,219 @@
+package io.queuestarter.internal.engine.consumer.snapshot;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.WeakHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.consumer.commit.Commits;
+import io.queuestarter.internal.engine.consumer.freshfirst.FreshFirst;
+import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.consumer.host.LogBounds;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.consumer.intake.Reading;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView.Commit;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.Stretches;
+
+/**
+ * Takes snapshots of one consumer's partitions for operators. <em>Consumer thread
+ * only</em>, except {@link #latest()} and {@link #records()}.
+ */
+public final class PartitionViews {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(PartitionViews.class);
+
+	/** Time between two snapshots. */
+	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+	/** Source partitions first. */
+	private static final Comparator<OwnedPartition> ORDER = Comparator
+		.<OwnedPartition, Boolean>comparing((partition) -> !partition.reading().isBuffered())
+		.thenComparing((partition) -> partition.id().topic())
+		.thenComparingInt((partition) -> partition.id().partition());
+
+	private final Consumer<?, ?> consumer;
+
+	private final Intake intake;
+
+	private final Commits commits;
+
+	private final FreshFirst freshFirst;
+
+	private final ConsumerHost queue;
+
+	private final TimeSource time;
+
+	/** Volatile; written by the consumer thread. */
+	private volatile List<PartitionView> latest = List.of();
+
+	/** Volatile; written by the consumer thread. */
+	private volatile List<OpenRecords> records = List.of();
+
+	/** Consumer thread only. */
+	private long takenNanos;
+
+	/** Consumer thread only; when each watermark last waited without a fault. */
+	private final Map<OwnedPartition, Instant> excused = new WeakHashMap<>();
+
+	public PartitionViews(Consumer<?, ?> consumer, Intake intake, Commits commits, FreshFirst freshFirst,
+			ConsumerHost queue, TimeSource time) {
+		this.consumer = consumer;
+		this.intake = intake;
+		this.commits = commits;
+		this.freshFirst = freshFirst;
+		this.queue = queue;
+		this.time = time;
+	}
+
+	/** The last snapshot. Thread-safe. */
+	public List<PartitionView> latest() {
+		return this.latest;
+	}
+
+	/** Records of the partitions in the last snapshot. Thread-safe. */
+	public List<OpenRecords> records() {
+		return this.records;
+	}
+
+	public void takeIfDue() {
+		if (this.time.nanoTime() - this.takenNanos >= INTERVAL_NANOS) {
+			take();
+		}
+	}
+
+	public void take() {
+		this.takenNanos = this.time.nanoTime();
+		this.records = this.intake.partitions()
+			.stream()
+			.map((partition) -> new OpenRecords(partition.stretches(), this.time))
+			.toList();
+		this.latest = this.intake.partitions().stream().sorted(ORDER).map(this::view).toList();
+	}
+
+	private PartitionView view(OwnedPartition partition) {
+		Stretches stretches = partition.stretches();
+		Reading reading = partition.reading();
+		LogBounds log = this.queue.log(partition.id()).reaching(fetchedEnd(partition.id()));
+		// Without a record so far, the ledger has no watermark.
+		long next = (stretches.watermark() >= 0) ? stretches.watermark() : position(partition.id());
+		long delay = reading.nanosUntilDue(this.time);
+		int tracked = (int) stretches.sum((stretch) -> stretch.ledger().tracked());
+		boolean isBehind = tracked > 0 || (log.end() > next && delay == 0);
+		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), stretches.isTruncated(),
+				this.commits.failingSince());
+		OpenRecord head = headOf(stretches.first());
+		boolean isPaused = isPaused(partition);
+		boolean isHeld = stretches.last().queues().isPaused();
+		boolean isNext = partition.gap() == null || partition.gap().assignment() == stretches.first();
+		if (!StallReason.of(head, isPaused || !isNext, isHeld).isFault()) {
+			this.excused.put(partition, this.time.now());
+		}
+		Instant waitsSince = (isHeld || !reading.isBuffered()) ? null : waitsSince(partition, isBehind && delay == 0);
+		return new PartitionView(partition.id(), this.queue.sideTopics().keepsTime(partition.id().topic()),
+				(int) stretches.sum((stretch) -> stretch.scheduled().get()), isPaused, commit, stretches.watermark(),
+				partition.standsSince(isBehind, this.time.now()), reading.ledger().next(), log,
+				(int) Math.min(stretches.sum((stretch) -> stretch.window().size()), Integer.MAX_VALUE), tracked,
+				(int) stretches.sum((stretch) -> stretch.ledger().settled()),
+				(int) stretches.sum(Assignment::outstanding), outstandingByLane(stretches), head, waitsSince,
+				delayedUntil(reading, delay), isHeld, this.excused.getOrDefault(partition, Instant.EPOCH),
+				this.freshFirst.view(partition, waitsSince), reading.ledger().restoredAhead(log.start(), log.end()));
+	}
+
+	private boolean isPaused(OwnedPartition partition) {
+		Reading gap = partition.gap();
+		return this.intake.feed().isPaused(partition.reading()) || (gap != null && this.intake.gaps().isPaused(gap));
+	}
+
+	/**
+	 * When the next record runs; a schedule topic waits in steps, which nobody needs to
+	 * see.
+	 */
+	private @Nullable Instant delayedUntil(Reading partition, long nanos) {
+		ConsumerRecord<?, ?> next = partition.nextPending();
+		if (nanos == 0 || next == null) {
+			return null;
+		}
+		long scheduled = TimeUnit.MILLISECONDS.toNanos(Schedule.millisUntilDue(next, this.time));
+		return this.time.now().plusNanos(Math.max(nanos, scheduled));
+	}
+
+	private @Nullable Instant waitsSince(OwnedPartition partition, boolean isBehind) {
+		Stream<Long> pending = partition.readings()
+			.stream()
+			.filter((reading) -> isBehind)
+			.map(Reading::nextPending)
+			.filter(Objects::nonNull)
+			.map(ConsumerRecord::timestamp);
+		Stream<Long> queued = partition.stretches()
+			.all()
+			.stream()
+			.map((stretch) -> stretch.queues().first())
+			.filter(Objects::nonNull)
+			.map(Delivery::timestamp);
+		Long oldest = Stream.concat(pending, queued).min(Comparator.naturalOrder()).orElse(null);
+		if (oldest != null && oldest > 0) {
+			return Instant.ofEpochMilli(oldest).plus(partition.stage().delay());
+		}
+		// Records without a timestamp, or not fetched yet.
+		boolean waits = oldest != null || (isBehind && partition.stretches().first().ledger().tracked() == 0);
+		return waits ? partition.standsSince(true, this.time.now()) : null;
+	}
+
+	private static List<Integer> outstandingByLane(Stretches stretches) {
+		return IntStream.range(0, stretches.last().queues().lanes())
+			.mapToObj((lane) -> (int) stretches.sum((stretch) -> stretch.outstanding(lane)))
+			.toList();
+	}
+
+	private @Nullable OpenRecord headOf(Assignment assignment) {
+		Delivery head = assignment.ledger().head();
+		return (head != null) ? OpenRecord.of(head, this.time) : null;
+	}
+
+	/**
+	 * Offset to fetch next, or the largest one if it is not known yet. Then the consumer
+	 * would ask the broker, and could swallow a wakeup.
+	 */
+	private long position(TopicPartition partition) {
+		try {
+			return this.consumer.currentLag(partition).isPresent() ? this.consumer.position(partition, Duration.ZERO)
+					: Long.MAX_VALUE;
+		}
+		catch (KafkaException | IllegalStateException ex) {
+			LOGGER.debug("Position in '{}' is unknown", partition, ex);
+			return Long.MAX_VALUE;
+		}
+	}
+
+	private long fetchedEnd(TopicPartition partition) {
+		try {
+			OptionalLong lag = this.consumer.currentLag(partition);
+			return lag.isPresent() ? lag.getAsLong() + this.consumer.position(partition, Duration.ZERO) : -1;
+		}
+		catch (KafkaException | IllegalStateException ex) {
+			LOGGER.debug("Log end of '{}' is unknown", partition, ex);
+			return -1;
+		}
+	}
+
+}

@@ -1,0 +1,64 @@
+package io.queuestarter.internal.engine.consumer.snapshot;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.WaitReason;
+
+/**
+ * Why the watermark of a partition stands still. Meters, findings and the page all read
+ * it here.
+ */
+public enum StallReason {
+
+	/** An operator or the application has paused the partition or its first record. */
+	PAUSE,
+
+	/** The first record waits for a time that somebody has asked for. */
+	DELAY,
+
+	/** The same, but the records behind it are no longer fetched. */
+	BLOCKING_DELAY,
+
+	/** The first record waits for the end of an outage. */
+	OUTAGE,
+
+	/** The first record waits for its turn, and has not failed. */
+	BACKLOG,
+
+	/** The first record runs, has failed, or cannot run here. */
+	RECORD,
+
+	/** No record is in memory, because a limit pauses fetching. */
+	FETCH_LIMIT,
+
+	/** No record is in memory, although the partition is fetched. */
+	FETCH;
+
+	static StallReason of(@Nullable OpenRecord head, boolean isLimited, boolean isPaused) {
+		if (head == null) {
+			return isPaused ? PAUSE : isLimited ? FETCH_LIMIT : FETCH;
+		}
+		WaitReason reason = head.waitsFor();
+		if (reason == null) {
+			return RECORD;
+		}
+		return switch (reason) {
+			case PAUSE -> PAUSE;
+			case RETRY_AFTER, SCHEDULE, ZONE -> isLimited ? BLOCKING_DELAY : DELAY;
+			case OUTAGE -> OUTAGE;
+			case SLOT, RATE, TENANT, KEY, FETCH -> (head.error() != null) ? RECORD : BACKLOG;
+			case RETRY, MOVE, DEAD_LETTER, FOREIGN_LANE, SUSPECT, UNREADABLE, UNKNOWN -> RECORD;
+		};
+	}
+
+	/** Whether the time counts as stuck, in the meter and on the page. */
+	public boolean isFault() {
+		return this == RECORD || this == FETCH;
+	}
+
+	/** Whether it may last for any time without a finding. */
+	public boolean isIntended() {
+		return this == PAUSE || this == DELAY;
+	}
+
+}

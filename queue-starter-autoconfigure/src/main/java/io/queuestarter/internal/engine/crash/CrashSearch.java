@@ -1,0 +1,187 @@
+package io.queuestarter.internal.engine.crash;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.range.Stretches;
+import io.queuestarter.internal.engine.ledger.CrashMark;
+
+/**
+ * Searches the partitions of one consumer for a record that kills the process.
+ * <em>Consumer thread only.</em>
+ */
+/*
+ * A crash leaves nothing but the last commit, so each owner commits what it is about to
+ * do. The next owner is one step more careful.
+ *
+ * The first crash may leave no mark. The second has a known place, and the third happens
+ * there again (Probation). The fourth names a record, and in two more that record runs
+ * alone (Lineup). After these, the record is dead-lettered (Conviction). An owner that
+ * gets through its step starts the count again.
+ */
+public final class CrashSearch {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(CrashSearch.class);
+
+	/** At least five real ones: the first is only assumed. */
+	private static final int MOST_CRASHES = 6;
+
+	/** Null if the consumer belongs to no queue, or the search is off. */
+	private final @Nullable CrashHost host;
+
+	private final Map<Stretches, Watch> watches = new LinkedHashMap<>();
+
+	/**
+	 * Creates a search.
+	 * @param host the queue, or {@code null} to watch nothing
+	 */
+	public CrashSearch(@Nullable CrashHost host) {
+		this.host = host;
+	}
+
+	/**
+	 * Starts to watch a partition, before its first record.
+	 * @param partition a partition that was just assigned
+	 * @param nowNanos current time
+	 */
+	public void begin(Watched partition, long nowNanos) {
+		if (this.host != null) {
+			Phase phase = phase(this.host, partition, partition.suspects().mark().next(), nowNanos);
+			this.watches.put(partition.stretches(), new Watch(partition, phase, this.host.ends().getAsInt()));
+		}
+		else {
+			partition.suspects().mark(CrashMark.NONE);
+		}
+	}
+
+	private static Phase phase(CrashHost host, Watched partition, CrashMark plan, long nowNanos) {
+		return switch (plan.step()) {
+			case NONE, START, REPEAT -> new Probation(host, partition, plan, nowNanos);
+			case SINGLE -> {
+				LOGGER.warn("Queue '{}': the owners of '{}' crashed repeatedly at the same records; "
+						+ "these now run one at a time at first. The cause may be one of them, or may lie elsewhere",
+						host.queue(), partition.id());
+				yield new Lineup(host, partition, plan, nowNanos);
+			}
+			case ALONE -> {
+				if (plan.crashes() >= MOST_CRASHES) {
+					yield new Conviction(host, partition, plan, nowNanos);
+				}
+				LOGGER.warn("Queue '{}': {}@{} was running in the last crash; it now runs alone", host.queue(),
+						partition.id(), plan.offset());
+				yield new Lineup(host, partition, plan, nowNanos);
+			}
+		};
+	}
+
+	/**
+	 * Moves the search on. Call it between two polls.
+	 * @param nowNanos current time
+	 */
+	public void look(long nowNanos) {
+		CrashHost queue = this.host;
+		// A record that was out of memory has ended, but it has not passed.
+		if (queue == null || this.watches.isEmpty() || queue.isOutOfMemory().getAsBoolean()) {
+			return;
+		}
+		this.watches.values().removeIf((watch) -> {
+			CrashMark mark = watch.partition.suspects().mark();
+			Phase next = (watch.partition.isClosed() || watch.ends != queue.ends().getAsInt()) ? null
+					: watch.phase.look(nowNanos);
+			if (queue.isOutOfMemory().getAsBoolean()) {
+				// It happened during this look.
+				watch.partition.suspects().mark(mark);
+				return false;
+			}
+			if (next != null) {
+				watch.phase = next;
+			}
+			else {
+				finish(queue, watch.partition);
+			}
+			return next == null;
+		});
+	}
+
+	private static void finish(CrashHost host, Watched partition) {
+		host.solo().leave(partition);
+		partition.suspects().mark(CrashMark.NONE);
+		partition.suspects().suspect(null);
+		partition.admit(Long.MAX_VALUE);
+	}
+
+	/**
+	 * Ends the watch of a partition, and sets the mark of its last commit. If the process
+	 * is dying, the mark stays as a crash would leave it.
+	 * @param partition a partition whose records in flight have ended, or are about to be
+	 * cancelled
+	 */
+	public void end(Stretches partition) {
+		Watch watch = this.watches.remove(partition);
+		if (watch != null && this.host != null) {
+			this.host.solo().leave(watch.partition);
+			if (!this.host.isOutOfMemory().getAsBoolean() && !watch.partition.hasAny(CrashSearch::isExiting)) {
+				partition.suspects().mark(watch.phase.handover());
+			}
+		}
+	}
+
+	/** Ends all watches. */
+	public void close() {
+		this.watches.keySet().stream().toList().forEach(this::end);
+	}
+
+	/** Whether its handler has called {@code System.exit}, and waits for the shutdown. */
+	private static boolean isExiting(Delivery delivery) {
+		Attempt attempt = delivery.attempt();
+		return attempt != null && attempt.stack().stream().anyMatch(CrashSearch::isExit);
+	}
+
+	private static boolean isExit(StackTraceElement frame) {
+		return frame.getClassName().equals(Runtime.class.getName()) && frame.getMethodName().equals("exit");
+	}
+
+	/**
+	 * Longest time between two commits.
+	 * @param nowNanos current time
+	 * @return {@link Long#MAX_VALUE} if the usual interval will do
+	 */
+	public long commitNanos(long nowNanos) {
+		long least = Long.MAX_VALUE;
+		for (Watch watch : this.watches.values()) {
+			least = Math.min(least, watch.phase.commitNanos(nowNanos));
+		}
+		return least;
+	}
+
+	/**
+	 * Whether records wait for the next look.
+	 * @return {@code true} if the next poll must be short
+	 */
+	public boolean isWaitedFor() {
+		return !this.watches.isEmpty() && this.watches.values().stream().anyMatch((watch) -> watch.phase.isWaitedFor());
+	}
+
+	private static final class Watch {
+
+		private final Watched partition;
+
+		private final int ends;
+
+		private Phase phase;
+
+		Watch(Watched partition, Phase phase, int ends) {
+			this.ends = ends;
+			this.partition = partition;
+			this.phase = phase;
+		}
+
+	}
+
+}

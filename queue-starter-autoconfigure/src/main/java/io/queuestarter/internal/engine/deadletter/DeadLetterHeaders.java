@@ -1,0 +1,269 @@
+package io.queuestarter.internal.engine.deadletter;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.record.TimestampType;
+import org.springframework.kafka.support.KafkaHeaders;
+
+import io.queuestarter.QueueSchedule;
+import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.engine.deadletter.Letter.Form;
+import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
+import io.queuestarter.internal.engine.delivery.headers.History;
+import io.queuestarter.internal.engine.delivery.headers.RetryState;
+
+/**
+ * Headers added to dead letters and to records in a side topic, after the record's own
+ * headers. Where Spring Kafka defines a header, its name and format are used, so tools
+ * for Spring Kafka's dead letters work here too.
+ */
+public final class DeadLetterHeaders {
+
+	/**
+	 * Id of the queue; text.
+	 */
+	public static final String LISTENER = "kafka_queue-listener";
+
+	/**
+	 * Reason, as {@link DeadLetterReason#tag()}; text.
+	 */
+	public static final String REASON = "kafka_queue-reason";
+
+	/**
+	 * Number of attempts made; decimal text.
+	 */
+	public static final String ATTEMPTS = History.ATTEMPTS;
+
+	/**
+	 * Number of merges from the dead-letter topic; decimal text, absent for 0.
+	 */
+	public static final String MERGES = History.MERGES;
+
+	/**
+	 * Size of the value that a stub left out, in bytes; decimal text. The value can be
+	 * read from the original topic until it is deleted there.
+	 */
+	public static final String DROPPED_BYTES = "kafka_queue-dropped-bytes";
+
+	/**
+	 * Number of writes to retry topics; only in format version 1.
+	 */
+	public static final String RETRIES = "kafka_queue-retries";
+
+	/**
+	 * Number of attempts that timed out; only in format version 1.
+	 */
+	public static final String TIMEOUTS = "kafka_queue-timeouts";
+
+	/** All headers that a queue may add, in the order of a dead letter. */
+	private static final List<String> OURS = List.of(KafkaHeaders.DLT_ORIGINAL_TOPIC,
+			KafkaHeaders.DLT_ORIGINAL_PARTITION, KafkaHeaders.DLT_ORIGINAL_OFFSET, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP,
+			KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, MERGES, LISTENER,
+			REASON, ATTEMPTS, KafkaHeaders.DLT_EXCEPTION_FQCN, KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN,
+			KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.DLT_EXCEPTION_STACKTRACE, DROPPED_BYTES, RETRIES, TIMEOUTS,
+			RetryState.HEADER, RetryState.RETRIES, CopyFormat.HEADER, WriterLabel.HEADER);
+
+	private static final byte[] NOTHING = {};
+
+	/** Maximum length of the exception message, in characters. */
+	static final int MAX_MESSAGE = 1024;
+
+	/** Maximum length of the stack trace, in characters. */
+	static final int MAX_STACK_TRACE = 8192;
+
+	private DeadLetterHeaders() {
+	}
+
+	private static final byte[] USUAL_TIMESTAMP_TYPE = text(TimestampType.CREATE_TIME.toString());
+
+	/**
+	 * The record's own headers, followed by its origin and failure. A header that the
+	 * producer named like one of ours is kept, but does not count: the last one of each
+	 * name is always ours, empty if there is nothing to say.
+	 */
+	static Headers of(Passage passage, Form form, String listener, String group) {
+		List<Header> kept = headersOf(passage);
+		Map<String, byte[]> ours = origin(kept, passage, group);
+		RetryState retry = passage.failure().retry();
+		if (retry != null) {
+			ours.put(RetryState.HEADER, text(retry.text()));
+			if (retry.retries() > 0) {
+				ours.put(RetryState.RETRIES, text(Integer.toString(retry.retries())));
+			}
+			kept.add(new RecordHeader(QueueSchedule.HEADER, text(Long.toString(retry.dueMillis()))));
+		}
+		ours.put(LISTENER, text(listener));
+		failure(passage.failure(), form, ours);
+		byte[] value = passage.record().value();
+		if (form == Form.STUB && value != null) {
+			ours.put(DROPPED_BYTES, text(Integer.toString(value.length)));
+		}
+		return join(kept, ours);
+	}
+
+	/**
+	 * Headers of a record that has not failed: its own, followed by its origin. Values
+	 * that a reader assumes anyway are left out, because small records are moved by the
+	 * million.
+	 */
+	static Headers healthy(Passage passage, String group) {
+		List<Header> kept = headersOf(passage);
+		Map<String, byte[]> ours = origin(kept, passage, group);
+		if (kept.stream().noneMatch((header) -> header.key().equals(CopyFormat.HEADER))) {
+			ours.remove(CopyFormat.HEADER);
+		}
+		if (Arrays.equals(ours.get(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE), USUAL_TIMESTAMP_TYPE)) {
+			ours.remove(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE);
+		}
+		return join(kept, ours);
+	}
+
+	private static List<Header> headersOf(Passage passage) {
+		return passage.isFromOwnTopic() ? RetryState.withoutDueTime(passage.record())
+				: new ArrayList<>(List.of(passage.record().headers().toArray()));
+	}
+
+	/**
+	 * Returns the origin of a record, in Spring Kafka's format, and removes it from the
+	 * headers of a record that the queue itself wrote.
+	 */
+	private static Map<String, byte[]> origin(List<Header> kept, Passage passage, String group) {
+		Map<String, byte[]> ours = new HashMap<>();
+		origin(passage.record(), ours);
+		if (passage.isFromOwnTopic()) {
+			Map<String, byte[]> before = takeOurs(kept);
+			before.keySet().retainAll(ours.keySet());
+			if (before.containsKey(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP)) {
+				before.putIfAbsent(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, USUAL_TIMESTAMP_TYPE);
+			}
+			ours.putAll(before);
+		}
+		ours.put(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, text(group));
+		ours.put(CopyFormat.HEADER, text(Integer.toString(CopyFormat.VERSION)));
+		if (passage.merges() > 0) {
+			ours.put(MERGES, text(Integer.toString(passage.merges())));
+		}
+		return ours;
+	}
+
+	private static Headers join(List<Header> kept, Map<String, byte[]> ours) {
+		Headers headers = new RecordHeaders(kept);
+		for (String name : OURS) {
+			byte[] said = ours.get(name);
+			if (said != null || headers.lastHeader(name) != null) {
+				headers.add(name, (said != null) ? said : NOTHING);
+			}
+		}
+		return headers;
+	}
+
+	private static void failure(Failure failure, Form form, Map<String, byte[]> ours) {
+		Throwable error = failure.error();
+		ours.put(REASON, text(failure.reason().tag()));
+		ours.put(ATTEMPTS, text(Integer.toString(failure.attempts())));
+		ours.put(KafkaHeaders.DLT_EXCEPTION_FQCN, text(error.getClass().getName()));
+		Throwable cause = Errors.causeOf(error);
+		if (cause != null) {
+			ours.put(KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN, text(cause.getClass().getName()));
+		}
+		if (form == Form.FULL) {
+			String message = Errors.messageOf(error);
+			if (message != null) {
+				ours.put(KafkaHeaders.DLT_EXCEPTION_MESSAGE, text(cut(message, MAX_MESSAGE)));
+			}
+			ours.put(KafkaHeaders.DLT_EXCEPTION_STACKTRACE, text(cut(stackTraceOf(error), MAX_STACK_TRACE)));
+		}
+	}
+
+	/**
+	 * Headers of a record forwarded to another lane: its own and its timestamp.
+	 */
+	static Headers forwarded(ConsumerRecord<?, ?> record) {
+		Headers headers = new RecordHeaders(record.headers());
+		if (headers.lastHeader(KafkaHeaders.ORIGINAL_TIMESTAMP) == null) {
+			headers.add(KafkaHeaders.ORIGINAL_TIMESTAMP,
+					ByteBuffer.allocate(Long.BYTES).putLong(record.timestamp()).array());
+		}
+		return headers;
+	}
+
+	/**
+	 * Headers that a record had before it was dead-lettered.
+	 * @param letter a dead letter
+	 * @return a copy of its headers, without those that the queue added
+	 */
+	public static Headers original(ConsumerRecord<?, ?> letter) {
+		List<Header> kept = RetryState.withoutDueTime(letter);
+		takeOurs(kept);
+		return new RecordHeaders(kept);
+	}
+
+	/**
+	 * Whether a dead letter has no value because it was too large.
+	 * @param letter a dead letter
+	 * @return {@code true} if the record in the source topic had a value
+	 */
+	public static boolean isStub(ConsumerRecord<?, ?> letter) {
+		return History.number(letter, DROPPED_BYTES) > 0;
+	}
+
+	private static void origin(ConsumerRecord<?, ?> record, Map<String, byte[]> ours) {
+		ours.put(KafkaHeaders.DLT_ORIGINAL_TOPIC, text(record.topic()));
+		ours.put(KafkaHeaders.DLT_ORIGINAL_PARTITION,
+				ByteBuffer.allocate(Integer.BYTES).putInt(record.partition()).array());
+		ours.put(KafkaHeaders.DLT_ORIGINAL_OFFSET, ByteBuffer.allocate(Long.BYTES).putLong(record.offset()).array());
+		ours.put(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP,
+				ByteBuffer.allocate(Long.BYTES).putLong(record.timestamp()).array());
+		ours.put(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, text(record.timestampType().toString()));
+	}
+
+	/**
+	 * Removes the headers that the queue added on the last write: the last header of each
+	 * name.
+	 * @return their values by name
+	 */
+	private static Map<String, byte[]> takeOurs(List<Header> headers) {
+		Map<String, byte[]> ours = new HashMap<>();
+		for (int i = headers.size() - 1; i >= 0; i--) {
+			Header header = headers.get(i);
+			if (OURS.contains(header.key()) && !ours.containsKey(header.key())) {
+				ours.put(header.key(), (header.value() != null) ? header.value() : NOTHING);
+				headers.remove(i);
+			}
+		}
+		return ours;
+	}
+
+	private static String stackTraceOf(Throwable error) {
+		StringWriter trace = new StringWriter();
+		try {
+			error.printStackTrace(new PrintWriter(trace));
+		}
+		catch (Throwable ex) {
+			trace.append("(no stack trace: ").append(ex.getClass().getName()).append(')');
+		}
+		return trace.toString();
+	}
+
+	private static String cut(String text, int length) {
+		return (text.length() <= length) ? text : text.substring(0, length - 3) + "...";
+	}
+
+	private static byte[] text(String text) {
+		return text.getBytes(StandardCharsets.UTF_8);
+	}
+
+}

@@ -1,0 +1,66 @@
+package io.queuestarter.internal.engine.deadletter;
+
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * Why a record was dead-lettered.
+ */
+public enum DeadLetterReason {
+
+	/** The handler rejected it. */
+	NACK,
+
+	/** The exception is configured as not retryable. */
+	NOT_RETRYABLE,
+
+	/** The last allowed attempt failed. */
+	RETRIES_EXHAUSTED,
+
+	/** The last allowed attempt timed out. */
+	TIMEOUT,
+
+	/** It failed for too long, apparently because of an outage. */
+	OUTAGE,
+
+	/** It would have blocked its partition, and the queue has no side topic. */
+	BLOCKING,
+
+	/** An operator dead-lettered the records that waited during a pause. */
+	OPERATOR,
+
+	/** It is too large for the side topic or the topic of another lane. */
+	TOO_LARGE,
+
+	/** The side topic, or the topic of another lane, refused it. */
+	REFUSED,
+
+	/** The key or value could not be deserialized. */
+	UNDECODABLE,
+
+	/** The payload failed conversion or validation, or a required header is missing. */
+	UNPROCESSABLE,
+
+	/** This instance does not serve its lane. */
+	FOREIGN_LANE,
+
+	/** The process crashed or ran out of memory, again and again, while it ran. */
+	CRASH;
+
+	/**
+	 * The reason as meter tag and header value.
+	 * @return the name in lower case, with underscores
+	 */
+	public String tag() {
+		return name().toLowerCase(Locale.ROOT);
+	}
+
+	/**
+	 * The values that stand for this reason in stored dead letters.
+	 * @return its tag, and the one of format version 1 if that differs
+	 */
+	public List<String> storedTags() {
+		return (this == BLOCKING) ? List.of(tag(), "hol_cancel") : List.of(tag());
+	}
+
+}

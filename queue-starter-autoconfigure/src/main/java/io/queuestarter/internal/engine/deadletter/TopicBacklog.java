@@ -1,0 +1,134 @@
+package io.queuestarter.internal.engine.deadletter;
+
+import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.cluster.WriteWindow;
+
+/**
+ * Letters that wait for their topic, because a write has failed or its window is full.
+ * <em>Publisher thread only</em>, except where a method says otherwise.
+ */
+final class TopicBacklog {
+
+	/**
+	 * Time after a failure in which the window is ignored, because letters for one broken
+	 * partition would fill it.
+	 */
+	private static final long UNLIMITED_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+	private final ArrayDeque<Letter> held = new ArrayDeque<>();
+
+	/**
+	 * Retry delays in a row; increased by the publisher thread and reset by the producer
+	 * thread.
+	 */
+	private final AtomicInteger pauses = new AtomicInteger();
+
+	/** Whether the topic's retry delay is running. */
+	private boolean pausing;
+
+	/** Volatile; error of the last write, or null after a successful one. */
+	private volatile @Nullable String problem;
+
+	/** Letters that wait for room in the window. */
+	private final ArrayDeque<Letter> queued = new ArrayDeque<>();
+
+	private final WriteWindow window;
+
+	private final LongSupplier nanoTime;
+
+	private long pausedNanos;
+
+	TopicBacklog(LongSupplier nanoTime) {
+		this.window = new WriteWindow(nanoTime);
+		this.nanoTime = nanoTime;
+		this.pausedNanos = nanoTime.getAsLong() - UNLIMITED_NANOS;
+	}
+
+	/** Any thread. */
+	WriteWindow window() {
+		return this.window;
+	}
+
+	/** Returns false if the letter need not wait for the window. */
+	boolean queue(Letter letter) {
+		return (!this.queued.isEmpty() || !(this.pausing || hasRoom())) && this.queued.add(letter);
+	}
+
+	/** The next queued letter, if it has room. */
+	@Nullable Letter next() {
+		return (!this.queued.isEmpty() && !this.pausing && hasRoom()) ? this.queued.remove() : null;
+	}
+
+	private boolean hasRoom() {
+		return this.window.hasRoom() || this.nanoTime.getAsLong() - this.pausedNanos < UNLIMITED_NANOS;
+	}
+
+	void hold(Letter letter) {
+		this.held.add(letter);
+	}
+
+	/** Lets records run here that are due by now. */
+	void takeBack(long nowNanos) {
+		this.held.removeIf((letter) -> {
+			boolean isDue = letter.isDue(nowNanos);
+			if (isDue) {
+				letter.takeBack();
+			}
+			return isDue;
+		});
+	}
+
+	/** Removes and returns the next held letter. */
+	Letter remove() {
+		return this.held.remove();
+	}
+
+	int size() {
+		return this.held.size();
+	}
+
+	boolean isPausing() {
+		return this.pausing;
+	}
+
+	/** Starts a retry delay and returns the number of delays in a row. */
+	int pause() {
+		this.pausing = true;
+		this.pausedNanos = this.nanoTime.getAsLong();
+		return this.pauses.incrementAndGet();
+	}
+
+	/** Ends the retry delay. Clears the error if all waiting records were released. */
+	void resume() {
+		this.pausing = false;
+		// Only now, so that they stay behind the letters that were in flight.
+		this.queued.forEach(Letter::hold);
+		this.held.addAll(this.queued);
+		this.queued.clear();
+		if (this.held.stream().allMatch(Letter::isOver)) {
+			this.problem = null;
+		}
+	}
+
+	void failed(String text) {
+		this.problem = text;
+	}
+
+	/** A write has succeeded. Any thread. */
+	void written() {
+		this.pauses.set(0);
+		this.problem = null;
+	}
+
+	/** Error of the last write, or null. Any thread. */
+	@Nullable String problem() {
+		return this.problem;
+	}
+
+}

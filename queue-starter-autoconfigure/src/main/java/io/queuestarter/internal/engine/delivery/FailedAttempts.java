@@ -1,0 +1,200 @@
+package io.queuestarter.internal.engine.delivery;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.engine.delivery.headers.RetryState;
+
+/**
+ * Failed attempts of one record. Written by the thread that ends an attempt, before the
+ * delivery changes state; the thread that starts the next attempt sees all changes. Other
+ * threads may read slightly older values.
+ */
+public final class FailedAttempts {
+
+	/** Volatile; shown to operators. */
+	private volatile @Nullable String lastError;
+
+	private long firstNanos;
+
+	private int faults;
+
+	private int outages;
+
+	private int retries;
+
+	private boolean hasTimedOut;
+
+	/** Whether the last attempt does not count. */
+	private boolean uncounted;
+
+	/** Time of the first refusal by a busy service; valid if there was one. */
+	private long busyNanos;
+
+	private boolean busy;
+
+	/** Volatile; read by the consumer thread. */
+	private volatile boolean refused;
+
+	/** What was counted before the record was moved. */
+	private final @Nullable RetryState stored;
+
+	FailedAttempts(@Nullable RetryState stored) {
+		this.stored = stored;
+		this.faults = (stored != null) ? stored.faults() : 0;
+		this.outages = (stored != null) ? stored.outages() : 0;
+		this.retries = (stored != null) ? stored.retries() : 0;
+	}
+
+	/**
+	 * What a copy of the record must carry.
+	 * @param nowMillis current time
+	 * @param dueMillis time of the next attempt
+	 * @return the state
+	 */
+	public RetryState toStore(long nowMillis, long dueMillis) {
+		return new RetryState(this.faults, this.outages, this.retries, firstMoved(nowMillis), dueMillis);
+	}
+
+	/**
+	 * Time at which the record was first moved.
+	 * @param unknown the result if its copy does not say so
+	 * @return milliseconds since 1970
+	 */
+	public long firstMoved(long unknown) {
+		return (this.stored != null) ? this.stored.sinceMillis() : unknown;
+	}
+
+	/**
+	 * Adds a failure.
+	 * @param error the failure
+	 * @param nowNanos the time on any monotonic clock, always the same one
+	 */
+	public void add(Throwable error, long nowNanos) {
+		if (isEmpty()) {
+			this.firstNanos = nowNanos;
+		}
+		this.lastError = Errors.describe(error);
+	}
+
+	/**
+	 * Counts a failure against the record's retry limit.
+	 * @param isOutage whether the failure looks like an outage
+	 * @return the number of failures of this kind
+	 */
+	public int count(boolean isOutage) {
+		return isOutage ? ++this.outages : ++this.faults;
+	}
+
+	/**
+	 * Notes whether the last failure was a timeout.
+	 * @param isTimeout whether it was
+	 */
+	public void timedOut(boolean isTimeout) {
+		this.hasTimedOut = isTimeout;
+	}
+
+	/**
+	 * Whether the last failure was a timeout.
+	 * @return {@code true} if the next attempt may hold its slot for as long
+	 */
+	public boolean hasTimedOut() {
+		return this.hasTimedOut;
+	}
+
+	/** Counts a retry that a gRPC service has caused. */
+	public void countRetry() {
+		this.retries++;
+	}
+
+	/**
+	 * Attempts for which a gRPC service has asked for a retry, or took too long. Other
+	 * failures are not included, so a service that gives up after some retries loses
+	 * nothing in an outage.
+	 * @return the number
+	 */
+	public int retries() {
+		return this.retries;
+	}
+
+	/**
+	 * Excludes the last attempt from the count. The next attempt gets the same number.
+	 */
+	public void countNothing() {
+		this.uncounted = true;
+	}
+
+	/**
+	 * Time since a busy service first refused the record. The first call starts it.
+	 * @param nowNanos current time
+	 * @return the nanoseconds
+	 */
+	public long startOrReadBusyNanos(long nowNanos) {
+		if (!this.busy) {
+			this.busy = true;
+			this.busyNanos = nowNanos;
+		}
+		return nowNanos - this.busyNanos;
+	}
+
+	/** A bounded resource of the application has refused the record. */
+	public void refused() {
+		this.refused = true;
+	}
+
+	/**
+	 * Whether nothing but such refusals speaks against the record.
+	 * @return {@code false} once a failure was counted
+	 */
+	public boolean isOnlyRefused() {
+		return this.refused && !isCounted();
+	}
+
+	/** Returns whether the next attempt keeps the last number, and resets the flag. */
+	boolean takeUncounted() {
+		boolean taken = this.uncounted;
+		this.uncounted = false;
+		return taken;
+	}
+
+	/**
+	 * Whether a failure was counted.
+	 * @return {@code false} also if the queue was paused during all failures
+	 */
+	public boolean isCounted() {
+		return this.faults + this.outages > 0;
+	}
+
+	/**
+	 * Whether a failure was counted as an outage.
+	 * @return {@code true} also if that was before a move
+	 */
+	public boolean hasOutage() {
+		return this.outages > 0;
+	}
+
+	/**
+	 * Whether the record has no failure in this queue yet.
+	 * @return {@code true} before the first failure
+	 */
+	public boolean isEmpty() {
+		return this.lastError == null;
+	}
+
+	/**
+	 * Time of the first failure.
+	 * @return the nanoseconds, as passed to {@link #add}
+	 */
+	public long firstNanos() {
+		return this.firstNanos;
+	}
+
+	/**
+	 * Failure of the last attempt.
+	 * @return exception class and location, or {@code null} if no attempt failed
+	 */
+	public @Nullable String lastError() {
+		return this.lastError;
+	}
+
+}

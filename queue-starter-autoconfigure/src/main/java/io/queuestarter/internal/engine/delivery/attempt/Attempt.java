@@ -1,0 +1,351 @@
+package io.queuestarter.internal.engine.delivery.attempt;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.Acknowledgment;
+
+import io.queuestarter.delivery.RolledBackException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
+import io.queuestarter.internal.engine.delivery.transaction.OpenSends;
+import io.queuestarter.internal.engine.outage.Circuit;
+
+/**
+ * One attempt to process a record. It takes the first result, and holds a slot.
+ * <em>Thread-safe.</em>
+ */
+/*
+ * An open attempt is the state of its delivery. Whoever replaces it there decides the
+ * result; all later results are ignored.
+ *
+ * The slot is released once the attempt is decided and its handler has returned. Both
+ * sides check for the other, and a compare-and-set ensures that only one of them releases
+ * the slot.
+ */
+public final class Attempt extends AttemptContext implements Acknowledgment {
+
+	private static final AtomicIntegerFieldUpdater<Attempt> FREED = AtomicIntegerFieldUpdater.newUpdater(Attempt.class,
+			"freed");
+
+	private final Answers answers;
+
+	private final int slot;
+
+	private final Circuit circuit;
+
+	/** 1 once the slot was released. */
+	@SuppressWarnings("unused") // Read by its updater
+	private volatile int freed;
+
+	/**
+	 * Volatile; set when the attempt was ended by a timeout, a cancellation or a move to
+	 * another topic.
+	 */
+	private volatile boolean cutOff;
+
+	/** Worker thread only. */
+	private boolean awaited;
+
+	/** Worker thread only. */
+	private boolean rolledBack;
+
+	/** Volatile; set before any other thread can report a failure. */
+	private volatile boolean called;
+
+	/** Volatile; set by the worker before the handler runs. */
+	private volatile boolean shared;
+
+	/** Volatile; set by the worker before the handler runs. */
+	private volatile @Nullable OpenSends sends;
+
+	/** Volatile; set once the method and its result have ended. */
+	private volatile boolean unacknowledged;
+
+	public Attempt(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number, Answers answers, int slot,
+			TimeSource time, long timeoutNanos, Circuit circuit) {
+		super(delivery, record, number, time, timeoutNanos);
+		this.answers = answers;
+		this.slot = slot;
+		this.circuit = circuit;
+	}
+
+	/**
+	 * Claims the right to decide the attempt's result.
+	 * @return {@code false} if the result was already decided
+	 */
+	public boolean claim() {
+		return delivery().claim(this);
+	}
+
+	/**
+	 * Ends the attempt without its handler's result, for example after a timeout. A
+	 * result that arrives afterwards is late.
+	 * @return {@code false} if the result was already decided
+	 */
+	public boolean cutOff() {
+		if (!delivery().claim(this)) {
+			return false;
+		}
+		this.cutOff = true;
+		return true;
+	}
+
+	/**
+	 * Whether the attempt's result is decided.
+	 * @return {@code false} while a result is awaited
+	 */
+	public boolean isDecided() {
+		return !delivery().isOpen(this);
+	}
+
+	/**
+	 * Whether the attempt was ended without its handler's result.
+	 * @return {@code true} if a result that arrives now is late
+	 */
+	public boolean isCutOff() {
+		return this.cutOff;
+	}
+
+	/**
+	 * Claims the slot if the attempt is decided and its handler has returned.
+	 * @return {@code true} if the caller must release the slot
+	 */
+	public boolean freeSlot() {
+		return hasLeft() && isDecided() && takeSlot();
+	}
+
+	/**
+	 * Claims the slot, also from a stuck handler.
+	 * @return {@code true} if the caller must release the slot
+	 */
+	public boolean takeSlot() {
+		return FREED.compareAndSet(this, 0, 1);
+	}
+
+	@Override
+	public void awaitAnswer() {
+		this.awaited = true;
+	}
+
+	/**
+	 * Whether the result arrives after the handler has returned. Worker thread only.
+	 * @return {@code false} if the handler's return is the result
+	 */
+	public boolean isAwaited() {
+		return this.awaited;
+	}
+
+	/** The handler has ended, and only {@link #acknowledge()} settles the record. */
+	public void awaitAcknowledgment() {
+		this.unacknowledged = true;
+	}
+
+	/**
+	 * Whether the handler has ended and left the record to {@link #acknowledge()}.
+	 * @return {@code false} while it runs
+	 */
+	public boolean awaitsAcknowledgment() {
+		return this.unacknowledged;
+	}
+
+	@Override
+	public void called() {
+		this.called = true;
+	}
+
+	/**
+	 * Whether the handler was called.
+	 * @return {@code false} if the attempt failed earlier, for example while its
+	 * arguments were converted
+	 */
+	public boolean isCalled() {
+		return this.called;
+	}
+
+	@Override
+	public void enter() {
+		super.enter();
+		this.answers.entered(this);
+	}
+
+	@Override
+	public void leave() {
+		super.leave();
+		this.answers.left(this);
+	}
+
+	/**
+	 * The calling thread starts the handler for a batch. A timeout of this attempt alone
+	 * does not interrupt the thread.
+	 * @param cancellation runs when the attempt is cancelled
+	 * @param others whether the batch has more than one record
+	 */
+	public void enterBatch(Runnable cancellation, boolean others) {
+		this.shared = others;
+		enteredBatch();
+		onCancel(cancellation);
+		this.answers.entered(this);
+	}
+
+	/** The handler of the batch has returned. */
+	public void leaveBatch() {
+		leftBatch();
+		this.answers.left(this);
+	}
+
+	/**
+	 * Whether the handler was called with several records. A failure or timeout then says
+	 * nothing about this record.
+	 * @return {@code false} if the handler was called with this record only
+	 */
+	public boolean isShared() {
+		return this.shared;
+	}
+
+	/** Cancels the attempt of a released delivery. */
+	public void abandon() {
+		this.cutOff = true;
+		this.answers.abandoned(this);
+		cancel();
+	}
+
+	/**
+	 * Whether the deadline has passed without a result.
+	 * @param nowNanos current {@link TimeSource#nanoTime()}
+	 * @return {@code true} if the attempt must time out
+	 */
+	public boolean isOverdue(long nowNanos) {
+		return nanosLeft(nowNanos) <= 0 && !isDecided();
+	}
+
+	/**
+	 * Whether the handler still runs after its deadline although the attempt is decided
+	 * and was not cancelled.
+	 * @param nowNanos current {@link TimeSource#nanoTime()}
+	 * @return {@code true} if the handler must be cancelled
+	 */
+	public boolean isOverstaying(long nowNanos) {
+		return nanosLeft(nowNanos) <= 0 && isDecided() && !isCancelled() && !hasLeft();
+	}
+
+	/**
+	 * Circuit that counts the attempt's outcome.
+	 * @return the circuit
+	 */
+	public Circuit circuit() {
+		return this.circuit;
+	}
+
+	/**
+	 * The slot that the attempt occupies.
+	 * @return number of the slot
+	 */
+	public int slot() {
+		return this.slot;
+	}
+
+	@Override
+	public List<Attempt> attempts() {
+		return List.of(this);
+	}
+
+	@Override
+	public void omit(Attempt attempt) {
+		// The only record of a call is answered instead.
+	}
+
+	@Override
+	public void awaitSends(OpenSends open) {
+		this.sends = open;
+	}
+
+	@Override
+	public void undone() {
+		// An exception follows, which fails the attempt.
+	}
+
+	/** The record had already been processed. */
+	public void duplicate() {
+		this.answers.duplicate(this);
+	}
+
+	/** A filter has dropped the record. */
+	public void filtered() {
+		this.answers.filtered(this);
+	}
+
+	/** The record must run in a later call. */
+	public void postpone() {
+		this.answers.notReached(this);
+	}
+
+	@Override
+	public void handled() {
+		AfterCommit.run(() -> OpenSends.after(this.sends, () -> this.answers.handled(this)), this::rolledBack);
+	}
+
+	/**
+	 * On the worker, the handler may still throw the exception that caused the rollback.
+	 */
+	private void rolledBack() {
+		if (isRunByCaller()) {
+			this.rolledBack = true;
+		}
+		else {
+			failed(new RolledBackException());
+		}
+	}
+
+	/**
+	 * Whether the handler acknowledged in a transaction that was then rolled back. Worker
+	 * thread only.
+	 * @return {@code true} if the attempt failed although the handler returned
+	 */
+	public boolean isRolledBack() {
+		return this.rolledBack;
+	}
+
+	@Override
+	public void failed(Throwable error) {
+		this.answers.failed(this, error);
+	}
+
+	@Override
+	public void ack() {
+		handled();
+	}
+
+	@Override
+	public void acknowledge() {
+		handled();
+	}
+
+	@Override
+	public boolean isOutOfOrderCommit() {
+		return true;
+	}
+
+	@Override
+	public void nack(Duration sleep) {
+		retryAfter(sleep);
+	}
+
+	@Override
+	public void retryAfter(Duration delay) {
+		if (delay.isNegative()) {
+			throw new IllegalArgumentException("'delay' must not be negative: " + delay);
+		}
+		run(() -> this.answers.retryAfter(this, delay));
+	}
+
+	@Override
+	public void reject(String reason) {
+		run(() -> this.answers.rejected(this, reason));
+	}
+
+}

@@ -1,0 +1,50 @@
+package io.queuestarter.internal.engine.delivery.attempt;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Log context and observation of one attempt. <em>Thread-safe.</em>
+ */
+public interface AttemptScope {
+
+	/**
+	 * No log context and no observation.
+	 */
+	AttemptScope NONE = new AttemptScope() {
+
+		@Override
+		public IdentityRule identities() {
+			return new IdentityRule("", IdentityRule.RECORD);
+		}
+
+		@Override
+		public void run(Runnable task) {
+			task.run();
+		}
+
+		@Override
+		public void concluded(AttemptOutcome outcome, @Nullable Throwable error) {
+		}
+
+	};
+
+	/**
+	 * How the queue identifies records.
+	 * @return the rule
+	 */
+	IdentityRule identities();
+
+	/**
+	 * Runs a task with the attempt's log context. Calls no user code besides the task.
+	 * @param task the task
+	 */
+	void run(Runnable task);
+
+	/**
+	 * Records the outcome. Never blocks or throws; only the first outcome counts.
+	 * @param outcome the outcome
+	 * @param error the failure, or {@code null}
+	 */
+	void concluded(AttemptOutcome outcome, @Nullable Throwable error);
+
+}

@@ -1,0 +1,117 @@
+package io.queuestarter.internal.engine.delivery.attempt;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.UUID;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+
+/**
+ * Derives the identity of a record. It stays the same in side topics, dead-letter topics
+ * and merges.
+ * <p>
+ * It depends on the origin, key and value of the record. So a producer gains nothing from
+ * a forged origin: a record with the identity of another one has its content, too.
+ * Alternatively, the application names a part that identifies the record.
+ *
+ * @param group consumer group that processes the record
+ * @param part {@link #RECORD}, {@link #KEY}, or {@link #HEADER} and the name of a header
+ * @param lane keeps named parts of a lane apart from the others; empty for the main lane
+ * of the group
+ */
+public record IdentityRule(String group, String part, String lane) {
+
+	/**
+	 * The whole record.
+	 */
+	public static final String RECORD = "record";
+
+	/**
+	 * The key of the record.
+	 */
+	public static final String KEY = "key";
+
+	/**
+	 * Prefix of a header's name.
+	 */
+	public static final String HEADER = "header:";
+
+	/**
+	 * Creates the rule of a group's main lane.
+	 * @param group the consumer group
+	 * @param part what identifies a record
+	 */
+	public IdentityRule(String group, String part) {
+		this(group, part, "");
+	}
+
+	/**
+	 * Identity of a record.
+	 * @param attempt an attempt to process it
+	 * @return a UUID
+	 */
+	public String of(AttemptContext attempt) {
+		return of(attempt.record(), attempt.delivery().assignment().stage());
+	}
+
+	/**
+	 * Whether a record lacks the part that should identify it.
+	 * @param attempt an attempt of the record
+	 * @return {@code true} if its identity is that of the whole record instead
+	 */
+	public boolean isMissingIn(AttemptContext attempt) {
+		return !this.part.equals(RECORD) && named(attempt.record()) == null;
+	}
+
+	/**
+	 * Identity of a record.
+	 * @param record the record
+	 * @param stage role of its topic
+	 * @return a UUID
+	 */
+	public String of(ConsumerRecord<byte[], byte[]> record, Stage stage) {
+		byte[] named = named(record);
+		return (named != null)
+				? hash(this.part + "\n" + stage.source() + (this.lane.isEmpty() ? "" : "\n" + this.lane), named, null)
+				: hash(stage.origin(record).text(), record.key(), record.value());
+	}
+
+	private byte @Nullable [] named(ConsumerRecord<byte[], byte[]> record) {
+		byte[] named = null;
+		if (this.part.equals(KEY)) {
+			named = record.key();
+		}
+		else if (this.part.startsWith(HEADER)) {
+			Header header = TypedHeaders.last(record.headers(), this.part.substring(HEADER.length()));
+			named = (header != null) ? header.value() : null;
+		}
+		return (named != null && named.length > 0) ? named : null;
+	}
+
+	private String hash(String what, byte @Nullable [] first, byte @Nullable [] second) {
+		MessageDigest digest = Digests.sha256();
+		digest.update((this.group + "\n" + what).getBytes(StandardCharsets.UTF_8));
+		add(digest, first);
+		add(digest, second);
+		ByteBuffer hash = ByteBuffer.wrap(digest.digest());
+		// Version 8 of RFC 9562, and its variant.
+		return new UUID((hash.getLong() & 0xffffffffffff0fffL) | 0x8000L,
+				(hash.getLong() & 0x3fffffffffffffffL) | 0x8000000000000000L)
+			.toString();
+	}
+
+	private static void add(MessageDigest digest, byte @Nullable [] bytes) {
+		digest.update(("\n" + ((bytes != null) ? bytes.length : -1) + "\n").getBytes(StandardCharsets.UTF_8));
+		if (bytes != null) {
+			digest.update(bytes);
+		}
+	}
+
+}

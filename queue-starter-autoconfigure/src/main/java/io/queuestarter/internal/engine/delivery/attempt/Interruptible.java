@@ -1,0 +1,211 @@
+package io.queuestarter.internal.engine.delivery.attempt;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * A task with a deadline that other threads can cancel. Cancelling sets a flag,
+ * interrupts the worker and runs an action. <em>Thread-safe.</em>
+ */
+/*
+ * The interrupt must not hit the next task of the same thread. So worker and canceller
+ * both remove the thread from a field by compare-and-set.
+ *
+ * The canceller puts a marker there while it interrupts. A worker that finds the marker
+ * spins until the interrupt has arrived, then clears its interrupt flag.
+ */
+public abstract class Interruptible {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Interruptible.class);
+
+	private static final Object INTERRUPTING = new Object();
+
+	private static final AtomicReferenceFieldUpdater<Interruptible, @Nullable Object> RUNNER = AtomicReferenceFieldUpdater
+		.newUpdater(Interruptible.class, Object.class, "runner");
+
+	private static final AtomicReferenceFieldUpdater<Interruptible, @Nullable Runnable> CANCELLATION = AtomicReferenceFieldUpdater
+		.newUpdater(Interruptible.class, Runnable.class, "cancellation");
+
+	private final long startedNanos;
+
+	/** Volatile; only moves forward. */
+	private volatile long deadlineNanos;
+
+	/** Set by the worker; removed by worker or canceller, by compare-and-set. */
+	private volatile @Nullable Object runner;
+
+	private volatile boolean cancelled;
+
+	/** Set by the worker while it runs the batch that contains this task. */
+	private volatile @Nullable Thread batchRunner;
+
+	/** Set by the worker. */
+	private volatile boolean left;
+
+	@SuppressWarnings("unused") // Read by its updater
+	private volatile @Nullable Runnable cancellation;
+
+	Interruptible(long startedNanos, long timeoutNanos) {
+		this.startedNanos = startedNanos;
+		this.deadlineNanos = startedNanos + timeoutNanos;
+	}
+
+	/**
+	 * Start time in {@link TimeSource#nanoTime()}.
+	 * @return the nanoseconds
+	 */
+	public long startedNanos() {
+		return this.startedNanos;
+	}
+
+	/** Time until the deadline. */
+	long nanosLeft(long nowNanos) {
+		return this.deadlineNanos - nowNanos;
+	}
+
+	/**
+	 * Moves the deadline, unless it has passed. Returns whether it is at least that far
+	 * away now.
+	 */
+	synchronized boolean extend(long nowNanos, long nanos, long mostNanos) {
+		long left = nanosLeft(nowNanos);
+		if (left <= 0 || this.cancelled) {
+			return false;
+		}
+		long granted = Math.max(left, Math.min(nanos, mostNanos - (nowNanos - this.startedNanos)));
+		this.deadlineNanos = nowNanos + granted;
+		return granted >= nanos;
+	}
+
+	/**
+	 * Whether half of its time has passed.
+	 * @param nowNanos current {@link TimeSource#nanoTime()}
+	 * @return {@code true} if at least half of the timeout has passed
+	 */
+	public boolean isHalfOver(long nowNanos) {
+		return nowNanos - this.startedNanos >= (this.deadlineNanos - this.startedNanos) / 2;
+	}
+
+	/**
+	 * The calling thread starts the task. If the task is already cancelled, the thread is
+	 * interrupted at once.
+	 */
+	public void enter() {
+		Thread worker = Thread.currentThread();
+		this.runner = worker;
+		if (this.cancelled && RUNNER.compareAndSet(this, worker, null)) {
+			worker.interrupt();
+		}
+	}
+
+	/**
+	 * The calling thread has finished the task. Clears its interrupt flag.
+	 */
+	public void leave() {
+		if (!RUNNER.compareAndSet(this, Thread.currentThread(), null)) {
+			while (this.runner == INTERRUPTING) {
+				Thread.onSpinWait();
+			}
+		}
+		Thread.interrupted();
+		leftBatch();
+	}
+
+	/** The calling thread starts the batch that contains this task. */
+	void enteredBatch() {
+		this.batchRunner = Thread.currentThread();
+	}
+
+	/** The thread has finished the batch that contains this task. */
+	void leftBatch() {
+		this.left = true;
+	}
+
+	/**
+	 * Whether the handler has returned.
+	 * @return {@code true} if no thread runs the task any more
+	 */
+	public boolean hasLeft() {
+		return this.left;
+	}
+
+	/** Whether the calling thread runs the task. */
+	boolean isRunByCaller() {
+		return this.runner == Thread.currentThread();
+	}
+
+	/**
+	 * Sets the action to run on cancellation.
+	 * @param action the action; runs once, or at once if the task is already cancelled
+	 */
+	public void onCancel(Runnable action) {
+		this.cancellation = action;
+		if (this.cancelled) {
+			runCancellation();
+		}
+	}
+
+	private void runCancellation() {
+		Runnable action = CANCELLATION.getAndSet(this, null);
+		if (action == null) {
+			return;
+		}
+		try {
+			action.run();
+		}
+		catch (RuntimeException ex) {
+			// The timer and consumer threads call this and must not fail.
+			LOGGER.warn("Could not cancel the asynchronous result of {}", this, ex);
+		}
+	}
+
+	/**
+	 * Cancels the task: sets the flag, interrupts the worker and runs the cancellation
+	 * action.
+	 */
+	public void cancel() {
+		this.cancelled = true;
+		Object thread = this.runner;
+		if (thread instanceof Thread worker && RUNNER.compareAndSet(this, worker, INTERRUPTING)) {
+			worker.interrupt();
+			this.runner = null;
+		}
+		runCancellation();
+	}
+
+	/**
+	 * What the thread of the task is doing, down to the call of the handler.
+	 * @return stack frames, the innermost first; empty if no thread runs the task
+	 */
+	public List<StackTraceElement> stack() {
+		Thread worker = (this.runner instanceof Thread own) ? own : this.batchRunner;
+		if (worker == null || this.left) {
+			return List.of();
+		}
+		List<StackTraceElement> frames = Arrays.stream(worker.getStackTrace())
+			.takeWhile((frame) -> !frame.getClassName().startsWith("org.springframework.messaging.")
+					&& !frame.getClassName().startsWith("io.queuestarter.internal.engine.handler."))
+			.filter((frame) -> !frame.getClassName().contains(".reflect."))
+			.map((frame) -> new StackTraceElement(frame.getClassName(), frame.getMethodName(), frame.getFileName(),
+					frame.getLineNumber()))
+			.toList();
+		// Meanwhile the thread may have begun another task.
+		return this.left ? List.of() : frames;
+	}
+
+	/**
+	 * Whether the task was cancelled.
+	 * @return {@code true} after the first call of {@link #cancel()}
+	 */
+	public boolean isCancelled() {
+		return this.cancelled;
+	}
+
+}

@@ -1,0 +1,107 @@
+package io.queuestarter.internal.engine.delivery.headers;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.KafkaHeaders;
+
+/**
+ * Where a record was first read. It stays the same in side topics, dead-letter topics and
+ * merges.
+ *
+ * @param topic source topic
+ * @param partition partition of that topic
+ * @param offset offset in the partition
+ * @param timestamp timestamp of the record, which tells it from one of an earlier topic
+ * with the same name
+ */
+public record Origin(String topic, int partition, long offset, long timestamp) {
+
+	/**
+	 * Header of a record that was merged to its source topic; text.
+	 */
+	public static final String HEADER = "kafka_queue-origin";
+
+	private static final Pattern TEXT = Pattern
+		.compile("([a-zA-Z0-9._-]{1,249})/([0-9]{1,9})/([0-9]{1,18})/([0-9]{1,18})");
+
+	/**
+	 * Reads the origin of a record.
+	 * @param record the record
+	 * @param isOwn whether it is from a topic that the queue itself writes
+	 * @return its origin
+	 */
+	public static Origin of(ConsumerRecord<?, ?> record, boolean isOwn) {
+		return Provenance.of(record, isOwn).origin();
+	}
+
+	public static Origin at(ConsumerRecord<?, ?> record) {
+		return new Origin(record.topic(), record.partition(), record.offset(), record.timestamp());
+	}
+
+	/**
+	 * Origin in {@link #HEADER}, whoever wrote it.
+	 */
+	static @Nullable Origin claimed(ConsumerRecord<?, ?> record) {
+		Matcher copied = TEXT.matcher(text(record, HEADER));
+		return copied.matches() ? new Origin(copied.group(1), Integer.parseInt(copied.group(2)),
+				Long.parseLong(copied.group(3)), Long.parseLong(copied.group(4))) : null;
+	}
+
+	/** Origin in the headers that the queue wrote when it moved the record. */
+	static Origin written(ConsumerRecord<?, ?> record) {
+		ByteBuffer partition = number(record, KafkaHeaders.DLT_ORIGINAL_PARTITION, Integer.BYTES);
+		ByteBuffer offset = number(record, KafkaHeaders.DLT_ORIGINAL_OFFSET, Long.BYTES);
+		ByteBuffer timestamp = number(record, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP, Long.BYTES);
+		if (partition == null || offset == null || timestamp == null || partition.getInt(0) < 0
+				|| offset.getLong(0) < 0) {
+			return at(record);
+		}
+		return new Origin(text(record, KafkaHeaders.DLT_ORIGINAL_TOPIC), partition.getInt(), offset.getLong(),
+				timestamp.getLong());
+	}
+
+	/**
+	 * Undoes the move of a record to a topic of the queue.
+	 * @param <K> type of the key
+	 * @param <V> type of the value
+	 * @param record a record of such a topic
+	 * @return the record with topic, partition, offset and timestamp that it had before
+	 */
+	public static <K, V> ConsumerRecord<K, V> restore(ConsumerRecord<K, V> record) {
+		Origin origin = written(record);
+		return new ConsumerRecord<>(origin.topic, origin.partition, origin.offset, origin.timestamp,
+				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), record.key(),
+				record.value(), new RecordHeaders(RetryState.withoutDueTime(record)), record.leaderEpoch());
+	}
+
+	static String text(ConsumerRecord<?, ?> record, String name) {
+		byte[] value = value(record, name);
+		return (value != null) ? new String(value, StandardCharsets.UTF_8) : "";
+	}
+
+	static @Nullable ByteBuffer number(ConsumerRecord<?, ?> record, String name, int bytes) {
+		byte[] value = value(record, name);
+		return (value != null && value.length == bytes) ? ByteBuffer.wrap(value) : null;
+	}
+
+	private static byte @Nullable [] value(ConsumerRecord<?, ?> record, String name) {
+		Header header = record.headers().lastHeader(name);
+		return (header != null) ? header.value() : null;
+	}
+
+	/**
+	 * Value of the header {@link #HEADER}.
+	 * @return the origin as text
+	 */
+	public String text() {
+		return this.topic + "/" + this.partition + "/" + this.offset + "/" + this.timestamp;
+	}
+
+}

@@ -1,0 +1,103 @@
+package io.queuestarter.internal.engine.delivery.headers;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.record.TimestampType;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.KafkaHeaders;
+
+/**
+ * Origin and merge count of a record in a source topic, to which a queue may have merged
+ * or forwarded it.
+ * <p>
+ * Applications send records on with all their headers, and the result is a new record. So
+ * the headers count only together with a seal that names the topic and timestamp of the
+ * copy.
+ *
+ * @param origin where the record was first read
+ * @param merges how often it was merged
+ */
+public record Provenance(Origin origin, int merges) {
+
+	/**
+	 * Header with topic, timestamp and merge count of a copy; text.
+	 */
+	public static final String SEAL = "kafka_queue-seal";
+
+	private static final Pattern TEXT = Pattern.compile("([^/]{1,249})/([0-9]{1,18})/([0-9]{1,9})");
+
+	/**
+	 * No count of format version 2 is believed above this.
+	 */
+	private static final int MOST_UNSEALED = 1000;
+
+	/**
+	 * Reads the provenance of a record.
+	 * @param record the record
+	 * @param isOwn whether it is from a topic that the queue itself writes
+	 * @return what it had in the source topic
+	 */
+	public static Provenance of(ConsumerRecord<?, ?> record, boolean isOwn) {
+		Origin place = isOwn ? Origin.written(record) : Origin.at(record);
+		Origin claimed = Origin.claimed(record);
+		if (claimed == null) {
+			return new Provenance(place, 0);
+		}
+		if (record.headers().lastHeader(SEAL) == null) {
+			return unsealed(record, place, claimed);
+		}
+		Matcher seal = TEXT.matcher(Origin.text(record, SEAL));
+		String timestampType = isOwn ? Origin.text(record, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE)
+				: record.timestampType().toString();
+		boolean fits = seal.matches() && seal.group(1).equals(place.topic())
+				&& (Long.parseLong(seal.group(2)) == place.timestamp()
+						|| timestampType.equals(TimestampType.LOG_APPEND_TIME.toString()));
+		return fits ? new Provenance(claimed, Integer.parseInt(seal.group(3))) : new Provenance(place, 0);
+	}
+
+	/**
+	 * Format version 2 wrote no seal. Its merges to the source and its forwarded records
+	 * keep their ids. Such a merge counts once, so that no producer can use the limit up.
+	 */
+	private static Provenance unsealed(ConsumerRecord<?, ?> record, Origin place, Origin claimed) {
+		if (claimed.topic().equals(place.topic())) {
+			int merges = History.number(record, History.MERGES);
+			return new Provenance(claimed, (merges <= MOST_UNSEALED) ? Math.min(merges, 1) : 0);
+		}
+		ByteBuffer forwarded = Origin.number(record, KafkaHeaders.ORIGINAL_TIMESTAMP, Long.BYTES);
+		return new Provenance((forwarded != null && forwarded.getLong() == claimed.timestamp()) ? claimed : place, 0);
+	}
+
+	/**
+	 * Creates a sealed copy. It gets a new timestamp, because Kafka deletes records by
+	 * age.
+	 * @param record has its key and value
+	 * @param topic its topic
+	 * @param partition its partition, or {@code null} for any
+	 * @param headers its other headers; they are changed
+	 * @param time its timestamp
+	 * @return the copy
+	 */
+	public ProducerRecord<byte[], byte[]> copy(ConsumerRecord<byte[], byte[]> record, String topic,
+			@Nullable Integer partition, Headers headers, Instant time) {
+		long now = time.toEpochMilli();
+		if (this.merges > 0) {
+			set(headers, History.MERGES, Integer.toString(this.merges));
+		}
+		set(headers, Origin.HEADER, this.origin.text());
+		set(headers, SEAL, topic + "/" + now + "/" + this.merges);
+		return new ProducerRecord<>(topic, partition, now, record.key(), record.value(), headers);
+	}
+
+	private static void set(Headers headers, String name, String value) {
+		headers.remove(name).add(name, value.getBytes(StandardCharsets.UTF_8));
+	}
+
+}

@@ -1,0 +1,79 @@
+package io.queuestarter.internal.engine.delivery.headers;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueSchedule;
+
+/**
+ * How a failed record is retried. Its copies in side and schedule topics carry this, so a
+ * move neither shortens its delay nor gives it more attempts.
+ *
+ * @param faults counted failures that do not look like an outage
+ * @param outages counted failures that do
+ * @param retries retries that a gRPC service has caused
+ * @param sinceMillis time of the first move
+ * @param dueMillis time of the next attempt
+ */
+/*
+ * The due time is stored as a further schedule header, because format version 2 follows
+ * that one, too. The last schedule header is the queue's if the record has the other one.
+ */
+public record RetryState(int faults, int outages, int retries, long sinceMillis, long dueMillis) {
+
+	/**
+	 * Header with faults, outages and the time of the first move; decimal text, separated
+	 * by slashes.
+	 */
+	public static final String HEADER = "kafka_queue-failures";
+
+	/** Header with the retries, if there were any; decimal text. */
+	public static final String RETRIES = "kafka_queue-retry-count";
+
+	private static final Pattern TEXT = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})/([0-9]{1,18})");
+
+	/**
+	 * Reads the state of a copy.
+	 * @param copy a record of a topic that the queue writes, or {@code null}
+	 * @return its state without the due time, or {@code null} if it has none
+	 */
+	public static @Nullable RetryState of(@Nullable ConsumerRecord<?, ?> copy) {
+		if (copy == null) {
+			return null;
+		}
+		Matcher text = TEXT.matcher(Origin.text(copy, HEADER));
+		return text.matches() ? new RetryState(Integer.parseInt(text.group(1)), Integer.parseInt(text.group(2)),
+				History.number(copy, RETRIES), Long.parseLong(text.group(3)), 0) : null;
+	}
+
+	/**
+	 * Headers of a copy without the due time that the queue has added.
+	 * @param copy a record of a topic that the queue writes
+	 * @return a new list
+	 */
+	public static List<Header> withoutDueTime(ConsumerRecord<?, ?> copy) {
+		List<Header> headers = new ArrayList<>(List.of(copy.headers().toArray()));
+		if (copy.headers().lastHeader(HEADER) != null && of(copy) != null) {
+			int index = headers.lastIndexOf(copy.headers().lastHeader(QueueSchedule.HEADER));
+			if (index >= 0) {
+				headers.remove(index);
+			}
+		}
+		return headers;
+	}
+
+	/**
+	 * Value of the header {@link #HEADER}.
+	 * @return the text
+	 */
+	public String text() {
+		return this.faults + "/" + this.outages + "/" + this.sinceMillis;
+	}
+
+}

@@ -1,0 +1,105 @@
+package io.queuestarter.internal.engine.delivery.range;
+
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/**
+ * Limits the bytes held for unsettled records. The last record may exceed the limit, so
+ * records larger than the limit are processed too. <em>Thread-safe.</em>
+ */
+public final class ByteBudget {
+
+	/** For partitions without a record in memory, however many there are. */
+	private static final long RESERVE = 32L * 1024 * 1024;
+
+	private final long limit;
+
+	/** A second limit, which may change. */
+	private final LongSupplier share;
+
+	private final Runnable roomListener;
+
+	private final AtomicLong held = new AtomicLong();
+
+	/**
+	 * Creates a budget.
+	 * @param limit maximum number of bytes
+	 * @param roomListener called when the bytes held fall below the limit; runs on the
+	 * releasing thread and must not block
+	 */
+	public ByteBudget(long limit, Runnable roomListener) {
+		this(limit, () -> Long.MAX_VALUE, roomListener);
+	}
+
+	/**
+	 * Creates a budget with a second limit.
+	 * @param limit maximum number of bytes
+	 * @param share returns the queue's share of the heap; the lower limit applies
+	 * @param roomListener called when the bytes held fall below the limit
+	 */
+	public ByteBudget(long limit, LongSupplier share, Runnable roomListener) {
+		this.limit = limit;
+		this.share = share;
+		this.roomListener = roomListener;
+	}
+
+	/**
+	 * Creates another budget of the same queue, with at most half of its share.
+	 * @param bytes maximum number of bytes
+	 * @param listener called when the bytes held fall below the limit
+	 * @return the budget
+	 */
+	public ByteBudget beside(long bytes, Runnable listener) {
+		return new ByteBudget(bytes, () -> this.share.getAsLong() / 2, listener);
+	}
+
+	/**
+	 * Current limit.
+	 * @return the bytes
+	 */
+	public long limit() {
+		return Math.min(this.limit, this.share.getAsLong());
+	}
+
+	/**
+	 * Whether the limit is reached.
+	 * @return {@code true} if no more records should be added
+	 */
+	public boolean isSpent() {
+		return isSpent(1);
+	}
+
+	/** Whether a part of the limit is reached. */
+	boolean isSpent(double part) {
+		return this.held.get() >= limit() * part;
+	}
+
+	/**
+	 * Whether the limit is exceeded by so much that not even single records may be added.
+	 * @return {@code true} if 32 MB more are held
+	 */
+	public boolean isReserveSpent() {
+		return this.held.get() - limit() >= RESERVE;
+	}
+
+	/**
+	 * Bytes held.
+	 * @return the number of bytes
+	 */
+	public long held() {
+		return this.held.get();
+	}
+
+	void take(int bytes) {
+		this.held.addAndGet(bytes);
+	}
+
+	void release(int bytes) {
+		long now = this.held.addAndGet(-bytes);
+		long most = limit();
+		if (now < most && now + bytes >= most) {
+			this.roomListener.run();
+		}
+	}
+
+}

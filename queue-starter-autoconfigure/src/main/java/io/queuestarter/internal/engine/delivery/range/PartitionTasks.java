@@ -1,0 +1,140 @@
+package io.queuestarter.internal.engine.delivery.range;
+
+import java.util.List;
+import java.util.function.ToIntFunction;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
+
+/**
+ * Records of one partition that wait for a slot, by lane index. <em>Immutable.</em>
+ *
+ * @param own records of this instance's zone, or without a zone
+ * @param remote records of other zones; empty if zones are not separated
+ * @param failed records that failed before they were moved; empty for a source topic
+ */
+public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Delivery>> remote,
+		List<TaskQueue<Delivery>> failed) {
+
+	/**
+	 * Creates the queues of a partition without lanes.
+	 * @param queue its queue
+	 * @return the queues
+	 */
+	public static PartitionTasks of(TaskQueue<Delivery> queue) {
+		return new PartitionTasks(List.of(queue), List.of(), List.of());
+	}
+
+	/**
+	 * Number of waiting records in the lane that has the fewest.
+	 * @return the number, without records of other zones
+	 */
+	public int waiting() {
+		return fewest(TaskQueue::waiting);
+	}
+
+	/**
+	 * The same without the records of tenants at their limit.
+	 * @return the number that counts towards the buffer
+	 */
+	public int buffered() {
+		return fewest(TaskQueue::buffered);
+	}
+
+	private int fewest(ToIntFunction<TaskQueue<Delivery>> count) {
+		int fewest = Integer.MAX_VALUE;
+		for (TaskQueue<Delivery> queue : this.own) {
+			fewest = Math.min(fewest, count.applyAsInt(queue));
+		}
+		return fewest;
+	}
+
+	/**
+	 * Drops all waiting records. Running attempts continue.
+	 */
+	public void close() {
+		this.own.forEach(TaskQueue::close);
+		this.remote.forEach(TaskQueue::close);
+		this.failed.forEach(TaskQueue::close);
+	}
+
+	/**
+	 * Pauses or continues the partition. Running attempts continue.
+	 * @param isPaused whether to start no attempt
+	 */
+	public void pause(boolean isPaused) {
+		this.own.forEach((queue) -> queue.pause(isPaused));
+		this.remote.forEach((queue) -> queue.pause(isPaused));
+		this.failed.forEach((queue) -> queue.pause(isPaused));
+	}
+
+	/**
+	 * Whether an operator has paused the partition.
+	 * @return {@code true} after {@link #pause(boolean)} with {@code true}
+	 */
+	public boolean isPaused() {
+		return this.own.get(0).isPaused();
+	}
+
+	/**
+	 * Sets whether the records of other queues go first.
+	 * @param isYielding {@code true} for a backlog beside new records
+	 */
+	public void yieldToOthers(boolean isYielding) {
+		this.own.forEach((queue) -> queue.yieldToOthers(isYielding));
+		this.remote.forEach((queue) -> queue.yieldToOthers(isYielding));
+	}
+
+	/**
+	 * Finds the oldest record that is next in its lane.
+	 * @return the record, or {@code null} if none of the own zone waits for a slot
+	 */
+	public @Nullable Delivery first() {
+		Delivery oldest = null;
+		for (TaskQueue<Delivery> queue : this.own) {
+			Delivery first = queue.first();
+			oldest = (first != null && (oldest == null || first.timestamp() < oldest.timestamp())) ? first : oldest;
+		}
+		return oldest;
+	}
+
+	/**
+	 * Whether records will start without anybody's help.
+	 * @return {@code true} if one waits only for a slot or the rate
+	 */
+	public boolean isMoving() {
+		return this.own.stream()
+			.map(TaskQueue::first)
+			.anyMatch((first) -> first != null && first.waitsFor() != WaitReason.PAUSE);
+	}
+
+	/** Drops the records that have ended while they waited. */
+	public void dropEnded() {
+		this.own.forEach((queue) -> queue.drop(Delivery::isEnded));
+		this.remote.forEach((queue) -> queue.drop(Delivery::isEnded));
+	}
+
+	/**
+	 * Number of lanes.
+	 * @return the number, at least 1
+	 */
+	public int lanes() {
+		return this.own.size();
+	}
+
+	/** Queue for a lane and zone; null if this instance does not serve the lane. */
+	public @Nullable TaskQueue<Delivery> of(RecordContext context, boolean hasFailed) {
+		if (!context.isServed()) {
+			return null;
+		}
+		if (hasFailed && !this.failed.isEmpty()) {
+			return this.failed.get(context.index());
+		}
+		return ((context.remote() && !this.remote.isEmpty()) ? this.remote : this.own).get(context.index());
+	}
+
+}

@@ -1,0 +1,95 @@
+package io.queuestarter.internal.engine.delivery.range;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+
+/**
+ * Counts the bytes of a range against the limits of its partition and its queue.
+ * <em>Thread-safe.</em>
+ */
+public final class RangeMemory {
+
+	/** Size of a record that each partition may always hold. */
+	private static final int SMALL_BYTES = 16 * 1024;
+
+	/**
+	 * Heap that a header takes in addition to its key and value: objects and references.
+	 */
+	private static final int HEADER_BYTES = 120;
+
+	private final ByteBudget common;
+
+	private final ByteBudget own;
+
+	private final Assignment range;
+
+	RangeMemory(Assignment range, ByteBudget common, ByteBudget own) {
+		this.range = range;
+		this.common = common;
+		this.own = own;
+	}
+
+	public void take(int bytes) {
+		this.common.take(bytes);
+		this.own.take(bytes);
+	}
+
+	public void release(int bytes) {
+		this.own.release(bytes);
+		this.common.release(bytes);
+	}
+
+	/**
+	 * Bytes held by this partition.
+	 */
+	public ByteBudget bytes() {
+		return this.own;
+	}
+
+	/**
+	 * Whether the byte limit of this partition or of the listener is reached. A partition
+	 * without unsettled records always returns {@code false}, so it can process a record
+	 * larger than the limit.
+	 */
+	public boolean isOverBytes() {
+		return isSpent() && this.range.outstanding() > 0;
+	}
+
+	/**
+	 * Whether a record has to wait although its partition may hold none. Beyond the
+	 * listener's limit, large records of all running partitions share one reserve.
+	 */
+	public boolean isOverReserve(ConsumerRecord<byte[], byte[]> record) {
+		return this.common.isSpent() && (this.common.isReserveSpent() || this.range.queues().isPaused())
+				&& sizeOf(record) > SMALL_BYTES;
+	}
+
+	boolean isSpent() {
+		return this.own.isSpent() || this.common.isSpent();
+	}
+
+	/**
+	 * Whether a byte limit is nearly reached.
+	 */
+	public boolean isNearlySpent() {
+		return isSpent(RangeWindow.NEARLY);
+	}
+
+	boolean isSpent(double share) {
+		return this.own.isSpent(share) || this.common.isSpent(share);
+	}
+
+	/**
+	 * Bytes of memory that a record takes.
+	 */
+	public static int sizeOf(ConsumerRecord<byte[], byte[]> record) {
+		long size = Math.max(record.serializedKeySize(), 0) + (long) Math.max(record.serializedValueSize(), 0);
+		// toArray() is cheap for records without headers.
+		for (Header header : record.headers().toArray()) {
+			size += HEADER_BYTES + header.key().length();
+			size += (header.value() != null) ? header.value().length : 0;
+		}
+		return (int) Math.min(size, Integer.MAX_VALUE);
+	}
+
+}

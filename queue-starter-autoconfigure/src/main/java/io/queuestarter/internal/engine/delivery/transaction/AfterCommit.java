@@ -1,0 +1,133 @@
+package io.queuestarter.internal.engine.delivery.transaction;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Acknowledges a record after the surrounding transaction has committed. Otherwise, a
+ * rollback would undo the handler's work although the offset is committed.
+ */
+/*
+ * Transactions of a KafkaTransactionManager are not synchronized, so their begin and end
+ * are told by a listener. Transactions of a manager that has no listener are
+ * synchronized.
+ *
+ * Nested transactions share the synchronization of their outer one, which does not tell
+ * whether they were rolled back. The listener does.
+ */
+public final class AfterCommit {
+
+	/** Open transactions of the thread, the innermost first. */
+	private static final ThreadLocal<ArrayDeque<Open>> OPEN = ThreadLocal.withInitial(ArrayDeque::new);
+
+	private AfterCommit() {
+	}
+
+	/**
+	 * Runs the acknowledgement now, or after the commit if this thread has a transaction.
+	 * @param acknowledgement settles the record
+	 * @param rolledBack runs instead if the transaction was rolled back or its outcome is
+	 * unknown
+	 */
+	public static void run(Runnable acknowledgement, Runnable rolledBack) {
+		Consequence consequence = new Consequence(acknowledgement, rolledBack);
+		Open innermost = innermost();
+		if ((innermost != null && innermost.transaction.isNested())
+				|| !TransactionSynchronizationManager.isSynchronizationActive()
+				|| !TransactionSynchronizationManager.isActualTransactionActive()) {
+			consequence.afterOpen();
+			return;
+		}
+		TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+
+			@Override
+			public void afterCompletion(int status) {
+				if (status == STATUS_COMMITTED) {
+					consequence.afterOpen();
+				}
+				else {
+					rolledBack.run();
+				}
+			}
+
+		});
+	}
+
+	/**
+	 * A transaction has begun on this thread.
+	 * @param transaction the transaction
+	 */
+	public static void begun(TransactionExecution transaction) {
+		OPEN.get().push(new Open(transaction, new ArrayList<>()));
+	}
+
+	/**
+	 * A transaction of this thread has ended.
+	 * @param transaction the transaction
+	 * @param committed whether it is known to have committed
+	 */
+	public static void ended(TransactionExecution transaction, boolean committed) {
+		ArrayDeque<Open> open = OPEN.get();
+		Open ended = open.stream().filter((candidate) -> candidate.transaction == transaction).findFirst().orElse(null);
+		if (ended == null) {
+			return;
+		}
+		open.remove(ended);
+		if (open.isEmpty()) {
+			OPEN.remove();
+		}
+		for (Consequence consequence : ended.consequences) {
+			if (committed) {
+				consequence.afterOpen();
+			}
+			else {
+				consequence.rolledBack.run();
+			}
+		}
+	}
+
+	/**
+	 * The innermost open transaction. Removes those whose end was not told, as when a
+	 * callback before the commit fails with a {@code TransactionException}. They would
+	 * hold back all later records of this thread.
+	 */
+	private static @Nullable Open innermost() {
+		ArrayDeque<Open> open = OPEN.get();
+		Open innermost = open.peek();
+		while (innermost != null && innermost.transaction.isCompleted()) {
+			open.remove();
+			innermost.consequences.forEach((consequence) -> consequence.rolledBack.run());
+			innermost = open.peek();
+		}
+		if (innermost == null) {
+			OPEN.remove();
+		}
+		return innermost;
+	}
+
+	private record Open(TransactionExecution transaction, List<Consequence> consequences) {
+
+	}
+
+	private record Consequence(Runnable acknowledgement, Runnable rolledBack) {
+
+		/** Waits for the innermost transaction that is still open. */
+		void afterOpen() {
+			Open open = innermost();
+			if (open != null) {
+				open.consequences.add(this);
+			}
+			else {
+				this.acknowledgement.run();
+			}
+		}
+
+	}
+
+}

@@ -1,0 +1,13 @@
+package io.queuestarter.internal.engine.dispatch;
+
+/**
+ * Batch settings of a {@link Dispatcher}.
+ *
+ * @param <T> type of the tasks
+ * @param size maximum number of tasks in a batch, at least 1
+ * @param lingerNanos how long a worker waits for more tasks
+ * @param runner runs the batches
+ */
+public record Batching<T>(int size, long lingerNanos, BatchRunner<T> runner) {
+
+}

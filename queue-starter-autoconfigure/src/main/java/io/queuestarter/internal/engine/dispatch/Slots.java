@@ -1,0 +1,169 @@
+package io.queuestarter.internal.engine.dispatch;
+
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Consumer;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Slots of a {@link Dispatcher} and the tasks in them. The dispatcher's lock guards all
+ * state; tasks can be read without it.
+ *
+ * @param <T> type of the tasks
+ */
+final class Slots<T> {
+
+	static final int NONE = -1;
+
+	/** Tasks by slot. Written under the lock, read without it. */
+	private volatile AtomicReferenceArray<@Nullable T> tasks;
+
+	/** Queues of the tasks, by slot. */
+	private TaskQueue<T>[] owners;
+
+	/** Stack of free slots. */
+	private int[] freeSlots;
+
+	/** Number of free slots. */
+	private int free;
+
+	/** Number of slots that may be occupied. */
+	private int limit;
+
+	/** Null if tasks may start at any rate. */
+	private volatile @Nullable Throttle<T> throttle;
+
+	private final BacklogShare backlog;
+
+	Slots(int size, BacklogShare backlog) {
+		this.backlog = backlog;
+		this.tasks = new AtomicReferenceArray<>(size);
+		this.owners = newOwners(size);
+		this.freeSlots = new int[size];
+		for (int slot = 0; slot < size; slot++) {
+			this.freeSlots[slot] = size - 1 - slot;
+		}
+		this.free = size;
+		this.limit = size;
+	}
+
+	@SuppressWarnings("unchecked")
+	private static <T> TaskQueue<T>[] newOwners(int size) {
+		return new TaskQueue[size];
+	}
+
+	int size() {
+		return this.tasks.length();
+	}
+
+	/** Adds slots until there are as many. */
+	void grow(int size) {
+		int added = size - size();
+		if (added <= 0) {
+			return;
+		}
+		AtomicReferenceArray<@Nullable T> more = new AtomicReferenceArray<>(size);
+		for (int slot = 0; slot < size(); slot++) {
+			more.set(slot, this.tasks.get(slot));
+		}
+		int[] stack = new int[size];
+		Arrays.setAll(stack, (index) -> size - 1 - index);
+		System.arraycopy(this.freeSlots, 0, stack, added, this.free);
+		this.tasks = more;
+		this.owners = Arrays.copyOf(this.owners, size);
+		this.freeSlots = stack;
+		this.free += added;
+	}
+
+	int occupied() {
+		return size() - this.free;
+	}
+
+	/** Number of free slots below the limit. */
+	int unused() {
+		return Math.max(0, this.limit - occupied());
+	}
+
+	/** Whether the rate runs out before the slots do. */
+	boolean isRateScarcer() {
+		return available() < unused();
+	}
+
+	/** Number of slots that may be occupied now. */
+	int available() {
+		int available = unused();
+		Throttle<T> limits = this.throttle;
+		return (limits != null) ? Math.min(available, limits.left()) : available;
+	}
+
+	int limit() {
+		return this.limit;
+	}
+
+	void limit(int newLimit) {
+		this.limit = newLimit;
+	}
+
+	void throttle(@Nullable Throttle<T> limits) {
+		this.throttle = limits;
+	}
+
+	/** Whether only the rate keeps waiting tasks from starting. */
+	boolean isThrottled() {
+		return this.throttle != null && occupied() < this.limit;
+	}
+
+	/** Needs no lock. */
+	void refund(T task) {
+		Throttle<T> limits = this.throttle;
+		if (limits != null) {
+			limits.refund(task);
+		}
+	}
+
+	/** Puts a task into the slot that was freed last. There must be a free slot. */
+	int occupy(TaskQueue<T> queue, T task) {
+		int slot = this.freeSlots[--this.free];
+		this.tasks.set(slot, task);
+		this.owners[slot] = queue;
+		queue.share.occupied();
+		this.backlog.started(queue);
+		Throttle<T> limits = this.throttle;
+		if (limits != null) {
+			limits.started(task);
+		}
+		return slot;
+	}
+
+	/** Frees a slot and returns its task. */
+	T free(int slot) {
+		T task = this.tasks.getAndSet(slot, null);
+		if (task == null) {
+			throw new IllegalStateException("Slot " + slot + " is already free");
+		}
+		this.owners[slot].share.freed();
+		this.backlog.ended(this.owners[slot]);
+		this.freeSlots[this.free++] = slot;
+		return task;
+	}
+
+	/** Task in an occupied slot. Needs no lock. */
+	T task(int slot) {
+		return Objects.requireNonNull(this.tasks.get(slot));
+	}
+
+	/**
+	 * Visits the tasks. Needs no lock. Tasks that start or end meanwhile may be missed.
+	 */
+	void forEach(Consumer<? super T> visitor) {
+		for (int slot = 0; slot < this.tasks.length(); slot++) {
+			T task = this.tasks.get(slot);
+			if (task != null) {
+				visitor.accept(task);
+			}
+		}
+	}
+
+}

@@ -1,0 +1,21 @@
+package io.queuestarter.internal.engine.dispatch;
+
+/**
+ * Runs one task on a worker thread.
+ *
+ * @param <T> type of the tasks
+ */
+@FunctionalInterface
+public interface TaskRunner<T> {
+
+	/**
+	 * Runs a task. Must not throw.
+	 * @param task the task
+	 * @param slot the slot that the task occupies
+	 * @return {@code true} if the task is finished and its slot can be released;
+	 * {@code false} if it continues asynchronously and keeps its slot until
+	 * {@link Dispatcher#release(int)}
+	 */
+	boolean run(T task, int slot);
+
+}

@@ -1,0 +1,16 @@
+package io.queuestarter.internal.engine.dispatch;
+
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/**
+ * Lets the tenants of a {@link Dispatcher} share its slots.
+ *
+ * @param <T> type of the tasks
+ * @param tenantOf the tenant of a task, which never changes; called under the lock
+ * @param maxInFlight maximum number of slots of one tenant
+ * @param nanoTime clock
+ */
+public record Tenancy<T>(Function<? super T, String> tenantOf, int maxInFlight, LongSupplier nanoTime) {
+
+}

@@ -1,0 +1,24 @@
+package io.queuestarter.internal.engine.dispatch;
+
+import java.util.ArrayDeque;
+
+/**
+ * The waiting tasks of one tenant in one queue. The {@link Dispatcher}'s lock guards all
+ * state.
+ *
+ * @param <T> type of the tasks
+ */
+final class TenantTasks<T> {
+
+	final String tenant;
+
+	final TaskQueue<T> queue;
+
+	final ArrayDeque<T> tasks = new ArrayDeque<>(2);
+
+	TenantTasks(String tenant, TaskQueue<T> queue) {
+		this.tenant = tenant;
+		this.queue = queue;
+	}
+
+}

@@ -1,0 +1,330 @@
+package io.queuestarter.internal.engine.dispatch;
+
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives a free slot to the waiting tenant that has the fewest. Rank, backlog and the
+ * share of retries decide before that. The {@link Dispatcher}'s lock guards all state.
+ *
+ * @param <T> type of the tasks
+ */
+/*
+ * The tenant is chosen before the queue. Otherwise a queue that holds only a slow tenant,
+ * such as a side partition, would get every second start.
+ *
+ * Tasks of a tenant at its limit are left out of the counts, because no free slot would
+ * help them.
+ */
+final class TenantsInTurn<T> extends WaitingTasks<T> {
+
+	private final Tenancy<T> tenancy;
+
+	private final Slots<T> slots;
+
+	private final TenantSlots used;
+
+	/** Only queues with tasks. */
+	private final Map<TaskQueue<T>, Content<T>> contents = new LinkedHashMap<>();
+
+	/** The tasks of all queues that are not paused. */
+	private final Map<Standing, TenantOrder<T>> orders = new LinkedHashMap<>();
+
+	/** Numbers arrivals and starts, so that equals of different orders take turns. */
+	private long turns;
+
+	/** Set from the choice of a queue until its task is taken. */
+	private @Nullable TenantTasks<T> chosen;
+
+	/** Whether the last start took buffered tasks out of the counts. */
+	private boolean hasMadeRoom;
+
+	TenantsInTurn(int lowMark, BacklogShare share, Slots<T> slots, Tenancy<T> tenancy) {
+		super(lowMark, share);
+		this.tenancy = tenancy;
+		this.slots = slots;
+		this.used = new TenantSlots(slots, tenancy.nanoTime());
+	}
+
+	TenantSlots used() {
+		return this.used;
+	}
+
+	List<TenantLoad> loads() {
+		return this.used
+			.loads((tenant) -> this.orders.values().stream().mapToInt((order) -> order.waiting(tenant)).sum());
+	}
+
+	String tenantOf(T task) {
+		return this.tenancy.tenantOf().apply(task);
+	}
+
+	boolean isAtLimit(String tenant) {
+		return this.used.inFlight(tenant) >= this.tenancy.maxInFlight();
+	}
+
+	/** Whether limit and reserve let a task have a free slot. */
+	boolean mayStart(T task) {
+		return this.used.inFlight(tenantOf(task)) < bound();
+	}
+
+	private int bound() {
+		return Math.min(this.tenancy.maxInFlight(), this.used.bound());
+	}
+
+	/** A task has occupied a slot, with 1, or has released it, with -1. */
+	void occupied(T task, int change) {
+		String tenant = tenantOf(task);
+		int inFlight = this.used.change(tenant, change, Math.max(0, change));
+		boolean crossesLimit = Math.max(inFlight, inFlight - change) == this.tenancy.maxInFlight();
+		int before = buffered() + backlog();
+		for (TenantOrder<T> order : this.orders.values()) {
+			order.reorder(tenant, inFlight);
+			if (crossesLimit) {
+				order.tasksOf(tenant).forEach((own) -> countAtLimit(own.queue, change * own.tasks.size()));
+			}
+		}
+		this.hasMadeRoom = buffered() + backlog() < before;
+	}
+
+	private void countAtLimit(TaskQueue<T> queue, int change) {
+		contentOf(queue).atLimit += change;
+		count(queue, -change);
+	}
+
+	@Override
+	boolean isRoom(TaskQueue<T> queue) {
+		return this.hasMadeRoom || super.isRoom(queue);
+	}
+
+	@Override
+	void add(TaskQueue<T> queue, Collection<? extends T> tasks) {
+		tasks.forEach((task) -> add(queue, task));
+	}
+
+	@Override
+	void add(TaskQueue<T> queue, T task) {
+		Content<T> content = this.contents.computeIfAbsent(queue, (same) -> new Content<>());
+		TenantTasks<T> own = content.byTenant.computeIfAbsent(tenantOf(task), (name) -> new TenantTasks<>(name, queue));
+		own.tasks.add(task);
+		content.size++;
+		order(own, 1, false);
+	}
+
+	@Override
+	void drop(TaskQueue<T> queue, Predicate<? super T> over) {
+		for (TenantTasks<T> own : List.copyOf(tasksOf(queue))) {
+			int before = own.tasks.size();
+			if (own.tasks.removeIf(over)) {
+				removed(own, before - own.tasks.size());
+			}
+		}
+	}
+
+	private void removed(TenantTasks<T> own, int count) {
+		order(own, -count, own.tasks.isEmpty());
+		Content<T> content = contentOf(own.queue);
+		content.size -= count;
+		if (own.tasks.isEmpty()) {
+			content.byTenant.remove(own.tenant);
+		}
+		if (content.size == 0) {
+			this.contents.remove(own.queue);
+		}
+	}
+
+	@Override
+	void include(TaskQueue<T> queue, boolean isIncluded) {
+		tasksOf(queue).forEach((own) -> order(own, isIncluded ? own.tasks.size() : -own.tasks.size(), !isIncluded));
+	}
+
+	/** Adds tasks to their order and to the counts, or removes them. */
+	private void order(TenantTasks<T> own, int change, boolean removesAll) {
+		if (own.queue.paused) {
+			return;
+		}
+		Standing standing = Standing.of(own.queue);
+		TenantOrder<T> order = this.orders.computeIfAbsent(standing, (same) -> new TenantOrder<>());
+		if (change > 0) {
+			order.add(own, change, this.used.inFlight(own.tenant), this.turns++);
+		}
+		else {
+			order.remove(own, -change, removesAll);
+		}
+		if (order.isEmpty()) {
+			this.orders.remove(standing);
+		}
+		if (isAtLimit(own.tenant)) {
+			contentOf(own.queue).atLimit += change;
+		}
+		else {
+			count(own.queue, change);
+		}
+	}
+
+	private Content<T> contentOf(TaskQueue<T> queue) {
+		return Objects.requireNonNull(this.contents.get(queue));
+	}
+
+	private Collection<TenantTasks<T>> tasksOf(TaskQueue<T> queue) {
+		return this.contents.containsKey(queue) ? contentOf(queue).byTenant.values() : List.of();
+	}
+
+	@Override
+	int size(TaskQueue<T> queue) {
+		return this.contents.containsKey(queue) ? contentOf(queue).size : 0;
+	}
+
+	@Override
+	int sizeBelowLimit(TaskQueue<T> queue) {
+		Content<T> content = this.contents.get(queue);
+		return (content != null) ? content.size - content.atLimit : 0;
+	}
+
+	@Override
+	@Nullable T first(TaskQueue<T> queue) {
+		return tasksOf(queue).stream()
+			.filter((own) -> !isAtLimit(own.tenant))
+			.findFirst()
+			.map((own) -> own.tasks.element())
+			.orElse(null);
+	}
+
+	@Override
+	void forEachNext(ObjIntConsumer<? super T> visitor) {
+		for (TaskQueue<T> queue : this.contents.keySet()) {
+			T first = queue.paused ? null : first(queue);
+			if (first != null) {
+				visitor.accept(first, queue.rank);
+			}
+		}
+	}
+
+	@Override
+	int startable(boolean ofCounted) {
+		if (super.startable(ofCounted) == 0) {
+			return 0;
+		}
+		int bound = bound();
+		int lowestRank = lowestRank(bound);
+		int sum = 0;
+		for (Map.Entry<Standing, TenantOrder<T>> order : this.orders.entrySet()) {
+			if (order.getKey().isCounted() == ofCounted && order.getKey().rank >= lowestRank) {
+				sum += order.getValue().startable(bound);
+			}
+		}
+		return sum;
+	}
+
+	/** Slots that a tenant leaves in reserve do not go to a lower rank. */
+	private int lowestRank(int bound) {
+		int lowest = Integer.MIN_VALUE;
+		for (Map.Entry<Standing, TenantOrder<T>> order : this.orders.entrySet()) {
+			int fewest = order.getValue().fewestSlots();
+			if (isRanked() && order.getKey().isCounted() && fewest >= bound && fewest < this.tenancy.maxInFlight()) {
+				lowest = Math.max(lowest, order.getKey().rank);
+			}
+		}
+		return lowest;
+	}
+
+	@Override
+	@Nullable TaskQueue<T> next() {
+		return choose(this::hasShareLeft);
+	}
+
+	@Override
+	@Nullable TaskQueue<T> next(boolean ofCounted) {
+		return choose((queue) -> queue.counted == ofCounted);
+	}
+
+	@Override
+	boolean again(TaskQueue<T> queue) {
+		return hasShareLeft(queue) && choose(queue::equals) != null;
+	}
+
+	/** While the rate binds, a quick tenant would always have the fewest slots. */
+	private @Nullable TaskQueue<T> choose(Predicate<TaskQueue<T>> may) {
+		boolean isByStart = this.slots.isRateScarcer();
+		int bound = bound();
+		int lowestRank = lowestRank(bound);
+		TenantTasks<T> best = null;
+		for (TenantOrder<T> order : this.orders.values()) {
+			if (order.fewestSlots() < bound) {
+				TenantTasks<T> next = isByStart ? order.nextByStart(bound) : order.nextBySlots();
+				if (next.queue.rank >= lowestRank && (best == null || isBetter(next, best, isByStart))
+						&& may.test(next.queue)) {
+					best = next;
+				}
+			}
+		}
+		this.chosen = best;
+		return (best != null) ? best.queue : null;
+	}
+
+	private boolean isBetter(TenantTasks<T> one, TenantTasks<T> other, boolean isByStart) {
+		if (goesBefore(one.queue, other.queue) || goesBefore(other.queue, one.queue)) {
+			return goesBefore(one.queue, other.queue);
+		}
+		int more = isByStart ? 0 : this.used.inFlight(one.tenant) - this.used.inFlight(other.tenant);
+		return (more != 0) ? more < 0 : orderOf(one).turnOf(one.tenant) < orderOf(other).turnOf(other.tenant);
+	}
+
+	private TenantOrder<T> orderOf(TenantTasks<T> own) {
+		return Objects.requireNonNull(this.orders.get(Standing.of(own.queue)));
+	}
+
+	@Override
+	T take(TaskQueue<T> queue) {
+		TenantTasks<T> own = Objects.requireNonNull(this.chosen);
+		this.chosen = null;
+		orderOf(own).hadTurn(own, this.turns++);
+		Map<String, TenantTasks<T>> ofQueue = contentOf(queue).byTenant;
+		ofQueue.remove(own.tenant);
+		ofQueue.put(own.tenant, own);
+		T task = own.tasks.remove();
+		removed(own, 1);
+		return task;
+	}
+
+	/**
+	 * What decides before the tenant.
+	 *
+	 * @param kind null for counted queues; otherwise their share, or the queue if it
+	 * forms batches of its own
+	 * @param rank priority of the queues
+	 * @param yields whether they are a backlog
+	 */
+	private record Standing(@Nullable Object kind, int rank, boolean yields) {
+
+		static Standing of(TaskQueue<?> queue) {
+			return new Standing(queue.counted ? null : queue.batched ? queue : queue.share, queue.rank, queue.yields);
+		}
+
+		boolean isCounted() {
+			return this.kind == null;
+		}
+
+	}
+
+	/** The tasks of one queue. */
+	private static final class Content<T> {
+
+		/** The tenant that has waited longest for a start comes first. */
+		private final Map<String, TenantTasks<T>> byTenant = new LinkedHashMap<>();
+
+		private int size;
+
+		/** Tasks of tenants at their limit; 0 while the queue is paused. */
+		private int atLimit;
+
+	}
+
+}

@@ -1,0 +1,85 @@
+package io.queuestarter.internal.engine.dispatch;
+
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Starts the workers of a {@link Dispatcher}, a few at a time. The dispatcher's lock
+ * guards all state.
+ */
+final class Workers {
+
+	/**
+	 * Maximum number of started workers that have not taken a task yet. Each worker that
+	 * takes a task starts the next one. A few workers can therefore process many short
+	 * tasks.
+	 */
+	private static final int MOST_ON_THE_WAY = 8;
+
+	private final ReentrantLock lock;
+
+	private final Executor executor;
+
+	private final Runnable worker;
+
+	/** Number of reserved workers that have not looked for a task yet. */
+	private int reserved;
+
+	Workers(ReentrantLock lock, Executor executor, Runnable worker) {
+		this.lock = lock;
+		this.executor = executor;
+		this.worker = worker;
+	}
+
+	/**
+	 * Reserves workers, which are started later without the lock.
+	 * @param wanted number of workers needed
+	 * @return number of workers to start
+	 */
+	int reserve(int wanted) {
+		int count = Math.min(MOST_ON_THE_WAY, wanted) - this.reserved;
+		if (count <= 0) {
+			return 0;
+		}
+		this.reserved += count;
+		return count;
+	}
+
+	/** Removes reservations: the workers now look for tasks or could not be started. */
+	void arrived(int reservations) {
+		this.reserved -= reservations;
+	}
+
+	/** Starts reserved workers. Called without the lock. */
+	void start(int count) {
+		int started = 0;
+		try {
+			while (started < count) {
+				this.executor.execute(this.worker);
+				started++;
+			}
+		}
+		finally {
+			if (started < count) {
+				this.lock.lock();
+				try {
+					arrived(count - started);
+				}
+				finally {
+					this.lock.unlock();
+				}
+			}
+		}
+	}
+
+	/** Starts reserved workers and ignores failures. */
+	void tryStart(int count) {
+		try {
+			start(count);
+		}
+		catch (Throwable ex) {
+			// The caller must complete its own work; catchUp() starts the workers later.
+		}
+	}
+
+}

@@ -1,0 +1,23 @@
+package io.queuestarter.internal.engine.dispatch.limit;
+
+/**
+ * Why no more tasks may be in flight.
+ */
+public enum LimitReason {
+
+	/** The configured maximum. */
+	MAX_IN_FLIGHT,
+
+	/** The queue has just started or resumed, and the limit rises with each success. */
+	SLOW_START,
+
+	/** A higher limit is not expected to process more. */
+	THROUGHPUT,
+
+	/** Many tasks timed out. */
+	TIMEOUTS,
+
+	/** A service was too busy for a task. */
+	REFUSALS
+
+}

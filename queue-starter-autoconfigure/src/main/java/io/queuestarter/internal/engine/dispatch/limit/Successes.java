@@ -1,0 +1,138 @@
+package io.queuestarter.internal.engine.dispatch.limit;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the latest successes say about a timeout. A service that is overloaded answers
+ * late, and in the order of the calls. A task that hangs by itself is overtaken by
+ * others. <em>Thread-safe; takes no lock, so it may miss a success.</em>
+ */
+final class Successes {
+
+	/** Successes within this time count as one, so that quick tasks rarely write. */
+	private static final long GRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+	private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	/** A slow success is remembered for this many times its duration. */
+	private static final int MEMORY = 8;
+
+	/** Volatile; any recent one will do. */
+	private volatile @Nullable Success last;
+
+	/** Volatile; the one that started last, among those that were not instant. */
+	private volatile @Nullable Success newestCall;
+
+	private final LongAdder calls = new LongAdder();
+
+	/** Volatile; the slowest that is remembered. */
+	private volatile @Nullable Success slowest;
+
+	/** Volatile; 0 before the first success. */
+	private volatile long quickestNanos;
+
+	void add(long startedNanos, long nowNanos) {
+		long nanos = Math.max(1, nowNanos - startedNanos);
+		if (!isInstant(nanos)) {
+			addCall(nowNanos, nanos);
+		}
+		Success before = this.last;
+		if (before != null && nowNanos - before.endNanos < GRAIN_NANOS && nanos < before.nanos + GRAIN_NANOS) {
+			return;
+		}
+		Success success = new Success(nowNanos, nanos);
+		this.last = success;
+		if (nanos >= slowestNanos(nowNanos)) {
+			this.slowest = success;
+		}
+		if (before == null || nanos < this.quickestNanos) {
+			this.quickestNanos = nanos;
+		}
+	}
+
+	private void addCall(long nowNanos, long nanos) {
+		this.calls.increment();
+		Success newest = this.newestCall;
+		if (newest == null || (newest.startedBy(nowNanos - nanos)
+				&& (nowNanos - newest.endNanos >= GRAIN_NANOS || nanos < newest.nanos - GRAIN_NANOS))) {
+			this.newestCall = new Success(nowNanos, nanos);
+		}
+	}
+
+	/** Whether a task was too quick for a remote call. */
+	static boolean isInstant(long nanos) {
+		return nanos < 2 * GRAIN_NANOS;
+	}
+
+	/** Number of successes so far that were not instant. */
+	long calls() {
+		return this.calls.sum();
+	}
+
+	private long slowestNanos(long nowNanos) {
+		Success slow = this.slowest;
+		return (slow != null && nowNanos - slow.endNanos <= MEMORY * slow.nanos) ? slow.nanos : 0;
+	}
+
+	long quickestNanos() {
+		return this.quickestNanos;
+	}
+
+	/** Whether any task has succeeded after a time. */
+	boolean isAnyAfter(long nanos) {
+		Success success = this.last;
+		return success != null && success.endNanos - nanos > 0;
+	}
+
+	/** Whether a task that started no earlier has succeeded, in clearly less time. */
+	boolean hasOvertaken(long startedNanos, long nowNanos) {
+		Success success = this.last;
+		return (success != null && success.overtakes(startedNanos, nowNanos))
+				|| hasCallOvertaken(startedNanos, nowNanos);
+	}
+
+	/** The same for a task that was not instant. */
+	boolean hasCallOvertaken(long startedNanos, long nowNanos) {
+		Success success = this.newestCall;
+		return success != null && success.overtakes(startedNanos, nowNanos);
+	}
+
+	/** Whether a recent success took more than half as long as a task that timed out. */
+	boolean wasClose(long startedNanos, long nowNanos) {
+		return slowestNanos(nowNanos) > (nowNanos - startedNanos) / 2;
+	}
+
+	/** Whether successes became much slower, and a task took as long as the slowest. */
+	boolean isLate(long startedNanos, long nowNanos) {
+		long slowNanos = slowestNanos(nowNanos);
+		return slowNanos >= LATE_NANOS && slowNanos > 3 * this.quickestNanos
+				&& nowNanos - startedNanos >= slowNanos / 10 * 9;
+	}
+
+	/** Whether a task timed out in less than half the time that the last success took. */
+	boolean isEarly(long startedNanos, long nowNanos) {
+		Success success = this.last;
+		return success != null && nowNanos - startedNanos < success.nanos / 2;
+	}
+
+	private record Success(long endNanos, long nanos) {
+
+		boolean startedBy(long timeNanos) {
+			return this.endNanos - this.nanos - timeNanos <= 2 * GRAIN_NANOS;
+		}
+
+		/**
+		 * Of tasks that start together, the first in a line are somewhat quicker, too.
+		 */
+		boolean overtakes(long startedNanos, long nowNanos) {
+			long timeout = nowNanos - startedNanos;
+			long later = this.endNanos - this.nanos - startedNanos;
+			return later >= -2 * GRAIN_NANOS && this.nanos < timeout * ((later > timeout / 100) ? 0.8 : 0.5);
+		}
+
+	}
+
+}

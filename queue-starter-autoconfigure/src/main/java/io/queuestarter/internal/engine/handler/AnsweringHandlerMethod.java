@@ -1,0 +1,170 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.KafkaNull;
+import org.springframework.kafka.support.converter.ConversionException;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.handler.annotation.support.MethodArgumentNotValidException;
+import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
+
+import io.queuestarter.delivery.RolledBackException;
+import io.queuestarter.internal.base.thread.QueueThreads;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
+import io.queuestarter.internal.engine.handler.decode.TypedRecords;
+
+/**
+ * Calls a handler method and settles the record when its result is complete, for example
+ * a {@code CompletionStage}. Always returns {@code null}, so that Spring Kafka sends no
+ * reply.
+ */
+final class AnsweringHandlerMethod extends InvocableHandlerMethod {
+
+	private final InvocableHandlerMethod delegate;
+
+	private final ResultKind kind;
+
+	private final boolean acknowledging;
+
+	private final @Nullable SendTransactions transactions;
+
+	private final @Nullable TypedRecords records;
+
+	AnsweringHandlerMethod(InvocableHandlerMethod delegate, ResultKind kind, @Nullable SendTransactions transactions,
+			@Nullable TypedRecords records) {
+		super(delegate.getBean(), delegate.getMethod());
+		this.delegate = delegate;
+		this.kind = kind;
+		this.records = records;
+		this.transactions = transactions;
+		this.acknowledging = ResultKind.takesAcknowledgment(delegate.getMethod());
+	}
+
+	@Override
+	public @Nullable Object invoke(Message<?> message, @Nullable Object... providedArgs) throws Exception {
+		HandlerCall call = callAmong(providedArgs);
+		if (this.records != null) {
+			this.records.convert(providedArgs, message);
+		}
+		Object result = (this.transactions != null)
+				? new SendTransaction(this.transactions, call).run(() -> invoke(call, message, providedArgs))
+				: invoke(call, message, providedArgs);
+		boolean isRolledBack = TransactionGuard.isRolledBack(getBean(), getMethod()) && !call.isRefused();
+		ResultKind given = this.kind.given(result);
+		switch (given) {
+			case RETURN -> {
+				// Otherwise the caller settles the record.
+				if (isRolledBack) {
+					throw rolledBack();
+				}
+			}
+			case ACKNOWLEDGMENT -> {
+				call.awaitAnswer();
+				call.attempts().forEach(Attempt::awaitAcknowledgment);
+			}
+			case STAGE, MONO, JOB, ALL -> {
+				if (result == null) {
+					throw new NullPointerException(
+							getMethod() + " returned null instead of a CompletionStage, Mono or Job");
+				}
+				call.awaitAnswer();
+				await(call, given.toStage(result), isRolledBack, QueueThreads.likeCurrent());
+			}
+		}
+		return null;
+	}
+
+	private @Nullable Object invoke(HandlerCall call, Message<?> message, @Nullable Object[] providedArgs)
+			throws Exception {
+		try {
+			Object result = this.delegate.invoke(message, providedArgs);
+			call.called();
+			return result;
+		}
+		catch (Exception ex) {
+			if (!isOfArguments(ex)) {
+				call.called();
+			}
+			else if (message.getPayload() instanceof KafkaNull && ex instanceof MethodArgumentNotValidException) {
+				throw new ConversionException("The record is a tombstone, but the parameter of " + getMethod().getName()
+						+ " is not @Nullable", ex);
+			}
+			throw ex;
+		}
+	}
+
+	/**
+	 * Whether an exception was thrown while the arguments were resolved. The stack trace
+	 * decides, because the handler itself may throw the same types.
+	 */
+	private static boolean isOfArguments(Exception error) {
+		boolean arguments = false;
+		for (StackTraceElement frame : error.getStackTrace()) {
+			if (frame.getClassName().equals(AnsweringHandlerMethod.class.getName())) {
+				return arguments;
+			}
+			if (frame.getClassName().endsWith(InvocableHandlerMethod.class.getSimpleName())) {
+				arguments = frame.getMethodName().equals("getMethodArgumentValues")
+						|| (arguments && frame.getMethodName().equals("invoke"));
+			}
+		}
+		return false;
+	}
+
+	private void await(HandlerCall call, CompletionStage<?> stage, boolean isRolledBack, QueueThreads threads) {
+		if (stage instanceof Future<?> future) {
+			// Cancelling may run user code, which must not block the timer or consumer
+			// thread.
+			call.onCancel(() -> threads.runInCommonPool(() -> future.cancel(true)));
+		}
+		// Runs on a user thread; call.run() restores its log context afterwards.
+		stage.whenComplete((value, error) -> call.run(() -> {
+			if (error != null) {
+				call.failed(error);
+			}
+			else if (isRolledBack) {
+				call.failed(rolledBack());
+			}
+			else if (this.acknowledging) {
+				call.attempts().forEach(Attempt::awaitAcknowledgment);
+			}
+			else {
+				completed(call, value, threads);
+			}
+		}));
+	}
+
+	/** The value may be unfinished work again, as with {@code suspend fun … = launch}. */
+	private void completed(HandlerCall call, @Nullable Object value, QueueThreads threads) {
+		try {
+			ResultKind inner = ResultKind.ofValue(value);
+			if (value == null || inner == ResultKind.RETURN) {
+				call.handled();
+			}
+			else {
+				await(call, inner.toStage(value), false, threads);
+			}
+		}
+		catch (RuntimeException ex) {
+			call.failed(ex);
+		}
+	}
+
+	private static RolledBackException rolledBack() {
+		return new RolledBackException("The handler returned, but its transaction was marked rollback-only. "
+				+ "To discard work on purpose, use a TransactionTemplate instead of @Transactional");
+	}
+
+	private static HandlerCall callAmong(@Nullable Object[] arguments) {
+		for (Object argument : arguments) {
+			if (argument instanceof HandlerCall call) {
+				return call;
+			}
+		}
+		throw new IllegalStateException("Handler called without an attempt");
+	}
+
+}

@@ -1,0 +1,68 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.lang.reflect.Method;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
+import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
+
+import io.queuestarter.internal.engine.handler.decode.NullablePayloads;
+import io.queuestarter.internal.engine.handler.decode.TypedRecords;
+
+/**
+ * Creates handler methods that support asynchronous results.
+ */
+public final class AnsweringHandlerMethodFactory implements MessageHandlerMethodFactory {
+
+	private final MessageHandlerMethodFactory delegate;
+
+	private final @Nullable SendTransactions transactions;
+
+	private final Function<Method, @Nullable TypedRecords> records;
+
+	/**
+	 * Creates a factory.
+	 * @param delegate creates the methods that resolve arguments
+	 * @param transactions the application's Kafka transactions, or {@code null}
+	 * @param records converts the records that a method takes
+	 */
+	public AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate, @Nullable SendTransactions transactions,
+			Function<Method, @Nullable TypedRecords> records) {
+		this.records = records;
+		this.transactions = transactions;
+		this.delegate = delegate;
+	}
+
+	@Override
+	public InvocableHandlerMethod createInvocableHandlerMethod(Object bean, Method method) {
+		ResultKind kind = ResultKind.of(method);
+		Object target = (kind == ResultKind.RETURN || kind == ResultKind.ACKNOWLEDGMENT) ? AsyncBypass.of(bean, method)
+				: bean;
+		return new AnsweringHandlerMethod(
+				NullablePayloads.allow(this.delegate.createInvocableHandlerMethod(target, method)), kind,
+				this.transactions, this.records.apply(method));
+	}
+
+	/**
+	 * Checks that the queue can await a method's result.
+	 * @param method the handler method
+	 * @throws IllegalArgumentException if it cannot; the message continues a sentence
+	 * about the method
+	 */
+	public static void check(Method method) {
+		ResultKind.of(method);
+	}
+
+	/**
+	 * Whether the return of a method always settles its record.
+	 * @param method a method that passes the check
+	 * @return {@code false} if a later event may settle it
+	 */
+	public static boolean isDoneOnReturn(Method method) {
+		return ResultKind.of(method) == ResultKind.RETURN
+				&& !method.getReturnType().isAssignableFrom(CompletableFuture.class);
+	}
+
+}

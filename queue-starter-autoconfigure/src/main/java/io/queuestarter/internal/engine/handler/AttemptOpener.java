@@ -1,0 +1,57 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.time.Duration;
+import java.util.function.Supplier;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.Answers;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.outage.Circuit;
+
+/**
+ * Starts the attempts of records that pass the gate. <em>Thread-safe.</em>
+ *
+ * @param answers receives the results
+ * @param time the clock
+ * @param timeout maximum duration of an attempt
+ * @param maxTimeout the same if its handler asks for more time
+ * @param gate decides whether a record starts
+ */
+public record AttemptOpener(Answers answers, TimeSource time, Supplier<Duration> timeout, Duration maxTimeout,
+		Gate gate) {
+
+	/**
+	 * Creates an opener whose attempts cannot be extended.
+	 * @param answers receives their results
+	 * @param time the clock
+	 * @param timeout maximum duration of an attempt
+	 * @param gate decides whether a record starts
+	 */
+	public AttemptOpener(Answers answers, TimeSource time, Duration timeout, Gate gate) {
+		this(answers, time, () -> timeout, timeout, gate);
+	}
+
+	/**
+	 * Starts an attempt. Circuit breakers and circuit keys are user code and may throw.
+	 * @return the attempt, or {@code null} if the record waits or has ended
+	 */
+	@Nullable Attempt open(Delivery delivery, int slot) {
+		try {
+			Circuit circuit = this.gate.pass(delivery);
+			Attempt attempt = (circuit != null)
+					? delivery.start(this.answers, slot, this.time, this.timeout.get(), circuit) : null;
+			if (attempt != null) {
+				attempt.limit(this.maxTimeout);
+			}
+			return attempt;
+		}
+		catch (Throwable ex) {
+			this.answers.notStarted(delivery, ex);
+			return null;
+		}
+	}
+
+}

@@ -1,0 +1,310 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.Acknowledgment;
+
+import io.queuestarter.delivery.RolledBackException;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.Answers;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
+import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
+import io.queuestarter.internal.engine.delivery.transaction.OpenSends;
+import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+
+/**
+ * One call of a batch handler, and its {@link Acknowledgment}. <em>Thread-safe</em>,
+ * except where a method says otherwise.
+ */
+/*
+ * The worker is interrupted only when all attempts of the batch are cancelled or decided.
+ * If one record times out or its partition is revoked, the others continue.
+ *
+ * The lock ensures that the interrupt does not hit the worker's next call.
+ */
+final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.Call {
+
+	private final List<Attempt> attempts;
+
+	private final Answers answers;
+
+	private final ReentrantLock lock = new ReentrantLock();
+
+	/** Thread that runs the handler. */
+	@GuardedBy("lock")
+	private @Nullable Thread worker;
+
+	@GuardedBy("lock")
+	private @Nullable Runnable cancellation;
+
+	/**
+	 * Attempts whose records are passed to the handler; set by the worker before the
+	 * call.
+	 */
+	private volatile List<Attempt> handed;
+
+	/** Worker thread only. */
+	private boolean awaited;
+
+	/** Worker thread only. */
+	private boolean rolledBack;
+
+	/**
+	 * Volatile; whether any transaction of the handler was rolled back. It is unknown
+	 * which records it belonged to.
+	 */
+	private volatile boolean undone;
+
+	/** Volatile; set by the worker before the handler runs. */
+	private volatile @Nullable OpenSends sends;
+
+	BatchCall(List<Attempt> attempts, Answers answers) {
+		this.attempts = attempts;
+		this.handed = attempts;
+		this.answers = answers;
+	}
+
+	/** The calling thread starts the call. */
+	void enter() {
+		this.lock.lock();
+		try {
+			this.worker = Thread.currentThread();
+		}
+		finally {
+			this.lock.unlock();
+		}
+		TransactionGuard.set(this);
+		boolean others = this.attempts.size() > 1;
+		this.attempts.forEach((attempt) -> attempt.enterBatch(this::cancelled, others));
+	}
+
+	/** The calling thread has finished the call. Clears its interrupt flag. */
+	void leave() {
+		this.lock.lock();
+		try {
+			this.worker = null;
+		}
+		finally {
+			this.lock.unlock();
+		}
+		Thread.interrupted();
+		TransactionGuard.set(null);
+		this.attempts.forEach(Attempt::leaveBatch);
+	}
+
+	/**
+	 * Decodes the records; those that cannot be deserialized fail alone, and their key
+	 * waits. Worker thread only.
+	 */
+	List<ConsumerRecord<Object, Object>> decode(RecordDecoder decoder, Gate gate) {
+		List<Delivery> leftOut = new ArrayList<>();
+		List<ConsumerRecord<Object, Object>> records = new ArrayList<>(this.attempts.size());
+		List<Attempt> decoded = new ArrayList<>(this.attempts.size());
+		for (Attempt attempt : this.attempts) {
+			if (gate.isHeldBack(attempt.delivery(), leftOut)) {
+				this.answers.notReached(attempt);
+				continue;
+			}
+			try {
+				records.add(decoder.decode(attempt));
+				decoded.add(attempt);
+			}
+			catch (Throwable ex) {
+				leftOut.add(attempt.delivery());
+				this.answers.failed(attempt, ex);
+			}
+		}
+		this.handed = decoded;
+		return records;
+	}
+
+	@Override
+	public List<Attempt> attempts() {
+		return this.handed;
+	}
+
+	@Override
+	public void omit(Attempt attempt) {
+		this.handed = this.handed.stream().filter((other) -> other != attempt).toList();
+	}
+
+	@Override
+	public void awaitSends(OpenSends open) {
+		this.sends = open;
+	}
+
+	@Override
+	public void undone() {
+		this.undone = true;
+	}
+
+	@Override
+	public boolean isRefused() {
+		return false;
+	}
+
+	/** One of the attempts was cancelled. */
+	private void cancelled() {
+		Runnable action;
+		this.lock.lock();
+		try {
+			if (!isUnwanted()) {
+				return;
+			}
+			if (this.worker != null) {
+				this.worker.interrupt();
+			}
+			action = this.cancellation;
+			this.cancellation = null;
+		}
+		finally {
+			this.lock.unlock();
+		}
+		if (action != null) {
+			action.run();
+		}
+	}
+
+	private boolean isUnwanted() {
+		return this.attempts.stream().allMatch((attempt) -> attempt.isCancelled() || attempt.isDecided());
+	}
+
+	@Override
+	public boolean isCutOff() {
+		return this.attempts.stream().allMatch(Attempt::isCutOff);
+	}
+
+	@Override
+	public void transactionEnded(boolean isCommitted) {
+		this.undone |= !isCommitted;
+	}
+
+	@Override
+	public void onCancel(Runnable action) {
+		this.lock.lock();
+		try {
+			this.cancellation = action;
+		}
+		finally {
+			this.lock.unlock();
+		}
+		if (this.attempts.stream().anyMatch(Attempt::isCancelled)) {
+			cancelled();
+		}
+	}
+
+	@Override
+	public void called() {
+		this.handed.forEach(Attempt::called);
+	}
+
+	@Override
+	public void awaitAnswer() {
+		this.awaited = true;
+	}
+
+	/** Worker thread only. */
+	boolean isAwaited() {
+		return this.awaited;
+	}
+
+	@Override
+	public void run(Runnable task) {
+		task.run();
+	}
+
+	@Override
+	public void handled() {
+		handled(this.handed);
+	}
+
+	private void handled(List<Attempt> records) {
+		AfterCommit.run(() -> OpenSends.after(this.sends, () -> records.forEach(this.answers::handled)),
+				this::rolledBack);
+	}
+
+	/**
+	 * On the worker, the handler may still throw the exception that caused the rollback.
+	 */
+	private void rolledBack() {
+		if (isOnWorker()) {
+			this.rolledBack = true;
+		}
+		else {
+			failed(new RolledBackException());
+		}
+	}
+
+	private boolean isOnWorker() {
+		this.lock.lock();
+		try {
+			return this.worker == Thread.currentThread();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** Worker thread only. */
+	boolean isRolledBack() {
+		return this.rolledBack;
+	}
+
+	@Override
+	public void failed(Throwable error) {
+		List<Attempt> records = this.handed;
+		BatchFailures failures = BatchFailures.of(error, records);
+		for (int index = 0; index < records.size(); index++) {
+			Attempt attempt = records.get(index);
+			Throwable own = failures.named().get(index);
+			if (own != null) {
+				this.answers.failed(attempt, own);
+			}
+			else if (failures.named().isEmpty()) {
+				this.answers.failedTogether(attempt, error);
+			}
+			else if (index < failures.reached() && !this.undone) {
+				this.answers.handled(attempt);
+			}
+			else {
+				this.answers.notReached(attempt);
+			}
+		}
+	}
+
+	@Override
+	public void acknowledge() {
+		handled();
+	}
+
+	@Override
+	public void acknowledge(int index) {
+		handled(this.handed.subList(0, index + 1));
+	}
+
+	@Override
+	public void nack(Duration sleep) {
+		nack(0, sleep);
+	}
+
+	@Override
+	public void nack(int index, Duration sleep) {
+		List<Attempt> records = this.handed;
+		records.get(index).retryAfter(sleep);
+		handled(records.subList(0, index));
+		records.subList(index + 1, records.size()).forEach(this.answers::notReached);
+	}
+
+	@Override
+	public boolean isOutOfOrderCommit() {
+		return true;
+	}
+
+}

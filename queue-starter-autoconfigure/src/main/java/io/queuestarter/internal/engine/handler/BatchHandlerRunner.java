@@ -1,0 +1,124 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
+
+import io.queuestarter.delivery.RolledBackException;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.dispatch.BatchRunner;
+import io.queuestarter.internal.engine.dispatch.Taken;
+import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+
+/**
+ * Calls the handler once for a batch, with one attempt per record. Records that cannot be
+ * deserialized are left out and fail alone. <em>Thread-safe.</em>
+ */
+public final class BatchHandlerRunner implements BatchRunner<Delivery> {
+
+	private final RecordDecoder decoder;
+
+	private final BatchAcknowledgingConsumerAwareMessageListener<Object, Object> listener;
+
+	private final Consumer<?, ?> consumer;
+
+	private final AttemptOpener opener;
+
+	private final Surroundings surroundings;
+
+	/**
+	 * Creates a runner.
+	 * @param decoder decodes records
+	 * @param listener calls the handler method
+	 * @param consumer placeholder that Spring Kafka passes as the consumer
+	 * @param opener starts the attempts
+	 * @param surroundings sets up the worker thread
+	 */
+	public BatchHandlerRunner(RecordDecoder decoder,
+			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> listener, Consumer<?, ?> consumer,
+			AttemptOpener opener, Surroundings surroundings) {
+		this.decoder = decoder;
+		this.listener = listener;
+		this.consumer = consumer;
+		this.opener = opener;
+		this.surroundings = surroundings;
+	}
+
+	@Override
+	public Collection<Taken<Delivery>> run(List<Taken<Delivery>> batch) {
+		List<Taken<Delivery>> ended = new ArrayList<>(batch.size());
+		List<Taken<Delivery>> begun = new ArrayList<>(batch.size());
+		List<Attempt> attempts = new ArrayList<>(batch.size());
+		List<Delivery> leftOut = new ArrayList<>();
+		for (Taken<Delivery> taken : batch) {
+			Attempt attempt = open(taken, leftOut);
+			if (attempt != null) {
+				begun.add(taken);
+				attempts.add(attempt);
+			}
+			else if (taken.task().waitedFor(WaitReason.FETCH)) {
+				// With slots that are released one by one, later batches would stay
+				// small.
+				leftOut.add(taken.task());
+				ended.add(taken);
+			}
+			else {
+				leftOut.add(taken.task());
+				// Release the slot now, not at the end of the batch.
+				this.opener.answers().notBegun(taken.slot());
+			}
+		}
+		BatchCall call = new BatchCall(attempts, this.opener.answers());
+		call(call, attempts);
+		for (int index = 0; index < attempts.size(); index++) {
+			Attempt attempt = attempts.get(index);
+			if (attempt.freeSlot()) {
+				ended.add(begun.get(index));
+			}
+		}
+		return ended;
+	}
+
+	private @Nullable Attempt open(Taken<Delivery> taken, List<Delivery> leftOut) {
+		if (this.opener.gate().isHeldBack(taken.task(), leftOut)) {
+			this.opener.gate().giveBack(taken.task());
+			return null;
+		}
+		return this.opener.open(taken.task(), taken.slot());
+	}
+
+	private void call(BatchCall call, List<Attempt> attempts) {
+		Runnable end = null;
+		try {
+			end = this.surroundings.begin(attempts);
+			call.enter();
+			List<ConsumerRecord<Object, Object>> records = call.decode(this.decoder, this.opener.gate());
+			if (!records.isEmpty()) {
+				this.listener.onMessage(records, call, this.consumer);
+			}
+			if (call.isRolledBack()) {
+				call.failed(new RolledBackException());
+			}
+			else if (!call.isAwaited()) {
+				call.handled();
+			}
+		}
+		catch (Throwable ex) {
+			call.failed(ex);
+		}
+		finally {
+			if (end != null) {
+				end.run();
+			}
+			call.leave();
+		}
+	}
+
+}

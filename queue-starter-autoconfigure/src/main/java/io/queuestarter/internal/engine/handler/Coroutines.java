@@ -1,0 +1,74 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.KotlinDetector;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Kotlin's coroutines, by reflection, because most applications lack them.
+ *
+ * @since 0.1.0
+ */
+public final class Coroutines {
+
+	/** What Spring needs to call a {@code suspend} function: a class of each library. */
+	private static final Map<String, String> LIBRARIES = Map.of("kotlin.reflect.full.KClasses",
+			"org.jetbrains.kotlin:kotlin-reflect", "kotlinx.coroutines.reactor.MonoKt",
+			"org.jetbrains.kotlinx:kotlinx-coroutines-reactor", "reactor.core.publisher.Mono",
+			"io.projectreactor:reactor-core");
+
+	private static final @Nullable Class<?> JOB = find("kotlinx.coroutines.Job");
+
+	private static final @Nullable Class<?> FUTURES = find("kotlinx.coroutines.future.FutureKt");
+
+	private static final @Nullable Method START = (JOB != null) ? ClassUtils.getMethodIfAvailable(JOB, "start") : null;
+
+	private static final @Nullable Method AS_FUTURE = (JOB != null && FUTURES != null)
+			? ClassUtils.getMethodIfAvailable(FUTURES, "asCompletableFuture", JOB) : null;
+
+	private Coroutines() {
+	}
+
+	private static @Nullable Class<?> find(String name) {
+		ClassLoader loader = Coroutines.class.getClassLoader();
+		return ClassUtils.isPresent(name, loader) ? ClassUtils.resolveClassName(name, loader) : null;
+	}
+
+	/**
+	 * Dependencies without which a method cannot be called.
+	 * @param method a handler
+	 * @return group and artifact of each; empty unless it is a {@code suspend} function
+	 */
+	public static List<String> missingFor(Method method) {
+		return LIBRARIES.entrySet()
+			.stream()
+			.filter((library) -> KotlinDetector.isSuspendingFunction(method)
+					&& !ClassUtils.isPresent(library.getKey(), null))
+			.map(Map.Entry::getValue)
+			.sorted()
+			.toList();
+	}
+
+	static boolean isJob(Class<?> type) {
+		return JOB != null && JOB.isAssignableFrom(type);
+	}
+
+	static boolean canAwait(Class<?> type) {
+		return AS_FUTURE != null && isJob(type);
+	}
+
+	/** Starts a lazy job. Cancelling the result cancels the job. */
+	static CompletionStage<?> toStage(Object job) {
+		ReflectionUtils.invokeMethod(Objects.requireNonNull(START), job);
+		return (CompletionStage<?>) Objects
+			.requireNonNull(ReflectionUtils.invokeMethod(Objects.requireNonNull(AS_FUTURE), null, job));
+	}
+
+}

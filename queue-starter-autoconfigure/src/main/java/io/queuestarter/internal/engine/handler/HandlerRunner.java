@@ -1,0 +1,75 @@
+package io.queuestarter.internal.engine.handler;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
+
+import io.queuestarter.delivery.RolledBackException;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.dispatch.TaskRunner;
+import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+
+/**
+ * Runs one attempt on a worker thread: starts it, calls the handler and reports the
+ * result. An asynchronous result is reported later. <em>Thread-safe.</em>
+ */
+public final class HandlerRunner implements TaskRunner<Delivery> {
+
+	private final RecordDecoder decoder;
+
+	private final AcknowledgingConsumerAwareMessageListener<Object, Object> listener;
+
+	private final Consumer<?, ?> consumer;
+
+	private final AttemptOpener opener;
+
+	private final Surroundings surroundings;
+
+	/**
+	 * Creates a runner.
+	 * @param decoder decodes records
+	 * @param listener calls the handler method
+	 * @param consumer placeholder that Spring Kafka passes as the consumer
+	 * @param opener starts the attempts
+	 * @param surroundings sets up the worker thread
+	 */
+	public HandlerRunner(RecordDecoder decoder, AcknowledgingConsumerAwareMessageListener<Object, Object> listener,
+			Consumer<?, ?> consumer, AttemptOpener opener, Surroundings surroundings) {
+		this.decoder = decoder;
+		this.listener = listener;
+		this.consumer = consumer;
+		this.opener = opener;
+		this.surroundings = surroundings;
+	}
+
+	@Override
+	public boolean run(Delivery delivery, int slot) {
+		Attempt attempt = this.opener.open(delivery, slot);
+		if (attempt == null) {
+			return true;
+		}
+		HandlerScope scope = null;
+		try {
+			scope = this.surroundings.begin(attempt);
+			attempt.enter();
+			this.listener.onMessage(this.decoder.decode(attempt), attempt, this.consumer);
+			if (attempt.isRolledBack()) {
+				this.opener.answers().failed(attempt, new RolledBackException());
+			}
+			else if (!attempt.isAwaited()) {
+				this.opener.answers().handled(attempt);
+			}
+		}
+		catch (Throwable ex) {
+			this.opener.answers().failed(attempt, ex);
+		}
+		finally {
+			if (scope != null) {
+				scope.close();
+			}
+			attempt.leave();
+		}
+		return attempt.freeSlot();
+	}
+
+}

@@ -1,0 +1,119 @@
+package io.queuestarter.internal.engine.handler;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.MDC;
+
+import io.queuestarter.internal.base.context.CurrentContext;
+import io.queuestarter.internal.base.log.LogContext;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptScope;
+import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+
+/**
+ * MDC, observation and propagated headers of one attempt. <em>Thread-safe</em>, except
+ * that only the worker opens and closes it.
+ */
+final class HandlerScope implements AttemptScope, TransactionGuard.Call {
+
+	private final Surroundings surroundings;
+
+	private final Attempt attempt;
+
+	private final @Nullable ObservedAttempt observed;
+
+	/** Worker thread only; the thread's earlier log context. */
+	private LogContext before = LogContext.EMPTY;
+
+	/** Volatile; entries that the observer has put into the MDC, such as a trace id. */
+	private volatile @Nullable LogContext traced;
+
+	HandlerScope(Surroundings surroundings, Attempt attempt, @Nullable ObservedAttempt observed) {
+		this.surroundings = surroundings;
+		this.attempt = attempt;
+		this.observed = observed;
+	}
+
+	/**
+	 * Sets up the worker thread. Throws if memory runs out; the caller must close the
+	 * scope even then.
+	 */
+	void open() {
+		this.before = LogContext.current();
+		TransactionGuard.set(this);
+		if (this.observed != null) {
+			this.observed.enter();
+			// Before the record's entries, which would be expensive to copy.
+			this.traced = LogContext.current();
+		}
+		try {
+			fill();
+		}
+		catch (Throwable ex) {
+			this.surroundings.incomplete(this.attempt, ex);
+		}
+		if (this.attempt.delivery().context().isTold()) {
+			CurrentContext.set(this.attempt);
+		}
+	}
+
+	private void fill() {
+		if (!this.surroundings.hasMdc()) {
+			return;
+		}
+		MDC.put("queue", this.surroundings.queue());
+		MDC.put("topic", this.attempt.record().topic());
+		MDC.put("partition", Integer.toString(this.attempt.record().partition()));
+		MDC.put("offset", Long.toString(this.attempt.record().offset()));
+		MDC.put("attempt", Integer.toString(this.attempt.attempt()));
+		MDC.put("lane", this.attempt.lane());
+		String zone = this.attempt.zone();
+		if (zone != null) {
+			MDC.put("zone", zone);
+		}
+	}
+
+	/**
+	 * Restores the worker thread and removes MDC entries that the handler left behind.
+	 * Must not throw, because the attempt still has to end.
+	 */
+	void close() {
+		TransactionGuard.set(null);
+		if (this.attempt.delivery().context().isTold()) {
+			CurrentContext.set(null);
+		}
+		if (this.observed != null) {
+			this.observed.leave();
+		}
+		this.before.set();
+	}
+
+	@Override
+	public boolean isCutOff() {
+		return this.attempt.isCutOff();
+	}
+
+	@Override
+	public IdentityRule identities() {
+		return this.surroundings.identities();
+	}
+
+	@Override
+	public void run(Runnable task) {
+		LogContext trace = this.traced;
+		LogContext.run(() -> {
+			if (trace != null) {
+				trace.add();
+			}
+			fill();
+		}, task);
+	}
+
+	@Override
+	public void concluded(AttemptOutcome outcome, @Nullable Throwable error) {
+		if (this.observed != null) {
+			this.observed.concluded(outcome, error);
+		}
+	}
+
+}

@@ -1,0 +1,170 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
+import java.util.concurrent.Future;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.ResolvableType;
+import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.util.ClassUtils;
+import reactor.core.publisher.Mono;
+
+/**
+ * Event that settles the record of a handler method.
+ */
+enum ResultKind {
+
+	/** The method's return. */
+	RETURN,
+
+	/** A call of the {@link Acknowledgment} parameter. */
+	ACKNOWLEDGMENT,
+
+	/** Completion of the {@link CompletionStage} returned. */
+	STAGE,
+
+	/**
+	 * Completion of the {@code Mono} returned, or of a Kotlin {@code suspend} function.
+	 */
+	MONO,
+
+	/** Completion of the Kotlin {@code Job} returned. */
+	JOB,
+
+	/** Completion of all such results in the collection returned. */
+	ALL;
+
+	/** Work that is still running, and whose failure nobody can learn. */
+	private static final Pattern DETACHED = Pattern
+		.compile("java\\.lang\\.Thread|(reactor\\.core|io\\.reactivex\\..*)\\.Disposable");
+
+	private static final boolean REACTOR = ClassUtils.isPresent("reactor.core.publisher.Mono",
+			ResultKind.class.getClassLoader());
+
+	static ResultKind of(Method method) {
+		// For a suspend function, this is the type that Kotlin declares.
+		ResolvableType declared = ResolvableType.forMethodReturnType(method);
+		boolean isSuspending = KotlinDetector.isSuspendingFunction(method);
+		Class<?> element = declared.asCollection().getGeneric(0).toClass();
+		if (!isSuspending && !takesAcknowledgment(method) && of(element, method) != RETURN) {
+			return ALL;
+		}
+		ResultKind kind = isSuspending ? MONO : of(method.getReturnType(), method);
+		if (kind != RETURN && !takesAcknowledgment(method)) {
+			requireAwaitable((isSuspending ? declared : declared.getGeneric(0)).toClass(), method);
+		}
+		return kind;
+	}
+
+	private static ResultKind of(Class<?> type, Method method) {
+		requireAwaitable(type, method);
+		if (isMono(type)) {
+			return MONO;
+		}
+		if (CompletionStage.class.isAssignableFrom(type)) {
+			return STAGE;
+		}
+		if (Coroutines.canAwait(type)) {
+			return JOB;
+		}
+		return takesAcknowledgment(method) ? ACKNOWLEDGMENT : RETURN;
+	}
+
+	private static void requireAwaitable(Class<?> type, Method method) {
+		if (isMono(type) || CompletionStage.class.isAssignableFrom(type) || Coroutines.canAwait(type)) {
+			return;
+		}
+		boolean isDetached = DETACHED.matcher(type.getName()).matches() || Coroutines.isJob(type);
+		if (Future.class.isAssignableFrom(type) || isStream(type) || (isDetached && !takesAcknowledgment(method))) {
+			throw new IllegalArgumentException("returns " + type.getName()
+					+ ", which a queue cannot await; return void, a CompletionStage or a Mono");
+		}
+	}
+
+	/** Spring knows the last two only if Reactor is present. */
+	private static boolean isStream(Class<?> type) {
+		return ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null
+				|| Flow.Publisher.class.isAssignableFrom(type) || type.getName().equals("kotlinx.coroutines.flow.Flow");
+	}
+
+	static boolean takesAcknowledgment(Method method) {
+		return Arrays.asList(method.getParameterTypes()).contains(Acknowledgment.class);
+	}
+
+	/**
+	 * Refines the kind by the returned object, for methods declared with a general type
+	 * such as {@code Object}.
+	 */
+	ResultKind given(@Nullable Object result) {
+		if (this != RETURN || result == null) {
+			return this;
+		}
+		if (isMono(result.getClass())) {
+			return MONO;
+		}
+		if (Coroutines.canAwait(result.getClass())) {
+			return JOB;
+		}
+		if (!(result instanceof CompletionStage) && isStream(result.getClass())) {
+			throw new IllegalStateException(
+					"The handler returned a Flux or Flow, which a queue does not run; return a Mono");
+		}
+		return (result instanceof CompletionStage) ? STAGE : RETURN;
+	}
+
+	/** The kind of what a future or a {@code suspend} function has completed with. */
+	static ResultKind ofValue(@Nullable Object value) {
+		// Only the JDK's own collections: reading a lazy one of JPA may fail.
+		boolean hasWork = value instanceof Collection<?> results && results.getClass().getName().startsWith("java.")
+				&& results.stream().anyMatch((each) -> RETURN.given(each) != RETURN);
+		return hasWork ? ALL : RETURN.given(value);
+	}
+
+	CompletionStage<?> toStage(Object result) {
+		return switch (this) {
+			case MONO -> Reactor.toFuture(result);
+			case JOB -> Coroutines.toStage(result);
+			case ALL -> allOf((Collection<?>) result);
+			default -> (CompletionStage<?>) result;
+		};
+	}
+
+	/** Cancelling the whole cancels each. */
+	private static CompletionStage<?> allOf(Collection<?> results) {
+		CompletableFuture<?>[] parts = results.stream()
+			.filter((each) -> RETURN.given(each) != RETURN)
+			.map((each) -> RETURN.given(each).toStage(each).toCompletableFuture())
+			.toArray(CompletableFuture[]::new);
+		CompletionStage<?> whole = CompletableFuture.allOf(parts);
+		whole.whenComplete((value,
+				error) -> Stream.of(parts).filter((part) -> !part.isDone()).forEach((part) -> part.cancel(true)));
+		return whole;
+	}
+
+	private static boolean isMono(Class<?> type) {
+		return REACTOR && Reactor.isMono(type);
+	}
+
+	/** Loaded only if Reactor is on the classpath. */
+	private static final class Reactor {
+
+		static boolean isMono(Class<?> type) {
+			return Mono.class.isAssignableFrom(type);
+		}
+
+		static CompletionStage<?> toFuture(Object result) {
+			return ((Mono<?>) result).toFuture();
+		}
+
+	}
+
+}

@@ -1,0 +1,52 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.dispatch.BatchRunner;
+import io.queuestarter.internal.engine.dispatch.Taken;
+import io.queuestarter.internal.engine.dispatch.TaskRunner;
+
+/**
+ * Passes the records of a lane to its handler, which is known later than its dispatcher.
+ * <em>Thread-safe.</em>
+ */
+public final class Runners implements TaskRunner<Delivery>, BatchRunner<Delivery> {
+
+	/** Set once before the container starts, unless the handler takes batches. */
+	private volatile @Nullable TaskRunner<Delivery> single;
+
+	/** Set once before the container starts, if the handler takes batches. */
+	private volatile @Nullable BatchRunner<Delivery> batch;
+
+	/**
+	 * Sets the runner for single records. Call once, before the container starts.
+	 * @param runner processes one record at a time
+	 */
+	public void bind(TaskRunner<Delivery> runner) {
+		this.single = runner;
+	}
+
+	/**
+	 * Sets the runner for batches. Call once, before the container starts.
+	 * @param runner processes several records in one call
+	 */
+	public void bind(BatchRunner<Delivery> runner) {
+		this.batch = runner;
+	}
+
+	@Override
+	public boolean run(Delivery delivery, int slot) {
+		return Objects.requireNonNull(this.single).run(delivery, slot);
+	}
+
+	@Override
+	public Collection<Taken<Delivery>> run(List<Taken<Delivery>> records) {
+		return Objects.requireNonNull(this.batch).run(records);
+	}
+
+}

@@ -1,0 +1,83 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+import org.springframework.kafka.core.ProducerFactory;
+
+import io.queuestarter.QueueException;
+
+/**
+ * Limits how many handlers begin a Kafka transaction at a time. Each needs a producer
+ * with a thread and connections, and a backlog would create one for every slot.
+ * <em>Thread-safe.</em>
+ */
+public final class SendTransactions {
+
+	private static final int TURNS = 32;
+
+	/** After this time a handler counts as slow, and must not hold up the others. */
+	private static final Executor LATER = CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS, Runnable::run);
+
+	private final ProducerFactory<?, ?> producers;
+
+	private final Semaphore turns = new Semaphore(TURNS, true);
+
+	/**
+	 * Creates a limit.
+	 * @param producers those of the application's transaction manager for Kafka
+	 */
+	public SendTransactions(ProducerFactory<?, ?> producers) {
+		this.producers = producers;
+	}
+
+	ProducerFactory<?, ?> producers() {
+		return this.producers;
+	}
+
+	/** The timeout of the attempt ends the wait. */
+	Turn awaitTurn() {
+		try {
+			this.turns.acquire();
+			return new Turn();
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new QueueException("Interrupted while waiting for a transactional producer", ex);
+		}
+	}
+
+	/** The turn of one transaction. */
+	final class Turn {
+
+		private final AtomicBoolean isOver = new AtomicBoolean();
+
+		/** Volatile; whether the handler has its producer and is still running. */
+		private volatile boolean isInHandler;
+
+		/** Time spent in Kafka's own calls before and after does not count. */
+		void handlerContinues() {
+			this.isInHandler = true;
+			LATER.execute(() -> {
+				if (this.isInHandler) {
+					end();
+				}
+			});
+		}
+
+		void handlerReturned() {
+			this.isInHandler = false;
+		}
+
+		void end() {
+			if (this.isOver.compareAndSet(false, true)) {
+				SendTransactions.this.turns.release();
+			}
+		}
+
+	}
+
+}

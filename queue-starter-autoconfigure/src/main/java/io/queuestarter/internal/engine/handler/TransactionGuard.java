@@ -1,0 +1,132 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.concurrent.CancellationException;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.util.ClassUtils;
+
+import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
+import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
+
+/**
+ * Prevents commits after an attempt has timed out or was cancelled. Its record may run
+ * again, and a commit would then duplicate the work. Also fails attempts whose
+ * transaction is rolled back without an exception. <em>Thread-safe.</em>
+ */
+/*
+ * Spring's rollback rules are not enough. A handler interrupted while it waits for a
+ * connection may throw a checked exception, and Spring commits after those.
+ */
+public final class TransactionGuard implements TransactionExecutionListener, BeanPostProcessor {
+
+	private static final ThreadLocal<@Nullable Call> CURRENT = new ThreadLocal<>();
+
+	/**
+	 * Name of the call's last transaction, if that was rolled back.
+	 */
+	private static final ThreadLocal<@Nullable String> ROLLED_BACK = new ThreadLocal<>();
+
+	/** Whether the application has a transaction manager. */
+	private static volatile boolean needed;
+
+	/** Sets the handler call that the calling thread runs, or {@code null}. */
+	static void set(@Nullable Call call) {
+		if (needed) {
+			CURRENT.set(call);
+			ROLLED_BACK.set(null);
+		}
+	}
+
+	/**
+	 * Whether the transaction of a {@code @Transactional} method that has just returned
+	 * was rolled back.
+	 */
+	static boolean isRolledBack(Object bean, Method method) {
+		String name = needed ? ROLLED_BACK.get() : null;
+		return name != null
+				&& name.equals(ClassUtils.getQualifiedMethodName(method, AopProxyUtils.ultimateTargetClass(bean)));
+	}
+
+	@Override
+	public Object postProcessAfterInitialization(Object bean, String beanName) {
+		if (bean instanceof ConfigurableTransactionManager manager) {
+			// The application's list may be immutable.
+			manager.setTransactionExecutionListeners(new ArrayList<>(manager.getTransactionExecutionListeners()));
+			manager.addListener(this);
+			needed = true;
+		}
+		return bean;
+	}
+
+	@Override
+	public void beforeBegin(TransactionExecution transaction) {
+		if (transaction instanceof TransactionStatus) {
+			SendTransaction.stepAside(transaction);
+		}
+	}
+
+	@Override
+	public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+		if (failure != null) {
+			SendTransaction.comeBack(transaction);
+		}
+		// A reactive transaction may end on another thread.
+		if (failure == null && transaction instanceof TransactionStatus) {
+			AfterCommit.begun(transaction);
+		}
+	}
+
+	@Override
+	public void beforeCommit(TransactionExecution transaction) {
+		Call call = CURRENT.get();
+		if (call != null && call.isCutOff()) {
+			throw new CancellationException("The attempt timed out or was cancelled; its transaction is rolled back");
+		}
+		if (call != null && !transaction.isReadOnly()) {
+			HiddenRollback.checkCurrent();
+		}
+	}
+
+	@Override
+	public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
+		ended(transaction, failure == null);
+	}
+
+	@Override
+	public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+		ended(transaction, false);
+	}
+
+	private static void ended(TransactionExecution transaction, boolean committed) {
+		SendTransaction.comeBack(transaction);
+		AfterCommit.ended(transaction, committed);
+		Call call = CURRENT.get();
+		if (call != null) {
+			ROLLED_BACK.set(committed ? null : transaction.getTransactionName());
+			call.transactionEnded(committed);
+		}
+	}
+
+	/**
+	 * A handler call that may use transactions.
+	 */
+	interface Call {
+
+		/** Whether all its attempts were ended by a timeout or cancellation. */
+		boolean isCutOff();
+
+		/** A transaction of this call has ended. */
+		default void transactionEnded(boolean committed) {
+		}
+
+	}
+
+}

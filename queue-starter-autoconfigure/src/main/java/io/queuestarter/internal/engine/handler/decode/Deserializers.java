@@ -1,0 +1,115 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.concurrent.BlockingDeque;
+import java.util.concurrent.LinkedBlockingDeque;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.common.serialization.Deserializer;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * Lends deserializers to one thread at a time. Each instance has its own cache of
+ * schemas, so there is only one, unless it stays slow or hangs. <em>Thread-safe.</em>
+ */
+final class Deserializers {
+
+	private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+	/** The first calls of an instance look up schemas, and are not measured. */
+	private static final int WARM_UP_CALLS = 32;
+
+	/** A few slow calls may be pauses of the JVM. */
+	private static final int SLOW_CALLS = 10;
+
+	private static final int MEASURED_CALLS = 1000;
+
+	private static final long HANGING_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+	private static final long LOOK_MILLIS = 100;
+
+	private final BlockingDeque<Deserializer<?>> idle = new LinkedBlockingDeque<>();
+
+	/** Null if there cannot be more than one. */
+	private final @Nullable Supplier<Deserializer<?>> more;
+
+	@GuardedBy("this")
+	private final Map<Deserializer<?>, Integer> warmUps = new IdentityHashMap<>();
+
+	@GuardedBy("this")
+	private int calls;
+
+	@GuardedBy("this")
+	private int slowCalls;
+
+	@GuardedBy("this")
+	private long usedNanos;
+
+	/** Time at which one was last lent. */
+	private final AtomicLong lentNanos = new AtomicLong(TimeSource.SYSTEM.nanoTime());
+
+	Deserializers(Deserializer<?> first, @Nullable Supplier<Deserializer<?>> more) {
+		this.idle.add(first);
+		this.more = more;
+	}
+
+	/** Waits for an instance. The timeout of the attempt ends the wait. */
+	Deserializer<?> take() throws InterruptedException {
+		Deserializer<?> deserializer = this.idle.pollFirst();
+		while (deserializer == null) {
+			deserializer = (this.more != null && needsAnother()) ? this.more.get()
+					: this.idle.pollFirst(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+		}
+		this.lentNanos.set(TimeSource.SYSTEM.nanoTime());
+		return deserializer;
+	}
+
+	/** Only one of the waiting threads is told so. */
+	private boolean needsAnother() {
+		long lent = this.lentNanos.get();
+		long now = TimeSource.SYSTEM.nanoTime();
+		return isSlowOnAverage() || (now - lent >= HANGING_NANOS && this.lentNanos.compareAndSet(lent, now));
+	}
+
+	private synchronized boolean isSlowOnAverage() {
+		boolean isSlow = this.slowCalls >= SLOW_CALLS && this.usedNanos >= this.calls * SLOW_NANOS;
+		if (isSlow) {
+			measureAnew();
+		}
+		return isSlow;
+	}
+
+	void giveBack(Deserializer<?> deserializer, long nanos) {
+		if (this.more != null) {
+			measure(deserializer, nanos);
+		}
+		this.idle.addFirst(deserializer);
+	}
+
+	private synchronized void measure(Deserializer<?> deserializer, long nanos) {
+		if (this.warmUps.getOrDefault(deserializer, 0) < WARM_UP_CALLS) {
+			this.warmUps.merge(deserializer, 1, Integer::sum);
+			return;
+		}
+		if (this.calls == MEASURED_CALLS) {
+			measureAnew();
+		}
+		this.calls++;
+		this.slowCalls += (nanos >= SLOW_NANOS) ? 1 : 0;
+		this.usedNanos += nanos;
+	}
+
+	@GuardedBy("this")
+	private void measureAnew() {
+		this.calls = 0;
+		this.slowCalls = 0;
+		this.usedNanos = 0;
+	}
+
+}

@@ -1,0 +1,60 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import java.util.function.Supplier;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.convert.ConversionFailedException;
+import org.springframework.core.convert.ConversionService;
+import org.springframework.core.convert.ConverterNotFoundException;
+import org.springframework.format.support.DefaultFormattingConversionService;
+import org.springframework.kafka.support.KafkaNull;
+import org.springframework.kafka.support.converter.ConversionException;
+
+/**
+ * Converts a value that a handler takes within a batch or a record. Spring converts and
+ * checks only a parameter itself, so a {@code List<Long>} would hold text.
+ * <em>Thread-safe.</em>
+ *
+ * @param converters the application's own converters
+ * @since 0.1.0
+ */
+public record ElementConverter(Supplier<ConversionService> converters) {
+
+	private static final ConversionService STANDARD = new DefaultFormattingConversionService();
+
+	/**
+	 * Converts text or bytes. Objects of a deserializer stay as they are.
+	 * @param value the value after the message converter
+	 * @param type what the handler takes
+	 * @return the value for the handler
+	 * @throws ConversionException if it does not fit
+	 */
+	public Object convert(Object value, Class<?> type) {
+		if (!isNeeded(value, type)) {
+			return value;
+		}
+		ConversionService own = this.converters.get();
+		boolean isOwn = own.canConvert(value.getClass(), type);
+		Object source = (!isOwn && value instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8) : value;
+		try {
+			return Objects.<Object>requireNonNullElse((isOwn ? own : STANDARD).convert(source, type),
+					KafkaNull.INSTANCE);
+		}
+		catch (ConversionFailedException | ConverterNotFoundException ex) {
+			throw new ConversionException("The value does not fit " + type.getTypeName(), ex);
+		}
+	}
+
+	/**
+	 * Whether a value is still text or bytes, although the handler takes another type.
+	 * @param value a value
+	 * @param type what the handler takes
+	 * @return {@code false} also for a tombstone
+	 */
+	public static boolean isNeeded(@Nullable Object value, Class<?> type) {
+		return (value instanceof String || value instanceof byte[]) && !type.isInstance(value);
+	}
+
+}

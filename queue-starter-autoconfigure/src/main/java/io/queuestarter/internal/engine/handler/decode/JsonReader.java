@@ -1,0 +1,75 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import java.lang.reflect.Type;
+import java.math.BigDecimal;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads JSON without cutting off fractions. Jackson would read 25.99 as the {@code int}
+ * 25, or refuse 25.0 as well. <em>Thread-safe.</em>
+ *
+ * @param json the application's mapper
+ */
+record JsonReader(JsonPayloads json) {
+
+	static final String NOT_UTF8 = "The value is not valid UTF-8. Send JSON in UTF-8, or set the consumer property value.deserializer.encoding, such as to ISO-8859-1";
+
+	private static final Pattern STRING_OR_NUMBER = Pattern.compile(
+			"\"(?:[^\"\\\\]++|\\\\.)*+\"?|(?<![\\d.])(\\d{1,40}+(?:\\.\\d{1,40}+)?+(?:[eE][+-]?\\d{1,2}+)?+)(?![\\d.eE])");
+
+	@Nullable Object read(byte[] bytes, Type type) throws Exception {
+		try {
+			return this.json.readStrictly(bytes, type);
+		}
+		catch (Exception ex) {
+			if (this.json.fieldOf(ex) == null) {
+				throw ex;
+			}
+			// Only a check: the original keeps the scale of a BigDecimal.
+			this.json.readStrictly(withoutZeroFractions(bytes), type);
+			return this.json.read(bytes, type);
+		}
+	}
+
+	/** Latin-1 leaves all other bytes as they are. */
+	private static byte[] withoutZeroFractions(byte[] bytes) {
+		return STRING_OR_NUMBER.matcher(new String(bytes, StandardCharsets.ISO_8859_1))
+			.replaceAll((token) -> Matcher.quoteReplacement(whole(token)))
+			.getBytes(StandardCharsets.ISO_8859_1);
+	}
+
+	private static String whole(MatchResult token) {
+		BigDecimal number = (token.group(1) != null) ? new BigDecimal(token.group(1)).stripTrailingZeros() : null;
+		// Jackson reads it as a double, which has 15 exact digits.
+		return (number != null && number.scale() <= 0 && number.precision() - number.scale() <= 15)
+				? number.toPlainString() : token.group();
+	}
+
+	/** What is wrong with a value, without its data. */
+	String problem(Exception error, Type type, Object value) {
+		if (error instanceof CharacterCodingException) {
+			return NOT_UTF8;
+		}
+		List<Object> field = this.json.fieldOf(error);
+		if (field == null) {
+			return "The value is not valid JSON for " + type.getTypeName();
+		}
+		String text = (value instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8) : value.toString();
+		if (field.isEmpty() && text.stripLeading().startsWith("[")) {
+			return "The value is a JSON array, but one " + type.getTypeName()
+					+ " is expected. To read the array, take a List and set batch = \"false\"";
+		}
+		StringBuilder path = new StringBuilder();
+		field.forEach((step) -> path
+			.append((step instanceof Integer) ? "[" + step + "]" : (path.isEmpty() ? "" : ".") + step));
+		return "The value does not fit " + type.getTypeName() + (field.isEmpty() ? "" : " at field '" + path + "'");
+	}
+
+}

@@ -1,0 +1,80 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import java.lang.annotation.Annotation;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+import org.springframework.core.MethodParameter;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.annotation.SynthesizingMethodParameter;
+import org.springframework.messaging.handler.annotation.Payload;
+import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
+
+/**
+ * Lets a nullable payload parameter receive tombstones. Spring passes {@code null} only
+ * to one with {@code @Payload(required = false)}.
+ */
+public final class NullablePayloads {
+
+	private static final Payload OPTIONAL = AnnotationUtils.synthesizeAnnotation(Map.of("required", false),
+			Payload.class, null);
+
+	private NullablePayloads() {
+	}
+
+	/**
+	 * Only the resolver of payloads reads that annotation, so it does not matter on other
+	 * parameters.
+	 */
+	public static InvocableHandlerMethod allow(InvocableHandlerMethod method) {
+		MethodParameter[] parameters = method.getMethodParameters();
+		for (int index = 0; index < parameters.length; index++) {
+			Payload own = parameters[index].getParameterAnnotation(Payload.class);
+			if (isNullable(parameters[index]) && (own == null || own.required())
+					&& parameters[index] instanceof SynthesizingMethodParameter parameter) {
+				parameters[index] = new OptionalPayload(parameter);
+			}
+		}
+		return method;
+	}
+
+	/** Spring 6 does not know annotations of types, such as JSpecify's. */
+	@SuppressWarnings("deprecation")
+	private static boolean isNullable(MethodParameter parameter) {
+		return (parameter.isOptional() && parameter.getParameterType() != Optional.class)
+				|| Stream.of(parameter.getParameter().getAnnotatedType().getAnnotations())
+					.anyMatch((annotation) -> annotation.annotationType().getSimpleName().equals("Nullable"));
+	}
+
+	private static final class OptionalPayload extends SynthesizingMethodParameter {
+
+		private final SynthesizingMethodParameter original;
+
+		OptionalPayload(SynthesizingMethodParameter original) {
+			super(original);
+			this.original = original;
+		}
+
+		@Override
+		public Annotation[] getParameterAnnotations() {
+			return Stream
+				.concat(Stream.of(OPTIONAL),
+						Stream.of(this.original.getParameterAnnotations())
+							.filter((other) -> !(other instanceof Payload)))
+				.toArray(Annotation[]::new);
+		}
+
+		@Override
+		public Class<?> getContainingClass() {
+			return this.original.getContainingClass();
+		}
+
+		@Override
+		public OptionalPayload clone() {
+			return new OptionalPayload(this.original.clone());
+		}
+
+	}
+
+}

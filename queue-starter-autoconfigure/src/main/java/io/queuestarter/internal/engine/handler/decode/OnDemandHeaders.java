@@ -1,0 +1,122 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.messaging.MessageHeaders;
+
+/**
+ * Message headers that are created on first access. <em>Thread-safe.</em>
+ * <p>
+ * They equal other headers with the same content. The reverse does not hold:
+ * {@code equals} of a plain {@link MessageHeaders} returns {@code false} for these.
+ */
+final class OnDemandHeaders extends MessageHeaders {
+
+	private static final long serialVersionUID = 1L;
+
+	private static final Long NO_TIMESTAMP = -1L;
+
+	/**
+	 * Volatile; a {@link Source}, or the headers. Concurrent first reads may create the
+	 * headers twice, with the same content.
+	 */
+	private transient volatile Object state;
+
+	OnDemandHeaders(Source source) {
+		super(null, ID_VALUE_NONE, NO_TIMESTAMP);
+		this.state = source;
+	}
+
+	private MessageHeaders made() {
+		Object current = this.state;
+		if (current instanceof Source source) {
+			current = source.make();
+			this.state = current;
+		}
+		return (MessageHeaders) current;
+	}
+
+	@Override
+	protected Map<String, Object> getRawHeaders() {
+		return made();
+	}
+
+	@Override
+	public @Nullable Object get(Object key) {
+		return made().get(key);
+	}
+
+	@Override
+	public <T> @Nullable T get(Object key, Class<T> type) {
+		return made().get(key, type);
+	}
+
+	@Override
+	public boolean containsKey(Object key) {
+		return made().containsKey(key);
+	}
+
+	@Override
+	public boolean containsValue(Object value) {
+		return made().containsValue(value);
+	}
+
+	@Override
+	public Set<Map.Entry<String, Object>> entrySet() {
+		return made().entrySet();
+	}
+
+	@Override
+	public Set<String> keySet() {
+		return made().keySet();
+	}
+
+	@Override
+	public Collection<Object> values() {
+		return made().values();
+	}
+
+	@Override
+	public int size() {
+		return made().size();
+	}
+
+	@Override
+	public boolean isEmpty() {
+		return made().isEmpty();
+	}
+
+	@Override
+	public boolean equals(@Nullable Object other) {
+		return made().equals((other instanceof OnDemandHeaders headers) ? headers.made() : other);
+	}
+
+	@Override
+	public int hashCode() {
+		return made().hashCode();
+	}
+
+	@Override
+	public String toString() {
+		return made().toString();
+	}
+
+	/** Serialized as plain message headers. */
+	private Object writeReplace() {
+		return made();
+	}
+
+	/**
+	 * Creates the headers.
+	 */
+	@FunctionalInterface
+	interface Source {
+
+		MessageHeaders make();
+
+	}
+
+}

@@ -1,0 +1,170 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import java.lang.ref.WeakReference;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.function.Supplier;
+
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.IntegerDeserializer;
+import org.apache.kafka.common.serialization.LongDeserializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.UUIDDeserializer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.log.LogAccessor;
+import org.springframework.kafka.support.KafkaUtils;
+import org.springframework.kafka.support.serializer.SerializationUtils;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.handler.UndecodableRecordException;
+
+/**
+ * Deserializes keys or values on worker threads. Kafka deserializers need not be
+ * thread-safe, so two threads never share an instance at the same time.
+ * <em>Thread-safe.</em>
+ */
+public final class PartDecoder {
+
+	private static final LogAccessor LOGGER = new LogAccessor(PartDecoder.class);
+
+	private static final String ARRAY_TOO_LARGE = "Requested array size exceeds VM limit";
+
+	/** Kafka's own deserializers without state, which threads may share. */
+	private static final Set<Class<?>> STATELESS = Set.of(ByteArrayDeserializer.class, StringDeserializer.class,
+			LongDeserializer.class, IntegerDeserializer.class, UUIDDeserializer.class);
+
+	/** By instance, because queues and lanes may share one. */
+	private static final Map<Deserializer<?>, WeakReference<Deserializers>> SHARED = new WeakHashMap<>();
+
+	private final String part;
+
+	private final String exceptionHeader;
+
+	private final Deserializer<?> first;
+
+	/** Null if threads share the first. */
+	private final @Nullable Deserializers instances;
+
+	private final boolean isUtf8;
+
+	private PartDecoder(String part, Deserializer<?> first, Supplier<Deserializers> instances) {
+		this.part = part;
+		this.exceptionHeader = part.equals("key") ? KafkaUtils.KEY_DESERIALIZER_EXCEPTION_HEADER
+				: KafkaUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER;
+		this.first = first;
+		this.instances = STATELESS.contains(first.getClass()) ? null : instances.get();
+		// The deserializer has no getter for its encoding.
+		this.isUtf8 = uses(StringDeserializer.class)
+				&& "€".equals(first.deserialize("", "€".getBytes(StandardCharsets.UTF_8)));
+	}
+
+	/**
+	 * Creates a decoder that adds instances if one is too slow.
+	 * @param part "key" or "value"
+	 * @param supplier creates a configured instance
+	 * @return the decoder
+	 */
+	public static PartDecoder pooled(String part, Supplier<Deserializer<?>> supplier) {
+		Deserializer<?> first = supplier.get();
+		return new PartDecoder(part, first, () -> new Deserializers(first, supplier));
+	}
+
+	/**
+	 * Creates a decoder with one instance, used by one thread at a time.
+	 * @param part "key" or "value"
+	 * @param deserializer the instance
+	 * @return the decoder
+	 */
+	public static PartDecoder single(String part, Deserializer<?> deserializer) {
+		return new PartDecoder(part, deserializer, () -> shared(deserializer));
+	}
+
+	/**
+	 * Whether it has a certain deserializer.
+	 * @param type its class
+	 * @return {@code false} also for a subclass
+	 */
+	public boolean uses(Class<?> type) {
+		return this.first.getClass() == type;
+	}
+
+	/** Whether it only decodes UTF-8 to a string. */
+	boolean isUtf8() {
+		return this.isUtf8;
+	}
+
+	private static Deserializers shared(Deserializer<?> deserializer) {
+		synchronized (SHARED) {
+			WeakReference<Deserializers> known = SHARED.get(deserializer);
+			Deserializers instances = (known != null) ? known.get() : null;
+			if (instances == null) {
+				instances = new Deserializers(deserializer, null);
+				SHARED.put(deserializer, new WeakReference<>(instances));
+			}
+			return instances;
+		}
+	}
+
+	/**
+	 * Deserializes a key or a value. As in Kafka's consumer, no deserializer sees
+	 * {@code null}.
+	 */
+	@Nullable Object decode(String topic, Headers headers, byte @Nullable [] data) {
+		if (data == null || this.instances == null) {
+			return (data != null) ? decode(this.first, topic, headers, data) : null;
+		}
+		Deserializer<?> deserializer = take(this.instances);
+		long start = TimeSource.SYSTEM.nanoTime();
+		try {
+			return decode(deserializer, topic, headers, data);
+		}
+		finally {
+			this.instances.giveBack(deserializer, TimeSource.SYSTEM.nanoTime() - start);
+		}
+	}
+
+	private Deserializer<?> take(Deserializers from) {
+		try {
+			return from.take();
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new QueueException("Interrupted while waiting for the deserializer of the " + this.part, ex);
+		}
+	}
+
+	private @Nullable Object decode(Deserializer<?> deserializer, String topic, Headers headers, byte[] data) {
+		Header before = headers.lastHeader(this.exceptionHeader);
+		Object decoded;
+		try {
+			decoded = deserializer.deserialize(topic, headers, data);
+		}
+		catch (Exception ex) {
+			throw new UndecodableRecordException(this.part, deserializer.getClass().getName(), ex);
+		}
+		catch (OutOfMemoryError ex) {
+			// A corrupt length field requests an impossible array size. The record is at
+			// fault, not the memory.
+			if (String.valueOf(ex.getMessage()).startsWith(ARRAY_TOO_LARGE)) {
+				throw new UndecodableRecordException(this.part, deserializer.getClass().getName(),
+						new IllegalArgumentException(ARRAY_TOO_LARGE));
+			}
+			throw ex;
+		}
+		// An ErrorHandlingDeserializer returns null and puts its exception into a header.
+		Header after = headers.lastHeader(this.exceptionHeader);
+		if (decoded == null && after != null && after != before) {
+			Throwable cause = SerializationUtils.byteArrayToDeserializationException(LOGGER, after);
+			throw new UndecodableRecordException(this.part, deserializer.getClass().getName(), cause);
+		}
+		// A handler may modify the byte array it gets.
+		return (decoded == data) ? data.clone() : decoded;
+	}
+
+}

@@ -1,0 +1,144 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.core.MethodParameter;
+import org.springframework.kafka.annotation.KafkaListenerConfigurer;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistrar;
+import org.springframework.kafka.config.MultiMethodKafkaListenerEndpoint;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.converter.SimpleMessageConverter;
+import org.springframework.messaging.handler.annotation.support.PayloadMethodArgumentResolver;
+import org.springframework.messaging.handler.invocation.HandlerMethodArgumentResolver;
+import org.springframework.messaging.handler.invocation.HandlerMethodArgumentResolverComposite;
+import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
+import org.springframework.util.ObjectUtils;
+import org.springframework.validation.Errors;
+import org.springframework.validation.SmartValidator;
+import org.springframework.validation.ValidationUtils;
+import org.springframework.validation.Validator;
+
+/**
+ * Validates the {@code @Valid} payloads of queues. Spring Kafka has one validator for all
+ * listeners, so setting that would change the plain ones. <em>Thread-safe.</em>
+ *
+ * @since 0.1.0
+ */
+public final class PayloadValidation implements KafkaListenerConfigurer {
+
+	private final ObjectProvider<Validator> validators;
+
+	/** Volatile; set before the first container is created. */
+	private volatile @Nullable KafkaListenerEndpointRegistrar registrar;
+
+	/**
+	 * Creates a validation.
+	 * @param validators validators of the application. If none is primary, each checks
+	 * the payloads that it supports
+	 */
+	public PayloadValidation(ObjectProvider<Validator> validators) {
+		this.validators = validators;
+	}
+
+	@Override
+	public void configureKafkaListeners(KafkaListenerEndpointRegistrar endpoints) {
+		this.registrar = endpoints;
+	}
+
+	/**
+	 * Adds the validation to a class with a default handler, whose payloads pass no
+	 * resolver.
+	 * @param endpoint the endpoint of a queue
+	 */
+	public void addTo(MultiMethodKafkaListenerEndpoint<?, ?> endpoint) {
+		if (isNeeded()) {
+			endpoint.setValidator(validator());
+		}
+	}
+
+	/**
+	 * Adds the validation to a method.
+	 * @param method a handler of a queue
+	 * @return the same handler
+	 */
+	public InvocableHandlerMethod addTo(InvocableHandlerMethod method) {
+		if (isNeeded() && Stream.of(method.getMethodParameters()).anyMatch(MethodParameter::hasParameterAnnotations)) {
+			// Spring has no getter for them.
+			var resolvers = (HandlerMethodArgumentResolverComposite) Objects
+				.requireNonNull(new DirectFieldAccessor(method).getPropertyValue("resolvers"));
+			Validator validator = validator();
+			method.setMessageMethodArgumentResolvers(
+					new HandlerMethodArgumentResolverComposite().addResolvers(resolvers.getResolvers()
+						.stream()
+						.map((resolver) -> (resolver instanceof PayloadMethodArgumentResolver)
+								? new ValidatingResolver(resolver, validator) : resolver)
+						.toList()));
+		}
+		return method;
+	}
+
+	/** The application may have given Spring Kafka a validator itself. */
+	private boolean isNeeded() {
+		KafkaListenerEndpointRegistrar endpoints = this.registrar;
+		return endpoints == null
+				|| (endpoints.getValidator() == null && endpoints.getMessageHandlerMethodFactory() == null);
+	}
+
+	private Validator validator() {
+		return this.validators.getIfUnique(() -> new SupportingValidators(this.validators.orderedStream().toList()));
+	}
+
+	private record SupportingValidators(List<Validator> all) implements SmartValidator {
+
+		@Override
+		public boolean supports(Class<?> type) {
+			return true;
+		}
+
+		@Override
+		public void validate(Object payload, Errors errors) {
+			validate(payload, errors, new Object[0]);
+		}
+
+		@Override
+		public void validate(Object payload, Errors errors, Object... groups) {
+			this.all.stream()
+				.filter((validator) -> validator.supports(payload.getClass()))
+				.forEach((validator) -> ValidationUtils.invokeValidator(validator, payload, errors, groups));
+		}
+
+	}
+
+	/** It inherits Spring's rules for annotations, groups and the exception. */
+	private static final class ValidatingResolver extends PayloadMethodArgumentResolver {
+
+		private final HandlerMethodArgumentResolver payloads;
+
+		ValidatingResolver(HandlerMethodArgumentResolver payloads, Validator validator) {
+			super(new SimpleMessageConverter(), validator);
+			this.payloads = payloads;
+		}
+
+		@Override
+		public boolean supportsParameter(MethodParameter parameter) {
+			return this.payloads.supportsParameter(parameter);
+		}
+
+		@Override
+		public @Nullable Object resolveArgument(MethodParameter parameter, Message<?> message) throws Exception {
+			Object argument = this.payloads.resolveArgument(parameter, message);
+			Object payload = ObjectUtils.unwrapOptional(argument);
+			if (payload != null) {
+				validate(message, parameter, payload);
+			}
+			return argument;
+		}
+
+	}
+
+}

@@ -1,0 +1,58 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
+
+/**
+ * Deserializes a polled record for its handler. The handler gets a copy of the headers,
+ * so it cannot change what a dead letter will contain. <em>Thread-safe.</em>
+ */
+public final class RecordDecoder {
+
+	private final PartDecoder keys;
+
+	private final PartDecoder values;
+
+	/**
+	 * Creates a decoder.
+	 * @param keys deserializes keys
+	 * @param values deserializes values
+	 */
+	public RecordDecoder(PartDecoder keys, PartDecoder values) {
+		this.keys = keys;
+		this.values = values;
+	}
+
+	/**
+	 * Deserializes a record. The handler sees topic, offset and time of the record that
+	 * was sent, also if it has waited in another topic since.
+	 */
+	public ConsumerRecord<Object, Object> decode(Attempt attempt) {
+		ConsumerRecord<byte[], byte[]> record = asSent(attempt);
+		Headers headers = new RecordHeaders();
+		// toArray() is cheap for records without headers.
+		for (Header header : record.headers().toArray()) {
+			Schedule.check(header, attempt);
+			headers.add(header);
+		}
+		Object key = this.keys.decode(record.topic(), headers, record.key());
+		Object value = this.values.decode(record.topic(), headers, record.value());
+		if (value instanceof String text && this.values.isUtf8()) {
+			return new TextRecord(record, key, text, headers);
+		}
+		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
+				record.timestampType(), record.serializedKeySize(), record.serializedValueSize(), key, value, headers,
+				record.leaderEpoch());
+	}
+
+	/** The record of an attempt, at the place to which it was sent. */
+	public static ConsumerRecord<byte[], byte[]> asSent(Attempt attempt) {
+		return attempt.delivery().assignment().stage().original(attempt.record());
+	}
+
+}

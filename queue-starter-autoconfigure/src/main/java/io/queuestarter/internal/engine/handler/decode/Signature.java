@@ -1,0 +1,136 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.lang.reflect.TypeVariable;
+import java.lang.reflect.WildcardType;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.MethodParameter;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedMethod;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.messaging.handler.annotation.Payload;
+
+import io.queuestarter.QueueContext;
+
+/**
+ * The types in which a handler method takes its values. Spring Kafka's own inference
+ * stops at wildcards, type variables, {@code @Valid} and a leading {@link QueueContext}.
+ *
+ * @param method the handler
+ * @param bean class of its bean, which binds the type variables of a base class
+ * @param takesBatch whether a {@code List} parameter has one element for each record
+ * @since 0.1.0
+ */
+public record Signature(Method method, Class<?> bean, boolean takesBatch) {
+
+	private static final Pattern INFRASTRUCTURE = Pattern
+		.compile("(org\\.springframework\\.(kafka|messaging)|org\\.apache\\.kafka\\.clients|kotlin\\.coroutines)\\..*");
+
+	/** Any other annotation may belong to a resolver of the application. */
+	private static final Pattern ON_PAYLOADS = Pattern
+		.compile("jakarta\\.validation\\..*|.*[.$](Valid\\w*|Nullable|No[nt][Nn]ull)");
+
+	/**
+	 * Type of one payload, also within a {@code Message} or a batch.
+	 * @return {@code null} if the method takes none
+	 */
+	public @Nullable Type payload() {
+		return parameters().filter((parameter) -> rank(parameter) >= 0)
+			.sorted(Comparator.comparingInt(this::rank))
+			.flatMap((parameter) -> Stream.ofNullable(payloadIn(oneRecord(parameter))))
+			.findFirst()
+			.orElse(null);
+	}
+
+	/**
+	 * Type of the value of a {@code ConsumerRecord} parameter, also within a batch.
+	 * @return {@code null} if the method takes none
+	 */
+	public @Nullable Type recordValue() {
+		return parameters().map(this::oneRecord)
+			.filter((type) -> classOf(type) == ConsumerRecord.class)
+			.map((type) -> argument(type, 1))
+			.findFirst()
+			.orElse(null);
+	}
+
+	/**
+	 * Whether the method needs the bytes of a value, whatever annotations its parameter
+	 * has.
+	 * @return {@code true} for an array of bytes or a Protobuf message
+	 */
+	public boolean isBinary() {
+		Stream<Type> payloads = parameters().filter((parameter) -> !parameter.hasParameterAnnotation(Header.class))
+			.flatMap((parameter) -> Stream.ofNullable(payloadIn(oneRecord(parameter))));
+		return payloads.anyMatch(Signature::isBinaryType) || (payload() == null && isBinaryType(recordValue()));
+	}
+
+	private static boolean isBinaryType(@Nullable Type type) {
+		return classOf(type) == byte[].class || Protobufs.isGenerated(classOf(type));
+	}
+
+	/** They include the annotations of an interface. */
+	private Stream<MethodParameter> parameters() {
+		return Stream.of(new AnnotatedMethod(this.method).getMethodParameters());
+	}
+
+	/** The lowest rank is the payload; a negative one never is. */
+	private int rank(MethodParameter parameter) {
+		if (parameter.hasParameterAnnotation(Payload.class) || (this.takesBatch
+				&& parameter.getParameterType() == List.class && !parameter.hasParameterAnnotation(Header.class))) {
+			return 0;
+		}
+		if (!parameter.hasParameterAnnotations()) {
+			return 1;
+		}
+		return Stream.of(parameter.getParameterAnnotations())
+			.allMatch((annotation) -> ON_PAYLOADS.matcher(annotation.annotationType().getName()).matches()) ? 2 : -1;
+	}
+
+	private Type oneRecord(MethodParameter parameter) {
+		Type type = resolve(parameter.getGenericParameterType());
+		return (this.takesBatch && classOf(type) == List.class) ? argument(type, 0) : type;
+	}
+
+	private @Nullable Type payloadIn(Type type) {
+		Class<?> raw = classOf(type);
+		if (raw == Message.class) {
+			return (argument(type, 0) != Object.class) ? argument(type, 0) : null;
+		}
+		return (raw == QueueContext.class || INFRASTRUCTURE.matcher(raw.getName()).matches()) ? null : type;
+	}
+
+	private Type argument(Type type, int index) {
+		return (type instanceof ParameterizedType generic) ? resolve(generic.getActualTypeArguments()[index])
+				: Object.class;
+	}
+
+	/** Kotlin compiles {@code List<Event>} to {@code List<? extends Event>}. */
+	private Type resolve(Type type) {
+		if (type instanceof WildcardType wildcard) {
+			return resolve(wildcard.getUpperBounds()[0]);
+		}
+		Type bound = GenericTypeResolver.resolveType(type, this.bean);
+		return (bound instanceof TypeVariable<?> variable) ? variable.getBounds()[0] : bound;
+	}
+
+	/**
+	 * The class of a type.
+	 * @param type any type
+	 * @return {@code Object} if it is unknown
+	 */
+	public static Class<?> classOf(@Nullable Type type) {
+		return ResolvableType.forType(type).toClass();
+	}
+
+}

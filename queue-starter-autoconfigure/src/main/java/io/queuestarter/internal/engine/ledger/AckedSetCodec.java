@@ -1,0 +1,425 @@
+package io.queuestarter.internal.engine.ledger;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+
+/**
+ * Encodes the settled offsets above a watermark as Kafka commit metadata, and decodes
+ * them. <em>Not thread-safe</em>, except {@link #decode}.
+ * <p>
+ * The text consists of the format version, one letter for the encoding, and a Base64url
+ * body without padding. The body contains a checksum, the end of the started offsets, and
+ * the settled offsets.
+ * <p>
+ * A {@link CrashMark} follows the end of the started offsets, and the letter is then in
+ * upper case. Format versions before 6 ignore such a text. {@link CrashMark#START} is
+ * written at every start, so it has a form that they read: one more byte, of value 0, in
+ * the number before.
+ * <p>
+ * The checksum includes the watermark, because all offsets are relative to it. Tools that
+ * translate offsets between clusters may copy the text next to another offset; the
+ * checksum then fails. If the offset stays the same, the {@link PartitionStamp} reveals
+ * the copy.
+ * <p>
+ * There are two encodings, and the shorter one is used:
+ * <ul>
+ * <li>Run lengths: alternating lengths of unsettled and settled ranges, as
+ * variable-length integers.</li>
+ * <li>Bitmap: one bit per offset.</li>
+ * </ul>
+ * <p>
+ * The end of a gap has the same form: one more byte in the length of the unsettled range
+ * before it. Format versions before 9 read such a text, without the gaps. A bitmap has no
+ * gaps, so it is used for them only if the run lengths do not fit.
+ * <p>
+ * The text never exceeds the broker's default limit of 4,096 characters
+ * ({@code offset.metadata.max.bytes}). To avoid truncation, check {@link #hasRoomFor}
+ * before tracking more records. If the offsets still do not fit, the encoding that covers
+ * more is used and the highest offsets are dropped. After a rebalance, records at dropped
+ * offsets run again; none are lost.
+ */
+/*
+ * Buffers are reused, because every partition is committed about once per second. Each
+ * buffer starts with space for the checksum.
+ */
+public final class AckedSetCodec {
+
+	/**
+	 * Maximum length of the text: the broker's default {@code offset.metadata.max.bytes}.
+	 */
+	public static final int MAX_LENGTH = 4096;
+
+	static final String MARK = "qs2";
+
+	static final char RUNS = 'r';
+
+	static final char BITMAP = 'b';
+
+	private static final byte[] BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+		.getBytes(StandardCharsets.ISO_8859_1);
+
+	static final int CHECKSUM_BYTES = Integer.BYTES;
+
+	private static final int MAX_BYTES = (MAX_LENGTH - MARK.length() - 1) / 4 * 3;
+
+	/** Maximum length of a variable-length integer. */
+	private static final int NUMBER_BYTES = 10;
+
+	/**
+	 * Bytes for one unsettled record and the settled range after it, up to two million
+	 * offsets. Longer ranges use the reserve.
+	 */
+	private static final int RANGE_BYTES = 4;
+
+	private static final int RESERVE_BYTES = 2 * NUMBER_BYTES;
+
+	/**
+	 * Space for a bitmap of 10,000 offsets. If a broker allows less, the text is
+	 * truncated instead of tracking fewer records.
+	 */
+	private static final int MIN_ROOM = 1250;
+
+	private final OffsetRanges.Builder ranges = new OffsetRanges.Builder();
+
+	/** The extra bytes hold the range that exceeds the limit, before it is removed. */
+	private final Encoding runs = new Encoding(MAX_BYTES + 2 * NUMBER_BYTES);
+
+	private final Encoding bitmap = new Encoding(MAX_BYTES);
+
+	private final Checksum checksum = new Checksum();
+
+	private final byte[] text = new byte[MAX_LENGTH];
+
+	/** Maximum length of the body, in bytes. */
+	private int maxBytes = MAX_BYTES;
+
+	/**
+	 * Halves the maximum length of later texts. Call this if the broker's limit is below
+	 * its default. Offsets that do not fit are dropped, highest first.
+	 */
+	public void shorten() {
+		this.maxBytes /= 2;
+	}
+
+	/**
+	 * Whether the text can hold all settled offsets of a ledger, in whatever order its
+	 * records are settled.
+	 * <p>
+	 * A bitmap needs one bit per offset. Run lengths need at most one range per unsettled
+	 * record. Progress restored from an earlier assignment always fits.
+	 * @param ledger the ledger
+	 * @param open number of its unsettled records
+	 * @return {@code false} if no more records should be tracked
+	 */
+	public boolean hasRoomFor(PartitionLedger<?> ledger, int open) {
+		return ledger.rangesAhead() > 0 || ledger.span() <= 8L * room() || (long) RANGE_BYTES * open <= room();
+	}
+
+	private int room() {
+		return Math.max(this.maxBytes - CHECKSUM_BYTES - RESERVE_BYTES, MIN_ROOM);
+	}
+
+	/**
+	 * Used share of the available text length.
+	 * @param ledger the ledger
+	 * @param open number of its unsettled records
+	 * @return the share; above 1, no more records should be tracked
+	 */
+	public double load(PartitionLedger<?> ledger, int open) {
+		return Math.min(bitmapLoad(ledger.span()), (double) RANGE_BYTES * open / room());
+	}
+
+	/**
+	 * Share of the text that a bitmap takes.
+	 * @param span number of its offsets
+	 * @return the share
+	 */
+	public double bitmapLoad(long span) {
+		return span / (8.0 * room());
+	}
+
+	/**
+	 * Share of the text that the run lengths of a ledger take at most, in whatever order
+	 * its records are settled.
+	 * @param ledger one of the ledgers of a partition
+	 * @param open number of its unsettled records
+	 * @return the share
+	 */
+	public double runsLoad(PartitionLedger<?> ledger, int open) {
+		long count = Math.min(open, (ledger.span() + 1) / 2) + ledger.rangesAhead();
+		// A length takes one byte up to 127.
+		long longer = Math.min(2 * count, (ledger.reach() - ledger.watermark()) / 128);
+		return (2.0 * count + longer + NUMBER_BYTES) / room();
+	}
+
+	/**
+	 * Encodes the settled offsets of a ledger above its watermark.
+	 * @param ledger the ledger
+	 * @param begun end of the offsets for which a handler was called, exclusive
+	 * @return the encoded offsets, with an empty text if there are none
+	 */
+	public Encoded encode(PartitionLedger<?> ledger, long begun) {
+		return encode(ledger, begun, PartitionStamp.NONE, CrashMark.NONE);
+	}
+
+	/**
+	 * The same with a mark, and with a stamp if the text is about single records.
+	 * @param ledger the ledger
+	 * @param begun end of the started offsets
+	 * @param stamp stamp of its partition
+	 * @param mark what the owner is doing
+	 * @return the text
+	 */
+	public Encoded encode(PartitionLedger<?> ledger, long begun, PartitionStamp stamp, CrashMark mark) {
+		this.ranges.clear();
+		ledger.collectSettled(this.ranges);
+		return encodeRanges(ledger.watermark(), begun, List.of(), stampIfNeeded(stamp, mark), mark);
+	}
+
+	/**
+	 * Encodes progress above a watermark.
+	 * @param watermark the offset that is committed with the text
+	 * @param set the progress
+	 * @return the encoded offsets, with an empty text if there are none
+	 */
+	public Encoded encode(long watermark, AckedSet set) {
+		return encode(watermark, set, PartitionStamp.NONE);
+	}
+
+	/**
+	 * The same with a stamp.
+	 * @param watermark the committed offset
+	 * @param set progress above it
+	 * @param stamp stamp of the partition
+	 * @return the text
+	 */
+	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp) {
+		this.ranges.clear();
+		this.ranges.addAllFrom(set.settled(), watermark);
+		return encodeRanges(watermark, set.begun(), set.gapEnds(), stamp, CrashMark.NONE);
+	}
+
+	/**
+	 * The same with a mark, and with a stamp if the text is about single records.
+	 * @param watermark the committed offset
+	 * @param set progress above it
+	 * @param stamp stamp of the partition
+	 * @param mark what the owner is doing
+	 * @return the text
+	 */
+	public Encoded encode(long watermark, AckedSet set, PartitionStamp stamp, CrashMark mark) {
+		this.ranges.clear();
+		this.ranges.addAllFrom(set.settled(), watermark);
+		return encodeRanges(watermark, set.begun(), set.gapEnds(), stampIfNeeded(stamp, mark), mark);
+	}
+
+	private PartitionStamp stampIfNeeded(PartitionStamp stamp, CrashMark mark) {
+		return (this.ranges.size() > 0 || mark.offset() >= 0) ? stamp : PartitionStamp.NONE;
+	}
+
+	private Encoded encodeRanges(long watermark, long begun, List<Long> gapEnds, PartitionStamp stamp, CrashMark mark) {
+		int count = this.ranges.size();
+		if (count == 0 && begun <= watermark && mark.equals(CrashMark.NONE)) {
+			return Encoded.NOTHING;
+		}
+		Head head = new Head(stamp.with(Math.max(begun - watermark, 0)), mark, watermark);
+		this.bitmap.begin(head);
+		if (this.maxBytes < Math.max(CHECKSUM_BYTES + NUMBER_BYTES, this.bitmap.length)) {
+			return new Encoded("", count > 0);
+		}
+		Encoding best = choose(watermark, head, gapEnds);
+		char letter = head.letter((best == this.bitmap) ? BITMAP : RUNS);
+		int sum = this.checksum.of(watermark, letter, best.content, CHECKSUM_BYTES, best.length);
+		for (int i = 0; i < CHECKSUM_BYTES; i++) {
+			best.content[i] = (byte) (sum >>> (Integer.SIZE - Byte.SIZE * (i + 1)));
+		}
+		return new Encoded(text(letter, best), count > 0 && best.upTo < this.ranges.last(count - 1));
+	}
+
+	/** Run lengths need at least two bytes per range. */
+	private Encoding choose(long watermark, Head head, List<Long> gapEnds) {
+		int count = this.ranges.size();
+		long span = (count > 0) ? this.ranges.last(count - 1) - watermark + 1 : 0;
+		long room = (this.maxBytes - this.bitmap.length) * 8L;
+		boolean needsRuns = span > room || (count > 0 && !gapEnds.isEmpty());
+		if (needsRuns || span > 16L * count) {
+			writeRuns(watermark, head, gapEnds);
+			boolean complete = this.runs.upTo == this.ranges.last(count - 1);
+			if (complete && (needsRuns || this.runs.length <= this.bitmap.length + (span + 7) / 8)) {
+				return this.runs;
+			}
+			if (!complete && this.runs.upTo - watermark >= room) {
+				return this.runs;
+			}
+		}
+		writeBitmap(watermark, Math.min(span, room));
+		return this.bitmap;
+	}
+
+	private void writeRuns(long watermark, Head head, List<Long> gapEnds) {
+		Encoding encoding = this.runs;
+		encoding.begin(head);
+		long position = watermark;
+		int gap = 0;
+		for (int range = 0; range < this.ranges.size(); range++) {
+			int start = encoding.length;
+			encoding.number(this.ranges.first(range) - position);
+			int before = gap;
+			while (gap < gapEnds.size() && gapEnds.get(gap) <= this.ranges.last(range)) {
+				gap++;
+			}
+			if (gap > before) {
+				encoding.pad();
+			}
+			encoding.number(this.ranges.last(range) - this.ranges.first(range) + 1);
+			if (encoding.length > this.maxBytes) {
+				encoding.length = start;
+				break;
+			}
+			position = this.ranges.last(range) + 1;
+		}
+		encoding.upTo = position - 1;
+	}
+
+	/** Writes up to eight bits of a range at once. */
+	private void writeBitmap(long watermark, long bits) {
+		byte[] content = this.bitmap.content;
+		int start = this.bitmap.length;
+		Arrays.fill(content, start, start + (int) ((bits + 7) / 8), (byte) 0);
+		long end = 0;
+		for (int range = 0; range < this.ranges.size(); range++) {
+			long bit = this.ranges.first(range) - watermark;
+			long behind = Math.min(this.ranges.last(range) + 1 - watermark, bits);
+			while (bit < behind) {
+				int shift = (int) (bit & 7);
+				int width = (int) Math.min(8 - shift, behind - bit);
+				content[start + (int) (bit >>> 3)] |= (byte) (((1 << width) - 1) << shift);
+				bit += width;
+				end = bit;
+			}
+		}
+		this.bitmap.length = start + (int) ((end + 7) / 8);
+		this.bitmap.upTo = watermark + end - 1;
+	}
+
+	private String text(char letter, Encoding encoding) {
+		byte[] target = this.text;
+		int length = 0;
+		for (int i = 0; i < MARK.length(); i++) {
+			target[length++] = (byte) MARK.charAt(i);
+		}
+		target[length++] = (byte) letter;
+		for (int i = 0; i < encoding.length; i += 3) {
+			int left = Math.min(3, encoding.length - i);
+			int three = (encoding.content[i] & 0xFF) << 16;
+			three |= (left > 1) ? (encoding.content[i + 1] & 0xFF) << 8 : 0;
+			three |= (left > 2) ? encoding.content[i + 2] & 0xFF : 0;
+			for (int digit = 0; digit <= left; digit++) {
+				target[length++] = BASE64[(three >>> (18 - 6 * digit)) & 0x3F];
+			}
+		}
+		return new String(target, 0, length, StandardCharsets.ISO_8859_1);
+	}
+
+	/**
+	 * Decodes commit metadata. Thread-safe.
+	 * @param watermark the offset that was committed with the text
+	 * @param metadata the text
+	 * @return the progress; nothing if the text is damaged, has another format or belongs
+	 * to another watermark
+	 */
+	public static Optional<AckedSet> decode(long watermark, String metadata) {
+		return AckedSetText.read(watermark, metadata).map(AckedSetText::set);
+	}
+
+	/**
+	 * Encoded offsets.
+	 *
+	 * @param text the commit metadata
+	 * @param truncated whether settled offsets were dropped because they did not fit
+	 */
+	public record Encoded(String text, boolean truncated) {
+
+		static final Encoded NOTHING = new Encoded("", false);
+
+	}
+
+	/** What the body has before the settled offsets. */
+	private record Head(long begun, CrashMark mark, long watermark) {
+
+		boolean isLong() {
+			return !this.mark.equals(CrashMark.NONE) && !this.mark.equals(CrashMark.START);
+		}
+
+		char letter(char encoding) {
+			return isLong() ? Character.toUpperCase(encoding) : encoding;
+		}
+
+	}
+
+	/** Buffer for one encoding. */
+	private static final class Encoding {
+
+		private final byte[] content;
+
+		private int length;
+
+		/** Highest offset covered, settled or not. */
+		private long upTo;
+
+		Encoding(int size) {
+			this.content = new byte[size];
+		}
+
+		void begin(Head head) {
+			this.length = CHECKSUM_BYTES;
+			number(head.begun());
+			CrashMark mark = head.mark();
+			if (head.isLong()) {
+				number(mark.step().ordinal());
+				number(mark.crashes());
+				number(Math.max(0, mark.offset() - head.watermark() + 1));
+			}
+			else if (mark.equals(CrashMark.START)) {
+				pad();
+			}
+		}
+
+		/** Adds a byte to the last number, which keeps its value. */
+		void pad() {
+			this.content[this.length - 1] |= (byte) 0x80;
+			this.content[this.length++] = 0;
+		}
+
+		void number(long number) {
+			long rest = number;
+			while ((rest & ~0x7FL) != 0) {
+				this.content[this.length++] = (byte) ((rest & 0x7F) | 0x80);
+				rest >>>= 7;
+			}
+			this.content[this.length++] = (byte) rest;
+		}
+
+	}
+
+	static final class Checksum {
+
+		private final CRC32C crc = new CRC32C();
+
+		private final byte[] context = new byte[Long.BYTES + Character.BYTES];
+
+		int of(long watermark, char letter, byte[] content, int from, int to) {
+			ByteBuffer.wrap(this.context).putLong(watermark).putChar(letter);
+			this.crc.reset();
+			this.crc.update(this.context, 0, this.context.length);
+			this.crc.update(content, from, to - from);
+			return (int) this.crc.getValue();
+		}
+
+	}
+
+}

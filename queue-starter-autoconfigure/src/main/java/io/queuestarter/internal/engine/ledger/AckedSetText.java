@@ -1,0 +1,150 @@
+package io.queuestarter.internal.engine.ledger;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Commit metadata that {@link AckedSetCodec} wrote, after it was read.
+ *
+ * @param set the progress above the watermark
+ * @param stamp the partition that it was written for
+ * @param mark what its owner was doing
+ */
+public record AckedSetText(AckedSet set, PartitionStamp stamp, CrashMark mark) {
+
+	private static final Pattern NEWER = Pattern.compile("qs([3-9]|[1-9][0-9])");
+
+	/**
+	 * Whether metadata has the prefix of a later version.
+	 * @param metadata the text
+	 * @return {@code true} if so
+	 */
+	public static boolean isNewer(String metadata) {
+		return NEWER.matcher(metadata).lookingAt();
+	}
+
+	/**
+	 * Reads commit metadata.
+	 * @param watermark the committed offset
+	 * @param metadata the text
+	 * @return nothing if the text is foreign, damaged or belongs to another watermark
+	 */
+	public static Optional<AckedSetText> read(long watermark, String metadata) {
+		if (metadata.isEmpty()) {
+			return Optional.of(new AckedSetText(AckedSet.EMPTY, PartitionStamp.NONE, CrashMark.NONE));
+		}
+		int mark = AckedSetCodec.MARK.length();
+		if (!metadata.startsWith(AckedSetCodec.MARK) || metadata.length() <= mark + 1) {
+			return Optional.empty();
+		}
+		try {
+			return read(watermark, metadata.charAt(mark), Base64.getUrlDecoder().decode(metadata.substring(mark + 1)));
+		}
+		catch (IllegalArgumentException | ArithmeticException ex) {
+			return Optional.empty();
+		}
+	}
+
+	private static Optional<AckedSetText> read(long watermark, char letter, byte[] body) {
+		int start = AckedSetCodec.CHECKSUM_BYTES;
+		if (body.length <= start || ByteBuffer.wrap(body).getInt() != new AckedSetCodec.Checksum().of(watermark, letter,
+				body, start, body.length)) {
+			return Optional.empty();
+		}
+		Reader reader = new Reader(body, start);
+		long first = reader.number();
+		long begun = Math.addExact(watermark, PartitionStamp.begunIn(first));
+		CrashMark mark = Character.isUpperCase(letter) ? readMark(watermark, reader)
+				: reader.wasPadded(start) ? CrashMark.START : CrashMark.NONE;
+		List<Long> gapEnds = new ArrayList<>();
+		Optional<OffsetRanges> settled = switch (Character.toLowerCase(letter)) {
+			case AckedSetCodec.RUNS -> Optional.of(readRuns(watermark, reader, gapEnds));
+			case AckedSetCodec.BITMAP -> Optional.of(readBitmap(watermark, reader));
+			default -> Optional.empty();
+		};
+		return settled.map((ranges) -> new AckedSetText(new AckedSet(ranges, begun, List.copyOf(gapEnds)),
+				PartitionStamp.in(first), mark));
+	}
+
+	private static CrashMark readMark(long watermark, Reader reader) {
+		CrashMark.Step[] steps = CrashMark.Step.values();
+		long step = reader.number();
+		int crashes = Math.toIntExact(reader.number());
+		long place = reader.number();
+		if (step >= steps.length) {
+			throw new IllegalArgumentException("Unknown step " + step);
+		}
+		return new CrashMark(steps[(int) step], crashes, (place > 0) ? Math.addExact(watermark, place - 1) : -1);
+	}
+
+	private static OffsetRanges readRuns(long watermark, Reader reader, List<Long> gapEnds) {
+		OffsetRanges.Builder ranges = new OffsetRanges.Builder();
+		long position = watermark;
+		while (reader.hasMore()) {
+			int start = reader.index;
+			long first = Math.addExact(position, reader.number());
+			if (reader.wasPadded(start)) {
+				gapEnds.add(first);
+			}
+			position = Math.addExact(first, reader.number());
+			ranges.add(first, position - 1);
+		}
+		return ranges.build();
+	}
+
+	private static OffsetRanges readBitmap(long watermark, Reader reader) {
+		OffsetRanges.Builder ranges = new OffsetRanges.Builder();
+		for (long offset = watermark; reader.hasMore(); offset = Math.addExact(offset, 8L)) {
+			byte bits = reader.next();
+			for (int bit = 0; bit < 8; bit++) {
+				if ((bits & (1 << bit)) != 0) {
+					ranges.add(offset + bit, offset + bit);
+				}
+			}
+		}
+		return ranges.build();
+	}
+
+	private static final class Reader {
+
+		private final byte[] content;
+
+		private int index;
+
+		Reader(byte[] content, int index) {
+			this.content = content;
+			this.index = index;
+		}
+
+		boolean hasMore() {
+			return this.index < this.content.length;
+		}
+
+		/** Whether the last number, which began at an index, had a byte too many. */
+		boolean wasPadded(int start) {
+			return this.index - start > 1 && this.content[this.index - 1] == 0;
+		}
+
+		byte next() {
+			return this.content[this.index++];
+		}
+
+		long number() {
+			long number = 0;
+			for (int shift = 0; shift < Long.SIZE && hasMore(); shift += 7) {
+				byte part = next();
+				number |= (long) (part & 0x7F) << shift;
+				if (part >= 0 && number >= 0) {
+					return number;
+				}
+			}
+			throw new IllegalArgumentException("Not a number at byte " + this.index);
+		}
+
+	}
+
+}

@@ -1,0 +1,302 @@
+package io.queuestarter.internal.engine.ledger;
+
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Immutable set of offsets, stored as sorted, disjoint ranges. <em>Thread-safe.</em>
+ */
+public final class OffsetRanges {
+
+	/**
+	 * The empty set.
+	 */
+	public static final OffsetRanges EMPTY = new OffsetRanges(new long[0], 0);
+
+	private final long[] bounds;
+
+	private final int ranges;
+
+	private OffsetRanges(long[] bounds, int ranges) {
+		this.bounds = bounds;
+		this.ranges = ranges;
+	}
+
+	/**
+	 * Number of ranges.
+	 * @return the number of ranges
+	 */
+	public int size() {
+		return this.ranges;
+	}
+
+	/**
+	 * Whether the set is empty.
+	 * @return {@code true} if empty
+	 */
+	public boolean isEmpty() {
+		return this.ranges == 0;
+	}
+
+	/**
+	 * First offset of a range.
+	 * @param range index of the range, from 0
+	 * @return the offset
+	 */
+	public long first(int range) {
+		return this.bounds[2 * range];
+	}
+
+	/**
+	 * Last offset of a range.
+	 * @param range index of the range, from 0
+	 * @return the offset, inclusive
+	 */
+	public long last(int range) {
+		return this.bounds[2 * range + 1];
+	}
+
+	/**
+	 * Number of offsets in the set.
+	 * @return the number of offsets
+	 */
+	public long count() {
+		long count = 0;
+		for (int range = 0; range < this.ranges; range++) {
+			count += last(range) - first(range) + 1;
+		}
+		return count;
+	}
+
+	/**
+	 * Whether the set contains an offset.
+	 * @param offset an offset
+	 * @return {@code true} if it does
+	 */
+	public boolean contains(long offset) {
+		int range = rangeFrom(offset);
+		return range < this.ranges && first(range) <= offset;
+	}
+
+	/** Number of ranges that end at or above an offset. */
+	int rangesFrom(long offset) {
+		return this.ranges - rangeFrom(offset);
+	}
+
+	/** Index of the first range that ends at or above an offset. */
+	private int rangeFrom(long offset) {
+		int low = 0;
+		int high = this.ranges;
+		while (low < high) {
+			int middle = (low + high) >>> 1;
+			if (last(middle) < offset) {
+				low = middle + 1;
+			}
+			else {
+				high = middle;
+			}
+		}
+		return low;
+	}
+
+	/**
+	 * Returns the offsets below a limit.
+	 * @param offset the limit, exclusive
+	 * @return the offsets below it
+	 */
+	public OffsetRanges below(long offset) {
+		Builder below = new Builder();
+		for (int range = 0; range < this.ranges && first(range) < offset; range++) {
+			below.add(first(range), Math.min(last(range), offset - 1));
+		}
+		return below.build();
+	}
+
+	/**
+	 * The offsets within limits.
+	 * @param from lowest offset
+	 * @param end offset after the highest
+	 * @return these offsets
+	 */
+	public OffsetRanges between(long from, long end) {
+		Builder between = new Builder();
+		if (from < end) {
+			between.addAll(this, from, end);
+		}
+		return between.build();
+	}
+
+	/**
+	 * Finds a missing offset.
+	 * @param offset where to start
+	 * @return the lowest offset from there on that is not contained
+	 */
+	public long nextMissing(long offset) {
+		int range = rangeFrom(offset);
+		return (range < this.ranges && first(range) <= offset) ? last(range) + 1 : offset;
+	}
+
+	/**
+	 * The offsets within limits that are not in the set.
+	 * @param from lowest offset
+	 * @param end offset after the highest
+	 * @return these offsets
+	 */
+	public OffsetRanges missing(long from, long end) {
+		Builder missing = new Builder();
+		long position = from;
+		for (int range = rangeFrom(from); range < this.ranges && first(range) < end; range++) {
+			if (first(range) > position) {
+				missing.add(position, first(range) - 1);
+			}
+			position = last(range) + 1;
+		}
+		if (position < end) {
+			missing.add(position, end - 1);
+		}
+		return missing.build();
+	}
+
+	/**
+	 * End of the set.
+	 * @return the offset after the highest one, or 0 if the set is empty
+	 */
+	public long end() {
+		return isEmpty() ? 0 : last(this.ranges - 1) + 1;
+	}
+
+	/**
+	 * Unites sets.
+	 * @param sets the sets, which may overlap
+	 * @return the offsets of all
+	 */
+	public static OffsetRanges union(List<OffsetRanges> sets) {
+		if (sets.size() <= 1) {
+			return sets.isEmpty() ? EMPTY : sets.get(0);
+		}
+		OffsetRanges left = union(sets.subList(0, sets.size() / 2));
+		OffsetRanges right = union(sets.subList(sets.size() / 2, sets.size()));
+		Builder both = new Builder();
+		long end = 0;
+		int inLeft = 0;
+		int inRight = 0;
+		while (inLeft < left.ranges || inRight < right.ranges) {
+			boolean isLeft = inRight == right.ranges
+					|| (inLeft < left.ranges && left.first(inLeft) < right.first(inRight));
+			OffsetRanges set = isLeft ? left : right;
+			int range = isLeft ? inLeft++ : inRight++;
+			if (set.last(range) >= end) {
+				both.add(Math.max(end, set.first(range)), set.last(range));
+				end = set.last(range) + 1;
+			}
+		}
+		return both.build();
+	}
+
+	@Override
+	public boolean equals(Object other) {
+		return other instanceof OffsetRanges that
+				&& Arrays.equals(this.bounds, 0, 2 * this.ranges, that.bounds, 0, 2 * that.ranges);
+	}
+
+	@Override
+	public int hashCode() {
+		int hash = 1;
+		for (int i = 0; i < 2 * this.ranges; i++) {
+			hash = 31 * hash + Long.hashCode(this.bounds[i]);
+		}
+		return hash;
+	}
+
+	@Override
+	public String toString() {
+		StringBuilder text = new StringBuilder("[");
+		for (int range = 0; range < this.ranges; range++) {
+			text.append((range > 0) ? ", " : "").append(first(range)).append('-').append(last(range));
+		}
+		return text.append(']').toString();
+	}
+
+	/**
+	 * Builds a set from ascending ranges. Adjacent ranges are joined. <em>Not
+	 * thread-safe.</em>
+	 */
+	public static final class Builder {
+
+		private long[] bounds = new long[16];
+
+		private int ranges;
+
+		/**
+		 * Adds a range above all others.
+		 * @param first first offset
+		 * @param last last offset, inclusive
+		 */
+		public void add(long first, long last) {
+			if (last < first || (this.ranges > 0 && first <= this.bounds[2 * this.ranges - 1])) {
+				throw new IllegalArgumentException("Range " + first + "-" + last + " is empty or not ascending");
+			}
+			if (this.ranges > 0 && first == this.bounds[2 * this.ranges - 1] + 1) {
+				this.bounds[2 * this.ranges - 1] = last;
+				return;
+			}
+			if (2 * this.ranges == this.bounds.length) {
+				this.bounds = Arrays.copyOf(this.bounds, 2 * this.bounds.length);
+			}
+			this.bounds[2 * this.ranges] = first;
+			this.bounds[2 * this.ranges + 1] = last;
+			this.ranges++;
+		}
+
+		/**
+		 * Adds the offsets of another set from a lower limit.
+		 * @param other the other set
+		 * @param from lowest offset to add
+		 */
+		public void addAllFrom(OffsetRanges other, long from) {
+			addAll(other, from, Long.MAX_VALUE);
+		}
+
+		/**
+		 * Adds the offsets of another set between two limits.
+		 * @param other the other set
+		 * @param from lowest offset to add
+		 * @param end upper limit, exclusive
+		 */
+		void addAll(OffsetRanges other, long from, long end) {
+			for (int range = other.rangeFrom(from); range < other.size() && other.first(range) < end; range++) {
+				add(Math.max(other.first(range), from), Math.min(other.last(range), end - 1));
+			}
+		}
+
+		/**
+		 * Removes all ranges and keeps the allocated memory.
+		 */
+		public void clear() {
+			this.ranges = 0;
+		}
+
+		int size() {
+			return this.ranges;
+		}
+
+		long first(int range) {
+			return this.bounds[2 * range];
+		}
+
+		long last(int range) {
+			return this.bounds[2 * range + 1];
+		}
+
+		/**
+		 * Builds the set.
+		 * @return the set of all added offsets
+		 */
+		public OffsetRanges build() {
+			return (this.ranges == 0) ? EMPTY
+					: new OffsetRanges(Arrays.copyOf(this.bounds, 2 * this.ranges), this.ranges);
+		}
+
+	}
+
+}

@@ -1,0 +1,68 @@
+package io.queuestarter.internal.engine.ledger;
+
+import java.nio.charset.StandardCharsets;
+import java.util.zip.CRC32C;
+
+/**
+ * Says for which partition commit metadata was written. MirrorMaker copies the metadata
+ * to a topic in which the same offsets hold other records.
+ *
+ * @param value a hash of 31 bits, or 0 for metadata without a stamp
+ */
+/*
+ * The stamp shares a number with the count of started offsets: bit 61 says that there is
+ * one, bits 30 to 60 hold it, and the bits below hold the count. Readers of versions 1
+ * and 2 use that number only for a meter. So they keep the settled offsets during a
+ * rolling upgrade or after a rollback, which a new prefix would not allow.
+ */
+public record PartitionStamp(int value) {
+
+	/**
+	 * Metadata of format versions 1 and 2.
+	 */
+	public static final PartitionStamp NONE = new PartitionStamp(0);
+
+	private static final long PRESENT = 1L << 61;
+
+	private static final int COUNT_BITS = 30;
+
+	/** Half of the room, because version 1 may lower the number and write it again. */
+	private static final long MOST_BEGUN = (1L << (COUNT_BITS - 1)) - 1;
+
+	/**
+	 * The stamp of a partition.
+	 * @param topic id of the topic, or its name if the broker has no ids
+	 * @param partition number of the partition
+	 * @return the stamp
+	 */
+	public static PartitionStamp of(String topic, int partition) {
+		CRC32C hash = new CRC32C();
+		hash.update((topic + "/" + partition).getBytes(StandardCharsets.UTF_8));
+		return new PartitionStamp(Math.max(1, (int) (hash.getValue() >>> 1)));
+	}
+
+	/**
+	 * Whether metadata with this stamp may be used for a partition.
+	 * @param topic id or name of the topic
+	 * @param partition number of the partition
+	 * @return {@code true} also if there is no stamp
+	 */
+	public boolean fits(String topic, int partition) {
+		return equals(NONE) || equals(of(topic, partition));
+	}
+
+	/** The number that holds this stamp and a count of started offsets. */
+	long with(long begun) {
+		return equals(NONE) ? begun : PRESENT + ((long) this.value << COUNT_BITS) + Math.min(begun, MOST_BEGUN);
+	}
+
+	static PartitionStamp in(long number) {
+		return (number < PRESENT) ? NONE
+				: new PartitionStamp((int) ((number - PRESENT + MOST_BEGUN + 1) >>> COUNT_BITS));
+	}
+
+	static long begunIn(long number) {
+		return Math.max(0, number - in(number).with(0));
+	}
+
+}

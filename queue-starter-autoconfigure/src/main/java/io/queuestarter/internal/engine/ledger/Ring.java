@@ -1,0 +1,68 @@
+package io.queuestarter.internal.engine.ledger;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the segments of a {@link PartitionLedger} by sequence. Empty entries between head
+ * and tail belong to completely settled segments. Only the consumer thread changes the
+ * ring. The ledger's volatile tail publishes the changes.
+ *
+ * @param <E> data kept for each unsettled record
+ */
+final class Ring<E> {
+
+	/**
+	 * Replaced by a larger array when full. Threads that still read the old array find
+	 * the same segments.
+	 */
+	private volatile @Nullable Segment<E>[] places = places(2);
+
+	/** A cleared segment for reuse. */
+	private @Nullable Segment<E> spare;
+
+	@SuppressWarnings("unchecked")
+	private static <E> @Nullable Segment<E>[] places(int number) {
+		return (Segment<E>[]) new Segment<?>[number];
+	}
+
+	private static int place(@Nullable Object[] places, long sequence) {
+		return (int) (sequence / Segment.SIZE) & (places.length - 1);
+	}
+
+	/**
+	 * Segment of a sequence, or null if the segment is completely settled. Thread-safe.
+	 */
+	@Nullable Segment<E> get(long sequence) {
+		@Nullable Segment<E>[] current = this.places;
+		return current[place(current, sequence)];
+	}
+
+	/** Adds the segment that starts with a sequence. */
+	Segment<E> begin(long sequence, long head) {
+		Segment<E> segment = (this.spare != null) ? this.spare : new Segment<>();
+		this.spare = null;
+		@Nullable Segment<E>[] current = this.places;
+		if (sequence / Segment.SIZE - head / Segment.SIZE >= current.length) {
+			current = longer(current, sequence, head);
+			this.places = current;
+		}
+		current[place(current, sequence)] = segment;
+		return segment;
+	}
+
+	private static <E> @Nullable Segment<E>[] longer(@Nullable Segment<E>[] current, long sequence, long head) {
+		@Nullable Segment<E>[] longer = places(2 * current.length);
+		for (long each = head; each / Segment.SIZE < sequence / Segment.SIZE; each += Segment.SIZE) {
+			longer[place(longer, each)] = current[place(current, each)];
+		}
+		return longer;
+	}
+
+	/** Removes a cleared segment. */
+	void end(Segment<E> segment, long sequence) {
+		@Nullable Segment<E>[] current = this.places;
+		current[place(current, sequence)] = null;
+		this.spare = segment;
+	}
+
+}

@@ -1,0 +1,358 @@
+package io.queuestarter.internal.engine.outage;
+
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.lock.BriefLock;
+import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.outage.CircuitState;
+
+/**
+ * Pauses records while the system that their handlers depend on is down.
+ * <em>Thread-safe.</em>
+ * <p>
+ * A pause starts when the circuit breaker opens or when too many records in a row fail.
+ * During a pause, one attempt per second is permitted. The first success ends the pause.
+ */
+/*
+ * The circuit breaker holds the state, because applications configure it and operators
+ * can read and change it. This class polls the state instead of listening for events.
+ * With a listener, the breaker would create an event for every outcome.
+ */
+public final class Circuit {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Circuit.class);
+
+	/** Consecutive failed records that start a pause, whatever the exception. */
+	private static final int MOST_IN_A_ROW = 200;
+
+	private static final long TRIAL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	/** A shorter pause has ended with its first trial, so the service was not down. */
+	private static final long LASTING_NANOS = 2 * TRIAL_INTERVAL_NANOS;
+
+	private final CircuitBreaker breaker;
+
+	private final TimeSource time;
+
+	private final LogLimit pauses;
+
+	private final LogLimit faults;
+
+	/** Learns that a pause lasts, or with {@code false} that such a pause has ended. */
+	private final Consumer<Boolean> onChange;
+
+	private final AtomicInteger failedInARow = new AtomicInteger();
+
+	private final Silence silence = new Silence();
+
+	private final PartialOutage partialOutage;
+
+	/** Volatile; exception of the last failed record. */
+	private volatile @Nullable Throwable lastError;
+
+	/**
+	 * Time of the last attempt permitted during a pause, or of the start of the pause.
+	 */
+	private final AtomicLong lastTrial = new AtomicLong();
+
+	/** Volatile; time of the last outcome. */
+	private volatile long lastUsed;
+
+	private final ReentrantLock changes = new ReentrantLock();
+
+	/** Volatile; written under the changes lock. */
+	private volatile Sight seen;
+
+	/**
+	 * Reports outcomes to the breaker one at a time, because threads that contend for the
+	 * breaker's own lock are parked. A thread that does not get this lock quickly
+	 * continues without it, because the owner may be running user code.
+	 */
+	private final BriefLock entrance = new BriefLock();
+
+	Circuit(CircuitBreaker breaker, TimeSource time, LogLimit pauses, LogLimit faults, Consumer<Boolean> onChange) {
+		this.breaker = breaker;
+		this.time = time;
+		this.pauses = pauses;
+		this.faults = faults;
+		this.onChange = onChange;
+		this.partialOutage = new PartialOutage(this::isPaused, () -> workingNanos(time.nanoTime()), time);
+		this.lastUsed = time.nanoTime();
+		this.seen = new Sight(0, time.nanoTime(), new CircuitState(breaker.getName(), false, null, null));
+	}
+
+	/** Whether the breaker is closed and no attempt has ended for a while. */
+	boolean isIdle(long nanos) {
+		return !isPaused() && this.time.nanoTime() - this.lastUsed >= nanos;
+	}
+
+	/**
+	 * Requests permission for one attempt.
+	 * @return {@code false} if the record must wait
+	 */
+	public boolean tryAcquire() {
+		if (!isPaused()) {
+			return true;
+		}
+		long now = this.time.nanoTime();
+		long last = this.lastTrial.get();
+		boolean isTrial = now - last >= TRIAL_INTERVAL_NANOS && this.breaker.getState() != State.FORCED_OPEN
+				&& this.lastTrial.compareAndSet(last, now);
+		long since = this.seen.sinceNanos;
+		if (isTrial && last - since < LASTING_NANOS && now - since >= LASTING_NANOS) {
+			this.onChange.accept(true);
+		}
+		return isTrial;
+	}
+
+	/**
+	 * Reports a successful attempt.
+	 * @param startedNanos start of the attempt
+	 * @param nowNanos the current time
+	 */
+	public void succeeded(long startedNanos, long nowNanos) {
+		this.lastUsed = nowNanos;
+		this.silence.end();
+		this.partialOutage.succeeded(startedNanos);
+		if (!isPaused()) {
+			if (this.failedInARow.get() != 0) {
+				this.failedInARow.set(0);
+				this.lastError = null;
+			}
+			tell(() -> this.breaker.onSuccess(nowNanos - startedNanos, TimeUnit.NANOSECONDS));
+			return;
+		}
+		Sight sight = this.seen;
+		if (sight.state.paused() && startedNanos - sight.sinceNanos >= 0
+				&& this.breaker.getState() != State.FORCED_OPEN) {
+			tell(this.breaker::transitionToClosedState);
+			isPaused();
+		}
+	}
+
+	/**
+	 * Reports that the first attempt of a record failed. Failed retries are not reported.
+	 * @param startedNanos start of the attempt
+	 * @param nowNanos the current time
+	 * @param error why it failed
+	 * @param isOutage whether the exception indicates an outage
+	 */
+	public void failed(long startedNanos, long nowNanos, Throwable error, boolean isOutage) {
+		this.lastUsed = nowNanos;
+		if (isPaused()) {
+			return;
+		}
+		this.lastError = error;
+		if (this.failedInARow.incrementAndGet() >= MOST_IN_A_ROW && this.breaker.getState() == State.CLOSED) {
+			tell(this.breaker::transitionToOpenState);
+		}
+		else if (isOutage) {
+			tell(() -> this.breaker.onError(nowNanos - startedNanos, TimeUnit.NANOSECONDS, error));
+		}
+		isPaused();
+	}
+
+	/**
+	 * Reports that any attempt of a record met an outage.
+	 * @param record identifies the record
+	 * @param nowNanos current time
+	 * @return for how long several records have done so without any success; zero if it
+	 * fails alone
+	 */
+	public Duration lookedDown(Object record, long nowNanos) {
+		return Duration.ofNanos(this.silence.failed(record, workingNanos(nowNanos)));
+	}
+
+	/**
+	 * Counts records whose first attempt timed out, while no later one has succeeded.
+	 * @param change 1 for such a record; -1 if it is dead-lettered
+	 */
+	public void unanswered(int change) {
+		this.silence.unanswered(change);
+	}
+
+	/**
+	 * Number of such records since the last success.
+	 * @return the number
+	 */
+	public int unansweredCount() {
+		return this.silence.unansweredCount();
+	}
+
+	/**
+	 * Starts a pause.
+	 * @param error the exception that operators see
+	 * @return {@code false} if the circuit breaker is disabled
+	 */
+	public boolean pause(Throwable error) {
+		this.lastError = error;
+		if (this.breaker.getState() == State.CLOSED) {
+			tell(this.breaker::transitionToOpenState);
+		}
+		return isPaused();
+	}
+
+	/**
+	 * Reports that a record is dead-lettered.
+	 * @param record identifies the record
+	 */
+	public void gaveUp(Object record) {
+		this.silence.gone(record);
+	}
+
+	/**
+	 * Permits the next attempt of a pause at once, because the last one did not reach the
+	 * service.
+	 */
+	public void repeatTrial() {
+		this.lastTrial.set(this.time.nanoTime() - TRIAL_INTERVAL_NANOS);
+	}
+
+	/**
+	 * Never throws if predicates or event consumers of the breaker do; they are user
+	 * code.
+	 */
+	private void tell(Runnable outcome) {
+		boolean alone = false;
+		try {
+			alone = this.entrance.tryBriefly();
+			outcome.run();
+		}
+		catch (Throwable ex) {
+			rethrowIfFatal(ex);
+			this.faults.warn(LOGGER, "Circuit breaker '{}' failed to record an outcome; the attempt is not counted: {}",
+					this.breaker.getName(), Errors.describe(ex));
+		}
+		finally {
+			if (alone) {
+				this.entrance.unlock();
+			}
+		}
+	}
+
+	/** Errors such as OutOfMemoryError must stop the queue. */
+	static void rethrowIfFatal(Throwable error) {
+		if (error instanceof VirtualMachineError fatal && !(error instanceof StackOverflowError)) {
+			throw fatal;
+		}
+	}
+
+	/**
+	 * Whether records wait, except for one attempt per second.
+	 * @return {@code true} during a pause
+	 */
+	public boolean isPaused() {
+		boolean paused = switch (this.breaker.getState()) {
+			case OPEN, HALF_OPEN, FORCED_OPEN -> true;
+			default -> false;
+		};
+		if (paused != this.seen.state.paused()) {
+			changed(paused);
+		}
+		return paused;
+	}
+
+	private void changed(boolean paused) {
+		long now = this.time.nanoTime();
+		Throwable error = this.lastError;
+		CircuitState next = new CircuitState(this.breaker.getName(), paused, paused ? this.time.now() : null,
+				(paused && error != null) ? Errors.describe(error) : null);
+		Sight before;
+		this.changes.lock();
+		try {
+			before = this.seen;
+			if (paused == before.state.paused()) {
+				// Another thread has already recorded the change.
+				return;
+			}
+			this.lastTrial.set(now);
+			this.silence.end();
+			this.failedInARow.set(0);
+			this.seen = new Sight(before.pausedNanos + (paused ? 0 : now - before.sinceNanos), now, next);
+		}
+		finally {
+			this.changes.unlock();
+		}
+		if (!paused && now - before.sinceNanos >= LASTING_NANOS) {
+			this.onChange.accept(false);
+		}
+		if (paused) {
+			this.pauses.warn(LOGGER,
+					"Queue '{}' paused{}; one record per second is tried, and the queue resumes after the first success. "
+							+ "If the records themselves are bad, dead-letter them with endpoint queuedlq, action give-up",
+					this.breaker.getName(),
+					(next.reason() != null) ? " after repeated failures, last: " + next.reason() : "");
+		}
+		else {
+			LOGGER.info("Queue '{}' resumed after a pause of {} s", this.breaker.getName(),
+					TimeUnit.NANOSECONDS.toSeconds(now - before.sinceNanos));
+		}
+	}
+
+	/**
+	 * The records that time out.
+	 * @return their shares
+	 */
+	public PartialOutage partialOutage() {
+		return this.partialOutage;
+	}
+
+	/** Excludes a time in which no record could run. */
+	void skip(long nanos) {
+		this.changes.lock();
+		try {
+			this.seen = new Sight(this.seen.pausedNanos + nanos, this.seen.sinceNanos, this.seen.state);
+		}
+		finally {
+			this.changes.unlock();
+		}
+	}
+
+	/**
+	 * A clock that stops during pauses.
+	 * @param nowNanos the current time
+	 * @return nanoseconds since an arbitrary origin
+	 */
+	public long workingNanos(long nowNanos) {
+		Sight sight = this.seen;
+		return (sight.state.paused() ? sight.sinceNanos : nowNanos) - sight.pausedNanos;
+	}
+
+	/**
+	 * Time since the last pause, or since the queue was created.
+	 * @param nowNanos the current time
+	 * @return the nanoseconds, 0 during a pause
+	 */
+	public long workingSince(long nowNanos) {
+		Sight sight = this.seen;
+		return sight.state.paused() ? 0 : nowNanos - sight.sinceNanos;
+	}
+
+	/**
+	 * Current state, for endpoints and meters.
+	 * @return the state
+	 */
+	public CircuitState state() {
+		isPaused();
+		return this.seen.state.in(this.breaker.getState().name());
+	}
+
+	/** Last known state, its start, and the total duration of earlier pauses. */
+	private record Sight(long pausedNanos, long sinceNanos, CircuitState state) {
+
+	}
+
+}

@@ -1,0 +1,251 @@
+package io.queuestarter.internal.engine.outage;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowType;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.outage.CircuitState;
+
+/**
+ * The circuit breakers of one queue: a common one, and one per key if keys are
+ * configured. <em>Thread-safe.</em>
+ * <p>
+ * Each circuit breaker uses the configuration of the Resilience4j instance with its name.
+ * The breaker of a key, {@code <name>.<key>}, uses that of the common one. Without such
+ * an instance, a breaker opens after 50 consecutive failures.
+ */
+public final class Circuits {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Circuits.class);
+
+	/**
+	 * Limits memory. Further keys replace idle ones, or share one circuit breaker.
+	 */
+	private static final int MAX_KEYS = 100;
+
+	private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+	private static final String OTHERS = "others";
+
+	private static final CircuitBreakerConfig DEFAULT = CircuitBreakerConfig.custom()
+		.slidingWindow(50, 50, SlidingWindowType.COUNT_BASED,
+				CircuitBreakerConfig.SlidingWindowSynchronizationStrategy.SYNCHRONIZED)
+		.failureRateThreshold(100)
+		// Slow calls are not counted, because the timeout already fails them.
+		.slowCallDurationThreshold(Duration.ofDays(2))
+		.build();
+
+	private final OutageSettings settings;
+
+	private final CircuitBreakerRegistry registry;
+
+	private final @Nullable Function<ConsumerRecord<byte[], byte[]>, @Nullable String> key;
+
+	private final Map<String, Circuit> keyed = new ConcurrentHashMap<>();
+
+	/** Circuit breakers that the application has not configured. */
+	private final Set<String> created = ConcurrentHashMap.newKeySet();
+
+	private final Circuit common;
+
+	/** Volatile; whether records without a key use the common breaker. */
+	private volatile boolean commonUsed;
+
+	private final TimeSource time;
+
+	private final LogLimit keyFaults;
+
+	private final LogLimit outcomeFaults;
+
+	private final LogLimit pauses;
+
+	/** Set once, before the first record. */
+	private volatile Runnable listener = () -> {
+	};
+
+	/**
+	 * Creates the circuit breakers of a queue.
+	 * @param settings name and key header
+	 * @param registry where circuit breakers are looked up and registered
+	 * @param key returns the key of a record, or {@code null} to use the settings
+	 * @param time returns the current time
+	 */
+	public Circuits(OutageSettings settings, CircuitBreakerRegistry registry,
+			@Nullable Function<ConsumerRecord<byte[], byte[]>, @Nullable String> key, TimeSource time) {
+		this.settings = settings;
+		this.registry = registry;
+		this.key = (key != null) ? key : (settings.keyHeader() != null) ? header(settings.keyHeader()) : null;
+		this.time = time;
+		this.keyFaults = new LogLimit(time::nanoTime);
+		this.outcomeFaults = new LogLimit(time::nanoTime);
+		this.pauses = new LogLimit(time::nanoTime);
+		this.common = create(null);
+	}
+
+	private static Function<ConsumerRecord<byte[], byte[]>, @Nullable String> header(String name) {
+		return (record) -> TypedHeaders.text(record.headers(), name);
+	}
+
+	private Circuit create(@Nullable String key) {
+		String name = (key != null) ? this.settings.name() + "." + key : this.settings.name();
+		if (!this.settings.pauses()) {
+			// Not from the registry, where the application may use the same name.
+			CircuitBreaker disabled = CircuitBreaker.of(name, DEFAULT);
+			disabled.transitionToDisabledState();
+			return new Circuit(disabled, this.time, this.pauses, this.outcomeFaults, this::changed);
+		}
+		CircuitBreaker breaker = this.registry.find(name).orElseGet(() -> {
+			this.created.add(name);
+			return this.registry.circuitBreaker(name, config());
+		});
+		return new Circuit(breaker, this.time, this.pauses, this.outcomeFaults, this::changed);
+	}
+
+	private CircuitBreakerConfig config() {
+		return this.registry.find(this.settings.name())
+			.map(CircuitBreaker::getCircuitBreakerConfig)
+			.or(() -> this.registry.getConfiguration(this.settings.name()))
+			.orElse(DEFAULT);
+	}
+
+	/**
+	 * Sets what runs when all records are paused beyond the first trial, and when any
+	 * such pause ends.
+	 * @param action runs on the thread that notices it
+	 */
+	public void onChange(Runnable action) {
+		this.listener = action;
+	}
+
+	private void changed(boolean isPause) {
+		if (!isPause || isPaused()) {
+			this.listener.run();
+		}
+	}
+
+	/**
+	 * Excludes a time in which no record could run from the time that records fail.
+	 * @param nanos the nanoseconds
+	 */
+	public void skip(long nanos) {
+		this.common.skip(nanos);
+		this.keyed.values().forEach((circuit) -> circuit.skip(nanos));
+	}
+
+	/**
+	 * Returns the circuit breaker of a record.
+	 * @param record the record, or {@code null} if it is no longer available
+	 * @return its circuit breaker; the common one if the record has no key
+	 */
+	public Circuit of(@Nullable ConsumerRecord<byte[], byte[]> record) {
+		if (record == null || this.key == null) {
+			return this.common;
+		}
+		try {
+			String name = this.key.apply(record);
+			if (name != null) {
+				return keyed(Text.printable(name));
+			}
+			this.commonUsed = true;
+			return this.common;
+		}
+		catch (Throwable ex) {
+			// User code; Kotlin code may also throw checked exceptions.
+			Circuit.rethrowIfFatal(ex);
+			this.keyFaults.warn(LOGGER, "No circuit breaker key for {}-{}@{}, using circuit breaker '{}': {}",
+					record.topic(), record.partition(), record.offset(), this.settings.name(), Errors.describe(ex));
+			return this.common;
+		}
+	}
+
+	private Circuit keyed(String name) {
+		Circuit circuit = this.keyed.get(name);
+		if (circuit != null) {
+			return circuit;
+		}
+		if (this.keyed.size() >= MAX_KEYS) {
+			evictIdle();
+		}
+		return this.keyed.computeIfAbsent((this.keyed.size() < MAX_KEYS) ? name : OTHERS, this::create);
+	}
+
+	private void evictIdle() {
+		this.keyed.values().removeIf((circuit) -> {
+			boolean idle = circuit.isIdle(IDLE_NANOS);
+			if (idle && this.created.remove(circuit.state().name())) {
+				this.registry.remove(circuit.state().name());
+			}
+			return idle;
+		});
+	}
+
+	/**
+	 * Whether all records are paused.
+	 * @return {@code true} if every circuit breaker in use is paused
+	 */
+	public boolean isPaused() {
+		return (this.common.isPaused() || (!this.keyed.isEmpty() && !this.commonUsed))
+				&& this.keyed.values().stream().allMatch(Circuit::isPaused);
+	}
+
+	/**
+	 * Whether records that are not read yet are paused, too.
+	 * @return {@code false} if there are keys, because such a record may have a new one
+	 */
+	public boolean isPausedForAll() {
+		return this.key == null && this.common.isPaused();
+	}
+
+	/**
+	 * Current states, for endpoints and meters.
+	 * @return one state per circuit breaker
+	 */
+	public List<CircuitState> states() {
+		return Stream.concat(Stream.of(this.common), this.keyed.values().stream()).map(Circuit::state).toList();
+	}
+
+	/**
+	 * Removes the circuit breakers of a removed queue from the registry, unless the
+	 * application has configured them.
+	 * @param used names of those that other queues use
+	 */
+	public void release(Set<String> used) {
+		states().stream()
+			.map(CircuitState::name)
+			.filter((name) -> !used.contains(name))
+			.filter((name) -> this.created.contains(name) || this.registry.find(name)
+				.filter((breaker) -> DEFAULT.equals(breaker.getCircuitBreakerConfig()))
+				.isPresent())
+			.forEach(this.registry::remove);
+	}
+
+	/**
+	 * The partial outages of all circuit breakers.
+	 * @return when each began
+	 */
+	public Stream<Instant> partialOutages() {
+		return Stream.concat(Stream.of(this.common), this.keyed.values().stream())
+			.flatMap((circuit) -> Stream.ofNullable(circuit.partialOutage().since()));
+	}
+
+}

@@ -1,0 +1,187 @@
+package io.queuestarter.internal.engine.outage;
+
+import java.time.Instant;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * The share of records that time out. If it is high, the service behind some records
+ * hangs, although others succeed. <em>Thread-safe.</em>
+ */
+/*
+ * Records are numbered in the order in which they start, so the share does not depend on
+ * the rate. It is high if some range of numbers that ends with the last timeout has
+ * clearly more timeouts than one in forty.
+ *
+ * Time alone does not end that, because without new records nothing is known of the
+ * service. It ends when the records succeed, or after a long run of new ones without a
+ * timeout. Times are those of Circuit.workingNanos.
+ */
+public final class TimeoutShare {
+
+	/** Between one in a hundred, which are bad records, and one in twenty. */
+	private static final int ONE_IN = 40;
+
+	/** One in a hundred exceeds this margin by chance about once in 70,000 timeouts. */
+	private static final int MARGIN = 7;
+
+	private static final int MOST = 200;
+
+	/** A run without a timeout is no chance if it is this many times the usual one. */
+	private static final int LONG_RUN = 8;
+
+	/** Twice the longest default retry delay; the records have left by then. */
+	private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+	private final AtomicLong started = new AtomicLong();
+
+	/** Weight of the latest records that have timed out and not succeeded, by number. */
+	@GuardedBy("this")
+	private final NavigableMap<Long, Integer> numbers = new TreeMap<>();
+
+	/** Records for each timeout, in the range with the most excess. */
+	@GuardedBy("this")
+	private long usualRun;
+
+	/** Records that had started when the last one timed out. */
+	@GuardedBy("this")
+	private long runFrom;
+
+	/** Whether a long run has started since then, and could end the high share. */
+	@GuardedBy("this")
+	private boolean hasLongRun;
+
+	/** Whether new records wait for the key of one that times out. */
+	@GuardedBy("this")
+	private boolean blocksOthers;
+
+	/** Duration of the last attempt that timed out. */
+	@GuardedBy("this")
+	private long timeoutNanos;
+
+	/** Time at which all timeouts are forgotten. */
+	@GuardedBy("this")
+	private long forgetNanos;
+
+	/** Volatile, so that a queue without timeouts needs no lock. */
+	private volatile @Nullable Instant since;
+
+	private final TimeSource time;
+
+	TimeoutShare(TimeSource time) {
+		this.time = time;
+	}
+
+	/**
+	 * Counts a record that starts for the first time.
+	 * @return its number
+	 */
+	public long started() {
+		return this.started.incrementAndGet();
+	}
+
+	/**
+	 * Notes the first timeout of a record.
+	 * @param number result of {@link #started()}
+	 * @param weight number of timeouts that it counts as
+	 * @param tookNanos duration of the attempt
+	 * @param nowNanos the time
+	 */
+	public synchronized void timedOut(long number, int weight, long tookNanos, long nowNanos) {
+		forgetIfDue(nowNanos);
+		this.numbers.put(number, weight);
+		if (this.numbers.size() > MOST) {
+			this.numbers.pollFirstEntry();
+		}
+		this.timeoutNanos = tookNanos;
+		mayHang(nowNanos);
+		assess();
+	}
+
+	/**
+	 * Whether a record has timed out, and has not succeeded since.
+	 * @param number its number
+	 * @return {@code false} also if that is long ago
+	 */
+	public synchronized boolean hasTimedOut(long number) {
+		return this.numbers.containsKey(number);
+	}
+
+	/** Starts the run of records without a timeout anew. */
+	synchronized void mayHang(long nowNanos) {
+		this.runFrom = this.started.get();
+		this.hasLongRun = false;
+		this.forgetNanos = nowNanos + this.timeoutNanos + FORGET_NANOS;
+	}
+
+	/**
+	 * Notes a further timeout of a record.
+	 * @param blocks whether new records wait for their key, and so cannot time out
+	 * @param tookNanos duration of the attempt
+	 * @param nowNanos the time
+	 */
+	public synchronized void timedOutAgain(boolean blocks, long tookNanos, long nowNanos) {
+		this.blocksOthers = blocks;
+		this.timeoutNanos = tookNanos;
+		this.hasLongRun &= !blocks;
+		if (!this.hasLongRun) {
+			this.forgetNanos = nowNanos + tookNanos + FORGET_NANOS;
+		}
+	}
+
+	/**
+	 * Notes that a record has succeeded after a timeout.
+	 * @param number result of {@link #started()}
+	 */
+	public synchronized void recovered(long number) {
+		if (this.numbers.remove(number) != null) {
+			assess();
+		}
+	}
+
+	/** Since when the share is high, or null. */
+	@Nullable Instant highSince(long nowNanos) {
+		if (this.since != null) {
+			forgetIfDue(nowNanos);
+		}
+		return this.since;
+	}
+
+	private synchronized void forgetIfDue(long nowNanos) {
+		if (this.since != null && !this.hasLongRun && !this.blocksOthers
+				&& this.started.get() - this.runFrom > Math.max(ONE_IN, LONG_RUN * this.usualRun)) {
+			this.hasLongRun = true;
+			// Its records may still time out.
+			this.forgetNanos = Math.min(this.forgetNanos - nowNanos, this.timeoutNanos * 3 / 2) + nowNanos;
+		}
+		if (nowNanos - this.forgetNanos > 0) {
+			this.numbers.clear();
+			assess();
+		}
+	}
+
+	@GuardedBy("this")
+	private void assess() {
+		long mostExcess = 0;
+		long timeouts = 0;
+		for (Map.Entry<Long, Integer> first : this.numbers.descendingMap().entrySet()) {
+			long records = this.numbers.lastKey() - first.getKey();
+			timeouts += first.getValue();
+			if (timeouts * ONE_IN - records > mostExcess) {
+				mostExcess = timeouts * ONE_IN - records;
+				this.usualRun = records / timeouts + 1;
+			}
+		}
+		this.since = (mostExcess > MARGIN * ONE_IN) ? Objects.requireNonNullElseGet(this.since, this.time::now) : null;
+	}
+
+}

@@ -1,0 +1,395 @@
+package io.queuestarter.internal.engine.queue;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.ToIntFunction;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.finding.ActiveFindings;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.admission.Relief;
+import io.queuestarter.internal.engine.consumer.QueueConsumer;
+import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.consumer.host.LogBounds;
+import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.consumer.topicid.TopicLives;
+import io.queuestarter.internal.engine.crash.CrashHost;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.waiting.Readers;
+import io.queuestarter.internal.engine.waiting.Shelf;
+import io.queuestarter.internal.engine.waiting.SideTopics;
+
+/**
+ * The consumers of one queue and their shared state. <em>Thread-safe.</em>
+ */
+final class Consumers implements ConsumerHost {
+
+	private final QueueSettings settings;
+
+	private final QueueLanes lanes;
+
+	private final QueueTopics topics;
+
+	private final TimeSource time;
+
+	private final TopicLives topicLives;
+
+	private final PartitionMemory memory = new PartitionMemory();
+
+	private final LogLimit moves;
+
+	private final List<QueueConsumer> all = new CopyOnWriteArrayList<>();
+
+	/** Written by the consumer threads; may be stale. */
+	private volatile @Nullable Instant lastPoll;
+
+	/** Written by the consumer threads; may be stale. */
+	private volatile @Nullable String pollProblem;
+
+	/** Written by the consumer threads; may be stale. */
+	private volatile @Nullable String commitProblem;
+
+	/** Volatile; set before the first consumer of a container is added. */
+	private volatile Duration longestSilence = ConsumerHost.super.longestSilence();
+
+	private final TopicTurns turns;
+
+	/** Partitions by source topic; written by the consumer threads. */
+	private final Map<String, Integer> sizes = new ConcurrentHashMap<>();
+
+	/** The share that the lanes know of. */
+	@GuardedBy("this")
+	private double pacedShare;
+
+	private final PausesAndLimits pauses;
+
+	private final Runnable onAssigned;
+
+	/** How often operators have ended the searches for a deadly record. */
+	private final AtomicInteger endedSearches = new AtomicInteger();
+
+	private final CrashHost crashes;
+
+	private final ActiveFindings findings;
+
+	/** Written by control; may be stale. */
+	private volatile Map<TopicPartition, LogBounds> logs = Map.of();
+
+	/** Ends of the partitions that are not fetched. Written by control. */
+	private volatile Map<TopicPartition, Long> ends = Map.of();
+
+	Consumers(QueueSettings settings, QueueLanes lanes, QueueTopics topics, QueueRuntime runtime, Links queue) {
+		this.settings = settings;
+		this.lanes = lanes;
+		this.topics = topics;
+		this.time = runtime.time();
+		this.topicLives = new TopicLives(settings.id(), queue.cluster().sightings());
+		this.moves = new LogLimit(this.time::nanoTime);
+		this.pauses = new PausesAndLimits(lanes.engines(), this::records, this.time);
+		this.onAssigned = queue.onAssigned();
+		this.crashes = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
+				settings.properties().ledger().commitInterval().toNanos(), runtime.solo(), lanes::convict,
+				queue.isOutOfMemory(), this.endedSearches::get);
+		this.findings = queue.findings();
+		this.turns = new TopicTurns(settings.id(), settings.properties().priority(), this::stageOf, lanes.engines());
+	}
+
+	/** Adds a consumer; {@link #closed} removes it. */
+	QueueConsumer add(Consumer<byte[], byte[]> consumer, Readers readers, ConsumerSignal signal, boolean latest) {
+		IntakeLimits limits = this.settings.limits();
+		Shelf shelf = new Shelf(readers, limits.bytes(), limits.partitionBytes(), this.lanes.intakeCounts()::lost,
+				this.time);
+		Relief relief = this.lanes.admission().relief(shelf, this.moves, this.time.nanoTime());
+		Intake intake = new Intake(limits, this::stageOf, this.lanes.intake(relief), this.lanes.bytes(),
+				this.lanes.intakeCounts(), this.time, signal::raise);
+		QueueConsumer added = new QueueConsumer(this, consumer, readers, this.time, signal, intake, relief, latest);
+		this.all.add(added);
+		return added;
+	}
+
+	private Stage stageOf(String topic) {
+		Stage stage = this.topics.sideTopics().stage(topic);
+		return stage.with(this.settings.properties().delay(),
+				this.settings.properties().priority().rankOf(stage.source()));
+	}
+
+	TopicTurns turns() {
+		return this.turns;
+	}
+
+	PausesAndLimits pauses() {
+		return this.pauses;
+	}
+
+	int endCrashSearches() {
+		int searched = (int) records().stream().filter(OpenRecords::hasSuspects).count();
+		if (searched > 0) {
+			this.endedSearches.incrementAndGet();
+		}
+		return searched;
+	}
+
+	/** Wakes the consumers: there may be room again. */
+	void raise() {
+		this.all.forEach((consumer) -> consumer.signal().raise());
+	}
+
+	/** Asks for the topic ids first: a recreated topic must not get the old offsets. */
+	void renewCommits() {
+		this.topicLives.awaitAll(partitions().stream().map((view) -> view.partition().topic()).distinct().toList(),
+				Duration.ofSeconds(3));
+		this.all.forEach(QueueConsumer::renewCommits);
+	}
+
+	boolean isEmpty() {
+		return this.all.isEmpty();
+	}
+
+	List<PartitionView> partitions() {
+		return this.all.stream().flatMap((consumer) -> consumer.views().stream()).toList();
+	}
+
+	/** Polled and unsettled records, by partition. */
+	List<OpenRecords> records() {
+		return this.all.stream().flatMap((consumer) -> consumer.records().stream()).toList();
+	}
+
+	/** Part of the group's partitions that this instance reads, from 0 to 1. */
+	double share() {
+		long own = partitions().stream().filter((view) -> this.sizes.containsKey(view.partition().topic())).count();
+		int all = this.sizes.values().stream().mapToInt(Integer::intValue).sum();
+		return (own > 0) ? (double) own / Math.max(own, all) : 0;
+	}
+
+	int partitionsPerConsumer() {
+		return this.all.stream().mapToInt((consumer) -> consumer.views().size()).max().orElse(0);
+	}
+
+	Map<String, Integer> sizes() {
+		return Map.copyOf(this.sizes);
+	}
+
+	/** Sets the log bounds that the broker reported. */
+	void logs(Map<TopicPartition, LogBounds> bounds) {
+		this.logs = bounds;
+	}
+
+	void ends(Map<TopicPartition, Long> offsets) {
+		this.ends = offsets;
+	}
+
+	@Nullable Instant lastPoll() {
+		return this.lastPoll;
+	}
+
+	/** Age of the oldest record that holds a watermark. */
+	Duration headAge() {
+		return partitions().stream()
+			.map(PartitionView::head)
+			.filter(Objects::nonNull)
+			.map(OpenRecord::age)
+			.max(Comparator.naturalOrder())
+			.orElse(Duration.ZERO);
+	}
+
+	@Nullable String pollProblem() {
+		return this.pollProblem;
+	}
+
+	@Nullable String commitProblem() {
+		return this.commitProblem;
+	}
+
+	@Override
+	public String id() {
+		return this.settings.id();
+	}
+
+	@Override
+	public Duration commitInterval() {
+		return this.settings.properties().ledger().commitInterval();
+	}
+
+	@Override
+	public Duration drainTimeout() {
+		return this.settings.properties().shutdown().drainTimeout();
+	}
+
+	@Override
+	public boolean isRanked() {
+		return this.settings.properties().priority().applies() && !this.turns.isSuspended();
+	}
+
+	@Override
+	public @Nullable Duration freshFirst() {
+		return this.lanes.engines().get(0).limits().freshFirst();
+	}
+
+	@Override
+	public boolean mayHaveGaps(String topic) {
+		return this.settings.properties().allowsFreshFirst() && stageOf(topic).allowsSkipping();
+	}
+
+	@Override
+	public boolean isHalted() {
+		return this.lanes.engines().stream().allMatch((engine) -> engine.parts().isPaused());
+	}
+
+	@Override
+	public int slots() {
+		return this.lanes.sum((engine) -> engine.limits().maxInFlight());
+	}
+
+	@Override
+	public void gapsRead(@Nullable RuntimeException error) {
+		if (error != null) {
+			this.findings.unknown("gaps", "fresh-first cannot read beside the consumer, so records wait", error);
+		}
+		else {
+			this.findings.report("gaps", List.of());
+		}
+	}
+
+	@Override
+	public SideTopics sideTopics() {
+		return this.topics.sideTopics();
+	}
+
+	@Override
+	public TopicLives topicLives() {
+		return this.topicLives;
+	}
+
+	@Override
+	public PartitionMemory memory() {
+		return this.memory;
+	}
+
+	@Override
+	public @Nullable CrashHost crashes() {
+		return this.settings.properties().retry().crashSearch() ? this.crashes : null;
+	}
+
+	@Override
+	public void assigned(Collection<TopicPartition> partitions, Set<String> subscription,
+			ToIntFunction<String> partitionsOf) {
+		this.topics.assigned(subscription);
+		this.pauses.assigned(partitions);
+		this.onAssigned.run();
+		subscription.stream()
+			.filter(this.topics::isSource)
+			.forEach((topic) -> this.sizes.put(topic, partitionsOf.applyAsInt(topic)));
+		this.sizes.keySet().retainAll(subscription);
+	}
+
+	@Override
+	public synchronized void regrouped() {
+		double share = share();
+		if (share > 0 && share != this.pacedShare) {
+			this.pacedShare = share;
+			this.lanes.engines().forEach((engine) -> engine.pace().share(share, this.time.nanoTime()));
+		}
+	}
+
+	@Override
+	public void polled(Instant now) {
+		this.turns.lookIfDue(now, this.time.nanoTime(), this::partitions);
+		this.lastPoll = now;
+		this.pollProblem = null;
+	}
+
+	@Override
+	public boolean isPaused(TopicPartition partition) {
+		return this.pauses.isPaused(partition.toString());
+	}
+
+	@Override
+	public void pausedByContainer(Object consumer, Set<TopicPartition> partitions) {
+		this.pauses.container().pause(consumer, partitions);
+	}
+
+	void longestSilence(Duration time) {
+		this.longestSilence = time;
+	}
+
+	@Override
+	public Duration longestSilence() {
+		return this.longestSilence;
+	}
+
+	@Override
+	public void cutOff(Object consumer, Set<TopicPartition> partitions) {
+		LocalPauses holds = this.pauses.cutOff();
+		synchronized (holds) {
+			holds.pause(consumer, partitions);
+			this.findings.report("session", holds.targets().isEmpty() ? List.of() : List.of(Finding.of(
+					Finding.Kind.CUT_OFF, null, this.time.now(),
+					"the group has not answered for nearly the session timeout, so another instance may own the partitions. No record starts here until it answers; check the network and the brokers")));
+		}
+	}
+
+	@Override
+	public boolean arePausesKnown() {
+		return this.pauses.areKnown();
+	}
+
+	@Override
+	public void pollFailed(Exception error) {
+		this.pollProblem = error.toString();
+	}
+
+	@Override
+	public void readerOpened(@Nullable RuntimeException error) {
+		if (error != null) {
+			this.findings.unknown("reader", "records in side and schedule topics are not read", error);
+		}
+		else {
+			this.findings.report("reader", List.of());
+		}
+	}
+
+	@Override
+	public void committed(@Nullable String problem) {
+		this.commitProblem = problem;
+	}
+
+	@Override
+	public LogBounds log(TopicPartition partition) {
+		return this.logs.getOrDefault(partition, LogBounds.UNKNOWN).reaching(this.ends.getOrDefault(partition, -1L));
+	}
+
+	@Override
+	public void closed(Object consumer) {
+		this.all.remove(consumer);
+	}
+
+	/** What the consumers need from the rest of their queue. */
+	record Links(ClusterAccess cluster, ActiveFindings findings, BooleanSupplier isOutOfMemory, Runnable onAssigned) {
+	}
+
+}

@@ -1,0 +1,111 @@
+package io.queuestarter.internal.engine.queue;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+
+/**
+ * Applies the latest {@link Directives} and the {@link LocalPauses} to the lanes and
+ * partitions of a queue. <em>Thread-safe; never waits for a broker.</em>
+ */
+public final class PausesAndLimits {
+
+	private final List<QueueEngine> engines;
+
+	private final Supplier<List<OpenRecords>> partitions;
+
+	private final LocalPauses container;
+
+	private final LocalPauses cutOff;
+
+	/** Topics that were assigned since the start. */
+	private final Set<String> assigned = ConcurrentHashMap.newKeySet();
+
+	private final AtomicInteger request = new AtomicInteger();
+
+	/** Volatile; set before they are applied, so that a new partition sees its pause. */
+	private volatile Directives directives = new Directives(0, Set.of(), Map.of());
+
+	/** Volatile; set after they are applied, so that no record slips through. */
+	private volatile int answered;
+
+	PausesAndLimits(List<QueueEngine> engines, Supplier<List<OpenRecords>> partitions, TimeSource time) {
+		this.engines = engines;
+		this.partitions = partitions;
+		this.container = new LocalPauses(this::apply, time);
+		this.cutOff = new LocalPauses(this::apply, time);
+	}
+
+	/**
+	 * A number that rises whenever stored commands may have come into view. No new record
+	 * starts until directives answer it.
+	 */
+	public int request() {
+		return this.request.get();
+	}
+
+	public boolean areKnown() {
+		return this.answered >= this.request.get();
+	}
+
+	void starting() {
+		this.assigned.clear();
+		this.request.incrementAndGet();
+	}
+
+	/**
+	 * If a topic was denied until now, Kafka has left its commands out of each answer.
+	 */
+	void assigned(Collection<TopicPartition> added) {
+		if (this.assigned.addAll(added.stream().map(TopicPartition::topic).toList())) {
+			this.request.incrementAndGet();
+		}
+	}
+
+	/** Pauses by the application. */
+	public LocalPauses container() {
+		return this.container;
+	}
+
+	/** Pauses of consumers that do not reach their group. */
+	LocalPauses cutOff() {
+		return this.cutOff;
+	}
+
+	/** Whether a lane or partition is paused, or with an empty name the whole queue. */
+	boolean isPaused(String target) {
+		return this.directives.paused().contains(target) || this.container.isPaused(target)
+				|| this.cutOff.isPaused(target);
+	}
+
+	synchronized void follow(Directives next) {
+		this.directives = next;
+		apply();
+		this.answered = next.request();
+	}
+
+	private synchronized void apply() {
+		Set<String> paused = Stream.of(this.directives.paused(), this.container.targets(), this.cutOff.targets())
+			.flatMap(Set::stream)
+			.collect(Collectors.toUnmodifiableSet());
+		for (QueueEngine engine : this.engines) {
+			engine.limit(Objects.requireNonNullElseGet(this.directives.limits().get(engine.lane()), engine::ownLimits));
+			engine.room().pause(paused);
+			engine.pause(paused.contains("") || paused.contains(engine.lane()));
+		}
+		this.partitions.get().forEach((records) -> records.pause(paused.contains(records.partition().toString())));
+	}
+
+}

@@ -1,0 +1,399 @@
+package io.queuestarter.internal.engine.queue;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.kafka.listener.MessageListenerContainer;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClusterLink;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.finding.ActiveFindings;
+import io.queuestarter.internal.engine.admission.NeighbourRule;
+import io.queuestarter.internal.engine.consumer.ConsumerGate;
+import io.queuestarter.internal.engine.consumer.QueueConsumer;
+import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.consumer.host.LogBounds;
+import io.queuestarter.internal.engine.consumer.membership.StaticMembers;
+import io.queuestarter.internal.engine.deadletter.DeadLetterPublisher;
+import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+import io.queuestarter.internal.engine.queue.limits.Limits;
+import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.settle.Interventions;
+import io.queuestarter.internal.engine.spread.Seat;
+import io.queuestarter.internal.engine.waiting.Readers;
+import io.queuestarter.internal.engine.waiting.SideTopics;
+
+/**
+ * One queue of this instance: it connects its components, and starts and closes them.
+ * <em>Thread-safe.</em>
+ */
+public final class Queue extends QueueFigures {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Queue.class);
+
+	private final QueueSettings settings;
+
+	private final String group;
+
+	private final QueueRuntime runtime;
+
+	private final QueueLanes lanes;
+
+	private final List<QueueLane> servedLanes;
+
+	private final QueueTopics topics;
+
+	private final Consumers consumers;
+
+	private final QueueLife life;
+
+	private final ClusterLink cluster;
+
+	private final ActiveFindings findings;
+
+	/** Volatile; set once before the queue starts. */
+	private volatile QueueEvents events = new QueueEvents() {
+	};
+
+	/** Set once before the container starts. */
+	private volatile int fetchMinBytes = 1;
+
+	private volatile boolean isClosed;
+
+	/**
+	 * Creates a queue.
+	 * @param settings its settings
+	 * @param group its consumer group
+	 * @param sources topics it subscribes to, or one pattern
+	 * @param properties consumer properties of its listener
+	 * @param runtime components shared by all queues
+	 */
+	public Queue(QueueSettings settings, String group, List<String> sources, Map<String, String> properties,
+			QueueRuntime runtime) {
+		this.settings = settings;
+		this.group = group;
+		this.runtime = runtime;
+		this.cluster = new ClusterLink(() -> runtime.clusters().of(properties));
+		this.findings = new ActiveFindings(settings.id(), runtime.time());
+		this.life = new QueueLife(settings.id(), group, this::stopWorkers, runtime);
+		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
+		ClusterAccess access = runtime.accessTo(this.cluster, this::ensure);
+		DeadLetterPublisher publisher = runtime.deadLetters(settings, group,
+				(delivery) -> admission().deadLetterOf(delivery), sideTopics::read, access);
+		NeighbourRule neighbours = new NeighbourRule(group, (source) -> this.events.firstRecordOf(source));
+		this.lanes = new QueueLanes(settings, group, sideTopics, neighbours, runtime, publisher, this::raise,
+				this::share, this.life::fail);
+		this.topics = new QueueTopics(settings, sources, sideTopics, neighbours, this.lanes, this.life::fail);
+		this.consumers = new Consumers(settings, this.lanes, this.topics, runtime, new Consumers.Links(access,
+				this.findings, this.life::isOutOfMemory, () -> this.events.topicsChanged()));
+		this.servedLanes = settings.lanes().served().isEmpty() ? List.of()
+				: IntStream.range(0, this.lanes.engines().size())
+					.mapToObj((index) -> new QueueLane(this.consumers, this.lanes.engines().get(index), index))
+					.toList();
+	}
+
+	private void ensure(String source, String topic, Destination.Kind kind) {
+		this.topics.ensure(source, topic, kind, cluster());
+	}
+
+	private void raise() {
+		this.consumers.raise();
+	}
+
+	private double share() {
+		return this.consumers.share();
+	}
+
+	private void stopWorkers() {
+		this.lanes.stop();
+	}
+
+	/**
+	 * Consumers with a {@code group.instance.id}.
+	 * @return the members
+	 */
+	public StaticMembers staticMembers() {
+		return this.life.staticMembers();
+	}
+
+	/**
+	 * Sets the container that polls for the queue. Call once, before the container
+	 * starts.
+	 * @param listenerContainer the container
+	 * @param minBytes {@code fetch.min.bytes} of its consumers
+	 */
+	public void bind(MessageListenerContainer listenerContainer, int minBytes) {
+		this.fetchMinBytes = minBytes;
+		this.topics.bind(listenerContainer.getContainerProperties().getTopicPattern());
+		this.life.bind(listenerContainer);
+		Seat seat = this.runtime.spread().seat(id());
+		if (seat != null) {
+			seat.onHandOver(listenerContainer::enforceRebalance);
+		}
+	}
+
+	/**
+	 * Whether the queue was ever started.
+	 * @return {@code false} before its first start
+	 */
+	public boolean isStarted() {
+		return this.life.isStarted();
+	}
+
+	/**
+	 * Starts the workers. Called before the container starts.
+	 */
+	public void starting() {
+		this.life.starting();
+		this.topics.starting();
+		this.cluster.update();
+		pausesAndLimits().starting();
+		this.events.topicsChanged();
+		this.lanes.start();
+		LOGGER.info("Queue '{}' starting: group '{}', up to {} records in flight on {} threads{}", id(), this.group,
+				ownLimits().maxInFlight(), this.settings.isVirtual() ? "virtual" : "platform",
+				this.settings.lanes().summary());
+	}
+
+	/**
+	 * Wraps a Kafka consumer for the listener container.
+	 * @param consumer the Kafka consumer
+	 * @param readers creates further consumers with its settings
+	 * @param latest whether partitions without a committed offset start at the end
+	 * @return the consumer for the container
+	 */
+	public Consumer<byte[], byte[]> gate(Consumer<byte[], byte[]> consumer, Readers readers, boolean latest) {
+		return new ConsumerGate(consumer, add(consumer, readers, new ConsumerSignal(), latest)).proxy();
+	}
+
+	/**
+	 * Adds a consumer.
+	 * @param consumer the Kafka consumer
+	 * @param readers creates further consumers with its settings
+	 * @param signal wakes the consumer thread while it waits for room
+	 * @param latest whether partitions without a committed offset start at the end
+	 * @return the queue's view of the consumer
+	 */
+	public QueueConsumer add(Consumer<byte[], byte[]> consumer, Readers readers, ConsumerSignal signal,
+			boolean latest) {
+		return this.consumers.add(consumer, readers, signal, latest);
+	}
+
+	/**
+	 * Sets for how long the group may be silent before records stop starting.
+	 * @param time somewhat less than the session timeout
+	 */
+	public void longestSilence(Duration time) {
+		this.consumers.longestSilence(time);
+	}
+
+	/** Sets the log bounds that the broker reported. */
+	public void logs(Map<TopicPartition, LogBounds> bounds) {
+		this.consumers.logs(bounds);
+	}
+
+	/** Sets the ends of the partitions that are not fetched. */
+	public void ends(Map<TopicPartition, Long> offsets) {
+		this.consumers.ends(offsets);
+	}
+
+	/**
+	 * Closes the components that do not stop with the container.
+	 */
+	public void close() {
+		this.isClosed = true;
+		this.findings.close();
+		this.lanes.close();
+	}
+
+	/** Removes the circuit breakers of a closed queue, except those that others use. */
+	public void releaseBreakers(Set<String> used) {
+		engines().forEach((engine) -> engine.circuits().release(used));
+	}
+
+	/**
+	 * Whether the queue has ended for good.
+	 * @return {@code true} after it was removed, or the application has stopped
+	 */
+	public boolean isClosed() {
+		return this.isClosed;
+	}
+
+	/**
+	 * The limits of the queue without changes by operators.
+	 * @return the limits
+	 */
+	public Limits ownLimits() {
+		return Limits.of(this.settings, this.runtime.shares());
+	}
+
+	/**
+	 * Topics that the queue reads and writes.
+	 * @return the topics
+	 */
+	public QueueTopics topics() {
+		return this.topics;
+	}
+
+	@Override
+	public QueueLanes lanes() {
+		return this.lanes;
+	}
+
+	@Override
+	Consumers consumers() {
+		return this.consumers;
+	}
+
+	/**
+	 * Dead-letters all records of this instance that wait for the end of a pause.
+	 * @param dryRun whether to only count them
+	 * @return the number of records
+	 */
+	public int giveUpPaused(boolean dryRun) {
+		return this.lanes.sum((engine) -> engine.settler().interventions().giveUpPaused(dryRun));
+	}
+
+	/**
+	 * Clock of the queue.
+	 * @return the time source
+	 */
+	@Override
+	public TimeSource time() {
+		return this.runtime.time();
+	}
+
+	/**
+	 * Id of the queue.
+	 * @return the id
+	 */
+	public String id() {
+		return this.settings.id();
+	}
+
+	/**
+	 * Consumer group.
+	 * @return the group id
+	 */
+	public String group() {
+		return this.group;
+	}
+
+	/**
+	 * Settings in effect.
+	 * @return the settings
+	 */
+	public QueueSettings settings() {
+		return this.settings;
+	}
+
+	/**
+	 * How the records of a lane get their id.
+	 * @param lane name of the lane
+	 * @return the rule
+	 */
+	public IdentityRule identities(String lane) {
+		return new IdentityRule(this.group, Objects.requireNonNullElse(this.settings.inbox(), IdentityRule.RECORD),
+				this.settings.lanes().isImplied(lane) ? "" : lane);
+	}
+
+	/** Applies pauses and limits. No record starts before the first have arrived. */
+	public void follow(Directives directives) {
+		pausesAndLimits().follow(directives);
+	}
+
+	public PausesAndLimits pausesAndLimits() {
+		return this.consumers.pauses();
+	}
+
+	/** Sets who hears of the queue's events. Call it once, before the queue starts. */
+	public void tell(QueueEvents control) {
+		this.events = control;
+	}
+
+	public QueueEvents events() {
+		return this.events;
+	}
+
+	/** Retries, skips or dead-letters a record on request. */
+	public Interventions interventionsFor(Delivery delivery) {
+		return this.lanes.interventionsFor(delivery);
+	}
+
+	/** Ends the searches for a deadly record, and returns how many partitions had one. */
+	public int endCrashSearches() {
+		return this.consumers.endCrashSearches();
+	}
+
+	/**
+	 * The cluster that the queue reads from.
+	 * @return the cluster, which may change when the queue starts
+	 */
+	public KafkaCluster cluster() {
+		return this.cluster.get();
+	}
+
+	/**
+	 * Problems with the cluster.
+	 * @return the problems
+	 */
+	public ActiveFindings findings() {
+		return this.findings;
+	}
+
+	/**
+	 * Commits offsets again, although they have not changed. Waits for the broker.
+	 */
+	public void renewCommits() {
+		this.consumers.renewCommits();
+	}
+
+	/**
+	 * Current state.
+	 * @return the state
+	 */
+	public QueueState state() {
+		QueueState state = this.life.state(this.consumers);
+		boolean paused = isPaused() || pausesAndLimits().isPaused("");
+		return (state == QueueState.RUNNING && paused) ? QueueState.PAUSED : state;
+	}
+
+	/**
+	 * Why the queue failed or cannot join its consumer group.
+	 * @return the error, or {@code null}
+	 */
+	public @Nullable Throwable failure() {
+		return this.life.failure();
+	}
+
+	/**
+	 * Data that a broker waits for before it answers a fetch.
+	 * @return {@code fetch.min.bytes} of the consumers
+	 */
+	public int fetchMinBytes() {
+		return this.fetchMinBytes;
+	}
+
+	/**
+	 * Lanes that this instance serves, in index order.
+	 * @return the lanes; empty if the queue has no lanes
+	 */
+	public List<QueueLane> servedLanes() {
+		return this.servedLanes;
+	}
+
+}

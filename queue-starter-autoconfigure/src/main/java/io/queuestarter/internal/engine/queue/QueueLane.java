@@ -1,0 +1,101 @@
+package io.queuestarter.internal.engine.queue;
+
+import java.util.List;
+
+import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.settle.Outcomes;
+import io.queuestarter.outage.CircuitState;
+
+/**
+ * Current state of one lane, for operators. <em>Thread-safe.</em>
+ */
+public final class QueueLane {
+
+	private final Consumers consumers;
+
+	private final QueueEngine engine;
+
+	private final int index;
+
+	QueueLane(Consumers consumers, QueueEngine engine, int index) {
+		this.consumers = consumers;
+		this.engine = engine;
+		this.index = index;
+	}
+
+	/**
+	 * Name of the lane.
+	 * @return the name
+	 */
+	public String name() {
+		return this.engine.lane();
+	}
+
+	/**
+	 * Records in flight.
+	 * @return the number
+	 */
+	public int inFlight() {
+		return this.engine.dispatcher().inFlight();
+	}
+
+	/**
+	 * Maximum number of records in flight.
+	 * @return the number
+	 */
+	public int limit() {
+		return this.engine.pace().limit().tasks();
+	}
+
+	/**
+	 * Why no more records may be in flight.
+	 * @return the reason for the current limit
+	 */
+	public LimitReason limitReason() {
+		return this.engine.pace().limit().reason();
+	}
+
+	/**
+	 * Buffered records, which wait for a thread.
+	 * @return the number
+	 */
+	public int buffered() {
+		return this.engine.dispatcher().waiting();
+	}
+
+	/**
+	 * Records waiting for retry or for the end of a pause.
+	 * @return the number
+	 */
+	public int retryWaiting() {
+		return this.engine.room().waiting();
+	}
+
+	/**
+	 * Polled records that are not settled.
+	 * @return the number
+	 */
+	public int outstanding() {
+		return this.consumers.partitions()
+			.stream()
+			.mapToInt((partition) -> partition.outstandingByLane().get(this.index))
+			.sum();
+	}
+
+	/**
+	 * Outcomes of the attempts so far.
+	 * @return the counters
+	 */
+	public Outcomes outcomes() {
+		return this.engine.outcomes();
+	}
+
+	/**
+	 * Circuit breakers of the lane.
+	 * @return one state per circuit breaker
+	 */
+	public List<CircuitState> circuitStates() {
+		return this.engine.circuits().states();
+	}
+
+}

@@ -1,0 +1,182 @@
+package io.queuestarter.internal.engine.queue;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+
+import io.queuestarter.context.Foreign;
+import io.queuestarter.internal.engine.admission.Admission;
+import io.queuestarter.internal.engine.admission.NeighbourRule;
+import io.queuestarter.internal.engine.admission.Policy;
+import io.queuestarter.internal.engine.admission.Relief;
+import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
+import io.queuestarter.internal.engine.consumer.intake.LaneSorter;
+import io.queuestarter.internal.engine.deadletter.DeadLetterPublisher;
+import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.queue.limits.Rates;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.engine.queue.settings.LaneSettings;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.settle.Interventions;
+import io.queuestarter.internal.engine.settle.Outcomes;
+import io.queuestarter.internal.engine.settle.Overstays;
+import io.queuestarter.internal.engine.waiting.Routes;
+import io.queuestarter.internal.engine.waiting.SideTopics;
+import io.queuestarter.outage.CircuitState;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * The lanes of a queue that this instance serves. Each lane has its own engine; they
+ * share the byte budget, the counters and the dead-letter publisher. A queue without
+ * lanes has one. <em>Thread-safe.</em>
+ */
+public final class QueueLanes {
+
+	private final QueueSettings settings;
+
+	private final List<QueueEngine> engines = new ArrayList<>();
+
+	private final DeadLetterPublisher deadLetters;
+
+	private final ByteBudget bytes;
+
+	private final IntakeCounts intakeCounts = new IntakeCounts();
+
+	private final Outcomes outcomes;
+
+	private final Rates rates;
+
+	private final Admission admission;
+
+	QueueLanes(QueueSettings settings, String group, SideTopics sideTopics, NeighbourRule neighbours,
+			QueueRuntime runtime, DeadLetterPublisher deadLetters, Runnable roomListener, DoubleSupplier share,
+			Consumer<Throwable> fatal) {
+		this.settings = settings;
+		this.rates = new Rates(share, runtime.time());
+		this.bytes = new ByteBudget(settings.limits().bytes(), runtime.shares().bytes(settings), roomListener);
+		this.deadLetters = deadLetters;
+		for (Map.Entry<String, QueueSettings> lane : settings.lanes().settings(settings).entrySet()) {
+			Routes own = routes(lane.getValue(), sideTopics);
+			this.engines.add(new QueueEngine(lane.getKey(), lane.getValue(), group, own, this.deadLetters, runtime,
+					roomListener, this.rates, fatal));
+		}
+		int defaultLane = this.engines.stream().map(QueueEngine::lane).toList().indexOf(settings.lanes().defaultLane());
+		this.admission = new Admission(
+				this.engines.stream().map(QueueEngine::parts).toList(), new Policy(group, settings.properties(),
+						routes(settings, sideTopics), this.rates::hasNoShare, neighbours, defaultLane),
+				deadLetters, runtime.time());
+		this.outcomes = new Outcomes(this.engines.stream().map(QueueEngine::outcomes).toList());
+	}
+
+	private static Routes routes(QueueSettings lane, SideTopics sideTopics) {
+		return new Routes(sideTopics, lane.properties().dlq().enabled() ? lane.properties().dlq().topic() : null);
+	}
+
+	/** Dead-letter topics of all lanes and of records whose lane is not served. */
+	public Stream<String> deadLetterTopics(String source) {
+		Stream<QueueSettings> foreign = (this.settings.lanes().foreign() == Foreign.DEAD_LETTER)
+				? Stream.of(this.settings) : Stream.empty();
+		return Stream.concat(this.engines.stream().map(QueueEngine::settings), foreign)
+			.map((lane) -> lane.properties().dlq())
+			.filter(QueueProperties.Dlq::enabled)
+			.map((letters) -> letters.topic().replace("{topic}", source))
+			.distinct();
+	}
+
+	/** Engines in index order. */
+	List<QueueEngine> engines() {
+		return this.engines;
+	}
+
+	/** Creates the sorter of a new consumer. */
+	LaneSorter intake(Relief relief) {
+		LaneSettings lanes = this.settings.lanes();
+		return new LaneSorter(lanes.rules(), this.engines.stream().map(QueueEngine::dispatcher).toList(),
+				this.settings.properties().zone().own() != null, this.admission::admits, relief::follow);
+	}
+
+	Admission admission() {
+		return this.admission;
+	}
+
+	Rates rates() {
+		return this.rates;
+	}
+
+	void start() {
+		this.engines.forEach(QueueEngine::start);
+	}
+
+	void stop() {
+		this.engines.forEach(QueueEngine::stop);
+	}
+
+	void close() {
+		this.engines.forEach(QueueEngine::stopTimeouts);
+		this.deadLetters.close();
+		this.engines.forEach(QueueEngine::close);
+	}
+
+	Interventions interventionsFor(Delivery delivery) {
+		// A record of a lane that is not served here can hold up its partition, too.
+		return this.engines.get(Math.max(0, delivery.context().index())).settler().interventions();
+	}
+
+	/** Returns false if a record that crashes the process has no dead-letter topic. */
+	boolean convict(Delivery delivery, String why) {
+		Destination letters = this.admission.deadLetterOf(delivery);
+		if (letters != null) {
+			this.engines.get(delivery.context().index()).settler().interventions().convict(delivery, letters, why);
+		}
+		return letters != null;
+	}
+
+	/** Whether all lanes are paused. */
+	boolean isPaused() {
+		return this.engines.stream().allMatch((engine) -> engine.circuits().isPaused());
+	}
+
+	List<CircuitState> circuitStates() {
+		return this.engines.stream().flatMap((engine) -> engine.circuits().states().stream()).toList();
+	}
+
+	List<Overstays.Blockage> blockages() {
+		return this.engines.stream().flatMap((engine) -> Stream.ofNullable(engine.overstays().blockage())).toList();
+	}
+
+	LimitReason limitReason() {
+		return this.engines.stream()
+			.map((engine) -> engine.pace().limit().reason())
+			.max(Comparator.naturalOrder())
+			.orElse(LimitReason.MAX_IN_FLIGHT);
+	}
+
+	int sum(ToIntFunction<QueueEngine> number) {
+		return this.engines.stream().mapToInt(number).sum();
+	}
+
+	DeadLetterPublisher deadLetters() {
+		return this.deadLetters;
+	}
+
+	ByteBudget bytes() {
+		return this.bytes;
+	}
+
+	IntakeCounts intakeCounts() {
+		return this.intakeCounts;
+	}
+
+	Outcomes outcomes() {
+		return this.outcomes;
+	}
+
+}

@@ -1,0 +1,26 @@
+package io.queuestarter.internal.engine.queue;
+
+/**
+ * State of a queue.
+ */
+public enum QueueState {
+
+	/** Started, before the first poll. */
+	STARTING,
+
+	/** Polls and processes records. */
+	RUNNING,
+
+	/** Paused by an operator, or because record after record failed. */
+	PAUSED,
+
+	/** Stopping: waits for records in flight. */
+	DRAINING,
+
+	/** Stopped, or not started. */
+	STOPPED,
+
+	/** Stopped after an error, or cannot join its group; an operator must act. */
+	FAILED
+
+}

@@ -1,0 +1,30 @@
+package io.queuestarter.internal.engine.queue.limits;
+
+import java.time.Duration;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * The limits of a lane that operators can change while it runs.
+ *
+ * @param maxInFlight maximum number of records in flight on this instance
+ * @param timeout maximum duration of an attempt
+ * @param rate limits per second
+ * @param rateOwner the lane that has the rate to itself; empty for that of the queue
+ * @param freshFirst age from which records are a backlog, or {@code null} if the oldest
+ * go first; the same in all lanes
+ */
+public record Limits(int maxInFlight, Duration timeout, QueueProperties.Rate rate, String rateOwner,
+		@Nullable Duration freshFirst) {
+
+	/** The limits without changes by operators. */
+	public static Limits of(QueueSettings settings, HeapShares shares) {
+		return new Limits(shares.maxInFlight(settings), settings.properties().timeout(),
+				settings.properties().dispatch().rate(), settings.rateOwner(),
+				settings.properties().freshFirst().applies() ? settings.properties().freshFirst().age() : null);
+	}
+
+}

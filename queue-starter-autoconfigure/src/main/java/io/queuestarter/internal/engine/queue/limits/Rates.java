@@ -1,0 +1,128 @@
+package io.queuestarter.internal.engine.queue.limits;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.DoubleSupplier;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.Throttle;
+import io.queuestarter.setting.QueueProperties.Rate;
+import io.queuestarter.setting.QueueProperties.Scope;
+
+/**
+ * The limits per second of one queue. Lanes share one unless they set their own.
+ * <em>Thread-safe.</em>
+ */
+public final class Rates {
+
+	/** Written under this object's lock. */
+	private final Map<Dispatcher<Delivery>, Limit> limits = new ConcurrentHashMap<>();
+
+	private final DoubleSupplier share;
+
+	private final TimeSource time;
+
+	/**
+	 * Starts without a limit.
+	 * @param share part of the group's source partitions that this instance reads
+	 */
+	public Rates(DoubleSupplier share, TimeSource time) {
+		this.share = share;
+		this.time = time;
+	}
+
+	/**
+	 * Sets or changes the limit of a lane's dispatcher.
+	 * @return lets more records start; to be run several times a second; null if the lane
+	 * has no rate
+	 */
+	public synchronized @Nullable Runnable limit(Dispatcher<Delivery> dispatcher, Limits lane) {
+		Limit limit = (lane.rate().records() != null || lane.rate().size() != null) ? limitOf(lane) : null;
+		Limit before = (limit != null) ? this.limits.put(dispatcher, limit) : this.limits.remove(dispatcher);
+		if (before != null && !before.equals(limit)) {
+			before.throttle().release(dispatcher, (limit != null) ? limit.throttle() : null);
+		}
+		else if (before == null && limit != null) {
+			limit.throttle().limit(dispatcher);
+		}
+		return (limit != null) ? () -> refill(limit) : null;
+	}
+
+	private Limit limitOf(Limits lane) {
+		Rate rate = lane.rate();
+		Throttle.Rate most = new Throttle.Rate((rate.records() != null) ? rate.records() : Double.MAX_VALUE,
+				(rate.size() != null) ? rate.size().toBytes() : Double.MAX_VALUE);
+		List<Limit> owned = this.limits.values()
+			.stream()
+			.filter((limit) -> limit.lane().equals(lane.rateOwner()))
+			.toList();
+		// Loans stay valid if the rate changes.
+		RateShare loans = owned.isEmpty() ? new RateShare() : owned.get(0).loans();
+		return owned.stream()
+			.filter((limit) -> limit.rate().equals(rate))
+			.findAny()
+			.orElseGet(() -> new Limit(rate, lane.rateOwner(),
+					new Throttle<>(most, Delivery::size, this.time.nanoTime()), loans));
+	}
+
+	private void refill(Limit limit) {
+		long now = this.time.nanoTime();
+		limit.throttle().refill(limit.isShared() ? limit.loans().of(this.share.getAsDouble(), now) : 1, now);
+	}
+
+	private Stream<Limit> shared() {
+		return this.limits.values().stream().filter(Limit::isShared).distinct();
+	}
+
+	/** Whether this instance has no part of a shared rate. */
+	public boolean hasNoShare() {
+		return shared().findAny().isPresent() && this.share.getAsDouble() == 0;
+	}
+
+	/**
+	 * Whether this instance has a part of a rate, and others have the rest.
+	 * @return {@code true} if an {@link #exchange} can be useful
+	 */
+	public boolean isDivided() {
+		double own = this.share.getAsDouble();
+		return shared().findAny().isPresent() && own > 0 && own < 1;
+	}
+
+	/**
+	 * Borrows from other instances, and lends to them.
+	 * @param self id of this instance
+	 * @param peers their reports on the rate of a lane, or on that of the queue for an
+	 * empty name
+	 * @return what to report to them, by that name
+	 */
+	public Map<String, RateShare.Use> exchange(String self, Function<String, List<RateShare.Peer>> peers) {
+		Map<String, RateShare.Use> uses = new HashMap<>();
+		shared().forEach((limit) -> uses.put(limit.lane(),
+				limit.loans()
+					.exchange(self, this.share.getAsDouble(), limit.throttle().need(), peers.apply(limit.lane()),
+							this.time.nanoTime())));
+		return uses;
+	}
+
+	/** Notes that the broker has the result of the last exchange. Never blocks. */
+	public void reported() {
+		shared().forEach((limit) -> limit.loans().reported(this.time.nanoTime()));
+	}
+
+	private record Limit(Rate rate, String lane, Throttle<Delivery> throttle, RateShare loans) {
+
+		boolean isShared() {
+			return this.rate.scope() == Scope.GROUP;
+		}
+
+	}
+
+}

@@ -1,0 +1,21 @@
+package io.queuestarter.internal.engine.queue.runtime;
+
+import java.util.Collection;
+import java.util.function.Function;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.cluster.CopyProducers;
+import io.queuestarter.internal.base.cluster.TopicSightings;
+import io.queuestarter.internal.engine.deadletter.DeadLetterTopics;
+
+/**
+ * All that the engine asks of its cluster, beside its consumers.
+ *
+ * @param producers write copies
+ * @param targets checks and creates the topics of copies
+ * @param sightings asks for topic ids, or {@code null} if topics have none
+ */
+public record ClusterAccess(CopyProducers producers, DeadLetterTopics targets,
+		@Nullable Function<Collection<String>, TopicSightings> sightings) {
+}

@@ -1,0 +1,69 @@
+package io.queuestarter.internal.engine.queue.runtime;
+
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClientFactory;
+import io.queuestarter.internal.base.cluster.ClusterLink;
+import io.queuestarter.internal.base.cluster.Clusters;
+import io.queuestarter.internal.base.cluster.CopyProducers;
+import io.queuestarter.internal.base.thread.BackgroundScheduler;
+import io.queuestarter.internal.base.thread.QueueThreads;
+import io.queuestarter.internal.engine.deadletter.DeadLetterTopics;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+
+/**
+ * A runtime without threads, for tests: the test moves the clock, and runs the timer and
+ * the workers.
+ */
+public class ManualRuntime extends QueueRuntime {
+
+	private final Executor workers;
+
+	public ManualRuntime(ClientFactory clients, ScheduledExecutorService timer, Executor workers) {
+		super(new Clusters(Map::of, Map::of, clients), timer,
+				SingletonSupplier.of(CircuitBreakerRegistry.ofDefaults())::obtain, () -> null);
+		this.workers = workers;
+	}
+
+	/** Creates a runtime for the engine alone, which sends no administrative request. */
+	public static QueueRuntime withoutCluster(TimeSource time, ScheduledExecutorService timer, Executor workers,
+			CopyProducers producers) {
+		return new ManualRuntime(new ClientFactory(QueueThreads.SHARED, time), timer, workers) {
+
+			@Override
+			public ClusterAccess accessTo(ClusterLink cluster, DeadLetterTopics targets) {
+				return new ClusterAccess(producers, DeadLetterTopics.NONE, null);
+			}
+
+		};
+	}
+
+	@Override
+	public BackgroundScheduler newScheduler() {
+		return new BackgroundScheduler(timer(), (name) -> timer());
+	}
+
+	@Override
+	public WorkerThreads workers(QueueSettings settings) {
+		return new WorkerThreads(this.workers, timer(), () -> {
+		});
+	}
+
+	@Override
+	public @Nullable Turnstile turnstile(QueueSettings settings) {
+		return null;
+	}
+
+	@Override
+	ScheduledExecutorService sharedWriter() {
+		return timer();
+	}
+
+}

@@ -1,0 +1,183 @@
+package io.queuestarter.internal.engine.queue.runtime;
+
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueCircuitKey;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClusterLink;
+import io.queuestarter.internal.base.cluster.Clusters;
+import io.queuestarter.internal.base.thread.BackgroundScheduler;
+import io.queuestarter.internal.base.thread.QueueThreads;
+import io.queuestarter.internal.engine.crash.Solo;
+import io.queuestarter.internal.engine.deadletter.DeadLetterPublisher;
+import io.queuestarter.internal.engine.deadletter.DeadLetterSettings;
+import io.queuestarter.internal.engine.deadletter.DeadLetterTopics;
+import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.outage.Circuits;
+import io.queuestarter.internal.engine.queue.limits.HeapShares;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.spread.Spread;
+
+/**
+ * Shared by all queues of an application: timer, Kafka clients and circuit breaker
+ * registry. <em>Thread-safe.</em>
+ */
+public class QueueRuntime implements AutoCloseable {
+
+	private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
+
+	private static final Duration MAX_PAUSE = Duration.ofSeconds(30);
+
+	private final TimeSource time;
+
+	private final QueueThreads threads;
+
+	private final ScheduledExecutorService timer;
+
+	private final Clusters clusters;
+
+	private final Solo solo = new Solo();
+
+	private final Turnstile turnstile;
+
+	private final HeapShares shares = new HeapShares(Runtime.getRuntime().maxMemory());
+
+	private final Spread spread = new Spread(UUID.randomUUID().toString());
+
+	private final Supplier<CircuitBreakerRegistry> breakers;
+
+	private final Supplier<@Nullable QueueCircuitKey> circuitKey;
+
+	/**
+	 * Creates a runtime.
+	 * @param clusters also has the clock, and creates the threads
+	 * @param breakers provides the registry of circuit breakers
+	 * @param circuitKey provides the application's circuit key, or {@code null} to use
+	 * the settings
+	 */
+	public QueueRuntime(Clusters clusters, Supplier<CircuitBreakerRegistry> breakers,
+			Supplier<@Nullable QueueCircuitKey> circuitKey) {
+		this(clusters, newTimer(clusters.clients().threads()), breakers, circuitKey);
+	}
+
+	QueueRuntime(Clusters clusters, ScheduledExecutorService timer, Supplier<CircuitBreakerRegistry> breakers,
+			Supplier<@Nullable QueueCircuitKey> circuitKey) {
+		this.time = clusters.clients().time();
+		this.threads = clusters.clients().threads();
+		this.timer = timer;
+		this.breakers = breakers;
+		this.circuitKey = circuitKey;
+		this.clusters = clusters;
+		this.turnstile = new Turnstile(Runtime.getRuntime().availableProcessors(), this.time::nanoTime);
+	}
+
+	private static ScheduledExecutorService newTimer(QueueThreads threads) {
+		ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, threads.named("queue-timer"));
+		timer.setRemoveOnCancelPolicy(true);
+		return timer;
+	}
+
+	/**
+	 * Time source of all queues.
+	 * @return the time source
+	 */
+	public TimeSource time() {
+		return this.time;
+	}
+
+	/**
+	 * Creates the threads of all queues.
+	 * @return the factory
+	 */
+	public QueueThreads threads() {
+		return this.threads;
+	}
+
+	public ScheduledExecutorService timer() {
+		return this.timer;
+	}
+
+	/** Null for a queue whose handler may block. */
+	public @Nullable Turnstile turnstile(QueueSettings settings) {
+		return this.shares.includes(settings) ? this.turnstile : null;
+	}
+
+	public Solo solo() {
+		return this.solo;
+	}
+
+	/**
+	 * Memory of the queues that deliver to an endpoint.
+	 * @return their shares
+	 */
+	public HeapShares shares() {
+		return this.shares;
+	}
+
+	/**
+	 * Placement of the queues that deliver to an endpoint.
+	 * @return their seats
+	 */
+	public Spread spread() {
+		return this.spread;
+	}
+
+	/**
+	 * Clusters of the queues.
+	 * @return the clusters
+	 */
+	public Clusters clusters() {
+		return this.clusters;
+	}
+
+	public BackgroundScheduler newScheduler() {
+		return new BackgroundScheduler(this.timer, this.threads);
+	}
+
+	public ClusterAccess accessTo(ClusterLink cluster, DeadLetterTopics targets) {
+		return new ClusterAccess(cluster, targets, (names) -> cluster.get().topics().sight(names));
+	}
+
+	/** Writes the copies of all queues; null if each has threads for that. */
+	@Nullable ScheduledExecutorService sharedWriter() {
+		return null;
+	}
+
+	public Circuits circuits(QueueSettings settings) {
+		QueueCircuitKey key = this.circuitKey.get();
+		return new Circuits(settings.outage(), this.breakers.get(),
+				(key != null) ? (record) -> key.keyOf(settings.id(), record) : null, this.time);
+	}
+
+	public WorkerThreads workers(QueueSettings settings) {
+		return WorkerThreads.of(settings, !this.shares.includes(settings), this.threads);
+	}
+
+	public DeadLetterPublisher deadLetters(QueueSettings settings, String group,
+			Function<Delivery, @Nullable Destination> fallback, Consumer<String> written, ClusterAccess cluster) {
+		return new DeadLetterPublisher(
+				new DeadLetterSettings(settings.id(), group, fallback, written,
+						settings.properties().dlq().onTooLarge(), FIRST_PAUSE, MAX_PAUSE),
+				cluster.producers(), cluster.targets(), this.time, this.threads, sharedWriter());
+	}
+
+	/**
+	 * Closes the threads and the clients. Call after the containers have stopped.
+	 */
+	@Override
+	public void close() {
+		this.timer.shutdownNow();
+		this.clusters.close();
+	}
+
+}

@@ -1,0 +1,156 @@
+package io.queuestarter.internal.engine.queue.settings;
+
+import java.util.List;
+import java.util.Map;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
+import io.queuestarter.internal.engine.outage.OutageSettings;
+import io.queuestarter.internal.engine.settle.Backoff;
+import io.queuestarter.internal.engine.settle.FailureRule;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * Effective settings of one queue or lane, and the rules that are built from them.
+ *
+ * @param id id of the queue
+ * @param properties the value of each setting
+ * @param rateOwner the lane that has its rate to itself; empty for the rate of the queue
+ * @param outage circuit breakers and pauses
+ * @param retry how failed records are retried
+ * @param lanes lane settings
+ * @param origins value and source of every setting, by key
+ */
+public record QueueSettings(String id, QueueProperties properties, String rateOwner, OutageSettings outage, Retry retry,
+		LaneSettings lanes, Map<String, Origin> origins) {
+
+	/**
+	 * Whether this Java version has virtual threads.
+	 */
+	public static final boolean HAS_VIRTUAL_THREADS = ClassUtils.hasMethod(Thread.class, "ofVirtual");
+
+	/**
+	 * Returns a copy with other lane settings.
+	 * @param others the lane settings
+	 * @return the copy
+	 */
+	public QueueSettings with(LaneSettings others) {
+		return new QueueSettings(this.id, this.properties, this.rateOwner, this.outage, this.retry, others,
+				this.origins);
+	}
+
+	/**
+	 * The same settings with other rules for failures.
+	 * @param otherOutage the circuit breaker
+	 * @param otherRetry the retries
+	 * @return the settings
+	 */
+	public QueueSettings with(OutageSettings otherOutage, Retry otherRetry) {
+		return new QueueSettings(this.id, this.properties, this.rateOwner, otherOutage, otherRetry, this.lanes,
+				this.origins);
+	}
+
+	/**
+	 * Part of a record that identifies it in the inbox.
+	 * @return the part, or {@code null} without an inbox
+	 */
+	public @Nullable String inbox() {
+		return this.properties.inbox().equals("none") ? null : this.properties.inbox();
+	}
+
+	/**
+	 * Name of the topic for reports.
+	 * @return the name, which may contain <code>{group}</code>; or {@code null} for none
+	 */
+	public @Nullable String reportTopic() {
+		String topic = this.properties.reports().topic();
+		return topic.equals("none") ? null : topic;
+	}
+
+	/**
+	 * Limits of buffered records.
+	 * @return the limits
+	 */
+	public IntakeLimits limits() {
+		QueueProperties.Buffer buffer = this.properties.buffer();
+		return new IntakeLimits(this.properties.ledger().capacity(), buffer.maxRecords(), buffer.maxSize().toBytes(),
+				buffer.partition().maxRecords(), buffer.partition().maxSize().toBytes());
+	}
+
+	/**
+	 * Default of {@code dispatch.max-leaked}.
+	 * @param slots maximum number of records in flight
+	 * @return maximum number of stuck handlers whose slot is released
+	 */
+	public static int defaultMaxLeaked(int slots) {
+		return Math.max(1, slots / 4);
+	}
+
+	/** The value that is set, or else the default for this number of slots. */
+	public int maxLeaked(int slots) {
+		return isDefault("dispatch.max-leaked") ? defaultMaxLeaked(slots) : this.properties.dispatch().maxLeaked();
+	}
+
+	/** Whether handlers run on virtual threads. */
+	public boolean isVirtual() {
+		return HAS_VIRTUAL_THREADS && this.properties.dispatch().mode() != QueueProperties.Mode.PLATFORM;
+	}
+
+	/** Whether a key is set neither for the queue nor for one of its lanes. */
+	public boolean isDefault(String key) {
+		Origin origin = this.origins.get(key);
+		return origin != null && origin.source().equals(Origin.BUILT_IN)
+				&& this.origins.keySet().stream().noneMatch((other) -> other.endsWith("." + key));
+	}
+
+	/**
+	 * Puts the id of a queue into the name of a topic.
+	 * @param name the name, with <code>{id}</code>
+	 * @param id id of the queue
+	 * @return the name, with '_' for characters of the id that Kafka does not allow
+	 */
+	public static String topicName(String name, String id) {
+		return name.replace("{id}", TopicState.legal(id));
+	}
+
+	/**
+	 * Retry settings.
+	 *
+	 * @param rule decides which records are dead-lettered
+	 * @param backoff delay between attempts
+	 * @param sideTopic name of the topic for records that would block a partition, or
+	 * {@code null} to dead-letter them; {@code {topic}} is replaced by the source topic
+	 * @param formerTopics names of topics in which records may still wait, in the same
+	 * form
+	 */
+	public record Retry(FailureRule rule, Backoff backoff, @Nullable String sideTopic, List<String> formerTopics) {
+
+		/**
+		 * Creates settings that name no former topics.
+		 * @param rule decides which records are dead-lettered
+		 * @param backoff delay between attempts
+		 * @param sideTopic name of the side topic, or {@code null}
+		 */
+		public Retry(FailureRule rule, Backoff backoff, @Nullable String sideTopic) {
+			this(rule, backoff, sideTopic, List.of());
+		}
+
+	}
+
+	/**
+	 * Value and source of a setting.
+	 *
+	 * @param value the effective value, as text
+	 * @param source where it was set, such as {@code application.yml - 12:9}
+	 */
+	public record Origin(String value, String source) {
+
+		/** Source of a value that nobody has set. */
+		public static final String BUILT_IN = "built-in default";
+
+	}
+
+}

@@ -1,0 +1,49 @@
+package io.queuestarter.internal.engine.settle;
+
+import java.time.Duration;
+import java.util.function.DoubleSupplier;
+import java.util.function.IntFunction;
+
+/**
+ * Exponential backoff with full jitter. The delay before attempt {@code n + 1} is random,
+ * between zero and {@code initial * multiplier^(n - 1)}, capped at {@code max}. The
+ * jitter spreads the retries of records that failed together. <em>Thread-safe.</em>
+ * <p>
+ * Source: M. Brooker, "Exponential Backoff And Jitter", AWS Architecture Blog, 2015.
+ */
+public final class Backoff {
+
+	/** By the number of failed attempts. */
+	private final IntFunction<Duration> delays;
+
+	/**
+	 * Creates a backoff.
+	 * @param initial maximum delay after the first attempt; zero retries immediately
+	 * @param multiplier factor from one attempt to the next, at least 1
+	 * @param max maximum delay after any attempt
+	 * @param random random numbers, uniform from 0 to 1
+	 */
+	public Backoff(Duration initial, double multiplier, Duration max, DoubleSupplier random) {
+		this((failed) -> Duration
+			.ofNanos((long) (Math.min((double) max.toNanos(), initial.toNanos() * Math.pow(multiplier, failed - 1))
+					* random.getAsDouble())));
+	}
+
+	/**
+	 * Creates a back-off with other delays.
+	 * @param delays the delay after a number of failed attempts
+	 */
+	public Backoff(IntFunction<Duration> delays) {
+		this.delays = delays;
+	}
+
+	/**
+	 * Delay before the next attempt.
+	 * @param failedAttempts number of failed attempts, from 1
+	 * @return the delay, zero or more
+	 */
+	public Duration after(int failedAttempts) {
+		return this.delays.apply(failedAttempts);
+	}
+
+}

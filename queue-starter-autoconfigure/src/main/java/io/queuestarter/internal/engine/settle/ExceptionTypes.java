@@ -1,0 +1,226 @@
+package io.queuestarter.internal.engine.settle;
+
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.handler.Failures;
+
+/**
+ * Classifies exceptions as outage, not retryable or unknown. The exception and its causes
+ * are checked against a table of types. The closest match in a class hierarchy wins.
+ * Types are compared by name, so their libraries are optional. <em>Immutable,
+ * thread-safe.</em>
+ */
+public final class ExceptionTypes {
+
+	private static final List<String> OUTAGES = List.of(
+	// @formatter:off
+		"java.io.IOException",
+		"java.nio.channels.UnresolvedAddressException",
+		"java.sql.SQLNonTransientConnectionException",
+		"java.sql.SQLRecoverableException",
+		"java.sql.SQLTransientException",
+		"java.util.concurrent.TimeoutException",
+		"feign.FeignException$FeignServerException",
+		"feign.FeignException$TooManyRequests",
+		"feign.RetryableException",
+		"io.github.resilience4j.circuitbreaker.CallNotPermittedException",
+		"io.grpc.StatusException",
+		"io.grpc.StatusRuntimeException",
+		"io.queuestarter.QueueBusyException",
+			"kotlinx.coroutines.TimeoutCancellationException",
+		"org.apache.kafka.common.errors.RetriableException",
+		"org.springframework.dao.DataAccessResourceFailureException",
+		"org.springframework.dao.RecoverableDataAccessException",
+		"org.springframework.dao.TransientDataAccessException",
+		"org.springframework.transaction.CannotCreateTransactionException",
+		"org.springframework.web.client.HttpClientErrorException$TooManyRequests",
+		"org.springframework.web.client.HttpServerErrorException",
+		"org.springframework.web.client.ResourceAccessException",
+		"org.springframework.web.reactive.function.client.WebClientRequestException",
+		"org.springframework.web.reactive.function.client.WebClientResponseException");
+	// @formatter:on
+
+	private static final List<String> AT_FAULT = List.of("io.queuestarter.push.BadRecordException");
+
+	/** Subclasses of {@code IOException} that mean bad data, not an outage. */
+	private static final List<String> BAD_DATA = List.of(
+	// @formatter:off
+		"com.fasterxml.jackson.core.JacksonException",
+		"com.google.protobuf.InvalidProtocolBufferException",
+		"java.io.CharConversionException",
+		"java.io.FileNotFoundException",
+		"java.io.ObjectStreamException",
+		"java.io.UTFDataFormatException",
+		"java.io.UnsupportedEncodingException",
+		"java.net.MalformedURLException",
+		"java.nio.charset.CharacterCodingException",
+		"java.nio.file.FileSystemException",
+		"java.util.zip.ZipException");
+	// @formatter:on
+
+	/** Types that mean an outage only if their message matches. */
+	private static final Map<String, Pattern> OUTAGE_MESSAGES = Map.of("io.grpc.StatusException", grpc(),
+			"io.grpc.StatusRuntimeException", grpc(),
+			"org.springframework.web.reactive.function.client.WebClientResponseException",
+			Pattern.compile("(5\\d\\d|429)\\b"));
+
+	/**
+	 * SQL states: a connection exception, a server that shuts down, one that is out of
+	 * disk, memory or connections, and one that is read-only, as in a failover.
+	 */
+	private static final Pattern UNAVAILABLE_STATES = Pattern.compile("08.*|57P0.|53[123]00|25006");
+
+	/** Hikari's answer to a rollback on a broken connection. JPA keeps nothing else. */
+	private static final String EVICTED = "Connection is closed";
+
+	/** Error codes of a read-only MySQL or MariaDB. */
+	private static final Set<Integer> READ_ONLY_CODES = Set.of(1290, 1836);
+
+	private final Map<String, DeadLetterReason> types = new HashMap<>();
+
+	private final Set<String> outageFor;
+
+	private final Set<String> dlqFor;
+
+	/** If there are any, no other exception of a handler is retried. */
+	private final Set<String> retryFor;
+
+	/**
+	 * Creates a table.
+	 * @param outageFor names of additional types that mean an outage
+	 * @param dlqFor names of types that are never retried
+	 */
+	public ExceptionTypes(Collection<String> outageFor, Collection<String> dlqFor) {
+		OUTAGES.forEach((type) -> this.types.put(type, DeadLetterReason.OUTAGE));
+		BAD_DATA.forEach((type) -> this.types.put(type, DeadLetterReason.RETRIES_EXHAUSTED));
+		AT_FAULT.forEach((type) -> this.types.put(type, DeadLetterReason.NOT_RETRYABLE));
+		outageFor.forEach((type) -> this.types.put(type, DeadLetterReason.OUTAGE));
+		dlqFor.forEach((type) -> this.types.put(type, DeadLetterReason.NOT_RETRYABLE));
+		this.outageFor = Set.copyOf(outageFor);
+		this.dlqFor = Set.copyOf(dlqFor);
+		this.retryFor = Set.of();
+	}
+
+	private ExceptionTypes(ExceptionTypes table, Set<String> retryFor) {
+		this.types.putAll(table.types);
+		this.outageFor = table.outageFor;
+		this.dlqFor = table.dlqFor;
+		this.retryFor = retryFor;
+	}
+
+	/**
+	 * Limits retries to some types.
+	 * @param retried names of the types; none for no limit
+	 * @return the new table
+	 */
+	public ExceptionTypes retryingOnly(Collection<String> retried) {
+		return new ExceptionTypes(this, Set.copyOf(retried));
+	}
+
+	/** The reason for an exception of a handler, after the limit on retried types. */
+	DeadLetterReason limited(DeadLetterReason reason, Throwable error) {
+		if (this.retryFor.isEmpty()) {
+			return reason;
+		}
+		if (distance(error, this.retryFor) >= distance(error, this.dlqFor)) {
+			return DeadLetterReason.NOT_RETRYABLE;
+		}
+		return (reason == DeadLetterReason.NOT_RETRYABLE) ? DeadLetterReason.RETRIES_EXHAUSTED : reason;
+	}
+
+	/** Steps from the exception or one of its causes up to the closest of some types. */
+	private static int distance(Throwable error, Set<String> types) {
+		int least = Integer.MAX_VALUE;
+		for (Throwable current : Failures.chain(error)) {
+			int steps = 0;
+			for (Class<?> type = current.getClass(); type != null && steps < least; type = type.getSuperclass()) {
+				least = types.contains(type.getName()) ? steps : least;
+				steps++;
+			}
+		}
+		return least;
+	}
+
+	private static Pattern grpc() {
+		return Pattern.compile("(UNAVAILABLE|RESOURCE_EXHAUSTED|DEADLINE_EXCEEDED)\\b");
+	}
+
+	/** Reason for the dead letter if the record keeps failing with this exception. */
+	DeadLetterReason reasonOf(Throwable error) {
+		return Objects.requireNonNullElse(closest(error), DeadLetterReason.RETRIES_EXHAUSTED);
+	}
+
+	/** Returns null if the table has neither the exception nor a cause. */
+	private @Nullable DeadLetterReason closest(Throwable error) {
+		DeadLetterReason reason = null;
+		int least = Integer.MAX_VALUE;
+		for (Throwable current : Failures.chain(error)) {
+			int steps = 0;
+			for (Class<?> type = current.getClass(); type != null && steps < least; type = type.getSuperclass()) {
+				DeadLetterReason found = reasonOf(type.getName(), current);
+				if (found != null) {
+					reason = found;
+					least = steps;
+				}
+				steps++;
+			}
+		}
+		return reason;
+	}
+
+	/** The same for a handler, which may decode the record's bytes itself. */
+	DeadLetterReason reasonInHandler(Throwable error) {
+		boolean hidesOutage = closest(error) == null
+				&& HiddenCauses.of(error).anyMatch((hidden) -> reasonOfCauses(hidden) == DeadLetterReason.OUTAGE);
+		return hidesOutage ? DeadLetterReason.OUTAGE : reasonOfCauses(error);
+	}
+
+	private DeadLetterReason reasonOfCauses(Throwable error) {
+		DeadLetterReason reason = reasonOf(error);
+		boolean isOfBytes = reason == DeadLetterReason.OUTAGE && distance(error, this.outageFor) == Integer.MAX_VALUE
+				&& Failures.chain(error).stream().anyMatch(ReadFailures::isOfDecoder);
+		return isOfBytes ? DeadLetterReason.RETRIES_EXHAUSTED : reason;
+	}
+
+	/** Whether a record could not be decoded or converted because of an outage. */
+	boolean isOutageWhileReading(Throwable error) {
+		List<Throwable> chain = Failures.chain(error);
+		return switch (reasonOf(error)) {
+			case OUTAGE -> distance(error, this.outageFor) < Integer.MAX_VALUE
+					|| chain.stream().noneMatch(ReadFailures::isOfBytes);
+			case NOT_RETRYABLE -> false;
+			default -> chain.stream().anyMatch(ReadFailures::isOfRegistry);
+		};
+	}
+
+	/** Many drivers tell it only by the state or the code. */
+	private static boolean isUnavailable(SQLException error) {
+		String state = String.valueOf(error.getSQLState());
+		return UNAVAILABLE_STATES.matcher(state).matches()
+				|| (error.getSQLState() == null && EVICTED.equals(Errors.messageOf(error)))
+				|| (state.equals("HY000") && READ_ONLY_CODES.contains(error.getErrorCode()));
+	}
+
+	private @Nullable DeadLetterReason reasonOf(String type, Throwable error) {
+		DeadLetterReason reason = this.types.get(type);
+		if (reason == null && type.equals(SQLException.class.getName()) && isUnavailable((SQLException) error)) {
+			return DeadLetterReason.OUTAGE;
+		}
+		Pattern message = OUTAGE_MESSAGES.get(type);
+		return (reason == DeadLetterReason.OUTAGE && message != null
+				&& !message.matcher(String.valueOf(Errors.messageOf(error))).lookingAt())
+						? DeadLetterReason.RETRIES_EXHAUSTED : reason;
+	}
+
+}

@@ -1,0 +1,62 @@
+package io.queuestarter.internal.engine.settle;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+
+/**
+ * Logs failed attempts and what happens next. The first failure of each cause is logged
+ * at once, repeated ones as a count. At DEBUG, the logger
+ * {@code io.queuestarter.failures} logs every failure with its stack trace.
+ * <em>Thread-safe.</em>
+ */
+final class FailureLog {
+
+	/** Logger of the other classes of this package. A released guide names it. */
+	static final String SETTLE = "io.queuestarter.settle";
+
+	private static final Logger LOGGER = LoggerFactory.getLogger("io.queuestarter.failures");
+
+	/** Causes tracked at a time; beyond that, all are logged as new. */
+	private static final int MAX_CAUSES = 100;
+
+	private final String queue;
+
+	private final LongSupplier nanoTime;
+
+	private final Map<String, LogLimit> causes = new ConcurrentHashMap<>();
+
+	FailureLog(String queue, LongSupplier nanoTime) {
+		this.queue = queue;
+		this.nanoTime = nanoTime;
+	}
+
+	/**
+	 * Logs a failure.
+	 * @param attempt the attempt
+	 * @param what what happened; the same text for all failures of one cause
+	 * @param error the exception
+	 * @param next what happens to the record next
+	 */
+	void tell(Attempt attempt, String what, Throwable error, String next) {
+		if (this.causes.size() >= MAX_CAUSES) {
+			this.causes.clear();
+		}
+		// As text: the log limit would keep the attempt in memory until its next line.
+		this.causes.computeIfAbsent(what, (cause) -> new LogLimit(this.nanoTime))
+			.warn(LOGGER, "Queue '{}': {} {}; {}", this.queue, attempt.toString(), what, next);
+		try {
+			LOGGER.debug("{}", attempt, error);
+		}
+		catch (Throwable ex) {
+			LOGGER.debug("{} {}; its exception cannot be printed", attempt, what);
+		}
+	}
+
+}

@@ -1,0 +1,37 @@
+package io.queuestarter.internal.engine.settle;
+
+import java.sql.SQLException;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.TransactionSystemException;
+
+import io.queuestarter.internal.engine.handler.Failures;
+
+/**
+ * Finds the errors that libraries keep beside the chain of causes. A failed rollback, for
+ * example, replaces the error that led to it.
+ */
+final class HiddenCauses {
+
+	/** A batch may have an error for each of its statements. */
+	private static final int MOST = 20;
+
+	private HiddenCauses() {
+	}
+
+	static Stream<Throwable> of(Throwable error) {
+		return Failures.chain(error)
+			.stream()
+			.flatMap((cause) -> Stream.concat(Stream.ofNullable(replacedBy(cause)), Stream.of(cause.getSuppressed())))
+			.limit(MOST);
+	}
+
+	private static @Nullable Throwable replacedBy(Throwable error) {
+		if (error instanceof TransactionSystemException rollback) {
+			return rollback.getApplicationException();
+		}
+		return (error instanceof SQLException statement) ? statement.getNextException() : null;
+	}
+
+}

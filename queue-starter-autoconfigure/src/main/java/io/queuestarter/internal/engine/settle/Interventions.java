@@ -1,0 +1,254 @@
+package io.queuestarter.internal.engine.settle;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.QueueRetryException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.deadletter.DeadLetters;
+import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.deadletter.Failure;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.waiting.Routes;
+import io.queuestarter.internal.engine.waiting.WaitingRoom;
+
+/**
+ * Takes a record from where it waits, or from its running handler: because it would block
+ * its partition, or because an operator says so. If the handler finishes first, its
+ * result counts. <em>Thread-safe; never blocks.</em>
+ */
+public final class Interventions {
+
+	private static final Predicate<Attempt> ANY = (attempt) -> true;
+
+	private static final long LONG_DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+	/** After a failed write, none is tried for a record that is due already. */
+	private static final long LEAST_WRITE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+	private final Routes routes;
+
+	private final DeadLetters deadLetters;
+
+	private final Decisions decisions;
+
+	private final WaitingRoom room;
+
+	private final Overstays overstays;
+
+	private final boolean isOrdered;
+
+	private final TimeSource time;
+
+	Interventions(Routes routes, DeadLetters deadLetters, Decisions decisions, WaitingRoom room, Overstays overstays,
+			boolean isOrdered, TimeSource time) {
+		this.routes = routes;
+		this.deadLetters = deadLetters;
+		this.decisions = decisions;
+		this.room = room;
+		this.overstays = overstays;
+		this.isOrdered = isOrdered;
+		this.time = time;
+	}
+
+	/**
+	 * Moves a record that would block its partition to another topic. A failed record
+	 * keeps its retry delay.
+	 * @param delivery the record
+	 * @param destination a side, schedule or dead-letter topic
+	 * @return {@code false} if the record is already settled, released or being written,
+	 * or if its running attempt still has more than half of its time
+	 */
+	public boolean moveAside(Delivery delivery, Destination destination) {
+		Failure blocking = failure(delivery, DeadLetterReason.BLOCKING, "Would have blocked its partition");
+		// A retry may have started since the record was chosen.
+		Predicate<Attempt> isSlow = (attempt) -> attempt.isHalfOver(this.time.nanoTime());
+		return take(delivery, true, isSlow, blocking.error(), () -> {
+			Attempt last = delivery.attempt();
+			if (last != null && !delivery.hasFailed()) {
+				last.circuit().partialOutage().mayHang(delivery.tenantOrNull());
+			}
+			if (!destination.kind().isRead()) {
+				return publish(delivery, destination, blocking);
+			}
+			Failure failure = (delivery.attempt() != null) ? withRetry(delivery, blocking) : Failure.NONE;
+			delivery.waits(WaitReason.MOVE, fallbackNanos(destination));
+			return publish(delivery, destination, failure);
+		});
+	}
+
+	/** Without the schedule topic, a record runs here at its time. */
+	private long fallbackNanos(Destination destination) {
+		long now = this.time.nanoTime();
+		return (destination.kind() == Destination.Kind.SCHEDULED)
+				? now + Math.max(destination.dueNanos() - now, LEAST_WRITE_NANOS) : Delivery.NOT_KNOWN;
+	}
+
+	/**
+	 * Moves a record that has asked for a long delay to the side topic, where a restart
+	 * does not end it. If that cannot be written, it runs here at its time.
+	 */
+	void storeLongDelay(Delivery delivery, Throwable cause) {
+		if (!(cause instanceof QueueRetryException) || this.isOrdered
+				|| delivery.assignment().stage().isSecondChance()) {
+			return;
+		}
+		long until = delivery.waitsUntil();
+		boolean isLong = until != Delivery.NOT_KNOWN && until - this.time.nanoTime() > LONG_DELAY_NANOS;
+		Destination destination = isLong ? this.routes.delayed(delivery, until) : null;
+		if (destination != null && delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED)) {
+			delivery.cancelBackoff();
+			Failure failure = withRetry(delivery,
+					failure(delivery, DeadLetterReason.BLOCKING, "Asked for a long delay"));
+			delivery.waits(WaitReason.MOVE, until);
+			if (delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING)) {
+				this.deadLetters.offer(delivery, failure, destination, () -> waitHere(delivery, until));
+			}
+		}
+	}
+
+	private void waitHere(Delivery delivery, long until) {
+		if (delivery.park(DeliveryState.DECIDED, WaitReason.RETRY_AFTER, until)) {
+			this.room.schedule(delivery, Duration.ofNanos(until - this.time.nanoTime()));
+		}
+	}
+
+	private Failure withRetry(Delivery delivery, Failure failure) {
+		long until = delivery.hasFailed() ? delivery.waitsUntil() : Delivery.NOT_KNOWN;
+		long left = (until != Delivery.NOT_KNOWN) ? until - this.time.nanoTime() : 0;
+		Instant now = this.time.now();
+		long due = (left > 0) ? now.plusNanos(left).toEpochMilli() + 1 : now.toEpochMilli();
+		return new Failure(failure.reason(), attempts(delivery), failure.error(),
+				delivery.failed().toStore(now.toEpochMilli(), due));
+	}
+
+	/**
+	 * Dead-letters a record. A dropped one is fetched first.
+	 * @param delivery the record
+	 * @param destination its dead-letter topic
+	 * @param why who wants this, and the reason
+	 * @return {@code false} if the record is already settled, released or being written
+	 */
+	public boolean deadLetter(Delivery delivery, Destination destination, String why) {
+		return write(delivery, destination, failure(delivery, DeadLetterReason.OPERATOR, why))
+				|| delivery.fetchFor(() -> deadLetter(delivery, destination, why));
+	}
+
+	/**
+	 * Dead-letters a record that crashes the process. A dropped one is fetched first.
+	 * @param delivery the record
+	 * @param destination its dead-letter topic
+	 * @param why what happened
+	 */
+	public void convict(Delivery delivery, Destination destination, String why) {
+		if (!write(delivery, destination, failure(delivery, DeadLetterReason.CRASH, why))) {
+			delivery.fetchFor(() -> convict(delivery, destination, why));
+		}
+	}
+
+	/**
+	 * Settles a record without processing it.
+	 * @param delivery the record
+	 * @param why who wants this, and the reason
+	 * @return {@code false} if the record is already settled, released or being written
+	 */
+	public boolean skip(Delivery delivery, String why) {
+		return take(delivery, false, ANY, new QueueException(why, null), () -> delivery.settle(DeliveryState.DECIDED));
+	}
+
+	/**
+	 * Processes a record again at once, instead of at its next retry.
+	 * @param delivery the record
+	 * @param why who wants this, and the reason
+	 * @return {@code false} if the record is already settled, released or being written
+	 */
+	public boolean retry(Delivery delivery, String why) {
+		TaskQueue<Delivery> queue = delivery.queue();
+		if (queue == null || delivery.state() == DeliveryState.QUEUED) {
+			return queue != null;
+		}
+		return take(delivery, false, ANY, new QueueException(why, null), () -> {
+			boolean isQueued = delivery.move(DeliveryState.DECIDED, DeliveryState.QUEUED);
+			if (isQueued) {
+				queue.giveBack(delivery);
+			}
+			return isQueued;
+		});
+	}
+
+	/**
+	 * Dead-letters all records that wait for the end of a pause.
+	 * @param dryRun whether to only count them
+	 * @return the number of records
+	 */
+	public int giveUpPaused(boolean dryRun) {
+		int count = 0;
+		for (Delivery delivery : this.room.paused()) {
+			Destination destination = this.routes.deadLetter(delivery);
+			if (destination != null
+					&& (dryRun || deadLetter(delivery, destination, "Dead-lettered by an operator during a pause"))) {
+				count++;
+			}
+		}
+		return count;
+	}
+
+	private boolean write(Delivery delivery, Destination destination, Failure failure) {
+		return take(delivery, true, ANY, failure.error(), () -> publish(delivery, destination, failure));
+	}
+
+	private boolean publish(Delivery delivery, Destination destination, Failure failure) {
+		boolean isOurs = delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING);
+		if (isOurs) {
+			this.deadLetters.publish(delivery, failure, destination);
+		}
+		return isOurs;
+	}
+
+	/**
+	 * Takes a record. The consequence gets it in state {@code DECIDED}, unless it was
+	 * released meanwhile, and returns whether it had an effect.
+	 */
+	private boolean take(Delivery delivery, boolean needsContent, Predicate<Attempt> mayCancel, @Nullable Throwable why,
+			BooleanSupplier consequence) {
+		if (delivery.take(needsContent)) {
+			return consequence.getAsBoolean();
+		}
+		Attempt attempt = delivery.attempt();
+		AtomicBoolean taken = new AtomicBoolean();
+		if (attempt == null || !mayCancel.test(attempt) || !this.decisions.cutOff(attempt, () -> {
+			attempt.concluded(AttemptOutcome.CANCELLED, why);
+			taken.set(consequence.getAsBoolean());
+		})) {
+			return false;
+		}
+		attempt.cancel();
+		this.overstays.add(attempt, this.time.nanoTime());
+		return taken.get();
+	}
+
+	private static Failure failure(Delivery delivery, DeadLetterReason reason, String why) {
+		String last = delivery.lastError();
+		return new Failure(reason, attempts(delivery),
+				new QueueException((last != null) ? why + " after " + last : why, null));
+	}
+
+	private static int attempts(Delivery delivery) {
+		Attempt attempt = delivery.attempt();
+		return (attempt != null) ? attempt.attempt() : delivery.history().attempts();
+	}
+
+}

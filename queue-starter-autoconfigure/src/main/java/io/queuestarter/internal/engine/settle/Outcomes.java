@@ -1,0 +1,120 @@
+package io.queuestarter.internal.engine.settle;
+
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.ToLongFunction;
+
+/**
+ * Counts the outcomes of attempts of one queue or lane since it was created.
+ * <em>Thread-safe.</em>
+ */
+public final class Outcomes {
+
+	private final LongAdder acknowledged = new LongAdder();
+
+	private final LongAdder retried = new LongAdder();
+
+	private final LongAdder duplicates = new LongAdder();
+
+	private final LongAdder timedOut = new LongAdder();
+
+	private final LongAdder late = new LongAdder();
+
+	private final LongAdder abandoned = new LongAdder();
+
+	private final List<Outcomes> parts;
+
+	/**
+	 * Creates counters that start at zero.
+	 */
+	public Outcomes() {
+		this(List.of());
+	}
+
+	/**
+	 * Creates counters that include the counts of others.
+	 * @param parts the others
+	 */
+	public Outcomes(List<Outcomes> parts) {
+		this.parts = parts;
+	}
+
+	private long sum(LongAdder own, ToLongFunction<Outcomes> count) {
+		return own.sum() + this.parts.stream().mapToLong(count).sum();
+	}
+
+	void acknowledged() {
+		this.acknowledged.increment();
+	}
+
+	void retried() {
+		this.retried.increment();
+	}
+
+	void duplicate() {
+		this.duplicates.increment();
+	}
+
+	void timedOut() {
+		this.timedOut.increment();
+	}
+
+	void late() {
+		this.late.increment();
+	}
+
+	void abandoned() {
+		this.abandoned.increment();
+	}
+
+	/**
+	 * Records settled by their handler.
+	 * @return the number
+	 */
+	public long acknowledgedCount() {
+		return sum(this.acknowledged, Outcomes::acknowledgedCount);
+	}
+
+	/**
+	 * Failed attempts that are followed by another attempt.
+	 * @return the number
+	 */
+	public long retriedCount() {
+		return sum(this.retried, Outcomes::retriedCount);
+	}
+
+	/**
+	 * Records skipped because the inbox contains their id.
+	 * @return the number
+	 */
+	public long duplicateCount() {
+		return sum(this.duplicates, Outcomes::duplicateCount);
+	}
+
+	/**
+	 * Attempts that timed out.
+	 * @return the number
+	 */
+	public long timedOutCount() {
+		return sum(this.timedOut, Outcomes::timedOutCount);
+	}
+
+	/**
+	 * Late results: the attempt was already cancelled, so its result was ignored and the
+	 * record runs again.
+	 * @return the number
+	 */
+	public long lateCount() {
+		return sum(this.late, Outcomes::lateCount);
+	}
+
+	/**
+	 * Attempts cancelled because their partition was revoked or the queue stopped. Their
+	 * records run again.
+	 * @return the number
+	 */
+	public long abandonedCount() {
+		return sum(this.abandoned, Outcomes::abandonedCount);
+	}
+
+}

@@ -1,0 +1,69 @@
+package io.queuestarter.internal.engine.settle;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Tells bad bytes from a schema registry that is down, where the type of an exception
+ * does not.
+ */
+final class ReadFailures {
+
+	/** Libraries that report bad bytes with a plain {@link IOException}. */
+	private static final Pattern DECODERS = Pattern
+		.compile("^(org\\.apache\\.avro|net\\.jpountz|org\\.xerial\\.snappy|com\\.github\\.luben)\\.");
+
+	private static final Pattern NETWORK = Pattern.compile("\\.net\\.|\\.nio\\.ch\\.|(?i:http)");
+
+	private static final Set<Integer> REFUSALS = Set.of(401, 403, 408, 429);
+
+	private ReadFailures() {
+	}
+
+	/** Whether an I/O error is about the record's bytes, such as a truncated value. */
+	static boolean isOfBytes(Throwable error) {
+		if (!(error instanceof IOException)) {
+			return false;
+		}
+		List<String> frames = Stream.of(error.getStackTrace()).map(StackTraceElement::getClassName).toList();
+		return !frames.isEmpty() && frames.stream().noneMatch(NETWORK.asPredicate())
+				&& (error instanceof EOFException || DECODERS.matcher(frames.get(0)).find());
+	}
+
+	/** The same in a handler, where a file or stream may end, too. */
+	static boolean isOfDecoder(Throwable error) {
+		return error instanceof IOException && Stream.of(error.getStackTrace())
+			.limit(1)
+			.map(StackTraceElement::getClassName)
+			.anyMatch(DECODERS.asPredicate()) && isOfBytes(error);
+	}
+
+	/** Whether a schema registry has failed or refused, whatever the record is. */
+	static boolean isOfRegistry(Throwable error) {
+		if (error instanceof AuthenticationException || error instanceof AuthorizationException
+				|| error instanceof InvalidConfigurationException) {
+			return true;
+		}
+		// Confluent's client is optional.
+		Method getter = error.getClass().getSimpleName().equals("RestClientException")
+				? ClassUtils.getMethodIfAvailable(error.getClass(), "getStatus") : null;
+		if (getter == null) {
+			return false;
+		}
+		ReflectionUtils.makeAccessible(getter);
+		return ReflectionUtils.invokeMethod(getter, error) instanceof Integer status
+				&& (status >= 500 || REFUSALS.contains(status));
+	}
+
+}

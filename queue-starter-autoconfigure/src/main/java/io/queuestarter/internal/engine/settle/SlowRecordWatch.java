@@ -1,0 +1,149 @@
+package io.queuestarter.internal.engine.settle;
+
+import java.time.Instant;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+
+/**
+ * Notices that slow records hold most slots of a lane, while quick ones wait.
+ * <em>Thread-safe.</em>
+ */
+/*
+ * Nobody knows how long a waiting record will take. But records start in the order of
+ * their offsets, so the latest ones are a sample of those that wait.
+ */
+public final class SlowRecordWatch {
+
+	private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
+
+	/** The state must last this long, and ends after as long without it. */
+	private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+	/** A quick record takes at most one part in this many of the time of a slow one. */
+	private static final int FACTOR = 10;
+
+	/** If calls vary by chance, about one in seven is that quick. */
+	private static final double LEAST_QUICK = 0.2;
+
+	private static final int LEAST_SAMPLES = 20;
+
+	private final Dispatcher<Delivery> dispatcher;
+
+	private final TimeSource time;
+
+	/** Durations of the latest successes. */
+	private final AtomicLongArray durations = new AtomicLongArray(1024);
+
+	private final AtomicLong count = new AtomicLong();
+
+	/** Volatile; a lane without slow records pays nothing. */
+	private volatile boolean isSampling;
+
+	/** Volatile; written by {@link #look}. */
+	private volatile @Nullable Instant since;
+
+	/** This and the following fields are confined to {@link #look}. */
+	private long lookedNanos;
+
+	private long slowNanos;
+
+	private long clearNanos;
+
+	private long seenNanos;
+
+	SlowRecordWatch(Dispatcher<Delivery> dispatcher, TimeSource time) {
+		this.dispatcher = dispatcher;
+		this.time = time;
+		this.lookedNanos = time.nanoTime();
+		this.clearNanos = this.lookedNanos;
+		this.slowNanos = this.lookedNanos - LASTING_NANOS;
+		this.seenNanos = this.slowNanos;
+	}
+
+	void succeeded(long nanos) {
+		if (this.isSampling) {
+			this.durations.lazySet((int) (this.count.getAndIncrement() % this.durations.length()), nanos);
+		}
+	}
+
+	/** Must not be called concurrently. */
+	void look(long nowNanos) {
+		if (nowNanos - this.lookedNanos < INTERVAL_NANOS) {
+			return;
+		}
+		this.lookedNanos = nowNanos;
+		long[] running = slowRunning(nowNanos);
+		int limit = this.dispatcher.limit();
+		this.slowNanos = (running.length > 0) ? nowNanos : this.slowNanos;
+		this.isSampling = nowNanos - this.slowNanos < LASTING_NANOS;
+		if (!this.isSampling) {
+			this.count.set(0);
+		}
+		boolean isFull = this.dispatcher.waiting() > 0 && !this.dispatcher.isPaused()
+				&& this.dispatcher.inFlight() + this.dispatcher.reserved() >= limit;
+		if (isFull && 2 * running.length > limit && hasQuick(running)) {
+			this.seenNanos = nowNanos;
+			if (this.since == null && nowNanos - this.clearNanos >= LASTING_NANOS) {
+				this.since = this.time.now().minusNanos(nowNanos - this.clearNanos);
+			}
+		}
+		else if (nowNanos - this.seenNanos >= LASTING_NANOS) {
+			this.clearNanos = nowNanos;
+			this.since = null;
+		}
+	}
+
+	/** Ages of the attempts that are slow already. */
+	private long[] slowRunning(long nowNanos) {
+		LongStream.Builder ages = LongStream.builder();
+		this.dispatcher.forEachInFlight((delivery) -> {
+			Attempt attempt = delivery.attempt();
+			if (attempt != null && nowNanos - attempt.startedNanos() >= SLOW_NANOS) {
+				ages.add(nowNanos - attempt.startedNanos());
+			}
+		});
+		return ages.build().toArray();
+	}
+
+	private boolean hasQuick(long[] running) {
+		long[] ended = IntStream.range(0, (int) Math.min(this.count.get(), this.durations.length()))
+			.mapToLong(this.durations::get)
+			.toArray();
+		long slow = Math.max(typicalOfSlot(ended), LongStream.of(running).sorted().toArray()[running.length / 2]);
+		return ended.length >= LEAST_SAMPLES
+				&& LongStream.of(ended).filter((nanos) -> nanos * FACTOR <= slow).count() >= LEAST_QUICK * ended.length;
+	}
+
+	/** Records of at least this duration have used half of the slots' time. */
+	private static long typicalOfSlot(long[] ended) {
+		long left = LongStream.of(ended).sum() / 2;
+		for (long nanos : LongStream.of(ended).sorted().toArray()) {
+			left -= nanos;
+			if (left <= 0) {
+				return nanos;
+			}
+		}
+		return 0;
+	}
+
+	/**
+	 * Since when slow records hold most slots.
+	 * @return the time, or {@code null} if they do not, or if no quick ones wait
+	 */
+	public @Nullable Instant since() {
+		return this.since;
+	}
+
+}

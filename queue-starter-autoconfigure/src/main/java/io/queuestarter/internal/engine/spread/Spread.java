@@ -1,0 +1,121 @@
+package io.queuestarter.internal.engine.spread;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Collectors;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The queues that this instance spreads together with others. <em>Thread-safe.</em>
+ */
+public final class Spread {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Spread.class);
+
+	/**
+	 * An instance may be the home of this much more than the mean. Moving has a price.
+	 */
+	private static final double TOLERANCE = 1.2;
+
+	private final String instance;
+
+	private final Map<String, Seat> seats = new ConcurrentSkipListMap<>();
+
+	/**
+	 * Starts without queues.
+	 * @param instance id of this instance, unique among all
+	 */
+	public Spread(String instance) {
+		this.instance = instance;
+	}
+
+	/**
+	 * Sets the queues. Call it before they start.
+	 * @param queues their ids
+	 */
+	public void queues(Collection<String> queues) {
+		queues.forEach((queue) -> this.seats.computeIfAbsent(queue, (id) -> new Seat(this, id)));
+		this.seats.keySet().retainAll(Set.copyOf(queues));
+	}
+
+	/**
+	 * Finds the seat of a queue.
+	 * @param queue id of the queue
+	 * @return its seat, or {@code null} if the queue is not spread
+	 */
+	public @Nullable Seat seat(String queue) {
+		return this.seats.get(queue);
+	}
+
+	String instance() {
+		return this.instance;
+	}
+
+	/** The planned home of a queue, which this instance may have just removed. */
+	String homeOf(String queue, int partitions, Set<String> instances) {
+		Set<String> queues = alike(partitions % instances.size(), instances);
+		queues.add(queue);
+		return Objects.requireNonNull(Plan.of(queues, instances).get(queue));
+	}
+
+	/**
+	 * Queues with the same remainder of partitions are planned together. So large ones do
+	 * not take the places of small ones.
+	 */
+	private Set<String> alike(int remainder, Set<String> instances) {
+		return this.seats.values()
+			.stream()
+			.filter((seat) -> seat.mayLeave(remainder, instances.size()))
+			.map(Seat::queue)
+			.collect(Collectors.toCollection(HashSet::new));
+	}
+
+	/**
+	 * Hands queues over if this instance is the home of too many. That happens when
+	 * queues or instances come and go, because a queue stays where it is. Never blocks.
+	 */
+	public void relieve() {
+		Map<Kind, List<Seat>> homes = new HashMap<>();
+		for (Seat seat : this.seats.values()) {
+			Set<String> instances = seat.instances();
+			if (seat.isHome() && !instances.isEmpty()) {
+				homes
+					.computeIfAbsent(new Kind(seat.partitions() % instances.size(), instances),
+							(kind) -> new ArrayList<>())
+					.add(seat);
+			}
+		}
+		homes.forEach((kind, own) -> {
+			Set<String> queues = alike(kind.remainder(), kind.instances());
+			own.forEach((seat) -> queues.add(seat.queue()));
+			double mean = (double) queues.size() / kind.instances().size();
+			int excess = own.size() - (int) Math.max(Math.ceil(mean), mean * TOLERANCE);
+			if (excess > 0 && kind.remainder() > 0) {
+				handOver(own, excess, Plan.of(queues, kind.instances()));
+			}
+		});
+	}
+
+	private void handOver(List<Seat> own, int count, Map<String, String> plan) {
+		own.stream().filter((seat) -> !this.instance.equals(plan.get(seat.queue()))).limit(count).forEach((seat) -> {
+			LOGGER.info("Queue '{}' moves to another instance, because this one has {} of {} queues", seat.queue(),
+					own.size(), plan.size());
+			seat.handOver(Objects.requireNonNull(plan.get(seat.queue())));
+		});
+	}
+
+	private record Kind(int remainder, Set<String> instances) {
+
+	}
+
+}

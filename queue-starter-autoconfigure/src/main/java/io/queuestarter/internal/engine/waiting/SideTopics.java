@@ -1,0 +1,304 @@
+package io.queuestarter.internal.engine.waiting;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+
+/**
+ * Topics in which records of a queue wait. Each source topic may have a side topic, for
+ * records that would block a partition, and a schedule topic, for records that are not
+ * due. <em>Thread-safe.</em>
+ * <p>
+ * The group does not subscribe to them. Each of their partitions is read by the owner of
+ * a source partition, and only once the topic holds records. The exception is
+ * {@link #orphans()}.
+ */
+public final class SideTopics {
+
+	/**
+	 * End of the name of each schedule topic.
+	 */
+	public static final String SCHEDULED = "-scheduled";
+
+	private static final String SOURCE = "{topic}";
+
+	private final @Nullable String name;
+
+	private final Predicate<String> sources;
+
+	/** Number of partitions of the side topic, by the sources whose side topic exists. */
+	private final Map<String, Integer> ready = new ConcurrentHashMap<>();
+
+	/** Side and schedule topics that hold records. */
+	private final Set<String> read = ConcurrentHashMap.newKeySet();
+
+	/** Topics that may not be read. One of them would fail every poll. */
+	private final Set<String> denied = ConcurrentHashMap.newKeySet();
+
+	/** Topics that the queue wrote under other names or settings, and only reads now. */
+	private final Map<String, Stage> former = new ConcurrentHashMap<>();
+
+	/**
+	 * Volatile; for each partition to read, the source partition whose owner reads it.
+	 */
+	private volatile Map<TopicPartition, TopicPartition> places = Map.of();
+
+	/** Volatile; topics to read whose source does not exist. */
+	private volatile Set<String> orphans = Set.of();
+
+	/** Volatile; called when other topics are to be read. */
+	private volatile Runnable listener = () -> {
+	};
+
+	/**
+	 * Creates the side topics of a queue.
+	 * @param name name template, or {@code null} for none; {@code {topic}} stands for the
+	 * source
+	 * @param sources whether a topic is a source of the queue
+	 */
+	public SideTopics(@Nullable String name, Predicate<String> sources) {
+		this.name = name;
+		this.sources = sources;
+	}
+
+	/**
+	 * Whether the queue has side topics.
+	 * @return {@code false} if blocking records are dead-lettered instead
+	 */
+	public boolean exist() {
+		return this.name != null;
+	}
+
+	/**
+	 * Name of the side topic of a source.
+	 * @param source source topic
+	 * @return the name
+	 */
+	public String nameFor(String source) {
+		return Objects.requireNonNull(this.name).replace(SOURCE, source);
+	}
+
+	/**
+	 * Name of the schedule topic of a source.
+	 * @param source source topic
+	 * @return the name
+	 */
+	public String scheduled(String source) {
+		return nameFor(source) + SCHEDULED;
+	}
+
+	/**
+	 * All topics in which records of a source may wait.
+	 * @param source source topic
+	 * @return names of the side and the schedule topic; nothing if the queue has none
+	 */
+	public Stream<String> allFor(String source) {
+		return exist() ? Stream.of(nameFor(source), scheduled(source)) : Stream.empty();
+	}
+
+	/**
+	 * Marks the side topic of a source as existing.
+	 * @param source source topic
+	 * @param partitions number of partitions of the side topic
+	 */
+	public void ready(String source, int partitions) {
+		this.ready.put(source, partitions);
+	}
+
+	/** Number of partitions of a source's side topic, or 0 if it cannot be used. */
+	int partitions(String source) {
+		return (exist() && !this.denied.contains(nameFor(source))) ? this.ready.getOrDefault(source, 0) : 0;
+	}
+
+	/**
+	 * Sets who places the topics. Call once, before the queue starts.
+	 * @param changed called by any thread when {@link #toRead()} has changed; must not
+	 * block
+	 */
+	public void onChange(Runnable changed) {
+		this.listener = changed;
+	}
+
+	/**
+	 * Notes that a topic holds records. Those of a schedule topic will reach the side
+	 * topic.
+	 * @param topic name of a side or schedule topic
+	 */
+	public void read(String topic) {
+		if (this.read.add(topic)) {
+			readSideOf(stage(topic));
+			this.listener.run();
+		}
+	}
+
+	private void readSideOf(Stage stage) {
+		if (keepsTime(stage) && exist()) {
+			this.read.add(nameFor(stage.source()));
+		}
+	}
+
+	private static boolean keepsTime(Stage stage) {
+		return stage.kind() == Stage.Kind.SCHEDULED;
+	}
+
+	/**
+	 * Whether a topic only keeps time, for all partitions of its source.
+	 * @param topic its name
+	 * @return {@code true} for a schedule topic
+	 */
+	public boolean keepsTime(String topic) {
+		return keepsTime(stage(topic));
+	}
+
+	/**
+	 * Sets the role of a topic that the queue no longer writes to.
+	 * @param topic its name
+	 * @param stage its role
+	 * @param isRead whether to read it
+	 */
+	public void former(String topic, Stage stage, boolean isRead) {
+		this.former.put(topic, stage);
+		if (isRead) {
+			read(topic);
+		}
+		else if (this.read.remove(topic)) {
+			this.listener.run();
+		}
+	}
+
+	/**
+	 * Whether a topic is known to hold records.
+	 * @param topic name of a side or schedule topic
+	 * @return {@code true} after {@link #read}
+	 */
+	public boolean isRead(String topic) {
+		return this.read.contains(topic);
+	}
+
+	/**
+	 * Sets whether the permission to read a topic is missing.
+	 * @param topic name of a side or schedule topic
+	 * @param isDenied whether to stop reading it
+	 */
+	public void deny(String topic, boolean isDenied) {
+		if ((isDenied ? this.denied.add(topic) : this.denied.remove(topic)) && isRead(topic)) {
+			withdrawDenied();
+			this.listener.run();
+		}
+	}
+
+	/**
+	 * Whether the permission to read a topic is missing.
+	 * @param topic a side or schedule topic
+	 * @return {@code true} if records would stay in it
+	 */
+	public boolean isDenied(String topic) {
+		return this.denied.contains(topic);
+	}
+
+	private synchronized void withdrawDenied() {
+		Map<TopicPartition, TopicPartition> allowed = new HashMap<>(this.places);
+		allowed.keySet().removeIf((partition) -> this.denied.contains(partition.topic()));
+		this.places = Map.copyOf(allowed);
+		orphans(this.orphans);
+	}
+
+	/**
+	 * Topics that hold waiting records and may be read.
+	 * @return their names
+	 */
+	public Set<String> toRead() {
+		return this.read.stream().filter((topic) -> !this.denied.contains(topic)).collect(Collectors.toSet());
+	}
+
+	/**
+	 * Decides who reads the topics that hold records. Side partition <em>n</em> goes with
+	 * source partition <em>n</em>, and so does the <em>n</em>-th set of eight schedule
+	 * partitions.
+	 * @param partitionsOf number of partitions of these topics and their sources
+	 * @param taken partitions that the group has assigned to a member, such as an
+	 * instance of an earlier version
+	 *
+	 */
+	public synchronized void place(ToIntFunction<String> partitionsOf, Set<TopicPartition> taken) {
+		Map<TopicPartition, TopicPartition> found = new HashMap<>();
+		for (String topic : toRead()) {
+			Stage stage = stage(topic);
+			String source = stage.source();
+			int sources = partitionsOf.applyAsInt(source);
+			int partitions = (sources > 0) ? partitionsOf.applyAsInt(topic) : 0;
+			for (int number = 0; number < partitions; number++) {
+				int owner = (keepsTime(stage) ? number / Schedule.PARTITIONS : number) % sources;
+				found.put(new TopicPartition(topic, number), new TopicPartition(source, owner));
+			}
+		}
+		found.keySet().removeAll(taken);
+		if (!found.equals(this.places)) {
+			this.places = Map.copyOf(found);
+		}
+	}
+
+	/**
+	 * Who reads which partition.
+	 * @return for each partition to read, the source partition whose owner reads it; the
+	 * same object until that changes
+	 */
+	public Map<TopicPartition, TopicPartition> places() {
+		return this.places;
+	}
+
+	/**
+	 * Sets the topics whose source does not exist.
+	 * @param topics topics that hold records
+	 */
+	public synchronized void orphans(Set<String> topics) {
+		this.orphans = topics.stream().filter(toRead()::contains).collect(Collectors.toUnmodifiableSet());
+	}
+
+	/**
+	 * Topics that no owner of a source partition can read, so the group subscribes to
+	 * them.
+	 * @return their names
+	 */
+	public Set<String> orphans() {
+		return this.orphans;
+	}
+
+	/**
+	 * Role of a topic: source, side or schedule topic.
+	 * @param topic its name
+	 * @return its stage
+	 */
+	public Stage stage(String topic) {
+		String scheduled = sourceOf(topic, SCHEDULED);
+		if (scheduled != null) {
+			return Stage.schedule(scheduled);
+		}
+		String aside = sourceOf(topic, "");
+		return (aside != null) ? Stage.side(aside) : this.former.getOrDefault(topic, Stage.source(topic));
+	}
+
+	private @Nullable String sourceOf(String topic, String end) {
+		int start = (this.name != null) ? this.name.indexOf(SOURCE) : -1;
+		if (this.name == null || !topic.startsWith(this.name.substring(0, start))) {
+			return null;
+		}
+		String tail = this.name.substring(start + SOURCE.length()) + end;
+		int length = topic.length() - tail.length();
+		String source = (length > start && topic.endsWith(tail)) ? topic.substring(start, length) : null;
+		return (source != null && this.sources.test(source)) ? source : null;
+	}
+
+}

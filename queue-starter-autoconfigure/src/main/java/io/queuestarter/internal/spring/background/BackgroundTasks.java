@@ -1,0 +1,76 @@
+package io.queuestarter.internal.spring.background;
+
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+import io.queuestarter.internal.base.thread.BackgroundScheduler;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.renewal.CommitRenewal;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.spring.inbox.Inbox;
+import io.queuestarter.internal.view.observe.DeadLetterWatch;
+import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.report.Reports;
+
+/**
+ * The list of all recurring work beside the engine. A task runs on threads named
+ * {@code queue-<name>}. One without an interval here returns its own after each run.
+ * <em>Thread-safe.</em>
+ */
+public final class BackgroundTasks implements AutoCloseable {
+
+	private final QueueRuntime runtime;
+
+	private final BackgroundScheduler scheduler;
+
+	private final AtomicBoolean isSpreading = new AtomicBoolean();
+
+	public BackgroundTasks(QueueRuntime runtime) {
+		this.runtime = runtime;
+		this.scheduler = runtime.newScheduler();
+	}
+
+	/** Starts the tasks of each queue, also of those that are added later. */
+	public void startControl(Queues queues, CommitRenewal renewal) {
+		queues.onRemoval(renewal::remove);
+		queues.forEach((queue) -> {
+			QueueControl control = QueueControl.of(queue);
+			this.scheduler.add("commands", control.readCommands());
+			this.scheduler.add("pauses", control.expireCommands());
+			this.scheduler.add("survey", control.surveyTopics());
+			this.scheduler.add("placement", control.placeSidePartitions());
+			this.scheduler.every("renewal", CommitRenewal.INTERVAL, renewal.add(queue), queue::isClosed);
+			if (this.runtime.spread().seat(queue.id()) != null && !this.isSpreading.getAndSet(true)) {
+				this.scheduler.every("spread", Duration.ofSeconds(10), this.runtime.spread()::relieve);
+			}
+		});
+	}
+
+	/** Starts the tasks that find out what operators see. */
+	public void startView(Doctor doctor, DeadLetterWatch deadLetters, Reports reports) {
+		this.scheduler.every("doctor", doctor.interval(), doctor::check);
+		this.scheduler.every("doctor", Duration.ofSeconds(1), doctor::checkNewGaps);
+		this.scheduler.every("doctor", Duration.ofSeconds(2), doctor::sampleDemand);
+		this.scheduler.every("dead-letter-watch", deadLetters.interval(), deadLetters::count);
+		reports.forEachCluster((cluster, writeReports) -> {
+			this.scheduler.add("reports", writeReports);
+			this.scheduler.every("reports", Duration.ofSeconds(2), () -> reports.readPausedEnds(cluster));
+		});
+		this.scheduler.add("reports", reports.takeSamples());
+	}
+
+	/**
+	 * Starts soon, because an instance may not live long. An interrupt could close an
+	 * embedded database.
+	 */
+	public void startInbox(Inbox inbox) {
+		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.removeOldIds());
+	}
+
+	@Override
+	public void close() {
+		this.scheduler.close();
+	}
+
+}

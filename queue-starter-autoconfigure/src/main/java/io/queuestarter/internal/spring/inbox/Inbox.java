@@ -1,0 +1,161 @@
+package io.queuestarter.internal.spring.inbox;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import io.queuestarter.QueueInbox;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.base.thread.RecurringTask;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
+import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+
+/**
+ * Calls handlers in a transaction that also remembers their records. So a record has its
+ * effect once, although it may be delivered several times. <em>Thread-safe.</em>
+ */
+/*
+ * Whatever else the handler answers than success must undo its transaction. Otherwise the
+ * next attempt, or a merge of the dead letter, would find the record and skip it.
+ */
+public final class Inbox implements AutoCloseable {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Inbox.class);
+
+	private final LogLimit unnamed;
+
+	private final QueueInbox store;
+
+	private final PlatformTransactionManager manager;
+
+	private final InboxCleaner cleaner;
+
+	/**
+	 * Creates an inbox.
+	 * @param store remembers the records
+	 * @param manager manages the transactions of handlers and store
+	 * @param retention age at which records are removed
+	 * @param time the clock
+	 */
+	public Inbox(QueueInbox store, PlatformTransactionManager manager, Duration retention, TimeSource time) {
+		this.store = store;
+		this.manager = manager;
+		this.cleaner = new InboxCleaner(store, new TransactionTemplate(manager), retention, time);
+		this.unnamed = new LogLimit(time::nanoTime);
+	}
+
+	public RecurringTask removeOldIds() {
+		return this.cleaner.task();
+	}
+
+	/**
+	 * Guards the handler of a queue.
+	 * @param handler processes single records
+	 * @param identities identifies them
+	 * @param isolation isolation level of its transactions
+	 * @return calls the handler once for each record
+	 */
+	public AcknowledgingConsumerAwareMessageListener<Object, Object> guard(
+			AcknowledgingConsumerAwareMessageListener<Object, Object> handler, IdentityRule identities, int isolation) {
+		return (record, acknowledgment, consumer) -> run(callOf(acknowledgment), identities, isolation,
+				() -> handler.onMessage(record, acknowledgment, consumer));
+	}
+
+	/**
+	 * Guards the handler of a queue.
+	 * @param handler processes batches
+	 * @param identities identifies their records
+	 * @param isolation isolation level of its transactions
+	 * @return calls the handler once for each record
+	 */
+	public BatchAcknowledgingConsumerAwareMessageListener<Object, Object> guard(
+			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> handler, IdentityRule identities,
+			int isolation) {
+		return (records, acknowledgment, consumer) -> {
+			HandlerCall call = callOf(acknowledgment);
+			Map<Attempt, ConsumerRecord<Object, Object>> all = new HashMap<>();
+			for (int index = 0; index < records.size(); index++) {
+				all.put(call.attempts().get(index), records.get(index));
+			}
+			run(call, identities, isolation,
+					() -> handler.onMessage(call.attempts().stream().map(all::get).toList(), acknowledgment, consumer));
+		};
+	}
+
+	/** The queue passes its own call to Spring Kafka as the acknowledgment. */
+	private static HandlerCall callOf(@Nullable Acknowledgment acknowledgment) {
+		return (HandlerCall) Objects.requireNonNull(acknowledgment);
+	}
+
+	private void run(HandlerCall call, IdentityRule identities, int isolation, Runnable handler) {
+		Map<String, Attempt> attempts = new HashMap<>();
+		List<Attempt> repeated = new ArrayList<>();
+		for (Attempt attempt : call.attempts()) {
+			if (identities.isMissingIn(attempt)) {
+				this.unnamed.warn(LOGGER,
+						"{} has no '{}' for the inbox of group '{}'; it runs again if it is sent again", attempt,
+						identities.part(), identities.group());
+			}
+			if (attempts.putIfAbsent(identities.of(attempt), attempt) != null) {
+				repeated.add(attempt);
+				call.omit(attempt);
+			}
+		}
+		try {
+			new InboxTransaction(this.manager, this.store, isolation).run(() -> run(call, attempts, handler));
+		}
+		catch (Throwable ex) {
+			call.undone();
+			throw ex;
+		}
+		finally {
+			// Not earlier, or another call would wait for this transaction.
+			repeated.forEach(Attempt::postpone);
+		}
+	}
+
+	/** Returns whether to commit. */
+	private boolean run(HandlerCall call, Map<String, Attempt> attempts, Runnable handler) {
+		Set<String> added = this.store.add(attempts.keySet());
+		attempts.forEach((id, attempt) -> {
+			if (!added.contains(id)) {
+				call.omit(attempt);
+				attempt.duplicate();
+			}
+		});
+		attempts.keySet().retainAll(added);
+		if (attempts.isEmpty()) {
+			return false;
+		}
+		handler.run();
+		if (call.isRefused()) {
+			return false;
+		}
+		if (this.store instanceof JdbcInbox table) {
+			table.requireAdded(added.iterator().next());
+		}
+		return true;
+	}
+
+	@Override
+	public void close() {
+		this.cleaner.close();
+	}
+
+}

@@ -1,0 +1,92 @@
+package io.queuestarter.internal.spring.inbox;
+
+import java.time.Duration;
+import java.time.Instant;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import io.queuestarter.QueueInbox;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.thread.RecurringTask;
+
+/**
+ * Removes old records from the inbox. Age is the only safe sign: a merge by another group
+ * or an offset reset can bring any record back. <em>Thread-safe.</em>
+ */
+final class InboxCleaner {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(InboxCleaner.class);
+
+	private static final Duration INTERVAL = Duration.ofSeconds(30);
+
+	private static final Duration LONGEST_INTERVAL = Duration.ofHours(1);
+
+	/**
+	 * Without an index, a search that finds nothing reads the whole table. The pause is
+	 * this many times as long.
+	 */
+	private static final int REST = 100;
+
+	private final QueueInbox store;
+
+	private final TransactionTemplate transactions;
+
+	private final Duration retention;
+
+	private final TimeSource time;
+
+	/** Volatile; set once. */
+	private volatile boolean isClosed;
+
+	/**
+	 * Confined to the task.
+	 */
+	private boolean failing;
+
+	InboxCleaner(QueueInbox store, TransactionTemplate transactions, Duration retention, TimeSource time) {
+		this.store = store;
+		this.transactions = transactions;
+		this.retention = retention;
+		this.time = time;
+	}
+
+	RecurringTask task() {
+		return new RecurringTask(this::clean, () -> this.isClosed);
+	}
+
+	private Duration clean() {
+		Instant limit = this.time.now().minus(this.retention);
+		long start = this.time.nanoTime();
+		while (!this.isClosed && removeBatch(limit)) {
+			start = this.time.nanoTime();
+		}
+		long rest = this.failing ? 0 : REST * (this.time.nanoTime() - start);
+		return Duration.ofNanos(Math.min(Math.max(rest, INTERVAL.toNanos()), LONGEST_INTERVAL.toNanos()));
+	}
+
+	/**
+	 * Returns whether more may be left.
+	 */
+	private boolean removeBatch(Instant time) {
+		try {
+			Integer removed = this.transactions.execute((transaction) -> this.store.removeBefore(time));
+			this.failing = false;
+			return removed != null && removed > 0;
+		}
+		catch (RuntimeException ex) {
+			if (!this.failing && !this.isClosed) {
+				LOGGER.warn("Could not remove old records from the inbox; trying again every {} s: {}",
+						INTERVAL.toSeconds(), ex.toString());
+			}
+			this.failing = true;
+			return false;
+		}
+	}
+
+	void close() {
+		this.isClosed = true;
+	}
+
+}

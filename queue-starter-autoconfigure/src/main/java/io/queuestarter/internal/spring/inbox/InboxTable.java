@@ -1,0 +1,125 @@
+package io.queuestarter.internal.spring.inbox;
+
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+
+import javax.sql.DataSource;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.BadSqlGrammarException;
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+import io.queuestarter.QueueConfigurationException;
+
+/**
+ * Creates and checks the table {@code kafka_queue_inbox} at startup.
+ */
+public final class InboxTable {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(InboxTable.class);
+
+	private static final String NAME = "kafka_queue_inbox";
+
+	private static final Set<String> TESTED = Set.of("postgresql", "mariadb", "h2");
+
+	private static final String SCRIPTS = "io/queuestarter/inbox/schema";
+
+	private final JdbcTemplate jdbc;
+
+	/**
+	 * Creates the check.
+	 * @param database the database
+	 */
+	public InboxTable(DataSource database) {
+		this.jdbc = new JdbcTemplate(database);
+	}
+
+	/**
+	 * Runs the database's script if table or index is missing, and checks the result.
+	 * @param initializer runs a script of the class path, if the settings allow that
+	 * @throws QueueConfigurationException if there is no table
+	 */
+	public void prepare(Consumer<String> initializer) {
+		String product;
+		try {
+			product = ask((connection) -> connection.getMetaData().getDatabaseProductName().toLowerCase(Locale.ROOT));
+		}
+		catch (DataAccessException ex) {
+			// Fails startup if nobody else would create the table.
+			initializer.accept(SCRIPTS + ".sql");
+			LOGGER.warn("The database is not available; queues with an inbox will retry: {}", ex.toString());
+			return;
+		}
+		// Even with IF NOT EXISTS, a script would wait for the handlers of other
+		// instances.
+		if (!exists() || !ask(InboxTable::hasIndex)) {
+			create(product, initializer);
+		}
+	}
+
+	private void create(String product, Consumer<String> initializer) {
+		String script = SCRIPTS + (TESTED.contains(product) ? "-" + product : "") + ".sql";
+		try {
+			initializer.accept(script);
+		}
+		catch (DataAccessException ex) {
+			if (!exists()) {
+				throw ex;
+			}
+			LOGGER.info("Using the existing table '{}', although {} failed: {}", NAME, script,
+					ex.getMostSpecificCause().toString());
+		}
+		if (!exists()) {
+			throw new QueueConfigurationException("An inbox needs the table '" + NAME + "', which does not exist.",
+					TESTED.contains(product) ? "Create it with a migration that contains " + script
+							+ " of queue-starter-autoconfigure, or set kafka-queue.inbox.initialize-schema to always."
+							: "There is no tested script for " + product
+									+ ". Create the table with the primary key 'id' of type CHAR(36), "
+									+ "and an indexed column 'processed_at' whose default is the current date and time.");
+		}
+		if (!ask(InboxTable::hasIndex)) {
+			LOGGER.warn(
+					"Removing old ids reads the whole table '{}', because an index is missing. Add it: "
+							+ "CREATE INDEX {}kafka_queue_inbox_processed_at ON kafka_queue_inbox (processed_at)",
+					NAME, product.equals("postgresql") ? "CONCURRENTLY " : "");
+		}
+	}
+
+	private boolean exists() {
+		try {
+			this.jdbc.queryForList("SELECT id FROM kafka_queue_inbox WHERE 1 = 0");
+			return true;
+		}
+		catch (BadSqlGrammarException ex) {
+			return false;
+		}
+	}
+
+	private static boolean hasIndex(Connection connection) throws SQLException {
+		DatabaseMetaData database = connection.getMetaData();
+		String table = database.storesUpperCaseIdentifiers() ? NAME.toUpperCase(Locale.ROOT) : NAME;
+		try (ResultSet columns = database.getIndexInfo(connection.getCatalog(), connection.getSchema(), table, false,
+				true)) {
+			while (columns.next()) {
+				if ("processed_at".equalsIgnoreCase(columns.getString("COLUMN_NAME"))) {
+					return true;
+				}
+			}
+			return false;
+		}
+	}
+
+	private <T> T ask(ConnectionCallback<T> question) {
+		return Objects.requireNonNull(this.jdbc.execute(question));
+	}
+
+}

@@ -1,0 +1,40 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.util.function.Supplier;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.messaging.handler.annotation.support.MessageHandlerMethodFactory;
+
+import io.queuestarter.internal.engine.handler.AttemptObserver;
+import io.queuestarter.internal.engine.handler.SendTransactions;
+import io.queuestarter.internal.engine.handler.decode.ElementConverter;
+import io.queuestarter.internal.engine.handler.decode.PayloadValidation;
+import io.queuestarter.internal.spring.inbox.Inbox;
+import io.queuestarter.setting.Compatibility;
+
+/**
+ * What queues take from the application. It is looked up for the first queue, when all
+ * other beans exist.
+ *
+ * @param consumers factory of the consumers
+ * @param isolationLevel {@code isolation.level} of queues whose annotation has none
+ * @param handlerMethods resolves the arguments of handlers, as Spring Kafka does
+ * @param validation validates payloads, or {@code null}
+ * @param converter converts records to messages
+ * @param values fits values to the types of handlers
+ * @param transactions transactions for the sends of handlers, or {@code null}
+ * @param observer observes attempts, or {@code null}
+ * @param inbox creates the inbox; it returns {@code null} without a database
+ * @param hasMdc whether the MDC identifies the record being processed
+ * @param compatibility where the application keeps the behaviour of an earlier release
+ * @since 0.1.0
+ */
+public record ApplicationBeans(ConsumerFactory<?, ?> consumers, String isolationLevel,
+		MessageHandlerMethodFactory handlerMethods, @Nullable PayloadValidation validation,
+		RecordMessageConverter converter, ElementConverter values, @Nullable SendTransactions transactions,
+		@Nullable AttemptObserver observer, Supplier<@Nullable Inbox> inbox, boolean hasMdc,
+		Compatibility compatibility) {
+
+}

@@ -1,0 +1,41 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.util.Map;
+
+import org.apache.kafka.clients.consumer.ConsumerInterceptor;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the commits of a consumer on to the interceptors that run on the workers. Public
+ * because Kafka creates it. <em>Consumer thread only.</em>
+ */
+public final class CommitRelay implements ConsumerInterceptor<byte[], byte[]> {
+
+	private @Nullable Interceptors interceptors;
+
+	@Override
+	public void configure(Map<String, ?> properties) {
+		this.interceptors = (Interceptors) properties.get(Interceptors.PROPERTY);
+	}
+
+	@Override
+	public ConsumerRecords<byte[], byte[]> onConsume(ConsumerRecords<byte[], byte[]> records) {
+		return records;
+	}
+
+	@Override
+	public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {
+		if (this.interceptors != null) {
+			this.interceptors.committed(offsets);
+		}
+	}
+
+	@Override
+	public void close() {
+		// They outlive the consumer.
+	}
+
+}

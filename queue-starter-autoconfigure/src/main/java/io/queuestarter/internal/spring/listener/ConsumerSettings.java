@@ -1,0 +1,46 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Properties;
+
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Consumer properties of a queue.
+ *
+ * @param application those of the application's consumer factory
+ * @param listener those of the annotation, which override them
+ */
+record ConsumerSettings(Map<String, Object> application, Properties listener) {
+
+	@Nullable Object get(String name) {
+		String own = this.listener.getProperty(name);
+		return (own != null) ? own : this.application.get(name);
+	}
+
+	Map<String, Object> all() {
+		Map<String, Object> all = new HashMap<>(this.application);
+		this.listener.stringPropertyNames().forEach((name) -> all.put(name, this.listener.getProperty(name)));
+		return all;
+	}
+
+	/**
+	 * Shortly before the session ends. With the consumer protocol the broker decides, by
+	 * default also on 45 seconds.
+	 */
+	Duration longestSilence() {
+		long session = millis(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
+		return Duration.ofMillis(session - (session - millis(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG)) / 5);
+	}
+
+	/** Kafka's client resolves or refuses a value that is no number. */
+	private long millis(String name) {
+		String value = String.valueOf(get(name)).trim();
+		return Long.parseLong(value.matches("[0-9]{1,10}") ? value
+				: String.valueOf(ConsumerConfig.configDef().defaultValues().get(name)));
+	}
+
+}

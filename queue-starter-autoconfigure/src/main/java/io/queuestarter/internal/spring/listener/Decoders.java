@@ -1,0 +1,117 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.kafka.core.ConsumerFactory;
+
+import io.queuestarter.internal.engine.handler.decode.PartDecoder;
+import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+
+/**
+ * Creates, configures and closes the deserializers of one queue, as the application's
+ * consumer factory would. Each lane has its own, so a hanging one stops no other lane.
+ * <em>Thread-safe</em> once the queue has started.
+ */
+final class Decoders implements AutoCloseable {
+
+	private static final String KEY = "key";
+
+	private final ConsumerFactory<?, ?> application;
+
+	private final ConsumerSettings settings;
+
+	private final Map<String, Parts> lanes = new HashMap<>();
+
+	private final Set<Deserializer<?>> used = Collections
+		.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+
+	/** Volatile; set before the queue starts. */
+	private volatile boolean hasInstances;
+
+	Decoders(ConsumerFactory<?, ?> application, ConsumerSettings settings) {
+		this.application = application;
+		this.settings = settings;
+	}
+
+	/**
+	 * The decoder of a lane.
+	 * @param isBinary whether the handler's payloads would not survive as text
+	 */
+	RecordDecoder of(String lane, boolean isBinary) {
+		Parts parts = this.lanes.computeIfAbsent(lane,
+				(same) -> new Parts(decoder(KEY, this.application.getKeyDeserializer()),
+						decoder("value", this.application.getValueDeserializer())));
+		return new RecordDecoder(parts.keys(), (isBinary && parts.values().uses(StringDeserializer.class))
+				? PartDecoder.single("value", new ByteArrayDeserializer()) : parts.values());
+	}
+
+	/** Whether the application's factory has deserializers that override properties. */
+	boolean hasInstances() {
+		return this.hasInstances;
+	}
+
+	private PartDecoder decoder(String part, @Nullable Deserializer<?> instance) {
+		String name = part + ".deserializer";
+		Object configured = this.settings.get(name);
+		if (instance != null) {
+			this.hasInstances = true;
+		}
+		if (instance != null && this.settings.listener().getProperty(name) == null) {
+			if (this.used.add(instance) && configuresInstances()) {
+				instance.configure(this.settings.all(), part.equals(KEY));
+			}
+			return PartDecoder.single(part, instance);
+		}
+		if (configured instanceof Deserializer<?> deserializer) {
+			return PartDecoder.single(part, deserializer);
+		}
+		if (configured == null) {
+			throw new IllegalStateException("'" + name + "' must be set");
+		}
+		return PartDecoder.pooled(part, () -> {
+			Deserializer<?> deserializer = newInstance(name, configured);
+			this.used.add(deserializer);
+			deserializer.configure(this.settings.all(), part.equals(KEY));
+			return deserializer;
+		});
+	}
+
+	/** Spring Kafka has no getter for it. */
+	private boolean configuresInstances() {
+		String name = "configureDeserializers";
+		DirectFieldAccessor fields = new DirectFieldAccessor(this.application);
+		return !fields.isReadableProperty(name) || !Boolean.FALSE.equals(fields.getPropertyValue(name));
+	}
+
+	private static Deserializer<?> newInstance(String name, Object configured) {
+		try {
+			Object created = (configured instanceof Class<?> type) ? Utils.newInstance(type)
+					: Utils.newInstance(configured.toString().strip(), Deserializer.class);
+			return (Deserializer<?>) created;
+		}
+		catch (ClassNotFoundException | ClassCastException ex) {
+			throw new IllegalStateException("'" + name + "' is not a deserializer: " + configured, ex);
+		}
+	}
+
+	@Override
+	public void close() {
+		List.copyOf(this.used).forEach((deserializer) -> Utils.closeQuietly(deserializer, "deserializer"));
+		this.used.clear();
+	}
+
+	private record Parts(PartDecoder keys, PartDecoder values) {
+	}
+
+}

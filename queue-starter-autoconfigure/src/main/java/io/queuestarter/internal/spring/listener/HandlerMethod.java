@@ -1,0 +1,66 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.lang.reflect.Parameter;
+import java.lang.reflect.Type;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.support.MessageBuilder;
+
+import io.queuestarter.internal.engine.handler.decode.ElementConverter;
+import io.queuestarter.internal.engine.handler.decode.Signature;
+
+/**
+ * The payload of one method.
+ */
+final class HandlerMethod implements PayloadTypes {
+
+	private final Signature signature;
+
+	private final @Nullable Type payload;
+
+	private final Class<?> raw;
+
+	private final boolean isOwnConverter;
+
+	private final ElementConverter elements;
+
+	HandlerMethod(Signature signature, boolean isOwnConverter, ElementConverter elements) {
+		this.signature = signature;
+		this.payload = signature.payload();
+		this.raw = Signature.classOf(this.payload);
+		this.isOwnConverter = isOwnConverter;
+		this.elements = elements;
+	}
+
+	@Override
+	public boolean areInferred() {
+		Parameter[] parameters = this.signature.method().getParameters();
+		return parameters.length == 1 && parameters[0].getAnnotations().length == 0
+				&& parameters[0].getParameterizedType() == this.raw;
+	}
+
+	/** Without a type, a converter of the application follows the type headers. */
+	@Override
+	public @Nullable Type of(ConsumerRecord<?, ?> record, @Nullable Type inferred) {
+		if (this.isOwnConverter) {
+			return this.payload;
+		}
+		return (this.payload != null && inferred != null) ? this.payload : inferred;
+	}
+
+	@Override
+	public boolean areBinary() {
+		return this.signature.isBinary();
+	}
+
+	@Override
+	public Message<?> check(Message<?> message, ConsumerRecord<?, ?> record) {
+		return (this.signature.takesBatch() && ElementConverter.isNeeded(message.getPayload(), this.raw))
+				? MessageBuilder.createMessage(this.elements.convert(message.getPayload(), this.raw),
+						message.getHeaders())
+				: message;
+	}
+
+}

@@ -1,0 +1,200 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerInterceptor;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.handler.Screening;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * The application's {@link ConsumerInterceptor}s for one queue. They expect decoded
+ * records, but its consumers fetch bytes. So they run on the workers, one call at a time.
+ * Those declared for bytes stay in the consumers. <em>Thread-safe.</em>
+ */
+final class Interceptors implements Screening.Interception, AutoCloseable {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Interceptors.class);
+
+	/** A consumer property whose value is this object. */
+	static final String PROPERTY = "kafka-queue.interceptors";
+
+	private final List<Class<?>> ofBytes = new ArrayList<>();
+
+	private final List<ConsumerInterceptor<Object, Object>> ofValues = new ArrayList<>();
+
+	private final ReentrantLock lock = new ReentrantLock();
+
+	/** The last commits that they have not been told yet. */
+	private final Map<TopicPartition, OffsetAndMetadata> commits = new ConcurrentHashMap<>();
+
+	private final LogLimit failures;
+
+	@SuppressWarnings("unchecked")
+	Interceptors(ConsumerSettings settings, Queue queue, @Nullable Boolean seeBytes) {
+		this.failures = new LogLimit(queue.time()::nanoTime);
+		for (Object name : listOf(settings.get(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG))) {
+			Class<?> type = classOf(name, queue.id());
+			ResolvableType declared = ResolvableType.forClass(type).as(ConsumerInterceptor.class);
+			if (Boolean.TRUE.equals(seeBytes)
+					|| (declared.resolveGeneric(0) == byte[].class && declared.resolveGeneric(1) == byte[].class)) {
+				this.ofBytes.add(type);
+			}
+			else {
+				ConsumerInterceptor<Object, Object> interceptor = (ConsumerInterceptor<Object, Object>) Utils
+					.newInstance(type);
+				interceptor.configure(settings.all());
+				this.ofValues.add(interceptor);
+				if (seeBytes == null) {
+					warnIfForBytes(declared, type, queue);
+				}
+			}
+		}
+	}
+
+	/** The types do not tell whether it unwraps bytes, or sets the header of a lane. */
+	private static void warnIfForBytes(ResolvableType declared, Class<?> type, Queue queue) {
+		if (declared.getGeneric(1).toClass().isAssignableFrom(byte[].class) || !queue.servedLanes().isEmpty()) {
+			LOGGER
+				.warn("Interceptor {} of queue '{}' gets decoded records, after the queue has read their keys and headers. "
+						+ "If it unwraps bytes or sets a lane, declare it as ConsumerInterceptor<byte[], byte[]>, "
+						+ "or set kafka-queue.compatibility.interceptors-see-bytes to true. With false, this warning ends",
+						type.getName(), queue.id());
+		}
+	}
+
+	private static Collection<?> listOf(@Nullable Object configured) {
+		if (configured instanceof String text) {
+			return List.of(StringUtils.tokenizeToStringArray(text, ","));
+		}
+		return (configured instanceof Collection<?> several) ? several
+				: (configured != null) ? List.of(configured) : List.of();
+	}
+
+	private static Class<?> classOf(Object name, String queue) {
+		try {
+			return ((name instanceof Class<?> type) ? type : ClassUtils.forName(name.toString().strip(), null))
+				.asSubclass(ConsumerInterceptor.class);
+		}
+		catch (ClassNotFoundException | ClassCastException ex) {
+			throw new QueueConfigurationException(
+					"Queue '" + queue + "' has the interceptor '" + name + "', which is no ConsumerInterceptor: " + ex,
+					"Correct the consumer property interceptor.classes.");
+		}
+	}
+
+	/** Whether none of them runs on the workers. */
+	boolean isEmpty() {
+		return this.ofValues.isEmpty();
+	}
+
+	/**
+	 * Leaves only those for bytes in a consumer, and passes its commits on to the others.
+	 */
+	void configure(Properties consumer) {
+		if (!isEmpty()) {
+			consumer.setProperty(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG,
+					Stream.concat(this.ofBytes.stream(), Stream.of(CommitRelay.class))
+						.map(Class::getName)
+						.collect(Collectors.joining(",")));
+			consumer.put(PROPERTY, this);
+		}
+	}
+
+	/** As in Kafka's consumer, the records go on if an interceptor fails. */
+	@Override
+	public ConsumerRecords<Object, Object> apply(ConsumerRecords<Object, Object> records, boolean mayDrop) {
+		ConsumerRecords<Object, Object> current = records;
+		awaitTurn();
+		try {
+			for (ConsumerInterceptor<Object, Object> interceptor : this.ofValues) {
+				try {
+					ConsumerRecords<Object, Object> result = interceptor.onConsume(current);
+					current = (result.count() > 0 || mayDrop) ? result : current;
+				}
+				catch (RuntimeException ex) {
+					failed(interceptor, ex);
+				}
+			}
+			tellCommits();
+			return current;
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** The timeout of the attempt ends the wait. */
+	private void awaitTurn() {
+		try {
+			this.lock.lockInterruptibly();
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new QueueException("Interrupted while waiting for an interceptor", ex);
+		}
+	}
+
+	/** The consumer thread must not wait for a worker, which then tells them itself. */
+	void committed(Map<TopicPartition, OffsetAndMetadata> offsets) {
+		this.commits.putAll(offsets);
+		if (this.lock.tryLock()) {
+			try {
+				tellCommits();
+			}
+			finally {
+				this.lock.unlock();
+			}
+		}
+	}
+
+	private void tellCommits() {
+		if (this.commits.isEmpty()) {
+			return;
+		}
+		Map<TopicPartition, OffsetAndMetadata> offsets = Map.copyOf(this.commits);
+		offsets.forEach(this.commits::remove);
+		for (ConsumerInterceptor<Object, Object> interceptor : this.ofValues) {
+			try {
+				interceptor.onCommit(offsets);
+			}
+			catch (RuntimeException ex) {
+				failed(interceptor, ex);
+			}
+		}
+	}
+
+	private void failed(Object interceptor, RuntimeException error) {
+		this.failures.warn(LOGGER, "Interceptor {} failed with {}; the queue goes on without its result",
+				interceptor.getClass().getName(), Errors.describe(error));
+	}
+
+	@Override
+	public void close() {
+		this.ofValues.forEach((interceptor) -> Utils.closeQuietly(interceptor, "interceptor"));
+	}
+
+}

@@ -1,0 +1,237 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.regex.Pattern;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.engine.spread.Seat;
+import io.queuestarter.internal.engine.spread.SpreadAssignor;
+import io.queuestarter.internal.engine.waiting.Readers;
+
+/**
+ * Creates the consumers of one queue with the application's consumer factory, each behind
+ * a gate. The consumers fetch bytes; the application's deserializers run on the worker
+ * threads. So an undecodable record does not stop the consumer, and its bytes go to the
+ * dead letter.
+ */
+final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
+
+	private static final Pattern ILLEGAL = Pattern.compile("[^a-zA-Z0-9._-]");
+
+	/** So many fetches of a partition fit into the queue's share of the heap. */
+	private static final int FETCHES = 8;
+
+	private final ConsumerFactory<?, ?> application;
+
+	private final Queue queue;
+
+	private final QueueRuntime runtime;
+
+	private final String isolationLevel;
+
+	private final ConsumerSettings annotated;
+
+	private final Decoders decoders;
+
+	private final Interceptors interceptors;
+
+	QueueConsumerFactory(ApplicationBeans beans, Queue queue, QueueRuntime runtime, @Nullable Properties listener) {
+		this.runtime = runtime;
+		this.isolationLevel = beans.isolationLevel();
+		this.application = beans.consumers();
+		this.queue = queue;
+		Map<String, Object> properties = new HashMap<>(this.application.getConfigurationProperties());
+		properties.put(ConsumerConfig.GROUP_ID_CONFIG, queue.group());
+		properties.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, "consumer-" + queue.group() + "-" + legal(queue.id()));
+		this.annotated = new ConsumerSettings(properties, (listener != null) ? listener : new Properties());
+		this.decoders = new Decoders(this.application, this.annotated);
+		this.interceptors = new Interceptors(this.annotated, queue, beans.compatibility().interceptorsSeeBytes());
+	}
+
+	Queue queue() {
+		return this.queue;
+	}
+
+	Decoders decoders() {
+		return this.decoders;
+	}
+
+	Interceptors interceptors() {
+		return this.interceptors;
+	}
+
+	/** Not kept, because the application may change the properties of its factory. */
+	@SuppressWarnings("unchecked")
+	private ConsumerFactory<byte[], byte[]> bytes(Properties listener) {
+		ConsumerFactory<byte[], byte[]> factory = (ConsumerFactory<byte[], byte[]>) this.application;
+		boolean hasOwnServers = listener.containsKey(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
+		return (this.decoders.hasInstances() || (hasOwnServers && suppliesServers(factory))) ? copy(factory) : factory;
+	}
+
+	/** Spring Kafka has no public getter for the supplier. */
+	private static boolean suppliesServers(ConsumerFactory<?, ?> factory) {
+		String name = "bootstrapServersSupplier";
+		DirectFieldAccessor fields = new DirectFieldAccessor(factory);
+		return fields.isReadableProperty(name) && fields.getPropertyValue(name) != null;
+	}
+
+	/**
+	 * Deserializer instances and supplied bootstrap servers of a factory override
+	 * properties, so they need another factory.
+	 */
+	private static ConsumerFactory<byte[], byte[]> copy(ConsumerFactory<byte[], byte[]> factory) {
+		DefaultKafkaConsumerFactory<byte[], byte[]> copy = new DefaultKafkaConsumerFactory<>(
+				factory.getConfigurationProperties());
+		factory.getListeners().forEach(copy::addListener);
+		factory.getPostProcessors().forEach(copy::addPostProcessor);
+		return copy;
+	}
+
+	@Override
+	public Consumer<byte[], byte[]> createConsumer(@Nullable String groupId, @Nullable String clientIdPrefix,
+			@Nullable String clientIdSuffix) {
+		return createConsumer(groupId, clientIdPrefix, clientIdSuffix, null);
+	}
+
+	@Override
+	public Consumer<byte[], byte[]> createConsumer(@Nullable String groupId, @Nullable String clientIdPrefix,
+			@Nullable String clientIdSuffix, @Nullable Properties listenerProperties) {
+		Properties properties = new Properties();
+		if (listenerProperties != null) {
+			listenerProperties.stringPropertyNames()
+				.forEach((name) -> properties.setProperty(name, listenerProperties.getProperty(name)));
+		}
+		ConsumerSettings settings = new ConsumerSettings(this.application.getConfigurationProperties(), properties);
+		properties.setProperty(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
+		properties.setProperty(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
+		properties.setProperty(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
+		Object reset = settings.get(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);
+		boolean latest = "latest".equals(reset);
+		if (reset == null || latest) {
+			// After retention deletes the position, 'latest' would skip the rest of the
+			// log.
+			properties.setProperty(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+		}
+		if (settings.get(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG) == null
+				&& !"consumer".equalsIgnoreCase(String.valueOf(settings.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG)))) {
+			assignors(properties);
+		}
+		properties.putIfAbsent(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.isolationLevel);
+		long share = this.runtime.shares().bytes(this.queue.settings()).getAsLong();
+		if (settings.get(ConsumerConfig.FETCH_MAX_BYTES_CONFIG) == null) {
+			// Kafka's client keeps each response until all its partitions are polled.
+			long bytes = Math.max(this.queue.settings().limits().bytes(),
+					ConsumerConfig.DEFAULT_MAX_PARTITION_FETCH_BYTES);
+			properties.setProperty(ConsumerConfig.FETCH_MAX_BYTES_CONFIG,
+					Long.toString(Math.min(Math.min(bytes, share / 2), ConsumerConfig.DEFAULT_FETCH_MAX_BYTES)));
+		}
+		if (settings.get(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG) == null
+				&& share / FETCHES < ConsumerConfig.DEFAULT_MAX_PARTITION_FETCH_BYTES) {
+			// A larger batch is still fetched, alone.
+			properties.setProperty(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, Long.toString(share / FETCHES));
+		}
+		String zone = this.queue.settings().properties().zone().own();
+		if (zone != null && settings.get(ConsumerConfig.CLIENT_RACK_CONFIG) == null) {
+			properties.setProperty(ConsumerConfig.CLIENT_RACK_CONFIG, zone);
+		}
+		this.interceptors.configure(properties);
+		this.queue.longestSilence(settings.longestSilence());
+		Readers readers = readers(groupId, clientIdPrefix, clientIdSuffix, properties);
+		String instanceId = instanceId(settings, clientIdSuffix);
+		if (instanceId == null) {
+			return this.queue.gate(
+					bytes(properties).createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties), readers,
+					latest);
+		}
+		properties.setProperty(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, instanceId);
+		return this.queue.gate(this.queue.staticMembers()
+			.member(instanceId,
+					() -> bytes(properties).createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties)),
+				readers, latest);
+	}
+
+	/**
+	 * A group uses the first assignor that all members have, also those of earlier
+	 * versions.
+	 */
+	private void assignors(Properties properties) {
+		String assignors = CooperativeStickyAssignor.class.getName();
+		Seat seat = this.runtime.spread().seat(this.queue.id());
+		if (seat != null) {
+			assignors = SpreadAssignor.class.getName() + "," + assignors;
+			properties.put(Seat.PROPERTY, seat);
+		}
+		properties.setProperty(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, assignors);
+	}
+
+	/** Readers never subscribe, so they do not join the group. */
+	private Readers readers(@Nullable String groupId, @Nullable String prefix, @Nullable String suffix,
+			Properties member) {
+		return (purpose) -> {
+			Properties properties = new Properties();
+			properties.putAll(member);
+			properties.putAll(purpose.properties());
+			return bytes(properties).createConsumer(groupId, prefix,
+					Objects.toString(suffix, "") + "-" + purpose.name().toLowerCase(Locale.ROOT), properties);
+		};
+	}
+
+	/**
+	 * The {@code group.instance.id} of one consumer, or null if it has none. Queues may
+	 * share a group, so it includes the queue's id, before the number that the container
+	 * appends.
+	 */
+	private @Nullable String instanceId(ConsumerSettings settings, @Nullable String suffix) {
+		Object configured = settings.get(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG);
+		if (configured == null || !StringUtils.hasText(configured.toString())) {
+			return null;
+		}
+		String number = (suffix != null) ? suffix : "";
+		String base = configured.toString();
+		if (base.endsWith(number)) {
+			base = base.substring(0, base.length() - number.length());
+		}
+		return base + "-" + legal(this.queue.id()) + number;
+	}
+
+	/**
+	 * Kafka allows the same characters in a {@code group.instance.id} as in topic names.
+	 */
+	private static String legal(String id) {
+		return ILLEGAL.matcher(id).replaceAll((match) -> "_" + Integer.toHexString(match.group().codePointAt(0)));
+	}
+
+	/** The {@code fetch.min.bytes} of the consumers. */
+	int fetchMinBytes() {
+		Object configured = this.annotated.get(ConsumerConfig.FETCH_MIN_BYTES_CONFIG);
+		return (Integer) ConfigDef.parseType(ConsumerConfig.FETCH_MIN_BYTES_CONFIG,
+				(configured != null) ? configured : 1, ConfigDef.Type.INT);
+	}
+
+	@Override
+	public boolean isAutoCommit() {
+		return false;
+	}
+
+	@Override
+	public Map<String, Object> getConfigurationProperties() {
+		return this.application.getConfigurationProperties();
+	}
+
+}

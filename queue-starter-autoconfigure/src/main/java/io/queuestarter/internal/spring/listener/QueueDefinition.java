@@ -1,0 +1,91 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.interceptor.TransactionAttribute;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.QueueListener;
+
+/**
+ * A method or class annotated with {@link QueueListener}.
+ *
+ * @param id resolved id of the queue
+ * @param annotation the annotation, with unresolved placeholders
+ * @param methods the method, or the {@code @KafkaHandler} methods of the class
+ * @param type the class, or {@code null} for a method
+ */
+public record QueueDefinition(String id, QueueListener annotation, List<Method> methods, @Nullable Class<?> type) {
+
+	private static final AnnotationTransactionAttributeSource TRANSACTIONS = new AnnotationTransactionAttributeSource(
+			false);
+
+	/**
+	 * Creates the definition of a method.
+	 * @param id id of the queue
+	 * @param annotation its annotation
+	 * @param method its method
+	 */
+	public QueueDefinition(String id, QueueListener annotation, Method method) {
+		this(id, annotation, List.of(method), null);
+	}
+
+	/**
+	 * Whether the method takes batches: it has a parameter of type {@link List} that is
+	 * not a header, and {@code batch} is not {@code false}.
+	 * @return {@code false} if it takes single records
+	 */
+	public boolean takesBatch() {
+		return this.type == null && takesBatch(this.methods.get(0), this.annotation.batch());
+	}
+
+	static boolean takesBatch(Method method, String batch) {
+		return !batch.equalsIgnoreCase("false") && Arrays.stream(method.getParameters())
+			.anyMatch((parameter) -> List.class.equals(parameter.getType())
+					&& !parameter.isAnnotationPresent(Header.class));
+	}
+
+	/**
+	 * Name of the method for error messages.
+	 * @return class and method
+	 */
+	public String methodName() {
+		return (this.type != null) ? this.type.getSimpleName() : nameOf(this.methods.get(0));
+	}
+
+	/**
+	 * Whether the method runs in a transaction of the default transaction manager. A
+	 * named one may be for Kafka, or for another database.
+	 * @return {@code true} with {@code @Transactional} at the method or its class
+	 */
+	public boolean isTransactional() {
+		return this.methods.stream()
+			.map(QueueDefinition::transactionOf)
+			.anyMatch((transaction) -> transaction != null && !StringUtils.hasText(transaction.getQualifier()));
+	}
+
+	static @Nullable TransactionAttribute transactionOf(Method method) {
+		return TRANSACTIONS.getTransactionAttribute(method, method.getDeclaringClass());
+	}
+
+	/** The strictest level, because the inbox begins before the method is known. */
+	static int isolationOf(List<Method> methods) {
+		return methods.stream()
+			.flatMap((method) -> Stream.ofNullable(transactionOf(method)))
+			.mapToInt(TransactionAttribute::getIsolationLevel)
+			.max()
+			.orElse(TransactionDefinition.ISOLATION_DEFAULT);
+	}
+
+	static String nameOf(Method method) {
+		return method.getDeclaringClass().getSimpleName() + "." + method.getName();
+	}
+
+}

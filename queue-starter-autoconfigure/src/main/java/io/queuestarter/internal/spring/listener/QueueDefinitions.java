@@ -1,0 +1,191 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.core.BridgeMethodResolver;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor.AnnotationEnhancer;
+import org.springframework.util.ClassUtils;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueLaneListener;
+import io.queuestarter.QueueListener;
+import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
+
+/**
+ * Collects and validates the {@link QueueListener} and {@link QueueLaneListener} methods
+ * that Spring Kafka finds, and assigns their ids. <em>Thread-safe.</em>
+ */
+public final class QueueDefinitions implements AnnotationEnhancer {
+
+	private final Map<String, QueueDefinition> definitions = new ConcurrentHashMap<>();
+
+	private final Map<String, LaneHandler> laneHandlers = new ConcurrentHashMap<>();
+
+	/** Class of the bean, by queue id. */
+	private final Map<String, Class<?>> owners = new ConcurrentHashMap<>();
+
+	private final Expressions resolver;
+
+	private final Function<Method, Optional<QueueLaneListener>> otherLanes;
+
+	/**
+	 * Creates an empty collection.
+	 * @param resolver resolves placeholders and expressions
+	 * @param otherLanes finds the lane of a method that names it in another way
+	 */
+	public QueueDefinitions(Expressions resolver, Function<Method, Optional<QueueLaneListener>> otherLanes) {
+		this.otherLanes = otherLanes;
+		this.resolver = resolver;
+	}
+
+	@Override
+	public Map<String, Object> apply(Map<String, Object> attributes, AnnotatedElement found) {
+		// Spring Kafka also asks about the bridge method of a generic interface.
+		AnnotatedElement element = (found instanceof Method any) ? BridgeMethodResolver.findBridgedMethod(any) : found;
+		QueueLaneListener lane = AnnotatedElementUtils.findMergedAnnotation(element, QueueLaneListener.class);
+		if (lane != null && element instanceof Method method) {
+			attributes.put("id", addLaneHandler(lane, method));
+			return attributes;
+		}
+		QueueListener annotation = AnnotatedElementUtils.findMergedAnnotation(element, QueueListener.class);
+		if (annotation == null) {
+			return attributes;
+		}
+		Optional<QueueLaneListener> other = (element instanceof Method method) ? this.otherLanes.apply(method)
+				: Optional.empty();
+		attributes.put("id", other.isPresent() ? addLaneHandler(other.get(), (Method) element)
+				: addQueue(withListener(annotation), element));
+		return attributes;
+	}
+
+	/** Settings are resolved later, when {@code __listener} is no longer known. */
+	private QueueListener withListener(QueueListener annotation) {
+		Map<String, Object> attributes = new HashMap<>(AnnotationUtils.getAnnotationAttributes(annotation));
+		attributes.replaceAll((name, value) -> (value instanceof String text && text.contains(Expressions.LISTENER))
+				? this.resolver.apply(text) : value);
+		attributes.put("batch", this.resolver.apply(annotation.batch()).strip());
+		return AnnotationUtils.synthesizeAnnotation(attributes, QueueListener.class, null);
+	}
+
+	private String addQueue(QueueListener annotation, AnnotatedElement element) {
+		String id = this.resolver.apply(annotation.id());
+		QueueDefinition definition;
+		if (element instanceof Method method) {
+			MethodChecks.check(method, annotation.batch());
+			definition = new QueueDefinition(id.isBlank()
+					? ClassUtils.getShortNameAsProperty(method.getDeclaringClass()) + "-" + method.getName() : id,
+					annotation, method);
+		}
+		else {
+			Class<?> type = ClassUtils.getUserClass((Class<?>) element);
+			definition = new QueueDefinition(id.isBlank() ? ClassUtils.getShortNameAsProperty(type) : id, annotation,
+					MethodChecks.handlersOf(type, annotation.batch()), type);
+		}
+		add(definition);
+		refuseSecondHeir(definition);
+		return definition.id();
+	}
+
+	private void refuseSecondHeir(QueueDefinition definition) {
+		Object bean = this.resolver.listener();
+		Class<?> type = (bean != null) ? AopProxyUtils.ultimateTargetClass(bean) : Object.class;
+		Class<?> other = this.owners.putIfAbsent(definition.id(), type);
+		if (other != null && other != type) {
+			throw new QueueConfigurationException(
+					"Queue id '" + definition.id() + "' is used twice: " + other.getSimpleName() + " and "
+							+ type.getSimpleName() + " both inherit " + definition.methodName() + ".",
+					"Let each bean provide its own, for example with id = \"#{__listener.id}\".");
+		}
+	}
+
+	/**
+	 * Adds a queue.
+	 * @param definition the queue
+	 */
+	public void add(QueueDefinition definition) {
+		QueueDefinition other = this.definitions.putIfAbsent(definition.id(), definition);
+		if (other != null && !other.methods().equals(definition.methods())) {
+			throw new QueueConfigurationException("Queue id '" + definition.id() + "' is used twice: by "
+					+ other.methodName() + " and by " + definition.methodName() + ".", "Give each queue a unique id.");
+		}
+	}
+
+	/**
+	 * Removes a queue that has no method of the application.
+	 * @param id id of the queue
+	 */
+	public void remove(String id) {
+		this.definitions.remove(id);
+	}
+
+	private String addLaneHandler(QueueLaneListener annotation, Method method) {
+		String batch = this.resolver.apply(annotation.batch()).strip();
+		LaneHandler handler = new LaneHandler(this.resolver.apply(annotation.queue()),
+				this.resolver.apply(annotation.lane()), method, QueueDefinition.takesBatch(method, batch));
+		MethodChecks.check(method, batch);
+		LaneHandler other = this.laneHandlers.putIfAbsent(handler.id(), handler);
+		if (other != null && !other.method().equals(method)) {
+			throw new QueueConfigurationException("Lane '" + handler.lane() + "' of queue '" + handler.queue()
+					+ "' has two handlers: " + other.methodName() + " and " + handler.methodName() + ".",
+					"Remove one.");
+		}
+		return handler.id();
+	}
+
+	/**
+	 * Rejects {@code @Async} handlers without a result. Call it if AspectJ weaves that
+	 * annotation, because the queue can only bypass a proxy.
+	 */
+	public void refuseAsync() {
+		Stream
+			.concat(this.definitions.values().stream().flatMap((queue) -> queue.methods().stream()),
+					this.laneHandlers.values().stream().map(LaneHandler::method))
+			.filter((method) -> AnsweringHandlerMethodFactory.isDoneOnReturn(method) && MethodChecks.isAsync(method))
+			.findFirst()
+			.ifPresent((method) -> {
+				throw new QueueConfigurationException(
+						"Queue method " + QueueDefinition.nameOf(method)
+								+ " has @Async, so its records would be committed before they have run.",
+						"Remove @Async. The queue already runs records in parallel.");
+			});
+	}
+
+	@Nullable LaneHandler findLaneHandler(@Nullable String id) {
+		return (id != null) ? this.laneHandlers.get(id) : null;
+	}
+
+	@Nullable QueueDefinition find(@Nullable String id) {
+		return (id != null) ? this.definitions.get(id) : null;
+	}
+
+	/**
+	 * All queues.
+	 * @return their definitions
+	 */
+	public List<QueueDefinition> all() {
+		return List.copyOf(this.definitions.values());
+	}
+
+	/**
+	 * Ids of all queues.
+	 * @return the ids
+	 */
+	public Collection<String> ids() {
+		return List.copyOf(Objects.requireNonNull(this.definitions.keySet()));
+	}
+
+}

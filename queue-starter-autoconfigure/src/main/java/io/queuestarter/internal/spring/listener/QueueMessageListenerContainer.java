@@ -1,0 +1,118 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
+import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.ContainerProperties.AckMode;
+import org.springframework.kafka.listener.ContainerProperties.AssignmentCommitOption;
+
+import io.queuestarter.internal.base.thread.QueueThreads;
+import io.queuestarter.internal.engine.consumer.IntakeListener;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Spring Kafka's container with the properties that a queue requires, regardless of any
+ * customizer. It polls and passes records on, but does not commit.
+ */
+final class QueueMessageListenerContainer extends ConcurrentMessageListenerContainer<byte[], byte[]> {
+
+	/** Time for the final commit and the consumer's close, in addition to the drain. */
+	private static final Duration CLOSE_MARGIN = Duration.ofSeconds(20);
+
+	/** Time between two attempts while the broker denies access. */
+	private static final Duration AUTHORIZATION_PAUSE = Duration.ofSeconds(10);
+
+	private final Queue queue;
+
+	private final QueueThreads threads;
+
+	private final AtomicInteger started = new AtomicInteger();
+
+	private final IntakeListener listener = new IntakeListener();
+
+	QueueMessageListenerContainer(ConsumerFactory<byte[], byte[]> consumerFactory,
+			ContainerProperties containerProperties, Queue queue, QueueThreads threads) {
+		super(consumerFactory, containerProperties);
+		this.queue = queue;
+		this.threads = threads;
+	}
+
+	@Override
+	protected void doStart() {
+		// Creates the consumers on the calling thread.
+		this.threads.withClassLoader(() -> {
+			if (!isRunning()) {
+				prepare();
+				this.queue.starting();
+			}
+			super.doStart();
+			return this;
+		});
+	}
+
+	@Override
+	public void pause() {
+		whileLocked(() -> {
+			this.queue.pausesAndLimits().container().pauseAll(true);
+			super.pause();
+		});
+	}
+
+	@Override
+	public void resume() {
+		whileLocked(() -> {
+			super.resume();
+			this.queue.pausesAndLimits().container().pauseAll(false);
+		});
+	}
+
+	/** Container and queue must agree if a pause and a resume race. */
+	private void whileLocked(Runnable change) {
+		this.lifecycleLock.lock();
+		try {
+			change.run();
+		}
+		finally {
+			this.lifecycleLock.unlock();
+		}
+	}
+
+	/**
+	 * Named as Spring Kafka names it. It keeps an application without a web server alive.
+	 */
+	private Thread newConsumerThread(Runnable consumer) {
+		int index = this.started.getAndIncrement() % getConcurrency();
+		Thread thread = this.threads.create(this.queue.id() + "-" + index + "-C-1", consumer);
+		thread.setDaemon(false);
+		return thread;
+	}
+
+	private void prepare() {
+		ContainerProperties properties = getContainerProperties();
+		properties.setMessageListener(this.listener);
+		properties.setAckMode(AckMode.MANUAL);
+		properties.setAsyncAcks(false);
+		properties.setAssignmentCommitOption(AssignmentCommitOption.NEVER);
+		properties.setSubBatchPerPartition(false);
+		properties.setIdleBetweenPolls(0);
+		properties.setKafkaAwareTransactionManager(null);
+		properties.setMicrometerEnabled(false);
+		properties.setObservationEnabled(false);
+		properties.setShutdownTimeout(
+				this.queue.settings().properties().shutdown().drainTimeout().plus(CLOSE_MARGIN).toMillis());
+		if (properties.getAuthExceptionRetryInterval() == null) {
+			properties.setAuthExceptionRetryInterval(AUTHORIZATION_PAUSE);
+		}
+		if (properties.getListenerTaskExecutor() == null) {
+			properties.setListenerTaskExecutor(new SimpleAsyncTaskExecutor(this::newConsumerThread));
+		}
+		setCommonErrorHandler(new QueueErrorHandler(this.queue));
+		setRecordInterceptor(null);
+		setBatchInterceptor(null);
+	}
+
+}

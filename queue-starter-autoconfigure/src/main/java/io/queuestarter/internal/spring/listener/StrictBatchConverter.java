@@ -1,0 +1,50 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.lang.reflect.Type;
+import java.util.List;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.converter.BatchMessagingMessageConverter;
+import org.springframework.kafka.support.converter.ConversionException;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
+
+import io.queuestarter.internal.engine.handler.decode.ElementConverter;
+import io.queuestarter.internal.engine.handler.decode.PortableConverter;
+
+/**
+ * Fails if any record of a batch cannot be converted, so that each record is retried
+ * alone. Spring Kafka would pass {@code null} for it instead.
+ */
+final class StrictBatchConverter extends BatchMessagingMessageConverter {
+
+	private final RecordMessageConverter records;
+
+	private final Class<?> element;
+
+	StrictBatchConverter(RecordMessageConverter records, Class<?> element) {
+		super(records);
+		this.records = records;
+		this.element = element;
+	}
+
+	/** Called if Spring Kafka has inferred no type, as for a {@code @Valid} list. */
+	@Override
+	protected Object extractAndConvertValue(ConsumerRecord<?, ?> record, Type type) {
+		return ElementConverter.isNeeded(record.value(), this.element)
+				? PortableConverter.call(this.records, record, null, null, this.element).getPayload()
+				: super.extractAndConvertValue(record, type);
+	}
+
+	@Override
+	protected @Nullable Object convert(ConsumerRecord<?, ?> record, Type type,
+			List<ConversionException> conversionFailures) {
+		Object payload = super.convert(record, type, conversionFailures);
+		ConversionException failure = conversionFailures.get(conversionFailures.size() - 1);
+		if (failure != null) {
+			throw failure;
+		}
+		return payload;
+	}
+
+}

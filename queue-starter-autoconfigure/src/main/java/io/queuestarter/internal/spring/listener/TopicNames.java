@@ -1,0 +1,47 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.util.Collection;
+import java.util.stream.Stream;
+
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.internal.base.context.TypedHeaders;
+
+/**
+ * Reads the attribute {@code topics}. A placeholder may stand for several topics.
+ */
+final class TopicNames {
+
+	private TopicNames() {
+	}
+
+	static String[] of(Collection<String> typed, QueueDefinition definition) {
+		String[] topics = typed.stream()
+			.flatMap((text) -> Stream
+				.of(StringUtils.tokenizeToStringArray(text.strip().replaceAll("^\\[(.*)]$", "$1"), ",; \t\r\n")))
+			.map(TypedHeaders::plain)
+			.distinct()
+			.toArray(String[]::new);
+		String place = "'topics' of queue '" + definition.id() + "' (method " + definition.methodName() + ") is "
+				+ typed;
+		if (topics.length == 0) {
+			throw new QueueConfigurationException(place + ", which names no topic.",
+					"Set a topic, or several with commas between them.");
+		}
+		for (String topic : topics) {
+			if (!topic.matches("[a-zA-Z0-9._-]{1,249}")) {
+				throw new QueueConfigurationException(place + ", but '" + topic + "' is not the name of a topic.",
+						adviceFor(topic));
+			}
+		}
+		return topics;
+	}
+
+	private static String adviceFor(String topic) {
+		return topic.contains("${")
+				? "Set the property. Write several topics as one text with commas: a placeholder cannot read a YAML list."
+				: "Use up to 249 letters, digits, '.', '_' and '-'. For a regular expression, use 'topicPattern'.";
+	}
+
+}

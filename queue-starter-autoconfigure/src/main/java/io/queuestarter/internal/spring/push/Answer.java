@@ -1,0 +1,82 @@
+package io.queuestarter.internal.spring.push;
+
+import java.time.Duration;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueBusyException;
+import io.queuestarter.push.BadRecordException;
+import io.queuestarter.push.EndpointException;
+import io.queuestarter.push.UnauthorizedException;
+
+/**
+ * What the answer of an endpoint means for the record.
+ *
+ * @param verdict the meaning
+ * @param text the answer, for logs and dead letters
+ * @param delay time after which the endpoint accepts the record, if it says so
+ */
+record Answer(Verdict verdict, String text, @Nullable Duration delay) {
+
+	/** Name of the header or trailer with an action. */
+	static final String ACTION = "kafka-action";
+
+	/** Delay of an endpoint that is busy, but does not say for how long. */
+	private static final Duration SHORT = Duration.ofSeconds(1);
+
+	/**
+	 * Replaces the verdict if the endpoint names an action, as uForwarder's consumers do.
+	 * @param action value of the header or trailer {@value #ACTION}, or {@code null}
+	 * @param unknown the verdict for any other text
+	 */
+	Answer with(@Nullable String action, Verdict unknown) {
+		Verdict wanted = switch ((action != null) ? action : "") {
+			case "Retry" -> Verdict.RETRY;
+			case "Stash" -> Verdict.BAD_RECORD;
+			case "Skip" -> Verdict.DONE;
+			case "" -> this.verdict;
+			default -> unknown;
+		};
+		String said = (wanted != this.verdict) ? this.text.replaceFirst(" answered \\w+", "$0 with " + ACTION)
+				: this.text;
+		return new Answer(wanted, said, this.delay);
+	}
+
+	/** Why the attempt has failed, or null if the record is done. */
+	@Nullable Exception failure() {
+		return switch (this.verdict) {
+			case DONE -> null;
+			case BUSY -> new QueueBusyException((this.delay != null) ? this.delay : SHORT,
+					new EndpointException(this.text, null));
+			case BAD_RECORD -> new BadRecordException(this.text);
+			case UNAUTHORIZED -> new UnauthorizedException(this.text);
+			case RETRY, FAILED -> new EndpointException(this.text, null);
+		};
+	}
+
+	/**
+	 * Meaning of an answer.
+	 */
+	enum Verdict {
+
+		/** The record is processed. */
+		DONE,
+
+		/** The endpoint has no time now. */
+		BUSY,
+
+		/** The endpoint will never accept the record. */
+		BAD_RECORD,
+
+		/** The endpoint does not accept the access token. */
+		UNAUTHORIZED,
+
+		/** The service got the record, and asks for it again. */
+		RETRY,
+
+		/** Anything else, usually an outage or a wrong configuration. */
+		FAILED
+
+	}
+
+}

@@ -1,0 +1,45 @@
+package io.queuestarter.internal.spring.push;
+
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ssl.SslBundle;
+
+/**
+ * Creates the endpoints of a queue.
+ */
+public final class Endpoints {
+
+	private Endpoints() {
+	}
+
+	/**
+	 * Creates the handler of a queue. It connects when it has a record.
+	 * @param outgoing headers of the requests
+	 * @param url address of the endpoint, with scheme {@code http}, {@code https},
+	 * {@code grpc} or {@code grpcs}
+	 * @param lanes addresses for single lanes
+	 * @param certificates returns the current SSL bundle, or {@code null} for the
+	 * certificates of the JVM
+	 * @param timeout longest timeout of the queue and its lanes
+	 * @param additions add further headers
+	 * @return the handler
+	 */
+	public static PushHandler handler(Outgoing outgoing, URI url, Map<String, URI> lanes,
+			Supplier<@Nullable SslBundle> certificates, Duration timeout, List<RequestAddition> additions) {
+		Function<URI, Endpoint> endpoint = (address) -> (Protocol.of(address) == Protocol.GRPC)
+				? GrpcEndpoint.of(address, certificates, timeout) : new HttpEndpoint(address, certificates);
+		return new PushHandler(outgoing, endpoint.apply(url),
+				lanes.entrySet()
+					.stream()
+					.collect(Collectors.toMap(Map.Entry::getKey, (lane) -> endpoint.apply(lane.getValue()))),
+				additions);
+	}
+
+}

@@ -1,0 +1,101 @@
+package io.queuestarter.internal.spring.push;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
+import io.queuestarter.internal.engine.delivery.attempt.RequestState;
+import io.queuestarter.push.EndpointException;
+
+/**
+ * One attempt to deliver a record: it waits for the additions, sends the request and
+ * reads the answer. <em>Thread-safe.</em>
+ */
+final class Exchange {
+
+	private final Endpoint endpoint;
+
+	private final AttemptContext attempt;
+
+	private final RequestState state;
+
+	private final Endpoint.Request request;
+
+	private final CompletableFuture<Void> result = new CompletableFuture<>();
+
+	Exchange(Endpoint endpoint, AttemptContext attempt, Map<String, String> headers, byte[] body) {
+		RequestState begun = attempt.beginRequest();
+		this.endpoint = endpoint;
+		this.attempt = attempt;
+		this.state = begun;
+		this.request = new Endpoint.Request(headers, body, attempt,
+				() -> begun.sent(endpoint.protocol() == Protocol.GRPC));
+	}
+
+	/**
+	 * Completes when the endpoint has processed the record; cancelling ends the request.
+	 * @param additions add headers
+	 * @param later sends the request if it had to wait. A DNS lookup must not hold up the
+	 * other queues that wait for the token
+	 * @return the result
+	 */
+	CompletableFuture<Void> begin(List<RequestAddition> additions, Executor later) {
+		this.state.waitsFor("an access token");
+		List<CompletableFuture<Consumer<@Nullable Throwable>>> added = additions.stream()
+			.map((addition) -> addition.begin(this.request.headers()))
+			.toList();
+		CompletableFuture<Void> ready = CompletableFuture.allOf(added.toArray(CompletableFuture<?>[]::new));
+		// The service gets the whole timeout, however long the token takes.
+		Duration time = ready.isDone() ? Duration.ZERO : this.attempt.remaining();
+		Future<?> unused = ready.thenComposeAsync((none) -> send(time), ready.isDone() ? Runnable::run : later)
+			.whenComplete((answer, error) -> {
+				Throwable failure = failureOf(answer, error);
+				added.stream()
+					.filter((addition) -> !addition.isCompletedExceptionally())
+					.forEach((addition) -> addition.join().accept(failure));
+				if (failure != null) {
+					this.result.completeExceptionally(failure);
+				}
+				else {
+					this.result.complete(null);
+				}
+			});
+		return this.result;
+	}
+
+	private CompletableFuture<Answer> send(Duration time) {
+		if (this.attempt.isCancelled() || this.attempt.remaining().isZero()) {
+			return CompletableFuture.failedFuture(new EndpointException("No time was left for the request", null));
+		}
+		this.attempt.extend(time);
+		this.state.waitsFor("a connection");
+		try {
+			CompletableFuture<Answer> answer = this.endpoint.send(this.request);
+			Future<?> unused = this.result.whenComplete((done, error) -> answer.cancel(true));
+			return answer;
+		}
+		catch (RuntimeException ex) {
+			// For example an unreadable certificate. The record may be fine.
+			return CompletableFuture.failedFuture(new EndpointException("Request could not be sent", ex));
+		}
+	}
+
+	private @Nullable Throwable failureOf(@Nullable Answer answer, @Nullable Throwable error) {
+		if (answer == null) {
+			return (error instanceof CompletionException) ? Objects.requireNonNullElse(error.getCause(), error) : error;
+		}
+		this.state.answered(this.endpoint.protocol() == Protocol.GRPC && answer.verdict() == Answer.Verdict.RETRY,
+				answer.delay());
+		return answer.failure();
+	}
+
+}

@@ -1,0 +1,62 @@
+package io.queuestarter.internal.spring.push;
+
+import java.time.Duration;
+import java.util.Objects;
+import java.util.regex.Pattern;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception.HeaderListSizeException;
+
+import io.queuestarter.internal.spring.push.Answer.Verdict;
+
+/**
+ * Reads the status of a call as uForwarder does.
+ */
+final class GrpcAnswers {
+
+	private static final Metadata.Key<String> PUSHBACK = Metadata.Key.of("grpc-retry-pushback-ms",
+			Metadata.ASCII_STRING_MARSHALLER);
+
+	private static final Metadata.Key<String> ACTION = Metadata.Key.of(Answer.ACTION, Metadata.ASCII_STRING_MARSHALLER);
+
+	/** No status means "too large", so these are the words of gRPC's libraries. */
+	private static final Pattern TOO_LARGE = Pattern.compile(
+			"(?i)message (after decompression )?larger than max|message exceeds (the )?maximum|header size exceeded|metadata size exceeds|HTTP status code 4(13|31)");
+
+	private GrpcAnswers() {
+	}
+
+	/**
+	 * Returns the meaning of a status.
+	 * @param call method and host, for the text
+	 * @param status its status
+	 * @param trailers its trailers
+	 * @param hasResponse whether the service has begun a response, so that only that can
+	 * be too large
+	 * @return the answer
+	 */
+	static Answer of(String call, Status status, Metadata trailers, boolean hasResponse) {
+		String wait = trailers.get(PUSHBACK);
+		String description = Objects.toString(status.getDescription(), "")
+				+ ((status.getCause() != null) ? " (" + status.getCause() + ")" : "");
+		boolean isOfAnswer = hasResponse
+				|| (status.getCause() instanceof HeaderListSizeException size && size.duringDecode());
+		boolean isTooLarge = !isOfAnswer && TOO_LARGE.matcher(description).find();
+		Verdict verdict = switch (status.getCode()) {
+			case OK, ALREADY_EXISTS -> Verdict.DONE;
+			case NOT_FOUND, INVALID_ARGUMENT, FAILED_PRECONDITION, ABORTED, OUT_OF_RANGE, DATA_LOSS ->
+				Verdict.BAD_RECORD;
+			case RESOURCE_EXHAUSTED -> isTooLarge ? Verdict.BAD_RECORD
+					: description.contains("too_many_pings") ? Verdict.FAILED : Verdict.RETRY;
+			case DEADLINE_EXCEEDED -> Verdict.RETRY;
+			case UNAUTHENTICATED -> Verdict.UNAUTHORIZED;
+			case UNAVAILABLE -> (wait != null) ? Verdict.BUSY : Verdict.FAILED;
+			default -> isTooLarge ? Verdict.BAD_RECORD : Verdict.FAILED;
+		};
+		String text = call + " answered " + status.getCode() + (description.isEmpty() ? "" : ": " + description);
+		Duration delay = (wait != null && wait.matches("[0-9]{1,9}")) ? Duration.ofMillis(Long.parseLong(wait)) : null;
+		return new Answer(verdict, text, delay).with(trailers.get(ACTION), status.isOk() ? verdict : Verdict.FAILED);
+	}
+
+}

@@ -1,0 +1,131 @@
+package io.queuestarter.internal.spring.push;
+
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2SecurityUtil;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
+import io.grpc.netty.shaded.io.netty.handler.ssl.JdkSslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SupportedCipherSuiteFilter;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.ssl.SslBundle;
+
+/**
+ * Opens the channels to one gRPC service, and keeps them up to date.
+ * <em>Thread-safe.</em>
+ */
+final class GrpcChannels {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(GrpcChannels.class);
+
+	/** The JVM remembers addresses for 30 seconds, so a new one is used within 40. */
+	private static final Executor LATER = CompletableFuture.delayedExecutor(10, TimeUnit.SECONDS, Connections.THREADS);
+
+	/** The least that the client allows. */
+	private static final long LEAST_PING_SECONDS = 10;
+
+	private static final long PING_TIMEOUT_SECONDS = 5;
+
+	/** Services put stack traces into their trailers. */
+	private static final int MOST_TRAILER_BYTES = 256 * 1024;
+
+	/** The response is ignored, but the status follows it. */
+	private static final int MOST_RESPONSE_BYTES = 32 * 1024 * 1024;
+
+	private final URI url;
+
+	private final Duration timeout;
+
+	private final Connections<ManagedChannel> connections;
+
+	/**
+	 * Opens no channel yet.
+	 * @param timeout longest usual duration of a call
+	 */
+	GrpcChannels(URI url, Supplier<@Nullable SslBundle> certificates, Duration timeout) {
+		this.url = url;
+		this.timeout = timeout;
+		this.connections = new Connections<>(certificates, this::open, ManagedChannel::shutdown);
+	}
+
+	Connections<ManagedChannel> connections() {
+		return this.connections;
+	}
+
+	/**
+	 * Calls go to all addresses of the host in turn. A ping finds a dead connection
+	 * before its calls time out. By default, servers close a connection after three pings
+	 * without an answered call, so at most two fit into a call.
+	 */
+	private ManagedChannel open(@Nullable SslBundle ssl) {
+		NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + this.url.getAuthority())
+			.defaultLoadBalancingPolicy("round_robin")
+			.directExecutor()
+			.maxInboundMetadataSize(MOST_TRAILER_BYTES)
+			.maxInboundMessageSize(MOST_RESPONSE_BYTES)
+			.keepAliveTime(Math.max(LEAST_PING_SECONDS, this.timeout.toSeconds() / 2), TimeUnit.SECONDS)
+			.keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+		if (this.url.getScheme().equals("grpc")) {
+			builder.usePlaintext();
+		}
+		else if (ssl != null) {
+			builder.sslContext(contextOf(ssl));
+		}
+		ManagedChannel channel = builder.build();
+		Connections.THREADS.execute(() -> watch(channel, Set.of()));
+		return channel;
+	}
+
+	private static SslContext contextOf(SslBundle ssl) {
+		String[] ciphers = ssl.getOptions().getCiphers();
+		return new JdkSslContext(Tls.contextOf(ssl), true,
+				(ciphers != null) ? List.of(ciphers) : Http2SecurityUtil.CIPHERS, SupportedCipherSuiteFilter.INSTANCE,
+				new ApplicationProtocolConfig(ApplicationProtocolConfig.Protocol.ALPN,
+						SelectorFailureBehavior.NO_ADVERTISE, SelectedListenerFailureBehavior.ACCEPT, "h2"),
+				ClientAuth.NONE, ssl.getOptions().getEnabledProtocols(), false);
+	}
+
+	/**
+	 * A channel looks up its host again only after a connection has failed, and waits up
+	 * to two minutes before it connects again.
+	 */
+	private void watch(ManagedChannel channel, Set<InetAddress> known) {
+		if (channel.isShutdown()) {
+			return;
+		}
+		Set<InetAddress> found = addresses(known);
+		if (!known.isEmpty() && !found.equals(known)) {
+			this.connections.drop(channel);
+			return;
+		}
+		channel.resetConnectBackoff();
+		LATER.execute(() -> watch(channel, found));
+	}
+
+	private Set<InetAddress> addresses(Set<InetAddress> known) {
+		try {
+			return Set.copyOf(List.of(InetAddress.getAllByName(this.url.getHost())));
+		}
+		catch (UnknownHostException ex) {
+			LOGGER.debug("No address for {}; existing connections stay, and failed calls are reported", this.url, ex);
+			return known;
+		}
+	}
+
+}

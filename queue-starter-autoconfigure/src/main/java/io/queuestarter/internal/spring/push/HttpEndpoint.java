@@ -1,0 +1,164 @@
+package io.queuestarter.internal.spring.push;
+
+import java.lang.reflect.Method;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublisher;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.ResponseInfo;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+
+import javax.net.ssl.SSLParameters;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.util.ReflectionUtils;
+
+import io.queuestarter.QueueContext;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.spring.push.Answer.Verdict;
+import io.queuestarter.push.EndpointException;
+
+/**
+ * Posts each record to a URL.
+ */
+final class HttpEndpoint implements Endpoint {
+
+	private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+
+	/** A request that has not failed by then has a connection. */
+	private static final Executor WHEN_CONNECTED = CompletableFuture
+		.delayedExecutor(CONNECT_TIMEOUT.plusSeconds(1).toMillis(), TimeUnit.MILLISECONDS, Runnable::run);
+
+	private final Connections<HttpClient> connections;
+
+	private final URI url;
+
+	/** Without a query, which may contain a secret. */
+	private final String text;
+
+	HttpEndpoint(URI url, Supplier<@Nullable SslBundle> certificates) {
+		this.connections = new Connections<>(certificates, HttpEndpoint::open, HttpEndpoint::retire);
+		this.url = url;
+		this.text = "POST " + url.getScheme() + "://" + url.getRawAuthority() + url.getRawPath();
+	}
+
+	/**
+	 * HTTP/2 would send all records to one instance behind a load balancer. A redirect
+	 * could lead them elsewhere. Nothing blocks after an answer, so the client needs no
+	 * thread besides its selector.
+	 */
+	private static HttpClient open(@Nullable SslBundle ssl) {
+		HttpClient.Builder builder = HttpClient.newBuilder()
+			.version(HttpClient.Version.HTTP_1_1)
+			.followRedirects(HttpClient.Redirect.NEVER)
+			.connectTimeout(CONNECT_TIMEOUT)
+			.executor(Runnable::run);
+		if (ssl != null) {
+			builder.sslContext(Tls.contextOf(ssl));
+			if (ssl.getOptions().isSpecified()) {
+				builder.sslParameters(
+						new SSLParameters(ssl.getOptions().getCiphers(), ssl.getOptions().getEnabledProtocols()));
+			}
+		}
+		return builder.build();
+	}
+
+	/** Before Java 21, a client ends only when nothing refers to it. */
+	private static void retire(HttpClient client) {
+		Method shutdown = ReflectionUtils.findMethod(HttpClient.class, "shutdown");
+		if (shutdown != null) {
+			ReflectionUtils.invokeMethod(shutdown, client);
+		}
+	}
+
+	@Override
+	public Protocol protocol() {
+		return Protocol.HTTP;
+	}
+
+	@Override
+	public CompletableFuture<Answer> send(Request request) {
+		HttpRequest.Builder post = HttpRequest.newBuilder(this.url).POST(bodyOf(request));
+		request.headers().forEach(post::setHeader);
+		HttpClient client = this.connections.current();
+		CompletableFuture<Answer> answer = new CompletableFuture<>();
+		AtomicBoolean hasStatus = new AtomicBoolean();
+		CompletableFuture<HttpResponse<String>> response = client.sendAsync(post.build(), (head) -> {
+			hasStatus.set(true);
+			return read(head, request.attempt(), answer);
+		});
+		Future<?> unused = response.whenComplete((done, error) -> {
+			if (error != null && !hasStatus.get()) {
+				answer.completeExceptionally(new EndpointException(this.text + " failed",
+						(error.getCause() != null) ? error.getCause() : error));
+			}
+		});
+		// The client would complete it in the common pool. With two processors or fewer,
+		// Java 17 then starts a thread for each request.
+		unused = answer.thenRun(() -> response.complete(null));
+		this.connections.onCancel(answer, client, request.attempt(), () -> response.cancel(true));
+		return answer;
+	}
+
+	/**
+	 * The client asks for the body when it has a connection, and never for an empty one.
+	 */
+	private static BodyPublisher bodyOf(Request request) {
+		BodyPublisher bytes = BodyPublishers.ofByteArray(request.body());
+		if (request.body().length == 0) {
+			WHEN_CONNECTED.execute(request.sent());
+			return bytes;
+		}
+		return BodyPublishers.fromPublisher((subscriber) -> {
+			request.sent().run();
+			bytes.subscribe(subscriber);
+		}, request.body().length);
+	}
+
+	/** The body only explains a failure, so the answer does not wait long for it. */
+	private Beginning read(ResponseInfo head, QueueContext attempt, CompletableFuture<Answer> answer) {
+		Beginning body = new Beginning();
+		Answer known = answerOf(head, "");
+		if (known.verdict() == Verdict.DONE) {
+			answer.complete(known);
+			return body;
+		}
+		Future<?> unused = body.getBody()
+			.toCompletableFuture()
+			.copy()
+			.completeOnTimeout("", Math.min(Beginning.PATIENCE_MILLIS * 2, attempt.remaining().toMillis() / 2),
+					TimeUnit.MILLISECONDS)
+			.thenAccept((reason) -> answer.complete(answerOf(head, reason)));
+		return body;
+	}
+
+	private Answer answerOf(ResponseInfo head, String body) {
+		int status = head.statusCode();
+		String wait = head.headers().firstValue("Retry-After").orElse(null);
+		Verdict verdict = switch (status) {
+			case 401 -> Verdict.UNAUTHORIZED;
+			case 429 -> Verdict.BUSY;
+			case 503 -> (wait != null) ? Verdict.BUSY : Verdict.FAILED;
+			case 400, 413, 415, 422, 431 -> Verdict.BAD_RECORD;
+			default -> (status >= 200 && status < 300) ? Verdict.DONE : Verdict.FAILED;
+		};
+		return new Answer(verdict, this.text + " answered " + status + (body.isBlank() ? "" : ": " + body),
+				(wait != null) ? RetryAfter.of(wait, TimeSource.SYSTEM.now()) : null)
+			.with(head.headers().firstValue(Answer.ACTION).orElse(null), verdict);
+	}
+
+	@Override
+	public void close() {
+		this.connections.close();
+	}
+
+}

@@ -1,0 +1,180 @@
+package io.queuestarter.internal.spring.push;
+
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.security.oauth2.client.endpoint.OAuth2ClientCredentialsGrantRequest;
+import org.springframework.security.oauth2.client.endpoint.RestClientClientCredentialsTokenResponseClient;
+import org.springframework.security.oauth2.client.registration.ClientRegistration;
+import org.springframework.security.oauth2.client.registration.ClientRegistrationRepository;
+import org.springframework.security.oauth2.core.OAuth2AccessToken;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.push.EndpointException;
+import io.queuestarter.push.UnauthorizedException;
+
+/**
+ * Adds the access token of a client registration. All requests share one token, and one
+ * request for the next. <em>Thread-safe.</em>
+ */
+public final class OAuth2Token implements RequestAddition {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(OAuth2Token.class);
+
+	private static final long TIMEOUT_SECONDS = 10;
+
+	/** Spares the token server if it fails, or if an endpoint refuses each token. */
+	private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	/**
+	 * A token is renewed this long before it expires, or after three quarters of its
+	 * life.
+	 */
+	private static final Duration AHEAD = Duration.ofMinutes(1);
+
+	/**
+	 * For a token that does not say when it expires. An answer of 401 ends it earlier.
+	 */
+	private static final Duration UNKNOWN_LIFE = Duration.ofMinutes(5);
+
+	private final RestClientClientCredentialsTokenResponseClient server = new RestClientClientCredentialsTokenResponseClient();
+
+	private final LogLimit failures = new LogLimit(TimeSource.SYSTEM::nanoTime);
+
+	private final ClientRegistrationRepository repository;
+
+	private final String registration;
+
+	@GuardedBy("this")
+	private @Nullable Token token;
+
+	@GuardedBy("this")
+	private @Nullable CompletableFuture<Token> next;
+
+	@GuardedBy("this")
+	private long endedNanos = TimeSource.SYSTEM.nanoTime() - PAUSE_NANOS;
+
+	/**
+	 * Creates an addition.
+	 * @param repository client registrations
+	 * @param registration id of the client registration
+	 */
+	public OAuth2Token(ClientRegistrationRepository repository, String registration) {
+		this.repository = repository;
+		this.registration = registration;
+	}
+
+	@Override
+	public CompletableFuture<Consumer<@Nullable Throwable>> begin(Map<String, String> headers) {
+		return current(identityOf(this.repository.findByRegistrationId(this.registration))).thenApply((used) -> {
+			headers.put("authorization", "Bearer " + used.value());
+			return (failure) -> {
+				if (failure instanceof UnauthorizedException) {
+					forget(used);
+				}
+			};
+		});
+	}
+
+	/**
+	 * A registration has no {@code equals}, and a repository may build a new one each
+	 * time.
+	 */
+	private static List<?> identityOf(@Nullable ClientRegistration client) {
+		return (client != null) ? Arrays.asList(client.getClientId(), client.getClientSecret(), client.getScopes(),
+				client.getProviderDetails().getTokenUri()) : List.of();
+	}
+
+	private synchronized CompletableFuture<Token> current(List<?> client) {
+		long now = TimeSource.SYSTEM.nanoTime();
+		Token known = this.token;
+		if (known != null && !known.client().equals(client)) {
+			known = null;
+		}
+		if (known != null && now - known.renewalNanos() < 0) {
+			return CompletableFuture.completedFuture(known);
+		}
+		CompletableFuture<Token> requested = this.next;
+		if (requested == null) {
+			CompletableFuture<Token> created = new CompletableFuture<>();
+			CompletableFuture
+				.delayedExecutor(this.endedNanos + PAUSE_NANOS - now, TimeUnit.NANOSECONDS, Connections.THREADS)
+				.execute(() -> obtain(created));
+			requested = created;
+			this.next = created;
+		}
+		return (known != null && now - known.endNanos() < 0) ? CompletableFuture.completedFuture(known) : requested;
+	}
+
+	/**
+	 * The request has a thread of its own, because its client may wait without a limit.
+	 */
+	private void obtain(CompletableFuture<Token> result) {
+		FutureTask<Token> request = new FutureTask<>(this::request);
+		try {
+			Connections.THREADS.execute(request);
+			Token obtained = request.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+			ended(obtained);
+			result.complete(obtained);
+		}
+		catch (ExecutionException | TimeoutException | InterruptedException | OutOfMemoryError ex) {
+			request.cancel(true);
+			ended(null);
+			String reason = (ex instanceof TimeoutException) ? "no answer within " + TIMEOUT_SECONDS + " s"
+					: String.valueOf(Objects.requireNonNullElse(ex.getCause(), ex).getMessage());
+			this.failures.warn(LOGGER,
+					"Client registration '{}' got no access token: {}. Records wait when the last one has expired",
+					this.registration, Text.printable(reason));
+			result.completeExceptionally(
+					new EndpointException("No access token for '" + this.registration + "': " + reason, null));
+		}
+	}
+
+	private Token request() {
+		ClientRegistration client = Objects.requireNonNull(this.repository.findByRegistrationId(this.registration),
+				"The registration was removed");
+		OAuth2AccessToken issued = this.server.getTokenResponse(new OAuth2ClientCredentialsGrantRequest(client))
+			.getAccessToken();
+		long now = TimeSource.SYSTEM.nanoTime();
+		Duration stated = Duration.between(Objects.requireNonNull(issued.getIssuedAt()),
+				Objects.requireNonNull(issued.getExpiresAt()));
+		// Spring Security reports a missing 'expires_in' as one second.
+		long life = Math.min((stated.toSeconds() > 1) ? stated.toSeconds() : UNKNOWN_LIFE.toSeconds(),
+				Integer.MAX_VALUE) * TimeUnit.SECONDS.toNanos(1);
+		long ahead = Math.min(AHEAD.toNanos(), life / 4);
+		// The token must still be valid when it arrives.
+		return new Token(issued.getTokenValue(), identityOf(client), now + life - ahead, now + life - ahead / 4);
+	}
+
+	private synchronized void ended(@Nullable Token obtained) {
+		this.token = (obtained != null) ? obtained : this.token;
+		this.next = null;
+		this.endedNanos = TimeSource.SYSTEM.nanoTime();
+	}
+
+	/** Other requests may already use a new token. */
+	private synchronized void forget(Token refused) {
+		if (refused.equals(this.token)) {
+			this.token = null;
+		}
+	}
+
+	private record Token(String value, List<?> client, long renewalNanos, long endNanos) {
+	}
+
+}

@@ -1,0 +1,134 @@
+package io.queuestarter.internal.spring.push;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
+import io.queuestarter.setting.PushFormat;
+
+/**
+ * Turns the headers of a record into those of a request.
+ *
+ * @param format how the record is sent
+ * @param contentType type of values whose record does not name one
+ * @param forwarded names of record headers that are sent
+ * @param group the consumer group as configured
+ * @param groupSuffix what an instance that serves only some lanes appends to it
+ */
+public record Outgoing(PushFormat format, String contentType, List<String> forwarded, String group,
+		String groupSuffix) {
+
+	static final String GROUP = "kafka-consumergroup";
+
+	static final String TOPIC = "kafka-topic";
+
+	private static final String CONTENT_TYPE = "content-type";
+
+	private static final String EVENT = "ce_";
+
+	private static final String EVENT_CONTENT_TYPE = "ce_datacontenttype";
+
+	private static final Pattern ATTRIBUTE = Pattern.compile("ce_[a-z0-9]+");
+
+	/** Returns a thread-safe map that ignores the case of names. */
+	Map<String, String> headersOf(ConsumerRecord<byte[], byte[]> record, AttemptContext attempt, Protocol protocol) {
+		Map<String, String> headers = new ConcurrentSkipListMap<>(String.CASE_INSENSITIVE_ORDER);
+		String type = contentTypeOf(record);
+		headers.put(CONTENT_TYPE, type);
+		// In structured mode, the value is the whole event.
+		boolean isBinaryEvent = this.format == PushFormat.CLOUD_EVENT
+				&& !StringUtils.startsWithIgnoreCase(type, "application/cloudevents");
+		if (isBinaryEvent) {
+			addEvent(record, attempt, protocol, headers);
+		}
+		addOrigin(record, attempt, protocol, headers);
+		Headers lane = new RecordHeaders();
+		attempt.copyTo(lane);
+		lane.forEach((header) -> forward(header, protocol, headers));
+		for (Header header : record.headers()) {
+			if (this.forwarded.stream().anyMatch(header.key()::equalsIgnoreCase)) {
+				forward(header, protocol, headers);
+			}
+		}
+		return headers;
+	}
+
+	private String contentTypeOf(ConsumerRecord<?, ?> record) {
+		String own = "";
+		String ofEvent = "";
+		for (Header header : record.headers()) {
+			if (header.key().equalsIgnoreCase(CONTENT_TYPE)) {
+				own = plain(header);
+			}
+			else if (header.key().equals(EVENT_CONTENT_TYPE) && this.format == PushFormat.CLOUD_EVENT) {
+				ofEvent = plain(header);
+			}
+		}
+		return own.isEmpty() ? (ofEvent.isEmpty() ? this.contentType : ofEvent) : own;
+	}
+
+	/** Without characters that could end the header. */
+	private static String plain(Header header) {
+		return (header.value() != null)
+				? new String(header.value(), StandardCharsets.US_ASCII).replaceAll("[^ -~]", "").strip() : "";
+	}
+
+	private static void addEvent(ConsumerRecord<?, ?> record, AttemptContext attempt, Protocol protocol,
+			Map<String, String> headers) {
+		headers.put("ce-specversion", "1.0");
+		headers.put("ce-id", attempt.id());
+		headers.put("ce-source", "kafka:" + record.topic());
+		headers.put("ce-type", "kafka.record");
+		headers.put("ce-time", Instant.ofEpochMilli(Math.max(0, record.timestamp())).toString());
+		for (Header header : record.headers()) {
+			if (header.value() != null && ATTRIBUTE.matcher(header.key()).matches()
+					&& !header.key().equals(EVENT_CONTENT_TYPE)) {
+				String name = "ce-" + header.key().substring(EVENT.length());
+				headers.put(name, protocol.isBinary(name) ? protocol.valueOf(name, header.value())
+						: Protocol.encode(header.value()));
+			}
+		}
+	}
+
+	private void addOrigin(ConsumerRecord<byte[], byte[]> record, AttemptContext attempt, Protocol protocol,
+			Map<String, String> headers) {
+		boolean isGrpc = protocol == Protocol.GRPC;
+		headers.put(TOPIC, record.topic());
+		headers.put("kafka-partition", Integer.toString(record.partition()));
+		headers.put("kafka-offset", Long.toString(record.offset()));
+		headers.put(GROUP, isGrpc ? this.group : this.group + this.groupSuffix);
+		headers.put("kafka-attemptcount", Integer.toString(attempt.attempt() - (isGrpc ? 1 : 0)));
+		headers.put("kafka-retrycount", Integer
+			.toString(isGrpc ? attempt.delivery().failed().retries() + attempt.mergeCount() : attempt.attempt() - 1));
+		if (record.key() != null) {
+			headers.put("kafka-key-bin", Base64.getEncoder().encodeToString(record.key()));
+		}
+		ConsumerRecord<?, ?> polled = attempt.record();
+		if (isGrpc && !polled.topic().equals(record.topic())) {
+			headers.put("kafka-tracing-info", "physical-topic=" + polled.topic() + ",physical-partition="
+					+ polled.partition() + ",physical-offset=" + polled.offset());
+		}
+	}
+
+	/** Topic and group choose the gRPC method, so a record must not replace them. */
+	private static void forward(Header header, Protocol protocol, Map<String, String> headers) {
+		String name = header.key();
+		if (header.value() != null && protocol.allows(name)
+				&& Stream.of(CONTENT_TYPE, TOPIC, GROUP).noneMatch(name::equalsIgnoreCase)) {
+			headers.put(name, protocol.valueOf(name, header.value()));
+		}
+	}
+
+}

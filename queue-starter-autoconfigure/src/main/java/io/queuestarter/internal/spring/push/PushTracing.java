@@ -1,0 +1,48 @@
+package io.queuestarter.internal.spring.push;
+
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.transport.Kind;
+import io.micrometer.observation.transport.SenderContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Observes requests, so that the endpoint joins the trace of the record.
+ */
+public final class PushTracing implements RequestAddition {
+
+	private final String queue;
+
+	private final ObservationRegistry registry;
+
+	/**
+	 * Creates an observer.
+	 * @param queue id of the queue
+	 * @param registry registry of the observation handlers
+	 */
+	public PushTracing(String queue, ObservationRegistry registry) {
+		this.queue = queue;
+		this.registry = registry;
+	}
+
+	@Override
+	public CompletableFuture<Consumer<@Nullable Throwable>> begin(Map<String, String> headers) {
+		SenderContext<Map<String, String>> context = new SenderContext<>(
+				(carrier, name, value) -> headers.put(name, value), Kind.CLIENT);
+		context.setCarrier(headers);
+		Observation observation = Observation.createNotStarted("kafka.queue.push", () -> context, this.registry)
+			.lowCardinalityKeyValue("queue", this.queue)
+			.start();
+		return CompletableFuture.completedFuture((failure) -> {
+			if (failure != null) {
+				observation.error(failure);
+			}
+			observation.stop();
+		});
+	}
+
+}

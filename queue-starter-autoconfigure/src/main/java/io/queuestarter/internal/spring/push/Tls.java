@@ -1,0 +1,54 @@
+package io.queuestarter.internal.spring.push;
+
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+import javax.net.ssl.SSLContext;
+
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundleKey;
+import org.springframework.boot.ssl.SslManagerBundle;
+import org.springframework.boot.ssl.SslStoreBundle;
+
+import io.queuestarter.QueueException;
+
+/**
+ * Applies an SSL bundle to a client.
+ */
+final class Tls {
+
+	private Tls() {
+	}
+
+	/** Spring Boot applies the alias of the key to servers only. */
+	static SSLContext contextOf(SslBundle bundle) {
+		String alias = bundle.getKey().getAlias();
+		KeyStore all = bundle.getStores().getKeyStore();
+		if (alias == null || all == null) {
+			return bundle.createSslContext();
+		}
+		try {
+			String password = Stream.of(bundle.getKey().getPassword(), bundle.getStores().getKeyStorePassword())
+				.filter(Objects::nonNull)
+				.findFirst()
+				.orElse(null);
+			if (all.size() < 2 || password == null) {
+				return bundle.createSslContext();
+			}
+			KeyStore one = KeyStore.getInstance("PKCS12");
+			one.load(null, null);
+			one.setKeyEntry(alias, all.getKey(alias, password.toCharArray()), password.toCharArray(),
+					all.getCertificateChain(alias));
+			return SslManagerBundle
+				.from(SslStoreBundle.of(one, password, bundle.getStores().getTrustStore()), SslBundleKey.NONE)
+				.createSslContext(bundle.getProtocol());
+		}
+		catch (GeneralSecurityException | IOException ex) {
+			throw new QueueException("Key '" + alias + "' of the SSL bundle cannot be read", ex);
+		}
+	}
+
+}

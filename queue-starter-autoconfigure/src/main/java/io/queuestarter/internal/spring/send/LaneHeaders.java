@@ -1,0 +1,66 @@
+package io.queuestarter.internal.spring.send;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.setting.QueueProperties.Lane;
+import io.queuestarter.setting.QueueProperties.Lanes;
+
+/**
+ * Finds the header that puts a record into a lane. <em>Thread-safe.</em>
+ *
+ * @param queues the queues of this application, which know the lanes of their topics
+ * @param defaults the default settings of lanes, or {@code null}
+ */
+public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
+
+	Header of(String topic, String lane) {
+		List<Queue> laned = this.queues.all().stream().filter((queue) -> lanesOf(queue).header() != null).toList();
+		for (Queue queue : laned) {
+			if (queue.topics().subscription().contains(topic)) {
+				return checked(queue, lane);
+			}
+		}
+		// Another service consumes the topic.
+		List<Lanes> known = (this.defaults != null && this.defaults.header() != null) ? List.of(this.defaults)
+				: laned.stream().map(LaneHeaders::lanesOf).toList();
+		if (known.stream().map(Lanes::header).distinct().count() != 1) {
+			throw new IllegalArgumentException("It is unknown which header names the lane '" + lane + "' in topic '"
+					+ topic + "'; set kafka-queue.defaults.lanes.header, or call header(name, value)");
+		}
+		return header(known.get(0), lane);
+	}
+
+	private static Lanes lanesOf(Queue queue) {
+		return queue.settings().properties().lanes();
+	}
+
+	private static Header checked(Queue queue, String lane) {
+		Header header = header(lanesOf(queue), lane);
+		ContextRules rules = queue.settings().lanes().rules();
+		if (rules.of(new RecordHeaders().add(header)).lane().equals(ContextRules.UNKNOWN_LANE)) {
+			throw new IllegalArgumentException(
+					"Queue '" + queue.id() + "' has no lane for the value '" + lane + "'; its lanes are "
+							+ rules.lanes() + ". For a lane with a pattern, pass a value that matches it");
+		}
+		return header;
+	}
+
+	/** A lane with {@code values} does not take its own name. */
+	private static Header header(Lanes lanes, String name) {
+		Lane lane = (lanes.named() != null) ? lanes.named().get(name) : null;
+		List<String> values = (lane != null && lane.values() != null) ? lane.values() : List.of();
+		String value = (values.isEmpty() || values.contains(name)) ? name : values.get(0);
+		return new RecordHeader(Objects.requireNonNull(lanes.header()).strip(), value.getBytes(StandardCharsets.UTF_8));
+	}
+
+}

@@ -1,0 +1,106 @@
+package io.queuestarter.internal.spring.send;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.core.DefaultKafkaProducerFactory;
+import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.kafka.support.LoggingProducerListener;
+import org.springframework.kafka.support.SendResult;
+import org.springframework.util.function.SingletonSupplier;
+
+import io.queuestarter.QueueTemplate;
+import io.queuestarter.internal.base.thread.QueueThreads;
+import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
+
+/**
+ * A {@link QueueTemplate} with a producer of its own, created with the first record. The
+ * application's producers keep their serializers and transactions. <em>Thread-safe.</em>
+ */
+public final class Sender implements QueueTemplate, AutoCloseable {
+
+	private final SingletonSupplier<KafkaTemplate<String, Object>> kafka;
+
+	private final LaneHeaders lanes;
+
+	private final QueueThreads threads;
+
+	/** Volatile; null before the first record. */
+	private volatile @Nullable DefaultKafkaProducerFactory<String, Object> producers;
+
+	/**
+	 * Creates a sender.
+	 * @param application returns the application's producer factory
+	 * @param json the application's JSON mapper, or {@code null}
+	 * @param lanes the headers of lanes
+	 * @param preparation sets up the observation of sends
+	 * @param threads has the class loader for the producer
+	 */
+	public Sender(Supplier<ProducerFactory<?, ?>> application, @Nullable JsonPayloads json, LaneHeaders lanes,
+			Consumer<KafkaTemplate<?, ?>> preparation, QueueThreads threads) {
+		this.threads = threads;
+		this.lanes = lanes;
+		this.kafka = SingletonSupplier.of(() -> {
+			DefaultKafkaProducerFactory<String, Object> own = copy(application.get(), json);
+			this.producers = own;
+			KafkaTemplate<String, Object> template = new KafkaTemplate<>(own);
+			LoggingProducerListener<String, Object> failures = new LoggingProducerListener<>();
+			failures.setIncludeContents(false);
+			template.setProducerListener(failures);
+			preparation.accept(template);
+			return template;
+		});
+	}
+
+	@SuppressWarnings("unchecked")
+	private static DefaultKafkaProducerFactory<String, Object> copy(ProducerFactory<?, ?> factory,
+			@Nullable JsonPayloads json) {
+		ProducerFactory<String, Object> application = (ProducerFactory<String, Object>) factory;
+		Map<String, Object> properties = new HashMap<>(application.getConfigurationProperties());
+		properties.remove(ProducerConfig.TRANSACTIONAL_ID_CONFIG);
+		properties.computeIfPresent(ProducerConfig.CLIENT_ID_CONFIG, (name, id) -> id + "-queues");
+		// With 0, the result would complete without the broker's answer.
+		properties.computeIfPresent(ProducerConfig.ACKS_CONFIG,
+				(name, acks) -> acks.toString().strip().equals("0") ? "all" : acks);
+		boolean namesTypes = !String.valueOf(properties.get("spring.json.add.type.headers")).equalsIgnoreCase("false");
+		DefaultKafkaProducerFactory<String, Object> own = new DefaultKafkaProducerFactory<>(properties,
+				new StringSerializer(), new Payloads(json, namesTypes));
+		application.getListeners().forEach(own::addListener);
+		application.getPostProcessors().forEach(own::addPostProcessor);
+		return own;
+	}
+
+	@Override
+	public Draft to(String topic) {
+		return new RecordDraft(this, topic, null, null, List.of());
+	}
+
+	LaneHeaders lanes() {
+		return this.lanes;
+	}
+
+	CompletableFuture<RecordMetadata> send(ProducerRecord<String, Object> record) {
+		return this.threads.withClassLoader(() -> this.kafka.obtain().send(record))
+			.thenApply(SendResult::getRecordMetadata);
+	}
+
+	/** Waits for the records that are not acknowledged yet. */
+	@Override
+	public void close() {
+		DefaultKafkaProducerFactory<String, Object> own = this.producers;
+		if (own != null) {
+			own.destroy();
+		}
+	}
+
+}

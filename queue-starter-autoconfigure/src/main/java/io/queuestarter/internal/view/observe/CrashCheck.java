@@ -1,0 +1,37 @@
+package io.queuestarter.internal.view.observe;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.base.finding.Finding.Kind;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Reports partitions that hold records back because their owners have crashed.
+ */
+final class CrashCheck {
+
+	private CrashCheck() {
+	}
+
+	static List<Finding> findings(Queue queue) {
+		Set<TopicPartition> searched = queue.records()
+			.stream()
+			.filter(OpenRecords::hasSuspects)
+			.map(OpenRecords::partition)
+			.collect(Collectors.toSet());
+		return queue.partitions()
+			.stream()
+			.filter((view) -> searched.contains(view.partition()) && view.head() != null)
+			.map((view) -> new Finding(Kind.CRASH_SEARCH, view.partition().topic(), view.partition().partition(),
+					view.watermark(), view.unmovedSince(),
+					"its owners crashed repeatedly, so suspects run a few at a time or wait; the log has the details. If no record was the cause, use endpoint queues, action end-search"))
+			.toList();
+	}
+
+}

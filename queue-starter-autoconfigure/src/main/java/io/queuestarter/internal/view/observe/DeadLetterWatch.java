@@ -1,0 +1,159 @@
+package io.queuestarter.internal.view.observe;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.UnreadableException;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.SourceOverview;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Counts the unresolved dead letters of each queue at regular intervals. Reading the
+ * latest count sends no request to the broker. <em>Thread-safe.</em>
+ */
+public final class DeadLetterWatch {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(DeadLetterWatch.class);
+
+	private final Queues queues;
+
+	private final DeadLetterBrowser browser;
+
+	private final Duration interval;
+
+	/** Volatile; when a count was last complete. */
+	private volatile Instant counted = Instant.EPOCH;
+
+	private final InboxCheck inbox;
+
+	private final TimeSource time;
+
+	private final Map<String, SourceOverview> depths = new ConcurrentHashMap<>();
+
+	/**
+	 * Ids of the queues whose last count failed. Confined to the counting thread.
+	 */
+	private final Set<String> failing = new HashSet<>();
+
+	/**
+	 * Creates a watch.
+	 * @param queues the queues
+	 * @param browser reads the dead letters
+	 * @param interval time between two counts
+	 * @param inboxRetention how long an inbox keeps ids
+	 * @param time the clock
+	 */
+	public DeadLetterWatch(Queues queues, DeadLetterBrowser browser, Duration interval, Duration inboxRetention,
+			TimeSource time) {
+		this.inbox = new InboxCheck(inboxRetention);
+		this.queues = queues;
+		this.browser = browser;
+		this.interval = interval;
+		this.time = time;
+		queues.onRemoval((queue) -> this.depths.remove(queue.id()));
+	}
+
+	/** Time between two calls of {@link #count()}. */
+	public Duration interval() {
+		return this.interval;
+	}
+
+	/** Counts for all queues. Waits for the broker. */
+	public void count() {
+		try {
+			boolean isCounting = !QueueControl.skips(this.queues.all(), "dead letters") || !this.failing.isEmpty();
+			while (isCounting && !Thread.currentThread().isInterrupted()) {
+				List<Queue> all = List.copyOf(this.queues.all());
+				List<SourceOverview> found = this.browser.overview(all.stream().map(LetterSource::of).toList(), true);
+				for (int index = 0; index < all.size(); index++) {
+					note(all.get(index), found.get(index));
+				}
+				isCounting = found.stream().anyMatch(SourceOverview::isCounting);
+			}
+		}
+		catch (Throwable ex) {
+			this.queues.all().forEach((queue) -> failed(queue, ex));
+		}
+	}
+
+	/**
+	 * A partial or old count would look complete and current.
+	 */
+	private void note(Queue queue, SourceOverview overview) {
+		QueueException error = overview.error();
+		if (error != null) {
+			failed(queue, error);
+			return;
+		}
+		this.failing.remove(queue.id());
+		if (overview.topics().isEmpty() || overview.isCounting()) {
+			this.depths.remove(queue.id());
+		}
+		else {
+			this.depths.put(queue.id(), overview);
+			this.counted = this.time.now();
+			this.inbox.check(queue, overview);
+		}
+	}
+
+	private void failed(Queue queue, Throwable error) {
+		this.depths.remove(queue.id());
+		boolean hasFinding = (error instanceof ClusterException cause && cause.isDenied())
+				|| (error instanceof UnreadableException && queue.findings().has(Finding.Kind.STATE_UNREADABLE));
+		if (!hasFinding && !Thread.currentThread().isInterrupted() && this.failing.add(queue.id())) {
+			LOGGER.warn("Counting the dead letters of queue '{}' failed: {}; next count in {}", queue.id(),
+					error.getMessage(), this.interval);
+		}
+	}
+
+	/**
+	 * Number of unresolved dead letters of a queue, over all partitions.
+	 * @param queue the queue
+	 * @return the last count, or {@code null} if it is unfinished or failed
+	 */
+	public @Nullable Long depth(Queue queue) {
+		SourceOverview depth = this.depths.get(queue.id());
+		return (depth != null) ? depth.depth() : null;
+	}
+
+	/**
+	 * Age of the counts.
+	 * @return the time since the last one was complete
+	 */
+	public Duration age() {
+		return Duration.between(this.counted, this.time.now()).abs();
+	}
+
+	/**
+	 * Age of the oldest unresolved dead letter of a queue.
+	 * @param queue the queue
+	 * @return the age, zero without dead letters, or {@code null} without a count
+	 */
+	public @Nullable Duration oldestAge(Queue queue) {
+		SourceOverview depth = this.depths.get(queue.id());
+		if (depth == null) {
+			return null;
+		}
+		Instant oldest = depth.oldest().orElse(null);
+		Duration age = (oldest != null) ? Duration.between(oldest, this.time.now()) : Duration.ZERO;
+		return age.isNegative() ? Duration.ZERO : age;
+	}
+
+}

@@ -1,0 +1,202 @@
+package io.queuestarter.internal.view.observe;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.base.finding.Finding.Kind;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.topics.LogWatch;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.outage.CircuitState;
+
+/**
+ * Checks queues for missing topics, stuck partitions, failing commits, records close to
+ * expiry and load that the brokers may not bear. Each finding is logged once when it
+ * appears and once when it clears. <em>Thread-safe.</em>
+ * <p>
+ * Background tasks read log offsets and retention from the broker. Findings are computed
+ * from snapshots and need no request.
+ */
+public final class Doctor {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Doctor.class);
+
+	private final Queues queues;
+
+	/** Confined to its task. */
+	private final SourceCheck sources = new SourceCheck();
+
+	/** Confined to its task. */
+	private final BrokerLoadCheck load = new BrokerLoadCheck();
+
+	private final DoctorSettings settings;
+
+	private final TimeSource time;
+
+	/** By queue id; replaced by each check. */
+	private volatile Map<String, List<Finding>> sourceFindings = Map.of();
+
+	/** By queue id; replaced by each check. */
+	private volatile Map<String, List<Finding>> loadFindings = Map.of();
+
+	/** By queue id. */
+	private final Map<String, Demand> demands = new ConcurrentHashMap<>();
+
+	/** Confined to its task. */
+	private Map<String, String> known = Map.of();
+
+	/** Confined to its task; queues whose retention was asked for in vain. */
+	private List<Queue> asked = List.of();
+
+	public Doctor(Queues queues, DoctorSettings settings, TimeSource time) {
+		this.queues = queues;
+		this.settings = settings;
+		this.time = time;
+		queues.onRemoval((queue) -> this.demands.remove(queue.id()));
+	}
+
+	/** Time between two calls of {@link #check()}. */
+	public Duration interval() {
+		return this.settings.interval();
+	}
+
+	public void sampleDemand() {
+		this.queues.all().forEach((queue) -> demand(queue).sample(queue.inFlight(), queue.isShortOfSlots()));
+	}
+
+	/** Retention may threaten a new gap, so it cannot wait for the next check. */
+	public void checkNewGaps() {
+		List<Queue> behind = this.queues.all()
+			.stream()
+			.filter((queue) -> queue.partitions()
+				.stream()
+				.anyMatch((view) -> view.old().records() > 0 && view.log().start() < 0))
+			.toList();
+		if (!this.asked.containsAll(behind)) {
+			LogWatch.look(behind);
+		}
+		this.asked = behind;
+	}
+
+	/** Asks the broker, and logs the findings that have changed. */
+	public void check() {
+		if (!QueueControl.skips(this.queues.all(), "doctor") || !this.known.isEmpty()) {
+			this.sourceFindings = this.sources.look(this.queues.all());
+			LogWatch.look(this.queues.all());
+			this.loadFindings = this.load.look(this.queues.all(), this.time.now());
+		}
+		this.queues.all().forEach((queue) -> demand(queue).look(Demand.Counts.of(queue), this.time.nanoTime()));
+		report();
+	}
+
+	private Demand demand(Queue queue) {
+		return this.demands.computeIfAbsent(queue.id(),
+				(id) -> new Demand(Demand.Counts.of(queue), this.time.nanoTime()));
+	}
+
+	/** Number of records that a queue should have in flight on this instance. */
+	double wanted(Queue queue) {
+		Demand demand = this.demands.get(queue.id());
+		return (demand != null) ? demand.wanted() : 0;
+	}
+
+	/**
+	 * Number of instances that the partitions of this one need. Each needs a partition.
+	 */
+	double wantedInstances(Queue queue) {
+		return Math.min(wanted(queue) / queue.mostInFlight(),
+				(double) queue.partitions()
+					.stream()
+					.filter((view) -> queue.topics().consumes(view.partition().topic()))
+					.count());
+	}
+
+	private void report() {
+		Map<String, String> current = new HashMap<>();
+		for (Queue queue : this.queues.all()) {
+			for (Finding finding : unloggedFindings(queue)) {
+				String problem = finding.kind() + " of queue '" + queue.id() + "'";
+				String subject = problem + ((finding.topic() != null) ? ", " + finding.place() : "");
+				current.put(subject, problem + ": " + finding);
+			}
+		}
+		current.forEach((subject, text) -> {
+			if (!this.known.containsKey(subject)) {
+				LOGGER.warn("{}", text);
+			}
+		});
+		this.known.keySet().forEach((subject) -> {
+			if (!current.containsKey(subject)) {
+				LOGGER.info("{}: cleared", subject);
+			}
+		});
+		this.known = current;
+	}
+
+	/**
+	 * Current findings of a queue.
+	 * @param queue the queue
+	 * @return the findings; empty if the queue is healthy
+	 */
+	public List<Finding> findings(Queue queue) {
+		List<Finding> findings = new ArrayList<>();
+		for (CircuitState circuit : queue.circuitStates()) {
+			if (circuit.since() != null) {
+				findings.add(new Finding(Kind.PAUSED, null, null, null, circuit.since(),
+						"circuit breaker '" + circuit.name() + "' is open, its records are paused"
+								+ ((circuit.reason() != null) ? "; last failure: " + circuit.reason() : "")));
+			}
+		}
+		for (Command pause : QueueControl.of(queue).commands().pauses()) {
+			findings.add(new Finding(Kind.PAUSED, null, null, null, pause.since(), pause.toString()));
+		}
+		Set<String> paused = queue.pausesAndLimits().container().targets();
+		if (!paused.isEmpty()) {
+			findings.add(new Finding(Kind.PAUSED, null, null, null, queue.pausesAndLimits().container().since(),
+					"the application has paused " + (paused.contains("") ? "the queue" : "partitions")
+							+ " on one or more instances. Only the application can resume its listener container"));
+		}
+		findings.addAll(CrashCheck.findings(queue));
+		findings.addAll(unloggedFindings(queue));
+		// Without a broker, all state is unknown.
+		boolean isConnected = findings.stream().noneMatch((finding) -> finding.kind() == Kind.BROKER);
+		queue.findings()
+			.all()
+			.stream()
+			.filter((finding) -> isConnected || finding.kind() != Kind.STATE_UNKNOWN)
+			.forEach(findings::add);
+		return findings;
+	}
+
+	/** Findings that the queue does not log itself. */
+	private List<Finding> unloggedFindings(Queue queue) {
+		List<Finding> findings = new ArrayList<>(this.sourceFindings.getOrDefault(queue.id(), List.of()));
+		findings.addAll(this.loadFindings.getOrDefault(queue.id(), List.of()));
+		findings.addAll(StuckHandlerCheck.findings(queue));
+		findings.addAll(SlowRecordCheck.findings(queue));
+		String isolation = (queue.settings().properties().sharingHeader() != null) ? "dispatch.tenant-max-in-flight"
+				: "circuit-breaker.key-header";
+		queue.partialOutages()
+			.stream()
+			.min(Comparator.naturalOrder())
+			.ifPresent((since) -> findings.add(new Finding(Kind.PARTIAL_OUTAGE, null, null, null, since,
+					"many records time out, so a service may hang. They are retried for as long as new ones time out, up to retry.give-up-after. "
+							+ "If they delay the others, set " + isolation + " or a shorter timeout")));
+		findings.addAll(PartitionCheck.findings(queue, this.settings));
+		return findings;
+	}
+
+}

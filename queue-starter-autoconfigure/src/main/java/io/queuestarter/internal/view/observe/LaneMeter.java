@@ -1,0 +1,59 @@
+package io.queuestarter.internal.view.observe;
+
+import java.util.function.ToDoubleFunction;
+
+import io.queuestarter.internal.engine.queue.QueueLane;
+import io.queuestarter.internal.view.observe.Measure.Kind;
+
+/**
+ * Meters of a lane. Each has the tags {@code queue} (its id) and {@code lane} (the
+ * configured name, never a header value).
+ */
+public enum LaneMeter {
+
+	/** Records in flight. */
+	IN_FLIGHT("in.flight", Kind.GAUGE, QueueLane::inFlight),
+
+	/** Maximum number of records in flight. */
+	LIMIT("limit", Kind.GAUGE, QueueLane::limit),
+
+	/** Records buffered, waiting for a thread. */
+	BUFFERED("buffered", Kind.GAUGE, QueueLane::buffered),
+
+	/** Records waiting for retry. */
+	RETRY_WAITING("retry.waiting", Kind.GAUGE, QueueLane::retryWaiting),
+
+	/** Records polled but not settled. */
+	OUTSTANDING("outstanding", Kind.GAUGE, QueueLane::outstanding),
+
+	/** Records processed. */
+	ACKED("acked", Kind.COUNTER, (lane) -> lane.outcomes().acknowledgedCount()),
+
+	/** Failed attempts that are retried. */
+	RETRIES("retries", Kind.COUNTER, (lane) -> lane.outcomes().retriedCount()),
+
+	/** Attempts that timed out. */
+	TIMEOUTS("timeouts", Kind.COUNTER, (lane) -> lane.outcomes().timedOutCount()),
+
+	/** Circuit breakers that currently pause their records. */
+	CIRCUITS_PAUSED("circuits.paused", Kind.GAUGE, (lane) -> QueueMeter.paused(lane.circuitStates()));
+
+	private final Measure<QueueLane> measure;
+
+	LaneMeter(String name, Kind kind, ToDoubleFunction<QueueLane> value) {
+		this.measure = new Measure<>("kafka.queue.lane." + name, kind, null, value);
+	}
+
+	/**
+	 * Name of the meter.
+	 * @return the name, such as {@code kafka.queue.lane.in.flight}
+	 */
+	public String meterName() {
+		return this.measure.name();
+	}
+
+	Measure<QueueLane> measure() {
+		return this.measure;
+	}
+
+}

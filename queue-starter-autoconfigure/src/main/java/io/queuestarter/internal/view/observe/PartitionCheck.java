@@ -1,0 +1,101 @@
+package io.queuestarter.internal.view.observe;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.base.finding.Finding.Kind;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.consumer.snapshot.StallReason;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Finds stuck watermarks, failing commits and records close to expiry.
+ */
+final class PartitionCheck {
+
+	private PartitionCheck() {
+	}
+
+	static List<Finding> findings(Queue queue, DoctorSettings settings) {
+		List<Finding> findings = new ArrayList<>();
+		Instant now = queue.time().now();
+		for (PartitionView view : queue.partitions()) {
+			examine(view, settings, now, findings);
+			OpenRecord head = view.head();
+			if (head != null && head.waitsFor() == WaitReason.UNREADABLE) {
+				findings.add(finding(Kind.STATE_UNREADABLE, view, head.offset(), view.unmovedSince(),
+						"the record is kept and not processed, because its header '" + CopyFormat.HEADER
+								+ "' is not a version from 1 to " + CopyFormat.VERSION
+								+ ". Use the version of Queue Starter that wrote it, or skip the record if it is damaged."));
+			}
+			Duration retention = view.log().retention();
+			Duration delay = queue.settings().properties().delay();
+			if (retention != null && delay.compareTo(scaled(retention, settings)) > 0) {
+				findings.add(finding(Kind.RETENTION, view, Math.max(view.committed(), 0), now,
+						"the queue's delay of " + delay + " is close to the retention of " + retention
+								+ "; records are deleted before they are processed"));
+			}
+		}
+		return findings;
+	}
+
+	static void examine(PartitionView view, DoctorSettings settings, Instant now, List<Finding> findings) {
+		OpenRecord head = view.head();
+		Duration retention = view.log().retention();
+		Instant threatened = view.old().threatenedSince();
+		if (threatened != null) {
+			findings.add(finding(Kind.RETENTION, view, view.watermark(), threatened,
+					"the backlog goes before new records, because it has used half of the topic's retention. Raise retention.ms or retention.bytes to let new records go first"));
+		}
+		else if (head != null && retention != null) {
+			Instant since = head.timestamp().plus(scaled(retention, settings));
+			if (since.isBefore(now)) {
+				findings.add(finding(Kind.RETENTION, view, head.offset(), since,
+						"unsettled record is close to its retention of " + retention + "; " + state(head)));
+			}
+		}
+		Instant failing = view.commit().failingSince();
+		if (failing != null && failing.plus(settings.commitsFailing()).isBefore(now)) {
+			findings.add(finding(Kind.COMMITS_FAILING, view, Math.max(view.committed(), 0), failing,
+					"commits fail; after a rebalance, records settled since this offset run again"));
+		}
+		if (!view.waitsFor().isIntended() && view.unmovedSince().plus(settings.watermarkStuck()).isBefore(now)) {
+			findings.add(finding(Kind.WATERMARK_STUCK, view, view.watermark(), view.unmovedSince(),
+					"watermark does not move; " + cause(view)));
+		}
+	}
+
+	private static String cause(PartitionView view) {
+		if (view.head() != null) {
+			return state(view.head());
+		}
+		if (view.waitsFor() == StallReason.FETCH_LIMIT) {
+			return "fetching is paused";
+		}
+		long transaction = view.log().transaction();
+		return (transaction >= 0 && (view.next() < 0 || transaction <= view.next()))
+				? "an open transaction at offset " + transaction + " hides the records behind it"
+				: "no records are fetched";
+	}
+
+	private static Duration scaled(Duration retention, DoctorSettings settings) {
+		return Duration.ofMillis((long) (retention.toMillis() * settings.retentionShare()));
+	}
+
+	private static Finding finding(Kind kind, PartitionView view, long offset, Instant since, String text) {
+		return new Finding(kind, view.partition().topic(), view.partition().partition(), offset, since, text);
+	}
+
+	private static String state(OpenRecord head) {
+		return "record is " + head.state() + ", attempt " + head.attempt()
+				+ ((head.error() != null) ? " after " + head.error() : "")
+				+ ((head.waitsFor() != null) ? "; it waits for " + head.waitsFor().text() : "");
+	}
+
+}

@@ -1,0 +1,170 @@
+package io.queuestarter.internal.view.observe;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.observe.Measure.Kind;
+import io.queuestarter.outage.CircuitState;
+
+/**
+ * Meters of a queue. Each has the tag {@code queue}, its id. Partition gauges cover the
+ * partitions assigned to this instance.
+ */
+public enum QueueMeter {
+
+	/** Records in flight. */
+	IN_FLIGHT("in.flight", Kind.GAUGE, Queue::inFlight),
+
+	/** Maximum number of records in flight. */
+	LIMIT("limit", Kind.GAUGE, Queue::limit),
+
+	/** Records buffered, waiting for a thread. */
+	BUFFERED("buffered", Kind.GAUGE, Queue::buffered),
+
+	/** Records waiting for earlier records because of the queue's ordering. */
+	TURN_WAITING("turn.waiting", Kind.GAUGE, Queue::waitingForTurn),
+
+	/** Size of the records polled but not settled, without those of side topics. */
+	BUFFERED_BYTES("buffered.size", Kind.GAUGE, "bytes", (queue) -> queue.bytes().held()),
+
+	/** Records waiting for retry. */
+	RETRY_WAITING("retry.waiting", Kind.GAUGE, Queue::retryWaiting),
+
+	/** Lag: end offset minus committed offset, without scheduled records. */
+	LAG("lag", Kind.GAUGE, sum(PartitionView::backlog)),
+
+	/** Records that are scheduled for later. */
+	SCHEDULED("scheduled", Kind.GAUGE, sum(PartitionView::notDue)),
+
+	/** Records polled but not settled. */
+	OUTSTANDING("outstanding", Kind.GAUGE, sum(PartitionView::outstanding)),
+
+	/** Fill level of the fullest partition ledger, from 0 to 1. */
+	LEDGER_FILL("ledger.fill", Kind.GAUGE, max(PartitionView::fill)),
+
+	/** Shortest time until the broker may delete the record at a watermark. */
+	RETENTION_LEFT("retention.left", Kind.GAUGE, "seconds", QueueMeter::secondsLeft),
+
+	/** Age of the oldest record at a watermark, since it was polled. */
+	HEAD_AGE("head.age", Kind.GAUGE, "seconds", (queue) -> queue.headAge().toMillis() / 1000.0),
+
+	/** Longest time for which a fault has held a watermark; intended waiting is none. */
+	STUCK("stuck", Kind.GAUGE, "seconds",
+			(queue) -> max((view) -> (double) view.stuckFor(queue.time().now()).toSeconds()).applyAsDouble(queue)),
+
+	/** 1 while an operator has paused the whole queue. */
+	OPERATOR_PAUSED("operator.paused", Kind.GAUGE,
+			(queue) -> QueueControl.of(queue).commands().pauses().stream().anyMatch((pause) -> pause.target().isEmpty())
+					? 1 : 0),
+
+	/** Partitions assigned to this instance. */
+	PARTITIONS("partitions", Kind.GAUGE, (queue) -> queue.partitions().size()),
+
+	/** Partitions whose fetching is paused because a buffer or ledger is full. */
+	PAUSED("paused", Kind.GAUGE, (queue) -> queue.partitions().stream().filter(PartitionView::paused).count()),
+
+	/** 1 while topic priorities are suspended, because lower ones waited too long. */
+	PRIORITY_SUSPENDED("priority.suspended", Kind.GAUGE, (queue) -> queue.isPrioritySuspended() ? 1 : 0),
+
+	/** Age of the oldest new record that waits; without fresh-first, all are new. */
+	FRESH_AGE("fresh.age", Kind.GAUGE, "seconds", (queue) -> queue.freshFirst().ageSeconds()),
+
+	/** Old records that fresh-first reads beside the new ones. */
+	FRESH_BACKLOG("fresh.backlog", Kind.GAUGE, (queue) -> queue.freshFirst().backlog()),
+
+	/** Time until these old records are finished; NaN while that is unknown. */
+	FRESH_CATCH_UP("fresh.catch.up", Kind.GAUGE, "seconds",
+			(queue) -> Objects.requireNonNullElse(queue.freshFirst().secondsLeft(), Double.NaN)),
+
+	/** Polled records that a handler had already been called with. */
+	REDELIVERED("redelivered", Kind.COUNTER, (queue) -> queue.intakeCounts().redelivered()),
+
+	/** Records skipped because the inbox contains their id. */
+	DUPLICATES("duplicates", Kind.COUNTER, (queue) -> queue.outcomes().duplicateCount()),
+
+	/** Polled records from other zones. */
+	ZONE_OTHER("zone.other", Kind.COUNTER, (queue) -> queue.intakeCounts().otherZone()),
+
+	/** Failed attempts that are retried. */
+	RETRIES("retries", Kind.COUNTER, (queue) -> queue.outcomes().retriedCount()),
+
+	/** Attempts that timed out. */
+	TIMEOUTS("timeouts", Kind.COUNTER, (queue) -> queue.outcomes().timedOutCount()),
+
+	/** Late results, which were ignored. */
+	LATE("late", Kind.COUNTER, (queue) -> queue.outcomes().lateCount()),
+
+	/** Attempts cancelled by a rebalance or stop; their records run again. */
+	ABANDONED("abandoned", Kind.COUNTER, (queue) -> queue.outcomes().abandonedCount()),
+
+	/** Records that expired before they were polled. */
+	RETENTION_LOST("retention.lost", Kind.COUNTER, (queue) -> queue.intakeCounts().lostToRetention()),
+
+	/** Stuck handlers whose slot was released. */
+	LEAKED("leaked", Kind.GAUGE, Queue::leaked),
+
+	/** Circuit breakers that currently pause their records. */
+	CIRCUITS_PAUSED("circuits.paused", Kind.GAUGE, (queue) -> paused(queue.circuitStates())),
+
+	/** Records waiting to be written to a dead-letter topic or other queue topic. */
+	DLQ_WAITING("dlq.waiting", Kind.GAUGE, (queue) -> queue.deadLetters().waiting()),
+
+	/** Failed writes to dead-letter and other queue topics; each is retried. */
+	DLQ_PUBLISH_FAILURES("dlq.publish.failures", Kind.COUNTER, (queue) -> queue.deadLetters().failures());
+
+	private final Measure<Queue> measure;
+
+	QueueMeter(String name, Kind kind, ToDoubleFunction<Queue> value) {
+		this(name, kind, null, value);
+	}
+
+	QueueMeter(String name, Kind kind, @Nullable String unit, ToDoubleFunction<Queue> value) {
+		this.measure = new Measure<>("kafka.queue." + name, kind, unit, value);
+	}
+
+	/**
+	 * Name of the meter.
+	 * @return the name, such as {@code kafka.queue.in.flight}
+	 */
+	public String meterName() {
+		return this.measure.name();
+	}
+
+	Measure<Queue> measure() {
+		return this.measure;
+	}
+
+	static long paused(Collection<CircuitState> circuits) {
+		return circuits.stream().filter(CircuitState::paused).count();
+	}
+
+	/** NaN if no watermark record can expire. */
+	private static double secondsLeft(Queue queue) {
+		Instant now = queue.time().now();
+		return queue.partitions()
+			.stream()
+			.map(PartitionView::expiry)
+			.filter(Objects::nonNull)
+			.mapToDouble((expiry) -> Duration.between(now, expiry).toMillis() / 1000.0)
+			.min()
+			.orElse(Double.NaN);
+	}
+
+	private static ToDoubleFunction<Queue> sum(ToLongFunction<PartitionView> part) {
+		return (queue) -> queue.partitions().stream().mapToLong(part).sum();
+	}
+
+	private static ToDoubleFunction<Queue> max(ToDoubleFunction<PartitionView> part) {
+		return (queue) -> queue.partitions().stream().mapToDouble(part).max().orElse(0);
+	}
+
+}

@@ -1,0 +1,205 @@
+package io.queuestarter.internal.view.observe;
+
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Locale;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.binder.MeterBinder;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobTotals;
+import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.deadletter.Destination.Kind;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueLane;
+
+/**
+ * Registers the meters of every queue: those of {@link QueueMeter} and {@link LaneMeter},
+ * and the following.
+ * <ul>
+ * <li>{@value #RECORDS}: counter of settled records. The tag {@code outcome} is
+ * {@code acked}, {@code dlq}, {@code side_topic}, {@code forwarded} or {@code skipped}.
+ * The tag {@code reason} says why a record was dead-lettered, else {@code none}.</li>
+ * <li>{@value #WAITING}: gauge of polled records that wait, by {@code reason}.</li>
+ * <li>{@value #FINDINGS}: gauge of current findings by {@code kind}.</li>
+ * <li>{@value #WANTED_CONCURRENCY}: gauge of the records that should be in flight, so
+ * that the backlog is gone within a minute; {@value #WANTED_INSTANCES}: the same in
+ * instances. Add up the values of all instances.</li>
+ * <li>{@value #DLQ_DEPTH} and {@value #DLQ_OLDEST_AGE}: gauges of unresolved dead
+ * letters, NaN without a count. Every instance reports the same topics, so do not add
+ * them up.</li>
+ * <li>{@value #JOBS_ACTIVE}: gauge of active jobs on this instance.</li>
+ * <li>{@value #JOB_RECORDS}: counter of dead letters that jobs on this instance finished,
+ * by {@code action} and {@code result}.</li>
+ * </ul>
+ */
+public final class QueueMeters implements MeterBinder {
+
+	/**
+	 * Counter of settled records.
+	 */
+	public static final String RECORDS = "kafka.queue.records";
+
+	/**
+	 * Gauge of polled records that wait.
+	 */
+	public static final String WAITING = "kafka.queue.waiting";
+
+	/**
+	 * Gauge of current findings.
+	 */
+	public static final String FINDINGS = "kafka.queue.findings";
+
+	/**
+	 * Gauge of the records that should be in flight.
+	 */
+	public static final String WANTED_CONCURRENCY = "kafka.queue.wanted.concurrency";
+
+	/**
+	 * Gauge of the instances that should run.
+	 */
+	public static final String WANTED_INSTANCES = "kafka.queue.wanted.instances";
+
+	/**
+	 * Gauge of unresolved dead letters.
+	 */
+	public static final String DLQ_DEPTH = "kafka.queue.dlq.depth";
+
+	/**
+	 * Gauge of the age of the oldest unresolved dead letter.
+	 */
+	public static final String DLQ_OLDEST_AGE = "kafka.queue.dlq.oldest.age";
+
+	/**
+	 * Gauge of active jobs.
+	 */
+	public static final String JOBS_ACTIVE = "kafka.queue.jobs.active";
+
+	/**
+	 * Counter of dead letters that jobs finished.
+	 */
+	public static final String JOB_RECORDS = "kafka.queue.job.records";
+
+	private final Queues queues;
+
+	private final Doctor doctor;
+
+	private final DeadLetterWatch deadLetters;
+
+	private final DeadLetterJobs jobs;
+
+	/**
+	 * Creates a binder.
+	 * @param queues the queues
+	 * @param doctor provides the findings
+	 * @param deadLetters provides the counts of unresolved dead letters
+	 * @param jobs the jobs on dead letters
+	 */
+	public QueueMeters(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs) {
+		this.queues = queues;
+		this.doctor = doctor;
+		this.deadLetters = deadLetters;
+		this.jobs = jobs;
+	}
+
+	@Override
+	public void bindTo(MeterRegistry registry) {
+		this.queues.forEach((queue) -> bind(queue, registry));
+		this.queues.onRemoval((queue) -> registry.getMeters()
+			.stream()
+			.filter((meter) -> meter.getId().getName().startsWith("kafka.queue.")
+					&& queue.id().equals(meter.getId().getTag("queue")))
+			.forEach(registry::remove));
+	}
+
+	private void bind(Queue queue, MeterRegistry registry) {
+		Tags tags = Tags.of("queue", queue.id());
+		for (QueueMeter meter : QueueMeter.values()) {
+			meter.measure().register(queue, tags, registry);
+		}
+		FunctionCounter.builder(RECORDS, queue, (current) -> current.outcomes().acknowledgedCount())
+			.tags("queue", queue.id(), "outcome", "acked", "reason", "none")
+			.register(registry);
+		handedOver(queue, Kind.SIDE, "side_topic", registry);
+		handedOver(queue, Kind.FORWARD, "forwarded", registry);
+		FunctionCounter.builder(RECORDS, queue, (current) -> current.admission().skipped())
+			.tags("queue", queue.id(), "outcome", "skipped", "reason", "none")
+			.register(registry);
+		for (DeadLetterReason reason : DeadLetterReason.values()) {
+			FunctionCounter.builder(RECORDS, queue, (current) -> current.deadLetters().published(reason))
+				.tags("queue", queue.id(), "outcome", "dlq", "reason", reason.tag())
+				.register(registry);
+		}
+		WaitingCounts waiting = new WaitingCounts();
+		for (WaitReason reason : EnumSet.complementOf(EnumSet.of(WaitReason.UNKNOWN))) {
+			Gauge.builder(WAITING, queue, (current) -> waiting.of(current, reason))
+				.tags("queue", queue.id(), "reason", reason.name().toLowerCase(Locale.ROOT))
+				.register(registry);
+		}
+		Gauge.builder(WANTED_CONCURRENCY, queue, this.doctor::wanted).tag("queue", queue.id()).register(registry);
+		Gauge.builder(WANTED_INSTANCES, queue, this.doctor::wantedInstances)
+			.tag("queue", queue.id())
+			.register(registry);
+		Gauge.builder(DLQ_DEPTH, queue, this::depth).tag("queue", queue.id()).register(registry);
+		Gauge.builder(DLQ_OLDEST_AGE, queue, this::oldestAge)
+			.baseUnit("seconds")
+			.tag("queue", queue.id())
+			.register(registry);
+		for (Finding.Kind kind : Finding.Kind.values()) {
+			Gauge.builder(FINDINGS, queue, (current) -> found(current, kind))
+				.tags("queue", queue.id(), "kind", kind.tag())
+				.register(registry);
+		}
+		bindJobs(queue.id(), registry);
+		queue.servedLanes().forEach((lane) -> bind(lane, tags.and("lane", lane.name()), registry));
+	}
+
+	private static void bind(QueueLane lane, Tags tags, MeterRegistry registry) {
+		for (LaneMeter meter : LaneMeter.values()) {
+			meter.measure().register(lane, tags, registry);
+		}
+	}
+
+	private void bindJobs(String queue, MeterRegistry registry) {
+		Gauge.builder(JOBS_ACTIVE, this.jobs, (current) -> current.active(queue))
+			.tag("queue", queue)
+			.register(registry);
+		for (JobAction action : JobAction.values()) {
+			for (JobTotals.Result result : JobTotals.Result.values()) {
+				FunctionCounter
+					.builder(JOB_RECORDS, this.jobs, (current) -> current.totals().count(queue, action, result))
+					.tags("queue", queue, "action", action.name().toLowerCase(Locale.ROOT), "result", result.tag())
+					.register(registry);
+			}
+		}
+	}
+
+	private static void handedOver(Queue queue, Kind kind, String outcome, MeterRegistry registry) {
+		FunctionCounter.builder(RECORDS, queue, (current) -> current.deadLetters().redirected(kind))
+			.tags("queue", queue.id(), "outcome", outcome, "reason", "none")
+			.register(registry);
+	}
+
+	private double depth(Queue queue) {
+		Long depth = this.deadLetters.depth(queue);
+		return (depth != null) ? depth : Double.NaN;
+	}
+
+	private double oldestAge(Queue queue) {
+		Duration age = this.deadLetters.oldestAge(queue);
+		return (age != null) ? age.toMillis() / 1000.0 : Double.NaN;
+	}
+
+	private long found(Queue queue, Finding.Kind kind) {
+		return this.doctor.findings(queue).stream().filter((finding) -> finding.kind() == kind).count();
+	}
+
+}

@@ -1,0 +1,49 @@
+package io.queuestarter.internal.view.observe;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+import io.queuestarter.QueueMonitor;
+import io.queuestarter.QueueSnapshot;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.outage.CircuitState;
+
+/**
+ * Makes the snapshots that applications see. <em>Thread-safe.</em>
+ *
+ * @param queues the queues of this instance
+ */
+public record QueueSnapshots(Queues queues) implements QueueMonitor {
+
+	@Override
+	public List<QueueSnapshot> all() {
+		return this.queues.all().stream().map(QueueSnapshots::of).toList();
+	}
+
+	@Override
+	public Optional<QueueSnapshot> find(String id) {
+		return this.queues.find(id).map(QueueSnapshots::of);
+	}
+
+	private static QueueSnapshot of(Queue queue) {
+		return new QueueSnapshot(queue.id(), queue.inFlight(), queue.retryWaiting(), queue.deadLetters().published(),
+				queue.circuitStates()
+					.stream()
+					.filter(CircuitState::paused)
+					.map(CircuitState::name)
+					.collect(Collectors.toUnmodifiableSet()),
+				queue.partitions().stream().map(QueueSnapshots::of).toList());
+	}
+
+	private static QueueSnapshot.Partition of(PartitionView view) {
+		OpenRecord head = view.head();
+		return new QueueSnapshot.Partition(view.partition().topic(), view.partition().partition(), view.committed(),
+				view.watermark(), view.end(), view.settled(), view.fill(), (head != null) ? head.age() : Duration.ZERO);
+	}
+
+}

@@ -1,0 +1,110 @@
+package io.queuestarter.internal.view.observe;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueState;
+
+/**
+ * Health of all queues, read without requests to the broker.
+ */
+public final class QueuesHealth {
+
+	private final Queues queues;
+
+	private final Doctor doctor;
+
+	/**
+	 * Creates a health view.
+	 * @param queues the queues
+	 * @param doctor provides the findings
+	 */
+	public QueuesHealth(Queues queues, Doctor doctor) {
+		this.queues = queues;
+		this.doctor = doctor;
+	}
+
+	/**
+	 * Names of the queues in the path of the health endpoint, where a slash separates
+	 * components.
+	 * @return the id for each name
+	 */
+	public Map<String, String> components() {
+		Map<String, String> ids = new TreeMap<>();
+		this.queues.all().forEach((queue) -> ids.put(queue.id().replace('/', '_'), queue.id()));
+		return ids;
+	}
+
+	/**
+	 * Health of one queue.
+	 * @param id id of an existing queue
+	 * @return its health
+	 */
+	public QueueHealth of(String id) {
+		// A queue may have been removed since it was listed.
+		return this.queues.find(id)
+			.map(this::health)
+			.orElseGet(() -> new QueueHealth(QueueHealth.UP, Map.of("state", QueueState.STOPPED)));
+	}
+
+	private static boolean isDown(Queue queue) {
+		return queue.state() == QueueState.FAILED;
+	}
+
+	/**
+	 * Health of each queue.
+	 * @return health by queue id
+	 */
+	public Map<String, QueueHealth> byQueue() {
+		Map<String, QueueHealth> health = new TreeMap<>();
+		this.queues.all().forEach((queue) -> health.put(queue.id(), health(queue)));
+		return health;
+	}
+
+	private QueueHealth health(Queue queue) {
+		Map<String, Object> details = new LinkedHashMap<>();
+		details.put("state", queue.state());
+		details.put("partitions", queue.partitions().size());
+		details.put("inFlight", queue.inFlight());
+		details.put("headAge", queue.headAge().toString());
+		details.put("deadLettersWaiting", queue.deadLetters().waiting());
+		details.put("circuits", queue.circuitStates());
+		put(details, "failure", failure(queue));
+		put(details, "deadLetterProblem", queue.deadLetters().problem());
+		put(details, "commitProblem", queue.commitProblem());
+		put(details, "pollProblem", queue.pollProblem());
+		put(details, "lastPoll", queue.lastPoll());
+		List<Finding> findings = this.doctor.findings(queue);
+		if (!findings.isEmpty()) {
+			details.put("findings", findings);
+		}
+		return new QueueHealth(isDown(queue) ? QueueHealth.DOWN : QueueHealth.UP, details);
+	}
+
+	/**
+	 * Why a queue stopped. Messages of other libraries may contain payloads and are left
+	 * out.
+	 * @param queue the queue
+	 * @return the cause, or {@code null} if it has not failed
+	 */
+	public static @Nullable String failure(Queue queue) {
+		Throwable failure = queue.failure();
+		String ours = (failure instanceof QueueException) ? failure.getMessage() : null;
+		return (failure == null || ours != null) ? ours : failure.getClass().getName();
+	}
+
+	private static void put(Map<String, Object> details, String name, @Nullable Object value) {
+		if (value != null) {
+			details.put(name, value.toString());
+		}
+	}
+
+}

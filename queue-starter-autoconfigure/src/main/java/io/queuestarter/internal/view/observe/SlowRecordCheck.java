@@ -1,0 +1,45 @@
+package io.queuestarter.internal.view.observe;
+
+import java.time.Instant;
+import java.util.List;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueEngine;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+
+/**
+ * Names the setting that keeps slow records from delaying quick ones, if it is missing or
+ * wrong.
+ */
+final class SlowRecordCheck {
+
+	private SlowRecordCheck() {
+	}
+
+	static List<Finding> findings(Queue queue) {
+		for (QueueEngine lane : queue.engines()) {
+			Instant since = lane.slowRecordsSince();
+			if (since != null && !lane.hasTenants()) {
+				String where = queue.servedLanes().isEmpty() ? "" : " of lane '" + lane.lane() + "'";
+				return List.of(new Finding(Finding.Kind.SLOW_RECORDS, null, null, null, since,
+						"slow records hold most slots" + where + ", while quick ones wait. " + advice(lane.settings())
+								+ ", or raise dispatch.max-in-flight"));
+			}
+		}
+		return List.of();
+	}
+
+	private static String advice(QueueSettings settings) {
+		String header = settings.properties().dispatch().tenantHeader();
+		if (header != null) {
+			return "None has the header '" + header + "'. Correct the name in dispatch.tenant-header";
+		}
+		if (settings.properties().isOrdered()) {
+			return "Give each provider a lane with lanes.header";
+		}
+		return "Name the header of their provider or tenant in dispatch.tenant-header"
+				+ ((settings.retry().sideTopic() == null) ? " and allow a retry.side-topic" : "");
+	}
+
+}

@@ -1,0 +1,110 @@
+package io.queuestarter.internal.view.observe;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.base.finding.Finding.Kind;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueState;
+
+/**
+ * Asks the broker whether each running queue has something to read. Otherwise a queue
+ * with a wrong topic name looks like one that has processed everything. <em>Confined to
+ * the check thread.</em>
+ */
+final class SourceCheck {
+
+	private Map<String, List<Finding>> last = Map.of();
+
+	/** Queues whose group has no partitions, perhaps only because of a rebalance. */
+	private Set<String> idle = Set.of();
+
+	/** Returns the findings by queue id. */
+	Map<String, List<Finding>> look(Collection<Queue> queues) {
+		Set<String> idleNow = new HashSet<>();
+		Map<String, List<Finding>> found = new HashMap<>();
+		Map<KafkaCluster, String> silent = new HashMap<>();
+		for (Queue queue : queues) {
+			if (queue.state() != QueueState.STOPPED && queue.state() != QueueState.FAILED) {
+				KafkaCluster cluster = queue.cluster();
+				String silence = silent.get(cluster);
+				try {
+					// Without a broker, the first queue has waited long enough.
+					found.put(queue.id(), (silence != null) ? List.of(finding(queue, Kind.BROKER, null, silence))
+							: examine(queue, cluster, idleNow));
+				}
+				catch (ClusterException ex) {
+					String problem = String.valueOf(ex.getMessage());
+					if (ex.isUnanswered()) {
+						silent.put(cluster, problem);
+					}
+					found.put(queue.id(), List.of(finding(queue, Kind.BROKER, null, problem)));
+				}
+			}
+		}
+		this.idle = idleNow;
+		this.last = Map.copyOf(found);
+		return this.last;
+	}
+
+	private List<Finding> examine(Queue queue, KafkaCluster cluster, Set<String> idleNow) {
+		List<Finding> findings = new ArrayList<>();
+		for (String topic : missing(queue, cluster)) {
+			findings.add(finding(queue, Kind.TOPIC_MISSING, topic, "there is no such topic"));
+		}
+		if (findings.isEmpty() && queue.partitions().isEmpty() && isUnread(queue.group(), cluster)) {
+			idleNow.add(queue.id());
+			if (this.idle.contains(queue.id())) {
+				findings.add(finding(queue, Kind.NO_PARTITIONS, null,
+						"no consumer of group '" + queue.group() + "' has partitions"));
+			}
+		}
+		return findings;
+	}
+
+	/** Subscribed topics that do not exist, or the pattern if it matches none. */
+	private static List<String> missing(Queue queue, KafkaCluster cluster) {
+		if (!queue.topics().hasPattern()) {
+			return queue.topics()
+				.subscription()
+				.stream()
+				.filter((topic) -> !cluster.topics().quietly().state(topic).exists())
+				.toList();
+		}
+		return (queue.partitions().isEmpty() && cluster.topics().names().stream().noneMatch(queue.topics()::consumes))
+				? queue.topics().subscription() : List.of();
+	}
+
+	/** A spare instance has no partitions either, but others of its group have them. */
+	private static boolean isUnread(String group, KafkaCluster cluster) {
+		return cluster.groups()
+			.quietly()
+			.members(group)
+			.stream()
+			.allMatch((member) -> member.assignment().topicPartitions().isEmpty());
+	}
+
+	/** A finding of the last check keeps its time. */
+	private Finding finding(Queue queue, Kind kind, @Nullable String topic, String text) {
+		Instant since = this.last.getOrDefault(queue.id(), List.of())
+			.stream()
+			.filter((known) -> known.kind() == kind && Objects.equals(known.topic(), topic))
+			.map(Finding::since)
+			.findAny()
+			.orElseGet(queue.time()::now);
+		return new Finding(kind, topic, null, null, since, text);
+	}
+
+}

@@ -1,0 +1,33 @@
+package io.queuestarter.internal.view.observe;
+
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.base.finding.Finding.Kind;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.settle.Overstays.Blockage;
+
+/**
+ * Reports slots that stuck handlers keep, because no more of them may be released.
+ */
+final class StuckHandlerCheck {
+
+	private StuckHandlerCheck() {
+	}
+
+	static List<Finding> findings(Queue queue) {
+		List<Blockage> lanes = queue.blockages();
+		if (lanes.isEmpty()) {
+			return List.of();
+		}
+		int slots = lanes.stream().mapToInt(Blockage::slots).sum();
+		Instant since = lanes.stream().map(Blockage::since).min(Comparator.naturalOrder()).orElseThrow();
+		return List
+			.of(new Finding(Kind.HANDLERS_STUCK, null, null, null, since, "handlers that ignore their interrupt keep "
+					+ slots + ((slots == 1) ? " slot" : " slots")
+					+ ". Find them in a thread dump, and give their calls a timeout. Restarting the application frees the slots."));
+	}
+
+}

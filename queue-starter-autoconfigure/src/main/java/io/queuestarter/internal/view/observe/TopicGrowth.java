@@ -1,0 +1,69 @@
+package io.queuestarter.internal.view.observe;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+
+/**
+ * Number of topics that a pattern matched during the last day, counted once an hour.
+ * <em>Not thread-safe.</em>
+ */
+final class TopicGrowth {
+
+	private static final Duration INTERVAL = Duration.ofHours(1);
+
+	private static final int COUNTS = 25;
+
+	/** New topics within a day that are too many. */
+	private static final long NEW_TOPICS = 10;
+
+	/** Hours with new topics. A deployment adds its topics in one or two. */
+	private static final int HOURS = 3;
+
+	private final String pattern;
+
+	private final Deque<Long> counts = new ArrayDeque<>();
+
+	private Instant due = Instant.MIN;
+
+	TopicGrowth(String pattern) {
+		this.pattern = pattern;
+	}
+
+	boolean isDue(Instant now) {
+		return !now.isBefore(this.due);
+	}
+
+	void add(long topics, Instant now) {
+		this.due = now.plus(INTERVAL);
+		this.counts.add(topics);
+		if (this.counts.size() > COUNTS) {
+			this.counts.remove();
+		}
+	}
+
+	/** What is wrong. */
+	Optional<String> problem() {
+		if (this.counts.isEmpty()) {
+			return Optional.empty();
+		}
+		long first = this.counts.getFirst();
+		long last = this.counts.getLast();
+		long highest = first;
+		int hours = 0;
+		for (long count : this.counts) {
+			if (count > highest) {
+				highest = count;
+				hours++;
+			}
+		}
+		return (last - first < NEW_TOPICS || hours < HOURS) ? Optional.empty()
+				: Optional
+					.of("pattern '" + this.pattern + "' matches " + last + " topics, " + (last - first) + " more than "
+							+ (this.counts.size() - 1) + " hours ago, and each adds partitions to the consumers; use a "
+							+ "fixed number of topics, or delete old ones");
+	}
+
+}

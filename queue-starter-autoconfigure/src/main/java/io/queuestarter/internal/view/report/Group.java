@@ -1,0 +1,97 @@
+package io.queuestarter.internal.view.report;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The instances of one queue.
+ *
+ * @param reports the last report of each; that of this instance is the first
+ * @param problem why reports may be missing, or {@code null}
+ */
+public record Group(List<Report> reports, @Nullable String problem) {
+
+	/**
+	 * The instances that still report.
+	 * @return their reports
+	 */
+	public List<Report> fresh() {
+		return this.reports.stream().filter(Report::isFresh).toList();
+	}
+
+	/**
+	 * Name of an instance.
+	 * @param report its report
+	 * @return the name, with the id if another instance has the same
+	 */
+	public String nameOf(Report report) {
+		String name = report.status().instance();
+		return this.reports.stream()
+			.anyMatch((other) -> !other.run().equals(report.run()) && other.status().instance().equals(name))
+					? name + " (" + report.run() + ")" : name;
+	}
+
+	/**
+	 * All reported partitions. After a rebalance, the younger report counts.
+	 * @return each with its owner, by name
+	 */
+	public Map<String, Owned> partitions() {
+		Map<String, Owned> all = new HashMap<>();
+		this.reports.stream()
+			.sorted(Comparator.comparing(Report::age))
+			.forEach((report) -> report.status()
+				.partitions()
+				.forEach((partition) -> all.putIfAbsent(partition.name(), new Owned(partition, report))));
+		return all;
+	}
+
+	/** Names of all source partitions, reported or not, in order. */
+	List<String> sources() {
+		Map<String, Integer> sizes = new TreeMap<>();
+		fresh().forEach(
+				(report) -> report.status().sources().forEach((topic, size) -> sizes.merge(topic, size, Math::max)));
+		return sizes.entrySet()
+			.stream()
+			.flatMap(
+					(topic) -> IntStream.range(0, topic.getValue()).mapToObj((number) -> topic.getKey() + "-" + number))
+			.toList();
+	}
+
+	/**
+	 * Source partitions on which no instance reports now.
+	 * @return their names
+	 */
+	public List<String> unreported() {
+		Set<String> reported = fresh().stream()
+			.flatMap((report) -> report.status().partitions().stream())
+			.map(PartitionStatus::name)
+			.collect(Collectors.toSet());
+		return sources().stream().filter((name) -> !reported.contains(name)).toList();
+	}
+
+	/**
+	 * Whether the reports cover the whole queue.
+	 * @return {@code false} if a partition has none, or no partition is known
+	 */
+	public boolean isComplete() {
+		return !sources().isEmpty() && unreported().isEmpty();
+	}
+
+	/**
+	 * A partition and the instance that reads it.
+	 *
+	 * @param status what the instance reports on it
+	 * @param report the whole report of that instance
+	 */
+	public record Owned(PartitionStatus status, Report report) {
+	}
+
+}

@@ -1,0 +1,74 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.control.jobs.model.JobStatus;
+import io.queuestarter.internal.control.jobs.model.JobView;
+
+/**
+ * The jobs of all instances.
+ *
+ * @param jobs active jobs and the last 100 that ended, the latest first
+ * @param age age of the oldest report on an active job
+ * @param problem why jobs of other instances may be missing, or {@code null}
+ */
+public record GroupJobs(List<JobView> jobs, Duration age, @Nullable String problem) {
+
+	private static final int HISTORY = 100;
+
+	private static final String SILENT = "Its instance has stopped reporting, and has probably died. What it resolved stays resolved; start the job again for the rest.";
+
+	/** An active job is reported every second. */
+	private static final Duration DEAD = Duration.ofSeconds(30);
+
+	static GroupJobs of(List<JobView> own, List<Board.Dated<JobView>> reported, @Nullable String problem, Instant now) {
+		Map<String, JobView> all = new HashMap<>();
+		own.forEach((job) -> all.put(job.id(), job));
+		Duration age = Duration.ZERO;
+		for (Board.Dated<JobView> report : reported) {
+			JobView job = (problem == null && report.age(now).compareTo(DEAD) > 0) ? abandoned(report) : report.value();
+			if (all.putIfAbsent(job.id(), job) == null && !job.status().isEnded()) {
+				age = Collections.max(List.of(age, report.age(now)));
+			}
+		}
+		List<JobView> jobs = new ArrayList<>(all.values());
+		jobs.sort(Comparator.comparing(JobView::created).reversed());
+		jobs.removeAll(jobs.stream().filter((job) -> job.status().isEnded()).skip(HISTORY).toList());
+		return new GroupJobs(jobs, age, problem);
+	}
+
+	private static JobView abandoned(Board.Dated<JobView> report) {
+		JobView job = report.value();
+		return job.status().isEnded() ? job : job.with(job.filter(), JobStatus.FAILED, report.written(), SILENT);
+	}
+
+	/**
+	 * Whether a job may still run.
+	 * @param job one of the jobs
+	 * @return {@code true} also if it only counts as failed because its instance is
+	 * silent
+	 */
+	public static boolean mayRun(JobView job) {
+		return !job.status().isEnded() || SILENT.equals(job.lastError());
+	}
+
+	/**
+	 * Finds a job.
+	 * @param id its id
+	 * @return the job, if it is known
+	 */
+	public Optional<JobView> find(String id) {
+		return this.jobs.stream().filter((job) -> job.id().equals(id)).findAny();
+	}
+
+}

@@ -1,0 +1,47 @@
+package io.queuestarter.internal.view.report;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.control.commands.Command;
+
+/**
+ * A queue on all instances that report.
+ *
+ * @param verdict whether it is well
+ * @param instances number of these instances
+ * @param complete whether they have all source partitions
+ * @param age age of the oldest report
+ * @param load the sums of their records
+ * @param deadLetters unresolved dead letters by the latest count of any instance, or
+ * {@code null} without one
+ * @param problem why reports may be missing, or {@code null}
+ */
+public record GroupSummary(Verdict verdict, int instances, boolean complete, String age, Status.Load load,
+		@Nullable Long deadLetters, @Nullable String problem) {
+
+	/**
+	 * Sums up a queue.
+	 * @param group its instances
+	 * @param pauses pauses by operators
+	 * @return the summary
+	 */
+	public static GroupSummary of(Group group, List<Command> pauses) {
+		List<Report> fresh = group.fresh();
+		Status.Load load = fresh.stream()
+			.map((report) -> report.status().load())
+			.reduce(Status.Load.NONE, Status.Load::plus);
+		Long deadLetters = fresh.stream()
+			.filter((report) -> report.status().deadLetters() != null)
+			.min(Comparator.comparing((Report report) -> report.age().plus(report.status().deadLettersAge())))
+			.map((report) -> report.status().deadLetters())
+			.orElse(null);
+		return new GroupSummary(Verdict.of(group, load, pauses), fresh.size(), group.isComplete(),
+				Collections.max(fresh, Comparator.comparing(Report::age)).age().toString(), load, deadLetters,
+				group.problem());
+	}
+
+}

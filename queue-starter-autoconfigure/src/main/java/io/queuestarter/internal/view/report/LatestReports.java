@@ -1,0 +1,51 @@
+package io.queuestarter.internal.view.report;
+
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * The last report under each name. Beyond a number or size, those that arrived first are
+ * dropped. <em>Not thread-safe.</em>
+ *
+ * @param <T> the type of report
+ */
+final class LatestReports<T> {
+
+	private static final int MOST_BYTES = 16 * 1024 * 1024;
+
+	private final int most;
+
+	private final Map<String, Sized<T>> reports = new LinkedHashMap<>();
+
+	private long bytes;
+
+	LatestReports(int most) {
+		this.most = most;
+	}
+
+	void put(String name, T report, int size) {
+		remove(name);
+		this.reports.put(name, new Sized<>(report, size));
+		this.bytes += size;
+		while (this.reports.size() > this.most || this.bytes > MOST_BYTES) {
+			remove(this.reports.keySet().iterator().next());
+		}
+	}
+
+	void remove(String name) {
+		Sized<T> removed = this.reports.remove(name);
+		this.bytes -= (removed != null) ? removed.size() : 0;
+	}
+
+	/** Returns a copy. */
+	Map<String, T> all() {
+		Map<String, T> all = new HashMap<>();
+		this.reports.forEach((name, sized) -> all.put(name, sized.report()));
+		return all;
+	}
+
+	private record Sized<T>(T report, int size) {
+	}
+
+}

@@ -1,0 +1,83 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+
+/**
+ * What the owner of a partition reports on it.
+ *
+ * @param name name of the partition
+ * @param source the source partition with which it is read; its own name if it is one
+ * @param isScheduled whether it belongs to a schedule topic
+ * @param isPaused whether an operator has paused it
+ * @param committed committed offset, -1 if unknown
+ * @param next offset after the last polled record
+ * @param end end offset, -1 if unknown
+ * @param unfinished records that are not settled, polled or not
+ * @param scheduled how many of them are not due
+ * @param outstanding how many of them are polled
+ * @param finished settled records above the watermark
+ * @param stuck time for which a fault has held the watermark
+ * @param delayedUntil when the next record may run, or {@code null} if it need not wait
+ * @param cells for each cell from the committed offset on, the ordinal of its state
+ * @param records the first unsettled records
+ * @param spans all unsettled records below {@code listedTo}
+ * @param listedTo offset up to which the spans are complete
+ * @param gaps offsets below {@code next} that are not polled yet, because new records go
+ * first
+ */
+public record PartitionStatus(String name, String source, boolean isScheduled, boolean isPaused, long committed,
+		long next, long end, long unfinished, long scheduled, int outstanding, int finished, Duration stuck,
+		@Nullable Instant delayedUntil, String cells, List<RecordDetail> records, List<Span> spans, long listedTo,
+		List<Gap> gaps) {
+
+	boolean isSource() {
+		return this.name.equals(this.source);
+	}
+
+	/**
+	 * The partition as a row of cells.
+	 * @return the state of each
+	 */
+	public List<OpenRecords.Cell> row() {
+		OpenRecords.Cell[] states = OpenRecords.Cell.values();
+		return this.cells.chars().mapToObj((digit) -> states[Math.floorMod(digit - '0', states.length)]).toList();
+	}
+
+	/**
+	 * Whether an offset was reached.
+	 * @param offset the offset
+	 * @return {@code false} if it is in a gap, or beyond the last polled record
+	 */
+	public boolean isPolled(long offset) {
+		return offset < this.next
+				&& this.gaps.stream().noneMatch((gap) -> gap.first() <= offset && offset <= gap.last());
+	}
+
+	/**
+	 * Offsets that are not polled yet.
+	 *
+	 * @param first first offset
+	 * @param last last offset
+	 */
+	public record Gap(long first, long last) {
+	}
+
+	/**
+	 * Consecutive unsettled records in the same state.
+	 *
+	 * @param first first offset
+	 * @param last last offset
+	 * @param waitsFor what they wait for, or {@code null} while they run
+	 * @param until when that wait ends, or {@code null} if unknown
+	 */
+	public record Span(long first, long last, @Nullable WaitReason waitsFor, @Nullable Instant until) {
+	}
+
+}

@@ -1,0 +1,179 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.PartitionStatus.Gap;
+import io.queuestarter.internal.view.report.PartitionStatus.Span;
+
+/**
+ * Describes the partitions of one queue for a report of limited size. <em>Not
+ * thread-safe.</em>
+ */
+final class PartitionStatuses {
+
+	private static final int MOST_PARTITIONS = 1000;
+
+	private static final int RECORDS_PER_PARTITION = 10;
+
+	private static final int SPANS_PER_PARTITION = 200;
+
+	private static final int GAPS_PER_PARTITION = 16;
+
+	private static final int FRAMES = 40;
+
+	/** A stack stops its thread for a moment, and says little about a quick handler. */
+	private static final Duration SLOW = Duration.ofSeconds(1);
+
+	private final Queue queue;
+
+	private final Instant now;
+
+	private final long nowNanos;
+
+	private final Map<WaitReason, Integer> waiting = new EnumMap<>(WaitReason.class);
+
+	private final Map<TopicPartition, OpenRecords> ledgers = new HashMap<>();
+
+	private int recordsLeft = 150;
+
+	private int spansLeft = 1000;
+
+	private int stacksLeft = 20;
+
+	/**
+	 * Create it before the views are read: with an older view, a new ledger would look
+	 * finished.
+	 */
+	PartitionStatuses(Queue queue) {
+		this.queue = queue;
+		this.now = queue.time().now();
+		this.nowNanos = queue.time().nanoTime();
+		queue.records().forEach((records) -> this.ledgers.put(records.partition(), records));
+	}
+
+	/** Call once. The partitions that are stuck longest get the most detail. */
+	List<PartitionStatus> describe(List<PartitionView> views) {
+
+		List<PartitionStatus> all = new ArrayList<>();
+		for (PartitionView view : views.stream()
+			.sorted(Comparator.comparing((PartitionView each) -> each.stuckFor(this.now)).reversed())
+			.toList()) {
+			OpenRecords records = this.ledgers.get(view.partition());
+			if (records != null && all.size() < MOST_PARTITIONS) {
+				all.add(describe(view, records));
+			}
+		}
+		return all;
+	}
+
+	/** Polled records of the described partitions that wait, by reason. */
+	Map<WaitReason, Integer> waiting() {
+		return this.waiting;
+	}
+
+	private PartitionStatus describe(PartitionView view, OpenRecords open) {
+		TopicPartition partition = view.partition();
+		boolean hasDetail = this.recordsLeft > 0;
+		List<RecordDetail> records = open.first(Math.max(1, Math.min(RECORDS_PER_PARTITION, this.recordsLeft)))
+			.stream()
+			.map(this::describe)
+			.toList();
+		this.recordsLeft -= records.size();
+		long next = Math.max(view.next(), view.committed());
+		String cells = !hasDetail ? ""
+				: open.cells((view.committed() >= 0) ? view.committed() : view.watermark(), view.next())
+					.stream()
+					.map((cell) -> Integer.toString(List.of(OpenRecords.Cell.values()).indexOf(cell)))
+					.collect(Collectors.joining());
+		List<Span> spans = new ArrayList<>();
+		long known = Math.min(next, list(open, spans));
+		int listed = Math.min(spans.size(), Math.min(SPANS_PER_PARTITION, this.spansLeft));
+		this.spansLeft -= listed;
+		for (Span unlisted : spans.subList(listed, spans.size())) {
+			known = Math.min(known, unlisted.first());
+		}
+		OffsetRanges unread = view.old().unread();
+		List<Gap> gaps = IntStream.range(0, hasDetail ? Math.min(unread.size(), GAPS_PER_PARTITION) : 0)
+			.mapToObj((gap) -> new Gap(unread.first(gap), unread.last(gap)))
+			.toList();
+		known = open.hasJumped() ? view.watermark() : unread.isEmpty() ? known : Math.min(known, unread.first(0));
+		return new PartitionStatus(partition.toString(), sourceOf(partition), view.scheduled(), view.held(),
+				view.committed(), next, view.end(), view.unfinished(), view.early(), view.outstanding(), view.settled(),
+				view.stuckFor(this.now), view.delayedUntil(), cells, records, List.copyOf(spans.subList(0, listed)),
+				known, gaps);
+	}
+
+	private String sourceOf(TopicPartition partition) {
+		TopicPartition unplaced = new TopicPartition(this.queue.topics().stage(partition.topic()).source(),
+				partition.partition());
+		return this.queue.topics().sidePartitions().getOrDefault(partition, unplaced).toString();
+	}
+
+	private RecordDetail describe(OpenRecord open) {
+		boolean isSlow = open.running() != null && open.running().compareTo(SLOW) >= 0 && this.stacksLeft > 0;
+		this.stacksLeft -= isSlow ? 1 : 0;
+		return RecordDetail.of(open, isSlow ? FRAMES : 0);
+	}
+
+	/**
+	 * Also counts the records that wait. Returns the first offset that is left out or
+	 * that a rebalance has taken away, or the largest number.
+	 */
+	private long list(OpenRecords open, List<Span> spans) {
+		AtomicLong taken = new AtomicLong(Long.MAX_VALUE);
+		open.forEach((delivery) -> {
+			WaitReason reason = delivery.waitsFor();
+			if (reason != null) {
+				this.waiting.merge(reason, 1, Integer::sum);
+			}
+			if (delivery.state() == DeliveryState.LET_GO || spans.size() > SPANS_PER_PARTITION) {
+				taken.accumulateAndGet(delivery.offset(), Math::min);
+			}
+			else {
+				add(spans, new Span(delivery.offset(), delivery.offset(), reason, until(delivery)));
+			}
+		});
+		return taken.get();
+	}
+
+	private static void add(List<Span> spans, Span next) {
+		Span last = spans.isEmpty() ? null : spans.get(spans.size() - 1);
+		if (last != null && last.last() + 1 == next.first() && last.waitsFor() == next.waitsFor()
+				&& Objects.equals(last.until(), next.until())) {
+			spans.set(spans.size() - 1, new Span(last.first(), next.last(), last.waitsFor(), last.until()));
+		}
+		else {
+			spans.add(next);
+		}
+	}
+
+	private @Nullable Instant until(Delivery delivery) {
+		long until = delivery.waitsUntil();
+		return (delivery.state() == DeliveryState.BACKOFF && until != Delivery.NOT_KNOWN)
+				? this.now.plusNanos(until - this.nowNanos).truncatedTo(ChronoUnit.SECONDS) : null;
+	}
+
+}

@@ -1,0 +1,234 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.Compression;
+import io.queuestarter.internal.base.cluster.CopyProducers;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.control.jobs.model.JobView;
+import io.queuestarter.internal.engine.deadletter.WriterLabel;
+import io.queuestarter.internal.view.report.ReportKey.Kind;
+
+/**
+ * Writes and reads the reports of all queues of one cluster. <em>Thread-safe</em>; one
+ * thread calls {@link #write}.
+ */
+final class ReportChannel {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(ReportChannel.class);
+
+	private final Supplier<List<Reporter>> reporters;
+
+	private final CopyProducers producers;
+
+	private final ReportReader reader;
+
+	/** By name. */
+	private final Map<String, ReportTopic> topics = new ConcurrentHashMap<>();
+
+	/** The reporters, by group and id of their queue. */
+	private final Map<List<String>, Reporter> known = new ConcurrentHashMap<>();
+
+	/** Writes without an answer, by topic. While there are any, no others follow. */
+	private final Map<String, AtomicInteger> unanswered = new ConcurrentHashMap<>();
+
+	/** Topics whose last write has failed. */
+	private final Set<String> failing = ConcurrentHashMap.newKeySet();
+
+	/** When an unreadable report was last written, by topic. */
+	private final Map<String, Instant> unreadable = new ConcurrentHashMap<>();
+
+	/** Volatile; set once. */
+	private volatile boolean isClosed;
+
+	private final TimeSource time;
+
+	ReportChannel(KafkaCluster cluster, Supplier<List<Reporter>> reporters) {
+		this.time = cluster.time();
+
+		this.reporters = reporters;
+		this.producers = cluster.newReportProducers();
+		this.reader = new ReportReader(cluster, this::received);
+	}
+
+	private @Nullable ReportTopic topicOf(Reporter reporter) {
+		String name = reporter.topic();
+		return (name != null) ? this.topics.computeIfAbsent(name, (added) -> new ReportTopic(name, this.time)) : null;
+	}
+
+	private @Nullable ReportTopic usableTopicOf(Reporter reporter) {
+		ReportTopic topic = topicOf(reporter);
+		return (topic != null && topic.problem() == null) ? topic : null;
+	}
+
+	/** Writes the reports that are due. Waits for the broker. */
+	void write(Supplier<List<JobView>> jobs) {
+		List<Reporter> all = this.reporters.get();
+		try {
+			for (Reporter reporter : all) {
+				know(reporter);
+				ReportTopic topic = topicOf(reporter);
+				if (topic != null) {
+					topic.checkIfDue(reporter.queue());
+				}
+			}
+		}
+		catch (ClusterException ex) {
+			LOGGER.debug("Report topics are checked again later; the queues report a missing broker", ex);
+		}
+		Instant now = this.time.now();
+		List<JobView> current = jobs.get();
+		List<Reporter> due = all.stream()
+			.filter((reporter) -> isFree(usableTopicOf(reporter)) && reporter.isDue(now, current))
+			.toList();
+		read(due.stream().filter((reporter) -> reporter.queue().rates().isDivided()).toList(), Kind.STATUS);
+		List<Runnable> sends = new ArrayList<>();
+		for (Reporter reporter : due) {
+			reporter.exchangeRates();
+			reporter.take(current).forEach((key, report) -> {
+				byte[] value = ReportText.write(report);
+				sends.add(() -> send(reporter, key, value));
+			});
+		}
+		// Made first and sent together, so that they share a request.
+		sends.forEach(Runnable::run);
+	}
+
+	private boolean isFree(@Nullable ReportTopic topic) {
+		return topic != null && unanswered(topic).get() == 0;
+	}
+
+	private void know(Reporter reporter) {
+		this.known.put(List.of(reporter.queue().group(), reporter.queue().id()), reporter);
+	}
+
+	private AtomicInteger unanswered(ReportTopic topic) {
+		return this.unanswered.computeIfAbsent(topic.name(), (name) -> new AtomicInteger());
+	}
+
+	private void send(Reporter reporter, ReportKey key, byte @Nullable [] value) {
+		ReportTopic topic = usableTopicOf(reporter);
+		if (topic == null || this.isClosed) {
+			reporter.failed();
+			return;
+		}
+		Instant sent = this.time.now();
+		unanswered(topic).incrementAndGet();
+		try {
+			Future<?> unused = this.producers.of(topic.name(), Compression.CONFIGURED)
+				.send(WriterLabel.internal(key.group())
+					.addTo(new ProducerRecord<>(topic.name(), key.kind().partition, key.bytes(), value)),
+						(written, error) -> answered(reporter, topic, sent, (error != null) ? null : written, error));
+		}
+		catch (KafkaException | QueueException | IllegalStateException ex) {
+			answered(reporter, topic, sent, null, ex);
+		}
+	}
+
+	private void answered(Reporter reporter, ReportTopic topic, Instant sent, @Nullable RecordMetadata written,
+			@Nullable Exception error) {
+		if (written != null) {
+			topic.written(sent, written.timestamp());
+			reporter.queue().rates().reported();
+			if (written.partition() == Kind.STATUS.partition && topic.beganAgain(written.offset())) {
+				this.known.values().forEach(Reporter::failed);
+			}
+			this.failing.remove(topic.name());
+		}
+		else if (error != null && this.producers.failed(topic.name(), error)) {
+			reporter.failed();
+		}
+		else {
+			reporter.failed();
+			topic.fail("Reports could not be written to '" + topic.name() + "': " + error);
+			if (this.failing.add(topic.name()) && !this.isClosed) {
+				LOGGER.warn(
+						"Reports could not be written to '{}': {}; records are processed as usual, and other instances do not show this one",
+						topic.name(), String.valueOf(error));
+			}
+		}
+		unanswered(topic).decrementAndGet();
+	}
+
+	/**
+	 * Brings the boards of queues up to date.
+	 * @return why they may be incomplete, or null
+	 */
+	@Nullable String read(List<Reporter> wanted, Kind kind) {
+		wanted.forEach(this::know);
+		Set<ReportTopic> usable = wanted.stream()
+			.map(this::usableTopicOf)
+			.filter(Objects::nonNull)
+			.collect(Collectors.toSet());
+		return usable.isEmpty() ? null : this.reader.read(usable, kind);
+	}
+
+	/** Why a queue's reports are not exchanged, or null. */
+	@Nullable String problem(Reporter reporter) {
+		ReportTopic topic = topicOf(reporter);
+		if (topic == null) {
+			return "Reports are off, because 'reports.topic' is 'none'.";
+		}
+		boolean isUnreadable = this.unreadable.getOrDefault(topic.name(), Instant.MIN)
+			.isAfter(this.time.now().minus(Report.SILENCE));
+		return (topic.problem() == null && isUnreadable)
+				? "Topic '" + topic.name()
+						+ "' has reports that this version cannot read. Ask an instance of the newest version."
+				: topic.problem();
+	}
+
+	private void received(ReportTopic topic, ConsumerRecord<byte[], byte[]> record) {
+		Instant written = topic.toOwnClock(record.timestamp());
+		try {
+			ReportKey key = ReportKey.of(record.key());
+			Reporter reporter = this.known.get(List.of(key.group(), key.queue()));
+			if (reporter != null && !key.run().equals(reporter.statusKey().run())) {
+				reporter.board().add(key, record.value(), written);
+			}
+		}
+		catch (IllegalArgumentException ex) {
+			LOGGER.debug("Report {}-{}@{} cannot be read", record.topic(), record.partition(), record.offset(), ex);
+			this.unreadable.put(topic.name(), written);
+		}
+	}
+
+	/** Writes how the jobs have ended, and that this instance is gone. */
+	void close(List<JobView> jobs) {
+		this.reporters.get().forEach((reporter) -> leave(reporter, jobs));
+		this.isClosed = true;
+		this.producers.reset();
+		this.reader.close();
+	}
+
+	/** Writes the last reports of a queue, and deletes its status. */
+	void leave(Reporter reporter, List<JobView> jobs) {
+		this.known.values().remove(reporter);
+		if (usableTopicOf(reporter) != null) {
+			reporter.take(jobs)
+				.forEach((key, report) -> send(reporter, key,
+						(key.kind() != Kind.STATUS) ? ReportText.write(report) : null));
+		}
+	}
+
+}

@@ -1,0 +1,78 @@
+package io.queuestarter.internal.view.report;
+
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Key of a record in the report topic. Groups may share a topic.
+ *
+ * @param kind kind of report
+ * @param group consumer group of the queue
+ * @param queue id of the queue
+ * @param run id of the instance that wrote it; empty for a job
+ * @param item what tells its reports of this kind apart
+ */
+record ReportKey(Kind kind, String group, String queue, String run, String item) {
+
+	/** Rises if readers of this version would misread a report. They skip it then. */
+	private static final String VERSION = "qr1";
+
+	private static final int FIELDS = 6;
+
+	private static final int LONGEST_RUN = 64;
+
+	byte[] bytes() {
+		return Stream.of(VERSION, this.kind.name(), this.group, this.queue, this.run, this.item)
+			.map((field) -> URLEncoder.encode(field, StandardCharsets.UTF_8))
+			.collect(Collectors.joining(" "))
+			.getBytes(StandardCharsets.UTF_8);
+	}
+
+	/**
+	 * Throws an {@link IllegalArgumentException} if the bytes are no key of this version.
+	 */
+	static ReportKey of(byte @Nullable [] bytes) {
+		List<String> fields = Stream
+			.of(new String((bytes != null) ? bytes : new byte[0], StandardCharsets.UTF_8).split(" ", -1))
+			.map((field) -> URLDecoder.decode(field, StandardCharsets.UTF_8))
+			.toList();
+		if (fields.size() != FIELDS || !fields.get(0).equals(VERSION) || fields.get(4).length() > LONGEST_RUN) {
+			throw new IllegalArgumentException("Not a key of version " + VERSION);
+		}
+		return new ReportKey(Kind.valueOf(fields.get(1)), fields.get(2), fields.get(3), fields.get(4), fields.get(5));
+	}
+
+	/**
+	 * Each kind has its own partition, so that a reader can skip what is too old.
+	 */
+	enum Kind {
+
+		/** A {@link Status}. */
+		STATUS(0, Duration.ofSeconds(15)),
+
+		/** A {@link Sample}. */
+		SAMPLE(1, Sample.HISTORY),
+
+		/** A job. */
+		JOB(2, ReportTopic.RETENTION);
+
+		final int partition;
+
+		/** Age from which a report is of no use. */
+		final Duration life;
+
+		Kind(int partition, Duration life) {
+			this.partition = partition;
+			this.life = life;
+		}
+
+	}
+
+}

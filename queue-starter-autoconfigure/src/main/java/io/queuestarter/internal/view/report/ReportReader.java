@@ -1,0 +1,214 @@
+package io.queuestarter.internal.view.report;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.control.browse.Deadline;
+import io.queuestarter.internal.view.report.ReportKey.Kind;
+
+/**
+ * Reads the report topics of one cluster, on the thread that needs the reports. While
+ * nobody does, it sends no request. <em>Thread-safe.</em>
+ */
+final class ReportReader implements AutoCloseable {
+
+	private static final Duration LIMIT = Duration.ofSeconds(2);
+
+	private static final Duration POLL = Duration.ofMillis(50);
+
+	/** Requests within this time share one read. */
+	private static final Duration VALID = Duration.ofMillis(200);
+
+	private final ReentrantLock lock = new ReentrantLock();
+
+	private final KafkaCluster cluster;
+
+	private final BiConsumer<ReportTopic, ConsumerRecord<byte[], byte[]>> receiver;
+
+	@GuardedBy("lock")
+	private @Nullable Consumer<byte[], byte[]> consumer;
+
+	/** When each partition was last read, or its position was set. */
+	@GuardedBy("lock")
+	private final Map<TopicPartition, Instant> read = new HashMap<>();
+
+	@GuardedBy("lock")
+	private boolean isClosed;
+
+	ReportReader(KafkaCluster cluster, BiConsumer<ReportTopic, ConsumerRecord<byte[], byte[]>> receiver) {
+		this.cluster = cluster;
+		this.receiver = receiver;
+	}
+
+	/**
+	 * Reads what is new, for at most two seconds.
+	 * @return why the reports may be incomplete, or null
+	 */
+	@Nullable String read(Collection<ReportTopic> topics, Kind kind) {
+		Deadline deadline = new Deadline(LIMIT, this.cluster.time()::nanoTime);
+		try {
+			if (!this.lock.tryLock(LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
+				return slow();
+			}
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			return slow();
+		}
+		try {
+			return (this.isClosed || read(topics, kind, deadline)) ? null : slow();
+		}
+		catch (TimeoutException ex) {
+			topics.forEach(ReportTopic::doubt);
+			return slow();
+		}
+		catch (KafkaException ex) {
+			topics.forEach(ReportTopic::doubt);
+			disconnect();
+			return "The reports of other instances could not be read: " + ex;
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	private static String slow() {
+		return "The reports of other instances could not be read within " + LIMIT.toSeconds() + " seconds.";
+	}
+
+	@GuardedBy("lock")
+	private boolean read(Collection<ReportTopic> topics, Kind kind, Deadline deadline) {
+		Instant now = this.cluster.time().now();
+		Map<TopicPartition, ReportTopic> wanted = new HashMap<>();
+		for (ReportTopic topic : topics) {
+			TopicPartition partition = new TopicPartition(topic.name(), kind.partition);
+			if (!isReadAfter(partition, now.minus(VALID))) {
+				wanted.put(partition, topic);
+			}
+		}
+		if (wanted.isEmpty()) {
+			return true;
+		}
+		Consumer<byte[], byte[]> reader = assign(wanted.keySet());
+		Map<TopicPartition, Long> ends = reader.endOffsets(wanted.keySet(), deadline.remaining());
+		skipOld(reader, wanted, ends, now.minus(kind.life), deadline);
+		while (!deadline.isOver()) {
+			for (TopicPartition partition : List.copyOf(wanted.keySet())) {
+				boolean isDone = reader.position(partition, deadline.remaining()) >= ends.getOrDefault(partition, 0L);
+				this.read.put(partition, isDone ? now : now.minus(VALID));
+				if (isDone) {
+					wanted.remove(partition);
+				}
+			}
+			if (wanted.isEmpty()) {
+				return true;
+			}
+			reader.pause(reader.assignment());
+			reader.resume(wanted.keySet());
+			for (ConsumerRecord<byte[], byte[]> record : latest(reader.poll(POLL))) {
+				this.receiver.accept(
+						Objects.requireNonNull(wanted.get(new TopicPartition(record.topic(), record.partition()))),
+						record);
+			}
+		}
+		return false;
+	}
+
+	@GuardedBy("lock")
+	private boolean isReadAfter(TopicPartition partition, Instant time) {
+		return this.read.getOrDefault(partition, Instant.MIN).isAfter(time);
+	}
+
+	/** A report replaces those with the same key. */
+	private static Collection<ConsumerRecord<byte[], byte[]>> latest(ConsumerRecords<byte[], byte[]> records) {
+		Map<List<Object>, ConsumerRecord<byte[], byte[]>> byKey = new LinkedHashMap<>();
+		records.forEach((record) -> byKey.put(
+				List.of(record.topic(), ByteBuffer.wrap((record.key() != null) ? record.key() : new byte[0])), record));
+		return byKey.values();
+	}
+
+	/**
+	 * Keeps earlier partitions and positions, because Kafka's client logs each change.
+	 */
+	@GuardedBy("lock")
+	private Consumer<byte[], byte[]> assign(Set<TopicPartition> partitions) {
+		Consumer<byte[], byte[]> reader = (this.consumer != null) ? this.consumer
+				: this.cluster.newConsumer(Map.of(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 2000));
+		this.consumer = reader;
+		Set<TopicPartition> all = new HashSet<>(reader.assignment());
+		if (all.addAll(partitions)) {
+			reader.assign(all);
+		}
+		return reader;
+	}
+
+	/** Also starts again in a topic that was deleted and created again. */
+	@GuardedBy("lock")
+	private void skipOld(Consumer<byte[], byte[]> reader, Map<TopicPartition, ReportTopic> wanted,
+			Map<TopicPartition, Long> ends, Instant from, Deadline deadline) {
+		Map<TopicPartition, Long> times = new HashMap<>();
+		for (Map.Entry<TopicPartition, ReportTopic> each : wanted.entrySet()) {
+			TopicPartition partition = each.getKey();
+			if (!isReadAfter(partition, from)
+					|| reader.position(partition, deadline.remaining()) > ends.getOrDefault(partition, 0L)) {
+				times.put(partition, each.getValue().toTimestamp(from));
+			}
+		}
+		if (times.isEmpty()) {
+			return;
+		}
+		Map<TopicPartition, OffsetAndTimestamp> starts = reader.offsetsForTimes(times, deadline.remaining());
+		for (TopicPartition partition : times.keySet()) {
+			OffsetAndTimestamp start = starts.get(partition);
+			reader.seek(partition, (start != null) ? start.offset() : ends.getOrDefault(partition, 0L));
+		}
+	}
+
+	@GuardedBy("lock")
+	@SuppressWarnings("deprecation")
+	private void disconnect() {
+		Consumer<byte[], byte[]> reader = this.consumer;
+		this.consumer = null;
+		this.read.clear();
+		if (reader != null) {
+			reader.close(Duration.ZERO);
+		}
+	}
+
+	@Override
+	public void close() {
+		this.lock.lock();
+		try {
+			this.isClosed = true;
+			disconnect();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+}

@@ -1,0 +1,202 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.TopicChoices;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * The report topic of a group: whether it can be used, and what is missing otherwise.
+ * <em>Thread-safe</em>; one thread runs the checks.
+ */
+final class ReportTopic {
+
+	static final Duration RETENTION = Duration.ofDays(7);
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(ReportTopic.class);
+
+	private static final int PARTITIONS = 3;
+
+	private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+	private static final String COMPACT = TopicConfig.CLEANUP_POLICY_COMPACT;
+
+	private static final String DELETE = TopicConfig.CLEANUP_POLICY_DELETE;
+
+	/**
+	 * With the broker's timestamps, the age of a report does not depend on the clock of
+	 * its writer.
+	 */
+	private static final TopicChoices SETTINGS = TopicChoices.NONE
+		.then(TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG, "LogAppendTime", TopicChoices.DEFAULT)
+		.then(TopicConfig.CLEANUP_POLICY_CONFIG, COMPACT + "," + DELETE, COMPACT, DELETE, TopicChoices.DEFAULT)
+		.then(TopicConfig.RETENTION_MS_CONFIG, Long.toString(RETENTION.toMillis()), TopicChoices.DEFAULT)
+		.then(TopicConfig.SEGMENT_MS_CONFIG, Long.toString(TimeUnit.HOURS.toMillis(4)), TopicChoices.DEFAULT);
+
+	private final String name;
+
+	/** Volatile; null while the topic can be used. */
+	private volatile @Nullable String problem;
+
+	/** Volatile; whether a request has failed since the last check. */
+	private volatile boolean isDoubted = true;
+
+	/** Volatile; the topic's clock minus that of this instance. */
+	private volatile Duration skew = Duration.ZERO;
+
+	/** Offset of the last status that this instance wrote. */
+	private final AtomicLong offset = new AtomicLong();
+
+	private long checkedNanos;
+
+	private boolean isLogged;
+
+	private final TimeSource time;
+
+	ReportTopic(String name, TimeSource time) {
+		this.time = time;
+		this.checkedNanos = this.time.nanoTime() - CHECK_NANOS;
+		this.name = name;
+		this.problem = "Topic '" + name + "' is not checked yet.";
+	}
+
+	String name() {
+		return this.name;
+	}
+
+	@Nullable String problem() {
+		return this.problem;
+	}
+
+	/** Asks for another check. */
+	void doubt() {
+		this.isDoubted = true;
+	}
+
+	/** Stops the use of the topic until the next check. */
+	void fail(String why) {
+		this.problem = why;
+		doubt();
+	}
+
+	/** Notes the timestamp that a record got which was written just now. */
+	void written(Instant sent, long timestamp) {
+		long now = this.time.now().toEpochMilli();
+		this.skew = Duration.ofMillis(timestamp - Math.max(sent.toEpochMilli(), Math.min(now, timestamp)));
+	}
+
+	/**
+	 * Notes the offset of a status. Returns whether the topic was created again since the
+	 * last one.
+	 */
+	boolean beganAgain(long written) {
+		return this.offset.getAndSet(written) > written;
+	}
+
+	Instant toOwnClock(long timestamp) {
+		return Instant.ofEpochMilli(timestamp).minus(this.skew);
+	}
+
+	long toTimestamp(Instant time) {
+		return time.plus(this.skew).toEpochMilli();
+	}
+
+	/**
+	 * Creates the topic if necessary. Waits for the broker.
+	 * @param queue one of the queues that report to it
+	 * @throws ClusterException if the broker does not answer
+	 */
+	void checkIfDue(Queue queue) {
+		if (!this.isDoubted || this.time.nanoTime() - this.checkedNanos < CHECK_NANOS
+				|| queue.topics().sources().isEmpty()) {
+			return;
+		}
+		this.checkedNanos = this.time.nanoTime();
+		try {
+			found(examine(queue, queue.cluster()));
+		}
+		catch (ClusterException ex) {
+			if (ex.isUnanswered()) {
+				throw ex;
+			}
+			found(ex.isDenied()
+					? lacks(queue.cluster(), List.of(AclOperation.CREATE, AclOperation.READ, AclOperation.WRITE))
+					: ex.getMessage());
+		}
+	}
+
+	private void found(@Nullable String current) {
+		this.problem = current;
+		this.isDoubted = current != null;
+		if (this.isLogged == (current == null)) {
+			this.isLogged = !this.isLogged;
+			LOGGER.info(this.isLogged
+					? "Endpoints and page show only this instance; records are processed as usual. " + current
+					: "Topic '" + this.name + "' can be used; endpoints and page show all instances");
+		}
+	}
+
+	private @Nullable String examine(Queue queue, KafkaCluster cluster) {
+		if (queue.topics().consumes(this.name) || queue.topics().deadLetters().contains(this.name)
+				|| queue.topics().waiting().contains(this.name)) {
+			return "Queue '" + queue.id() + "' has records in '" + this.name
+					+ "'. Set 'reports.topic' to another name.";
+		}
+		if (this.name.length() > TopicState.LONGEST_NAME) {
+			return "The name '" + this.name + "' is too long for a topic. Set 'reports.topic' to a shorter one.";
+		}
+		boolean creates = queue.settings().properties().dlq().create();
+		TopicState topic = cluster.writtenTopics().quietly().state(this.name);
+		if (!topic.isDenied() && !topic.exists()) {
+			TopicState source = cluster.topics()
+				.quietly()
+				.states(queue.topics().sources())
+				.values()
+				.stream()
+				.filter((each) -> each.description() != null)
+				.findAny()
+				.orElse(null);
+			if (source == null) {
+				return "Queue '" + queue.id() + "' writes no reports until one of its source topics exists.";
+			}
+			if (!creates) {
+				return "Topic '" + this.name + "' does not exist. Create it:\n"
+						+ cluster.scripts().create(this.name, PARTITIONS, SETTINGS.best());
+			}
+			topic = cluster.writtenTopics().quietly().create(this.name, PARTITIONS, SETTINGS.thenReplicasOf(source));
+		}
+		List<AclOperation> missing = new ArrayList<>(List.of(AclOperation.READ, AclOperation.WRITE));
+		missing.removeAll(topic.allowed());
+		if (topic.isDenied() && creates) {
+			missing.add(AclOperation.CREATE);
+		}
+		if (!missing.isEmpty()) {
+			return lacks(cluster, missing);
+		}
+		return (topic.partitions().size() >= PARTITIONS) ? null : "Topic '" + this.name + "' needs " + PARTITIONS
+				+ " partitions. Add them:\n" + cluster.scripts().grow(this.name, PARTITIONS);
+	}
+
+	private String lacks(KafkaCluster cluster, List<AclOperation> operations) {
+		return "Permissions for topic '" + this.name
+				+ "' are missing. Set PRINCIPAL to this application's user, and run:\n"
+				+ cluster.scripts().grant(ResourceType.TOPIC, this.name, operations);
+	}
+
+}

@@ -1,0 +1,57 @@
+package io.queuestarter.internal.view.report;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.stream.Stream;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+
+/**
+ * Lets instances of different versions read each other's enum constants.
+ */
+final class ReportedConstants {
+
+	/**
+	 * For each constant that the release 3520198 lacks, the closest one that it has. That
+	 * release skips a whole report if it meets an unknown name.
+	 */
+	private static final Map<Enum<?>, Enum<?>> SUBSTITUTES = Map.of(WaitReason.UNKNOWN, WaitReason.SLOT,
+			Finding.Kind.PARTIAL_OUTAGE, Finding.Kind.WATERMARK_STUCK, Finding.Kind.SOURCE_REMOVED,
+			Finding.Kind.TOPIC_UNUSABLE, Finding.Kind.CUT_OFF, Finding.Kind.BROKER, WaitReason.TENANT, WaitReason.SLOT,
+			Finding.Kind.SLOW_RECORDS, Finding.Kind.WATERMARK_STUCK);
+
+	/**
+	 * What an unknown name is read as. The states of queues and jobs are not guessed,
+	 * because commands depend on them.
+	 */
+	private static final List<Enum<?>> FALLBACKS = List.of(Finding.Kind.STATE_UNREADABLE, WaitReason.UNKNOWN,
+			LimitReason.MAX_IN_FLIGHT);
+
+	/**
+	 * Ends the path of a constant's own name, if its property has that of a substitute.
+	 */
+	private static final String EXACT = ".exact";
+
+	private ReportedConstants() {
+	}
+
+	static void write(Properties report, String path, Enum<?> constant) {
+		report.setProperty(path, SUBSTITUTES.getOrDefault(constant, constant).name());
+		if (SUBSTITUTES.containsKey(constant)) {
+			report.setProperty(path + EXACT, constant.name());
+		}
+	}
+
+	static Object read(Properties report, String path, Class<?> type) {
+		Stream<Enum<?>> named = Stream.of(path + EXACT, path)
+			.flatMap((key) -> Stream.of((Enum<?>[]) type.getEnumConstants())
+				.filter((constant) -> constant.name().equals(report.getProperty(key))));
+		return Stream.concat(named, FALLBACKS.stream().filter(type::isInstance))
+			.findFirst()
+			.orElseThrow(() -> new IllegalArgumentException("Unknown " + type.getSimpleName()));
+	}
+
+}

@@ -1,0 +1,237 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.control.jobs.model.JobView;
+import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.limits.RateShare;
+import io.queuestarter.internal.view.observe.DeadLetterWatch;
+import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.observe.QueuesHealth;
+import io.queuestarter.internal.view.report.ReportKey.Kind;
+import io.queuestarter.outage.CircuitState;
+
+/**
+ * Makes the reports of one queue on this instance, and keeps those of the others.
+ * <em>Thread-safe</em>; one thread takes samples, and one takes what is to be written.
+ */
+final class Reporter {
+
+	static final String COMMITS_FAIL = "The last commit has failed";
+
+	/** Parts of a job's filter that may quote records. */
+	private static final Set<String> CONTENT = Set.of("key", "contains", "header");
+
+	private final Queue queue;
+
+	private final Instance instance;
+
+	private final Board board;
+
+	private final Sampler sampler;
+
+	private final AtomicReference<@Nullable Sample> unwritten = new AtomicReference<>();
+
+	private final AtomicBoolean isUrgent = new AtomicBoolean();
+
+	/** Ids of ended jobs whose last report is written, or is on its way. */
+	private final Set<String> ended = ConcurrentHashMap.newKeySet();
+
+	/** Volatile; the result of the last exchange. */
+	private volatile Map<String, RateShare.Use> rates = Map.of();
+
+	/** Confined to the writer; the second of the last report. */
+	private long written;
+
+	/** Confined to the writer; changes with the state and the partitions. */
+	private int outline;
+
+	Reporter(Queue queue, Instance instance) {
+		this.queue = queue;
+
+		this.instance = instance;
+		this.board = new Board(queue.time());
+		this.sampler = new Sampler(queue);
+	}
+
+	Queue queue() {
+		return this.queue;
+	}
+
+	Board board() {
+		return this.board;
+	}
+
+	/** Name of the report topic, or null for none. */
+	@Nullable String topic() {
+		String name = this.queue.settings().reportTopic();
+		return (name != null) ? name.replace("{group}", this.queue.group().replaceAll("[^a-zA-Z0-9._-]", "_")) : null;
+	}
+
+	void sampleIfDue(Instant now) {
+		Sample sample = this.sampler.sampleIfDue(now);
+		if (sample != null) {
+			this.board.add(this.instance.run(), sample);
+			this.unwritten.set(sample);
+		}
+	}
+
+	/** The next look writes a report. */
+	void hurry() {
+		this.isUrgent.set(true);
+	}
+
+	/** Intervals follow the clock, so that the reports of all queues share a request. */
+	boolean isDue(Instant now, List<JobView> jobs) {
+		int current = Objects.hash(this.queue.state(),
+				this.queue.partitions().stream().map(PartitionView::partition).toList());
+		boolean isLively = !unwritten(jobs).isEmpty()
+				|| this.rates.values().stream().anyMatch((use) -> use.lack() > 0 || !use.loans().isEmpty());
+		long seconds = isLively ? 1 : this.queue.isIdle() ? 4 : 2;
+		boolean isDue = this.isUrgent.getAndSet(false) || current != this.outline
+				|| now.getEpochSecond() / seconds != this.written / seconds;
+		this.outline = current;
+		this.written = isDue ? now.getEpochSecond() : this.written;
+		return isDue;
+	}
+
+	private List<JobView> unwritten(List<JobView> jobs) {
+		return jobs.stream()
+			.filter((job) -> job.queue().equals(this.queue.id()) && !this.ended.contains(job.id()))
+			.toList();
+	}
+
+	/**
+	 * Borrows and lends parts of the group's rates. Call it after the others' reports
+	 * were read.
+	 */
+	void exchangeRates() {
+		List<Report> others = this.board.reports().stream().filter(Report::isFresh).toList();
+		this.rates = this.queue.rates()
+			.exchange(this.instance.run(),
+					(lane) -> others.stream()
+						.flatMap((report) -> Stream.ofNullable(report.status().rates().get(lane))
+							.map((use) -> new RateShare.Peer(report.run(), report.age(), use)))
+						.toList());
+	}
+
+	/** The records to write now. */
+	Map<ReportKey, Record> take(List<JobView> jobs) {
+		Map<ReportKey, Record> reports = new LinkedHashMap<>();
+		reports.put(statusKey(), status());
+		Sample sample = this.unwritten.getAndSet(null);
+		if (sample != null) {
+			reports.put(key(Kind.SAMPLE, this.instance.run(), Long.toString(sample.slot())), sample);
+		}
+		this.ended.retainAll(jobs.stream().map(JobView::id).collect(Collectors.toSet()));
+		for (JobView job : unwritten(jobs)) {
+			reports.put(key(Kind.JOB, "", job.id()),
+					job.with(withoutContent(job.filter()), job.status(), job.ended(), job.lastError()));
+			if (job.status().isEnded()) {
+				this.ended.add(job.id());
+			}
+		}
+		return reports;
+	}
+
+	private static Map<String, Object> withoutContent(Map<String, Object> filter) {
+		Map<String, Object> safe = new LinkedHashMap<>(filter);
+		safe.replaceAll((name, value) -> CONTENT.contains(name) ? "(hidden)" : value.toString());
+		return safe;
+	}
+
+	/** Reports may be lost, so ended jobs are written again. */
+	void failed() {
+		this.ended.clear();
+	}
+
+	ReportKey statusKey() {
+		return key(Kind.STATUS, this.instance.run(), "");
+	}
+
+	private ReportKey key(Kind kind, String run, String item) {
+		return new ReportKey(kind, this.queue.group(), this.queue.id(), run, item);
+	}
+
+	/** The reports of all instances; that of this one is the first, and is made now. */
+	List<Report> reports() {
+		return Stream
+			.concat(Stream.of(new Report(this.instance.run(), Duration.ZERO, status())), this.board.reports().stream())
+			.toList();
+	}
+
+	private Status status() {
+		Queue own = this.queue;
+		PartitionStatuses partitions = new PartitionStatuses(own);
+		List<PartitionView> views = own.partitions();
+		List<PartitionStatus> described = partitions.describe(views);
+		return new Status(this.instance.name(), own.state(), load(views), own.limitReason(), partitions.waiting(),
+				this.instance.doctor().findings(own), errors(),
+				own.circuitStates().stream().filter(CircuitState::paused).map(CircuitState::name).toList(),
+				own.sourcePartitions(), described,
+				own.servedLanes()
+					.stream()
+					.map((lane) -> new Status.Lane(lane.name(), lane.inFlight(), lane.limit(), lane.outstanding(),
+							lane.outcomes().acknowledgedCount()))
+					.toList(),
+				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
+						QueueControl.of(own).commands().errands().results(), own.giveUpPaused(true)),
+				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
+				TenantStatus.largest(own));
+	}
+
+	private Status.Load load(List<PartitionView> views) {
+		ToLongFunction<PartitionView> due = (view) -> view.unfinished() - view.early();
+		return new Status.Load(views.stream().mapToLong(due).sum(),
+				views.stream()
+					.filter((view) -> !this.queue.topics().consumes(view.partition().topic()))
+					.mapToLong(due)
+					.sum(),
+				views.stream().mapToLong(PartitionView::early).sum(), this.queue.inFlight(), this.queue.limit(),
+				this.sampler.perSecond(), BacklogFigures.of(views, this.queue.time().now()));
+	}
+
+	private List<String> errors() {
+		return Stream
+			.of(error("The queue stopped", QueuesHealth.failure(this.queue)),
+					error("Polling fails", this.queue.pollProblem()), error(COMMITS_FAIL, this.queue.commitProblem()),
+					error("Dead letters cannot be written", this.queue.deadLetters().problem()))
+			.flatMap(Function.identity())
+			.toList();
+	}
+
+	private static Stream<String> error(String what, @Nullable String why) {
+		return Stream.ofNullable(why).map((text) -> what + ": " + text);
+	}
+
+	/**
+	 * This instance.
+	 *
+	 * @param name its name for operators
+	 * @param run its id; a restart changes it
+	 * @param doctor provides its findings
+	 * @param deadLetters provides its counts of dead letters
+	 */
+	record Instance(String name, String run, Doctor doctor, DeadLetterWatch deadLetters) {
+	}
+
+}

@@ -1,0 +1,269 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.thread.RecurringTask;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.Deadline;
+import io.queuestarter.internal.control.jobs.DeadLetterJobs;
+import io.queuestarter.internal.control.jobs.JobCommands;
+import io.queuestarter.internal.control.topics.LogWatch;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.observe.DeadLetterWatch;
+import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.report.ReportKey.Kind;
+
+/**
+ * Exchanges the reports of this instance with the others of each consumer group.
+ * Processing never waits for it. <em>Thread-safe.</em>
+ * <p>
+ * Methods that read wait up to two seconds for the broker.
+ */
+public final class Reports implements AutoCloseable {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Reports.class);
+
+	/** Longer than an idle instance needs to find a command and to report on it. */
+	private static final Duration ANSWER = Duration.ofSeconds(10);
+
+	private static final Duration ANSWER_PAUSE = Duration.ofMillis(200);
+
+	private final Queues queues;
+
+	private final DeadLetterJobs jobs;
+
+	private final TimeSource time;
+
+	private final Reporter.Instance instance;
+
+	private final Map<Queue, Reporter> reporters = new ConcurrentHashMap<>();
+
+	private final Map<KafkaCluster, Link> links = new ConcurrentHashMap<>();
+
+	/** Volatile; set once, before any queue starts. */
+	private volatile BiConsumer<KafkaCluster, RecurringTask> onCluster = (cluster, writer) -> {
+	};
+
+	/**
+	 * Creates the reports; {@link #start()} starts them.
+	 * @param queues the queues
+	 * @param doctor provides the findings
+	 * @param deadLetters provides the counts of dead letters
+	 * @param jobs the jobs of this instance
+	 * @param time the clock
+	 */
+	public Reports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs, TimeSource time) {
+		this.queues = queues;
+
+		this.jobs = jobs;
+		this.time = time;
+		this.instance = new Reporter.Instance(jobs.instance(), UUID.randomUUID().toString().substring(0, 8), doctor,
+				deadLetters);
+	}
+
+	/** Starts to follow the queues and their commands. */
+	public void start() {
+		this.queues.forEach((queue) -> {
+			QueueControl.of(queue).commands().errands().jobs(new JobCommands(this.jobs)::carryOut);
+			QueueControl.of(queue).commands().onChange(() -> hurry(queue));
+		});
+		this.queues.onRemoval(this::removed);
+	}
+
+	/** Passes on the task that writes the reports of each cluster. Call it once. */
+	public void forEachCluster(BiConsumer<KafkaCluster, RecurringTask> listener) {
+		this.onCluster = listener;
+		this.links.forEach((cluster, link) -> listener.accept(cluster, link.writer()));
+	}
+
+	public RecurringTask takeSamples() {
+		RecurringTask task = new RecurringTask(this::sample, () -> false);
+		task.wake();
+		return task;
+	}
+
+	public TimeSource time() {
+		return this.time;
+	}
+
+	/** Its job would use topics that the queue no longer has. */
+	private void removed(Queue queue) {
+		this.jobs.all()
+			.stream()
+			.filter((job) -> job.queue().equals(queue.id()))
+			.forEach((job) -> this.jobs.cancel(job.id(), "a change of the configuration"));
+		Reporter reporter = this.reporters.remove(queue);
+		Link link = this.links.get(queue.cluster());
+		if (reporter != null && link != null) {
+			link.channel().leave(reporter, this.jobs.all());
+		}
+	}
+
+	private Duration sample() {
+		Instant now = this.time.now();
+		this.reporters.keySet().removeIf((queue) -> queue.isClosed() && !this.queues.all().contains(queue));
+		for (Queue queue : this.queues.all()) {
+			if (queue.isStarted()) {
+				if (this.jobs.active(queue.id()) > 0) {
+					QueueControl.of(queue).rest().end();
+				}
+				reporter(queue).sampleIfDue(now);
+				link(queue.cluster());
+			}
+		}
+		return untilNextSecond(0);
+	}
+
+	private Duration untilNextSecond(long laterMillis) {
+		return Duration.ofMillis(1010 - this.time.now().toEpochMilli() % 1000 + laterMillis);
+	}
+
+	private Reporter reporter(Queue queue) {
+		return this.reporters.computeIfAbsent(queue, (added) -> new Reporter(queue, this.instance));
+	}
+
+	/** Also queues that were not started here show the other instances. */
+	private List<Queue> queuesOf(KafkaCluster cluster) {
+		return this.queues.all()
+			.stream()
+			.filter((queue) -> (queue.isStarted() || this.reporters.containsKey(queue))
+					&& queue.cluster().equals(cluster))
+			.toList();
+	}
+
+	private Link link(KafkaCluster cluster) {
+		return this.links.computeIfAbsent(cluster, (added) -> {
+			ReportChannel channel = new ReportChannel(cluster,
+					() -> queuesOf(cluster).stream().map(this::reporter).toList());
+			RecurringTask writer = new RecurringTask(() -> {
+				channel.write(this.jobs::all);
+				return untilNextSecond(50);
+			}, () -> false);
+			this.onCluster.accept(cluster, writer);
+			writer.wake();
+			return new Link(channel, writer);
+		});
+	}
+
+	public void readPausedEnds(KafkaCluster cluster) {
+		try {
+			LogWatch.lookAtPaused(cluster, queuesOf(cluster));
+		}
+		catch (ClusterException ex) {
+			LOGGER.debug("Ends of paused partitions stay as they are; the queues report a missing broker", ex);
+		}
+	}
+
+	/**
+	 * Writes the next report of a queue now. Never blocks.
+	 * @param queue the queue
+	 */
+	public void hurry(Queue queue) {
+		reporter(queue).hurry();
+		link(queue.cluster()).writer().wake();
+	}
+
+	/**
+	 * Reads the reports on one queue.
+	 * @param queue the queue
+	 * @return its instances
+	 */
+	public Group of(Queue queue) {
+		return of(List.of(queue)).get(0);
+	}
+
+	/**
+	 * Reads the reports on several queues at once.
+	 * @param wanted the queues
+	 * @return the instances of each, in the same order
+	 */
+	public List<Group> of(List<Queue> wanted) {
+		Map<Queue, String> problems = read(wanted, Kind.STATUS);
+		return wanted.stream().map((queue) -> new Group(reporter(queue).reports(), problems.get(queue))).toList();
+	}
+
+	/**
+	 * Waits some seconds for the instances to report something.
+	 * @param queue the queue
+	 * @param isReported whether they have
+	 * @return the last reports; at once if the others' cannot be read
+	 */
+	public Group await(Queue queue, Predicate<Group> isReported) {
+		Deadline deadline = new Deadline(ANSWER, this.time::nanoTime);
+		Group group = of(queue);
+		while (!isReported.test(group) && group.problem() == null && !deadline.isOver()
+				&& !Thread.currentThread().isInterrupted()) {
+			this.time.sleep(ANSWER_PAUSE);
+			group = of(queue);
+		}
+		return group;
+	}
+
+	/**
+	 * Reads the last hour of a queue.
+	 * @param queue the queue
+	 * @return the sums over all instances
+	 */
+	public LastHour history(Queue queue) {
+		String problem = read(List.of(queue), Kind.SAMPLE).get(queue);
+		Board board = reporter(queue).board();
+		return LastHour.of(board.history(board.reports().isEmpty()), problem);
+	}
+
+	/**
+	 * Reads the jobs of all queues.
+	 * @return the jobs of all instances, also of those that have stopped
+	 */
+	public GroupJobs jobs() {
+		List<Queue> all = this.queues.all().stream().filter((queue) -> queue.topics().writesDeadLetters()).toList();
+		String problem = read(all, Kind.JOB).values().stream().findFirst().orElse(null);
+		return GroupJobs.of(this.jobs.all(),
+				all.stream().flatMap((queue) -> reporter(queue).board().jobs().stream()).toList(), problem,
+				this.time.now());
+	}
+
+	/** Returns why reports may be missing, by queue. */
+	private Map<Queue, String> read(List<Queue> wanted, Kind kind) {
+		Map<Queue, String> problems = new HashMap<>();
+		wanted.stream()
+			.map(this::reporter)
+			.collect(Collectors.groupingBy((reporter) -> reporter.queue().cluster()))
+			.forEach((cluster, own) -> {
+				ReportChannel channel = link(cluster).channel();
+				String failure = channel.read(own, kind);
+				own.forEach((reporter) -> Stream.of(channel.problem(reporter), failure)
+					.filter(Objects::nonNull)
+					.findFirst()
+					.ifPresent((problem) -> problems.put(reporter.queue(), problem)));
+			});
+		return problems;
+	}
+
+	/** Writes the last reports. Call it after the jobs have ended. */
+	@Override
+	public void close() {
+		this.links.values().forEach((link) -> link.channel().close(this.jobs.all()));
+	}
+
+	private record Link(ReportChannel channel, RecurringTask writer) {
+	}
+
+}

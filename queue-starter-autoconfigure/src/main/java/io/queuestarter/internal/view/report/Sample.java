@@ -1,0 +1,40 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * One point of the charts, for one instance or for all.
+ *
+ * @param time end of the ten seconds that it covers
+ * @param processed records processed per second
+ * @param failed failed attempts per second that are retried
+ * @param deadLettered records dead-lettered per second
+ * @param backlog records that are due and not settled
+ * @param waitingSeconds age of the oldest record that is due and waits for its start
+ * @param share part of the source partitions that it covers, from 0 to 1
+ */
+public record Sample(Instant time, double processed, double failed, double deadLettered, long backlog,
+		double waitingSeconds, double share) {
+
+	static final Duration STEP = Duration.ofSeconds(10);
+
+	/** Time for which samples are kept. */
+	static final Duration HISTORY = Duration.ofHours(1);
+
+	Sample plus(Sample other) {
+		return new Sample(this.time, this.processed + other.processed, this.failed + other.failed,
+				this.deadLettered + other.deadLettered, this.backlog + other.backlog,
+				Math.max(this.waitingSeconds, other.waitingSeconds), this.share + other.share);
+	}
+
+	boolean isAtStep() {
+		return this.time.getNano() == 0 && this.time.getEpochSecond() % STEP.toSeconds() == 0;
+	}
+
+	/** Samples an hour apart have the same slot, so compaction keeps one hour. */
+	long slot() {
+		return this.time.getEpochSecond() % HISTORY.toSeconds() / STEP.toSeconds();
+	}
+
+}

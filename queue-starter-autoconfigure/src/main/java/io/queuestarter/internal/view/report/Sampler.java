@@ -1,0 +1,93 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.LongAccumulator;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.outage.CircuitState;
+
+/**
+ * Takes the samples of one queue on this instance. <em>For one thread</em>, except
+ * {@link #perSecond()}.
+ */
+final class Sampler {
+
+	private final Queue queue;
+
+	private Counts last;
+
+	/** Volatile; the throughput of the last sample, or since the start. */
+	private volatile double perSecond;
+
+	private boolean hasSampled;
+
+	Sampler(Queue queue) {
+		this.queue = queue;
+		this.last = count(this.queue.time().now());
+	}
+
+	double perSecond() {
+		return this.perSecond;
+	}
+
+	/** Returns a sample once in each step. */
+	@Nullable Sample sampleIfDue(Instant now) {
+		Counts before = this.last;
+		long step = now.getEpochSecond() / Sample.STEP.toSeconds();
+		double seconds = Duration.between(before.time(), now).toMillis() / 1000.0;
+		Counts counts = count(now);
+		boolean isDue = step != before.time().getEpochSecond() / Sample.STEP.toSeconds();
+		if (seconds > 0 && (isDue || !this.hasSampled)) {
+			this.perSecond = (counts.processed() - before.processed()) / seconds;
+		}
+		if (!isDue) {
+			return null;
+		}
+		this.last = counts;
+		this.hasSampled = true;
+		List<PartitionView> views = this.queue.partitions();
+		// The clock may have been set back.
+		return (seconds <= 0) ? null
+				: new Sample(Instant.ofEpochSecond(step * Sample.STEP.toSeconds()), this.perSecond,
+						(counts.failed() - before.failed()) / seconds,
+						(counts.deadLettered() - before.deadLettered()) / seconds,
+						views.stream().mapToLong((view) -> view.unfinished() - view.early()).sum(),
+						waitingSeconds(views, now), this.queue.partOfGroup());
+	}
+
+	private double waitingSeconds(List<PartitionView> views, Instant now) {
+		LongAccumulator oldest = new LongAccumulator(Math::min, now.toEpochMilli());
+		views.stream()
+			.map(PartitionView::waitsSince)
+			.filter(Objects::nonNull)
+			.forEach((since) -> oldest.accumulate(since.toEpochMilli()));
+		if (!QueueControl.of(this.queue).commands().pauses().isEmpty()
+				|| !this.queue.pausesAndLimits().container().targets().isEmpty()
+				|| this.queue.circuitStates().stream().anyMatch(CircuitState::paused)) {
+			this.queue.records().forEach((records) -> records.forEach((delivery) -> {
+				WaitReason reason = delivery.waitsFor();
+				if ((reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE) && delivery.timestamp() > 0) {
+					oldest.accumulate(delivery.timestamp());
+				}
+			}));
+		}
+		return (now.toEpochMilli() - oldest.get()) / 1000.0;
+	}
+
+	private Counts count(Instant now) {
+		return new Counts(now, this.queue.outcomes().acknowledgedCount(), this.queue.outcomes().retriedCount(),
+				this.queue.deadLetters().published());
+	}
+
+	private record Counts(Instant time, long processed, long failed, long deadLettered) {
+	}
+
+}

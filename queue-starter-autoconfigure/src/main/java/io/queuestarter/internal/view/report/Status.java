@@ -1,0 +1,95 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.queue.QueueState;
+import io.queuestarter.internal.engine.queue.limits.RateShare;
+
+/**
+ * What one instance reports on a queue. It holds no keys and no payloads.
+ *
+ * @param instance name of the instance
+ * @param state state of the queue
+ * @param load its records, over all partitions
+ * @param limitReason why no more records may be in flight
+ * @param waiting polled records that wait, by reason
+ * @param findings its findings
+ * @param errors why it stopped, or cannot poll, commit or write dead letters
+ * @param outages names of the open circuit breakers
+ * @param sources number of partitions of each source topic, on all instances
+ * @param partitions its partitions
+ * @param lanes its lanes; empty if the queue has none
+ * @param commands what it has made of operators' commands
+ * @param rates its part in the rates of the group, by the lane that has one to itself
+ * @param deadLetters unresolved dead letters of the group, or {@code null} without a
+ * count
+ * @param deadLettersAge age of that count
+ * @param tenants its tenants with most slots
+ */
+public record Status(String instance, QueueState state, Load load, LimitReason limitReason,
+		Map<WaitReason, Integer> waiting, List<Finding> findings, List<String> errors, List<String> outages,
+		Map<String, Integer> sources, List<PartitionStatus> partitions, List<Lane> lanes, Followed commands,
+		Map<String, RateShare.Use> rates, @Nullable Long deadLetters, Duration deadLettersAge,
+		List<TenantStatus> tenants) {
+
+	/**
+	 * Records of a queue, on one instance or on all.
+	 *
+	 * @param backlog records that are due and not settled
+	 * @param moved how many of them are in side topics
+	 * @param scheduled records that are not due
+	 * @param inFlight records in flight
+	 * @param limit maximum number of records in flight
+	 * @param perSecond records processed per second, lately
+	 * @param freshFirst the part of the backlog that is read beside new records
+	 */
+	public record Load(long backlog, long moved, long scheduled, int inFlight, int limit, double perSecond,
+			BacklogFigures freshFirst) {
+
+		static final Load NONE = new Load(0, 0, 0, 0, 0, 0, BacklogFigures.NONE);
+
+		Load plus(Load other) {
+			return new Load(this.backlog + other.backlog, this.moved + other.moved, this.scheduled + other.scheduled,
+					this.inFlight + other.inFlight, this.limit + other.limit, this.perSecond + other.perSecond,
+					this.freshFirst.plus(other.freshFirst));
+		}
+
+	}
+
+	/**
+	 * A lane, on one instance or on all.
+	 *
+	 * @param name name of the lane
+	 * @param inFlight records in flight
+	 * @param limit maximum number of records in flight
+	 * @param outstanding records polled but not settled
+	 * @param acked records processed since startup
+	 */
+	public record Lane(String name, int inFlight, int limit, int outstanding, long acked) {
+
+		Lane plus(Lane other) {
+			return new Lane(this.name, this.inFlight + other.inFlight, this.limit + other.limit,
+					this.outstanding + other.outstanding, this.acked + other.acked);
+		}
+
+	}
+
+	/**
+	 * What an instance has made of commands. Each is named by its id.
+	 *
+	 * @param inForce the pauses and limits that it follows
+	 * @param results for other commands, the number of records or jobs that were affected
+	 * @param toGiveUp number of records that a give-up would dead-letter
+	 */
+	public record Followed(List<String> inForce, Map<String, Integer> results, int toGiveUp) {
+	}
+
+}

@@ -1,0 +1,55 @@
+package io.queuestarter.internal.view.report;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+
+import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.dispatch.TenantLoad;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * The slots of a tenant, on one instance or on all. Reports hold no header values, so the
+ * tenant has an id instead of its name.
+ *
+ * @param id short hash of group, queue and name
+ * @param lane its lane
+ * @param inFlight its records in flight
+ */
+public record TenantStatus(String id, String lane, int inFlight) {
+
+	/** More than the page shows, so that their sums are nearly complete. */
+	private static final int REPORTED = 10;
+
+	private static final int ID_LENGTH = 8;
+
+	/** The tenants with most slots on this instance. */
+	static List<TenantStatus> largest(Queue queue) {
+		return queue.engines()
+			.stream()
+			.flatMap((lane) -> lane.dispatcher()
+				.tenants()
+				.stream()
+				.sorted(Comparator.comparingInt(TenantLoad::inFlight).thenComparingDouble(TenantLoad::slots).reversed())
+				.limit(REPORTED)
+				.map((load) -> new TenantStatus(idOf(queue, load.name()), lane.lane(), load.inFlight())))
+			.sorted(Comparator.comparingInt(TenantStatus::inFlight).reversed())
+			.limit(REPORTED)
+			.toList();
+	}
+
+	/**
+	 * The id of a tenant, which is the same on all instances.
+	 * @param queue its queue
+	 * @param name its name
+	 * @return eight hexadecimal digits
+	 */
+	public static String idOf(Queue queue, String name) {
+		String text = String.join("\n", queue.group(), queue.id(), name);
+		return HexFormat.of()
+			.formatHex(Digests.sha256().digest(text.getBytes(StandardCharsets.UTF_8)))
+			.substring(0, ID_LENGTH);
+	}
+
+}

@@ -1,0 +1,175 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.commands.Command;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.queue.QueueState;
+
+/**
+ * Whether a queue is well, in one sentence. The most serious fact decides.
+ *
+ * @param level how serious it is
+ * @param text the sentence
+ * @param partition the partition that it is about, or {@code null}
+ */
+public record Verdict(Level level, String text, @Nullable String partition) {
+
+	private static final Duration SLOW = Duration.ofSeconds(10);
+
+	private static final Duration STUCK = Duration.ofMinutes(1);
+
+	/** Findings that stop or endanger records. */
+	private static final Set<Finding.Kind> SERIOUS = EnumSet.of(Finding.Kind.BROKER, Finding.Kind.TOPIC_MISSING,
+			Finding.Kind.NO_PARTITIONS, Finding.Kind.RETENTION, Finding.Kind.COMMITS_FAILING,
+			Finding.Kind.TOPIC_UNUSABLE, Finding.Kind.STATE_UNKNOWN, Finding.Kind.STATE_UNREADABLE,
+			Finding.Kind.CRASH_SEARCH, Finding.Kind.HANDLERS_STUCK, Finding.Kind.PARTIAL_OUTAGE,
+			Finding.Kind.SOURCE_REMOVED, Finding.Kind.CUT_OFF);
+
+	static Verdict of(Group group, Status.Load load, List<Command> pauses) {
+		List<Status> all = group.fresh().stream().map(Report::status).toList();
+		return Stream
+			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), outage(all, load), held(group),
+					unreported(group, all), paused(pauses),
+					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED, Level.WAITING), backlog(all, load))
+			.flatMap(Function.identity())
+			.min(Comparator.comparing(Verdict::level))
+			.orElseGet(() -> new Verdict(Level.GOOD,
+					(load.backlog() > 0) ? "All is well: the queue keeps up." : "All is well: no record is due.",
+					null));
+	}
+
+	/** Commits fail in any rebalance. If that lasts, there is a finding. */
+	private static Stream<Verdict> errors(Group group) {
+		return group.fresh()
+			.stream()
+			.flatMap((report) -> report.status()
+				.errors()
+				.stream()
+				.filter((error) -> !error.startsWith(Reporter.COMMITS_FAIL))
+				.map((error) -> new Verdict(Level.BAD, error.split(": ", 2)[0] + " on " + group.nameOf(report) + ".",
+						null)));
+	}
+
+	private static Stream<Verdict> findings(List<Status> all, Predicate<Finding.Kind> which, Level level) {
+		return all.stream()
+			.flatMap((status) -> status.findings().stream())
+			.filter((finding) -> which.test(finding.kind()))
+			.map((finding) -> new Verdict(level, switch (finding.kind()) {
+				case PERMISSION_MISSING -> "Permissions are missing, so some functions are off.";
+				case TOPIC_MISSING -> "Topic '" + finding.topic() + "' does not exist.";
+				default -> sentence(((finding.topic() != null) ? "For " + finding.topic() + ", " : "")
+						+ finding.text().split("\n|\\. ", 2)[0]);
+			}, null));
+	}
+
+	private static Stream<Verdict> outage(List<Status> all, Status.Load load) {
+		return all.stream()
+			.filter((status) -> !status.outages().isEmpty())
+			.limit(1)
+			.map((status) -> (load.backlog() > 0)
+					? new Verdict(Level.BAD, "A service fails, so its records are paused until it is back.", null)
+					: new Verdict(Level.WAITING, "A service has failed; the next record will show whether it is back.",
+							null));
+	}
+
+	private static Stream<Verdict> paused(List<Command> pauses) {
+		String parts = "An operator has paused "
+				+ pauses.stream().map(Command::target).sorted().collect(Collectors.joining(", "));
+		String text = pauses.stream()
+			.filter((pause) -> pause.target().isEmpty())
+			.findAny()
+			.map(Command::toString)
+			.orElse(parts);
+		return pauses.isEmpty() ? Stream.empty() : Stream.of(new Verdict(Level.WAITING, sentence(text), null));
+	}
+
+	private static Stream<Verdict> held(Group group) {
+		return group.partitions()
+			.values()
+			.stream()
+			.filter((owned) -> owned.report().isFresh())
+			.map(Group.Owned::status)
+			.filter((partition) -> partition.stuck().compareTo(SLOW) >= 0)
+			.max(Comparator.comparing(PartitionStatus::stuck))
+			.stream()
+			.map((partition) -> new Verdict((partition.stuck().compareTo(STUCK) >= 0) ? Level.BAD : Level.WAITING,
+					(partition.records().isEmpty() ? "Nothing was fetched from "
+							: "Offset " + partition.records().get(0).offset() + " has held ") + partition.name()
+							+ " for " + words(partition.stuck()) + ".",
+					partition.name()));
+	}
+
+	private static Stream<Verdict> unreported(Group group, List<Status> all) {
+		if (group.isComplete()) {
+			return Stream.empty();
+		}
+		int missing = group.unreported().size();
+		if (missing == 0) {
+			boolean isStopped = all.stream().allMatch((status) -> status.state() == QueueState.STOPPED);
+			return Stream
+				.of(new Verdict(Level.UNKNOWN, isStopped ? "The queue is stopped on each instance that reports."
+						: "No instance that reports has a partition.", null));
+		}
+		String part = missing + " of " + group.sources().size() + " partitions";
+		return Stream.of(new Verdict(Level.UNKNOWN,
+				(group.problem() != null) ? "This instance knows nothing of " + part + "."
+						: "No instance reports on " + part + ": one has died, is starting, or has an older version.",
+				null));
+	}
+
+	private static Stream<Verdict> backlog(List<Status> all, Status.Load load) {
+		boolean isLimited = all.stream().anyMatch((status) -> status.waiting().containsKey(WaitReason.RATE));
+
+		long later = all.stream().mapToLong((status) -> status.waiting().getOrDefault(WaitReason.RETRY_AFTER, 0)).sum();
+		// More than the slots hold, and more than the queue finishes in a short time.
+		boolean isBehind = load.backlog() - later > Math.max(load.inFlight(), load.perSecond() * SLOW.toSeconds());
+		String records = String.format(Locale.ROOT, (load.backlog() == 1) ? "%,d record" : "%,d records",
+				load.backlog());
+		return isBehind ? Stream.of(new Verdict(Level.WAITING,
+				"The queue is " + records + " behind" + (isLimited ? ", because of its rate limit." : "."), null))
+				: Stream.empty();
+	}
+
+	private static String sentence(String text) {
+		return StringUtils.capitalize(text) + (text.endsWith(".") ? "" : ".");
+	}
+
+	private static String words(Duration time) {
+		return (time.toMinutes() < 2) ? time.toSeconds() + " s"
+				: (time.toHours() < 2) ? time.toMinutes() + " min" : time.toHours() + " h";
+	}
+
+	/**
+	 * How serious a verdict is, the worst first.
+	 */
+	public enum Level {
+
+		/** Somebody should act. */
+		BAD,
+
+		/** A part of the queue cannot be seen. */
+		UNKNOWN,
+
+		/** Records wait, or there is advice. */
+		WAITING,
+
+		/** Nothing is wrong. */
+		GOOD
+
+	}
+
+}

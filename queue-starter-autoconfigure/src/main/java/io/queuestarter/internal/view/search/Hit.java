@@ -1,0 +1,56 @@
+package io.queuestarter.internal.view.search;
+
+import java.time.Instant;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
+
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.range.RangeMemory;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * A record that was found.
+ *
+ * @param place where it is now, or the copy that stands for it
+ * @param position where the queue first read it, such as {@code trips-0@1042}
+ * @param id its id as its handler sees it
+ * @param timestamp its timestamp at that position
+ * @param fate what has become of it
+ * @param excerpts what is shown of its content
+ */
+public record Hit(String place, String position, String id, Instant timestamp, Fate fate, Supplier<Excerpts> excerpts) {
+
+	/** A larger record is not kept, although most hits are never shown. */
+	private static final int KEPT_BYTES = 16 * 1024;
+
+	static Hit of(ConsumerRecord<byte[], byte[]> record, Stage stage, Queue queue, Fate fate,
+			Function<ConsumerRecord<byte[], byte[]>, Excerpts> view) {
+		ConsumerRecord<byte[], byte[]> original = stage.original(record);
+		Supplier<Excerpts> excerpts = (RangeMemory.sizeOf(record) > KEPT_BYTES)
+				? SingletonSupplier.of(view.apply(record))::obtain : () -> view.apply(record);
+		return new Hit(positionOf(record), positionOf(original), idOf(record, stage, queue),
+				Instant.ofEpochMilli(original.timestamp()), fate, excerpts);
+	}
+
+	static String positionOf(ConsumerRecord<?, ?> record) {
+		return record.topic() + "-" + record.partition() + "@" + record.offset();
+	}
+
+	static String idOf(ConsumerRecord<byte[], byte[]> record, Stage stage, Queue queue) {
+		return queue.identities(queue.settings().lanes().rules().of(record.headers()).lane()).of(record, stage);
+	}
+
+	/**
+	 * What is shown of a record.
+	 *
+	 * @param key the beginning of its key
+	 * @param payload the beginning of its payload
+	 */
+	public record Excerpts(@Nullable String key, @Nullable String payload) {
+	}
+
+}

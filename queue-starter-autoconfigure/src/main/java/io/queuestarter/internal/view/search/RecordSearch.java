@@ -1,0 +1,283 @@
+package io.queuestarter.internal.view.search;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.browse.LetterLog;
+import io.queuestarter.internal.control.browse.LetterScanner;
+import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.LogSpan;
+import io.queuestarter.internal.control.browse.ResolvedNotes;
+import io.queuestarter.internal.control.browse.Scan;
+import io.queuestarter.internal.control.browse.StoppedBy;
+import io.queuestarter.internal.control.browse.Verdict;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.search.Fate.State;
+
+/**
+ * One step of a search. It reads a limited number of records, for a limited time. <em>Not
+ * thread-safe.</em>
+ */
+/*
+ * A settled record may have been processed, or copied to another topic. Its copy is
+ * written before it settles. So each step first notes what is settled, then reads the
+ * side, schedule and dead-letter topics to their ends, and only then the source topics,
+ * from the latest records back. A settled record without a copy was processed.
+ */
+public final class RecordSearch {
+
+	private static final int MOST_RECORDS = 100_000;
+
+	private static final int MOST_HITS = 50;
+
+	private static final Duration SCAN = Duration.ofSeconds(2);
+
+	private final Queue queue;
+
+	private final Query query;
+
+	private final SearchCursor cursor;
+
+	private final Fates fates;
+
+	private final Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view;
+
+	/** The best ones, by position. */
+	private final Map<String, Hit> hits = new HashMap<>();
+
+	private final Comparator<Hit> order;
+
+	private final List<String> gaps = new ArrayList<>();
+
+	private long matched;
+
+	private RecordSearch(Queue queue, Query query, SearchCursor cursor, Fates fates,
+			Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view) {
+		this.view = view;
+		this.queue = queue;
+		this.query = query;
+		this.cursor = cursor;
+		this.fates = fates;
+		this.order = query.isScheduled()
+				? Comparator.comparing((Hit hit) -> Objects.requireNonNullElse(hit.fate().until(), Instant.MIN))
+				: Comparator.comparing(Hit::timestamp).reversed();
+	}
+
+	/**
+	 * Starts or continues a search. Waits for the broker.
+	 * @param queue the queue
+	 * @param query what to search for
+	 * @param from the cursor of the last step, or {@code null} to start
+	 * @param reports tells what the instances do
+	 * @param browser provides the consumer
+	 * @param view shortens the content of a record
+	 * @return what this step has found
+	 */
+	public static Step step(Queue queue, Query query, @Nullable String from, Reports reports, DeadLetterBrowser browser,
+			Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view) {
+		SearchCursor cursor = (from != null) ? SearchCursor.of(from, query) : new SearchCursor(query, MOST_RECORDS / 4);
+		Fates fates = new Fates(queue, reports.of(queue), queue.cluster().groups().commits(queue.group()));
+		return browser.lend(LetterSource.of(queue),
+				(scanner, letters) -> new RecordSearch(queue, query, cursor, fates, view).run(scanner, letters,
+						browser.settings().timeout()));
+	}
+
+	private Step run(LetterScanner scanner, Supplier<Map<TopicPartition, LetterLog>> letters, Duration timeout) {
+		Map<TopicPartition, LogSpan> sources = new HashMap<>();
+		Map<TopicPartition, LogSpan> copies = new HashMap<>();
+		scanner.spans(partitions(), timeout).forEach((partition, log) -> {
+			boolean isSource = this.queue.topics().consumes(partition.topic());
+			long open = Math.min(log.end(), Math.max(log.start(), this.fates.committed(partition)));
+			LogSpan span = (isSource && !this.query.isScheduled()) ? log : new LogSpan(open, log.end());
+			(isSource ? sources : copies).put(partition, isSource ? this.query.narrow(partition, span) : span);
+		});
+		Map<TopicPartition, LetterLog> dead = deadLetters(letters);
+		dead.forEach((partition, log) -> copies.put(partition, log.span()));
+		long left = scanCopies(scanner, copies, dead);
+		if (left == 0) {
+			scanSources(scanner, sources);
+		}
+		for (Map.Entry<TopicPartition, LogSpan> source : sources.entrySet()) {
+			left += highest(source.getKey(), source.getValue()) - source.getValue().start();
+		}
+		return new Step(this.hits.values().stream().sorted(this.order).toList(), this.matched, this.cursor.scanned,
+				this.cursor.scanned + left, (left > 0) ? this.cursor.text() : null, this.gaps);
+	}
+
+	private List<TopicPartition> partitions() {
+		List<TopicPartition> partitions = new ArrayList<>();
+		Set<String> names = new TreeSet<>(this.queue.topics().waiting());
+		names.addAll(this.queue.topics().sources());
+		for (TopicState topic : this.queue.cluster().topics().quietly().states(names).values()) {
+			if (topic.allows(AclOperation.READ)) {
+				partitions.addAll(topic.partitions());
+			}
+			else if (topic.isDenied() || topic.exists()) {
+				this.gaps.add("Topic '" + topic.name() + "' is not searched, because the permission READ is missing.");
+			}
+		}
+		return partitions;
+	}
+
+	private Map<TopicPartition, LetterLog> deadLetters(Supplier<Map<TopicPartition, LetterLog>> letters) {
+		try {
+			return (this.query.isScheduled() || !this.queue.topics().writesDeadLetters()) ? Map.of() : letters.get();
+		}
+		catch (QueueException ex) {
+			this.gaps.add("Dead letters are not searched. " + ex.getMessage());
+			return Map.of();
+		}
+	}
+
+	/** Returns the number of offsets that are left. */
+	private long scanCopies(LetterScanner scanner, Map<TopicPartition, LogSpan> spans,
+			Map<TopicPartition, LetterLog> dead) {
+		Map<TopicPartition, Long> starts = new HashMap<>();
+		Map<TopicPartition, Long> ends = new HashMap<>();
+		spans.forEach((partition, span) -> {
+			starts.put(partition,
+					Math.min(span.end(), Math.max(span.start(), this.cursor.positions.getOrDefault(partition, 0L))));
+			ends.put(partition, span.end());
+		});
+		LetterSource letters = LetterSource.of(this.queue);
+		Scan scan = scanner.scan(starts, ends, MOST_RECORDS, SCAN, (record) -> {
+			LetterLog log = dead.get(record.partition());
+			if (log == null) {
+				visit(record);
+			}
+			else if (letters.owns(record) && !ResolvedNotes.isNote(record)) {
+				visitLetter(record, log.resolved().contains(record.offset()));
+			}
+			return Verdict.NEXT;
+		});
+		this.cursor.positions.putAll(scan.next());
+		this.cursor.scanned += sum(scan.next()) - sum(starts);
+		return sum(ends) - sum(scan.next());
+	}
+
+	private static long sum(Map<TopicPartition, Long> offsets) {
+		return offsets.values().stream().mapToLong(Long::longValue).sum();
+	}
+
+	private long highest(TopicPartition partition, LogSpan span) {
+		return Math.max(span.start(), Math.min(span.end(), this.cursor.positions.getOrDefault(partition, span.end())));
+	}
+
+	/** A window that is not read in time is read again in smaller parts. */
+	private void scanSources(LetterScanner scanner, Map<TopicPartition, LogSpan> spans) {
+		Map<TopicPartition, Long> starts = new HashMap<>();
+		Map<TopicPartition, Long> ends = new HashMap<>();
+		long open = spans.entrySet()
+			.stream()
+			.filter((span) -> highest(span.getKey(), span.getValue()) > span.getValue().start())
+			.count();
+		long window = Math.max(1, Math.min(this.cursor.window, MOST_RECORDS) / Math.max(1, open));
+		spans.forEach((partition, span) -> {
+			ends.put(partition, highest(partition, span));
+			starts.put(partition, Math.max(span.start(), highest(partition, span) - window));
+		});
+		Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, SCAN, (record) -> {
+			visit(record);
+			return Verdict.NEXT;
+		});
+		ends.forEach((partition, end) -> {
+			long lowest = end.equals(scan.next().get(partition)) ? starts.getOrDefault(partition, end) : end;
+			this.cursor.positions.put(partition, lowest);
+			this.cursor.scanned += end - lowest;
+		});
+		this.cursor.window = (int) ((scan.stoppedBy() == StoppedBy.END)
+				? Math.min(MOST_RECORDS, 2L * this.cursor.window) : Math.max(1, scan.scanned() / 2));
+	}
+
+	private void visit(DeadLetter record) {
+		Stage stage = this.queue.topics().stage(record.partition().topic());
+		if (!this.query.matches(record, stage, this.queue) || this.queue.topics().isOfNeighbour(record.record())) {
+			return;
+		}
+		Fate fate = this.fates.of(record.partition(), record.record());
+		boolean isSource = this.queue.topics().consumes(record.partition().topic());
+		if (fate != null) {
+			add(Hit.of(record.record(), stage, this.queue, fate, this.view), !isSource);
+		}
+		else if (isSource && !this.query.isScheduled()
+				&& !this.cursor.copies.contains(Hit.positionOf(record.record()).hashCode())) {
+			boolean isSure = this.gaps.isEmpty() && this.cursor.copies.size() < SearchCursor.MOST_COPIES
+					&& !this.cursor.copies.contains(stubOf(record.record()));
+			add(Hit.of(record.record(), stage, this.queue, Fate.of(isSure ? State.PROCESSED : State.SETTLED),
+					this.view), false);
+		}
+	}
+
+	private void visitLetter(DeadLetter letter, boolean isResolved) {
+		Stage stage = Stage.merge(Objects.requireNonNullElse(letter.originTopic(), letter.partition().topic()));
+		if (this.query.matches(letter, stage, this.queue)) {
+			add(Hit.of(letter.record(), stage, this.queue,
+					new Fate(isResolved ? State.RESOLVED : State.DEAD_LETTERED, null, null, null, letter.kind()),
+					this.view), true);
+		}
+		else if (DeadLetterHeaders.isStub(letter.record()) && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
+			this.cursor.copies.add(stubOf(stage.original(letter.record())));
+		}
+	}
+
+	/** A stub has no payload, so its record may match although it does not. */
+	private static int stubOf(ConsumerRecord<?, ?> original) {
+		return ~Hit.positionOf(original).hashCode();
+	}
+
+	private void add(Hit hit, boolean isCopy) {
+		int position = hit.position().hashCode();
+		if (!isCopy && this.cursor.copies.contains(position)) {
+			return;
+		}
+		if (isCopy && !this.query.isScheduled() && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
+			this.cursor.copies.add(position);
+		}
+		this.matched += this.hits.containsKey(hit.position()) ? 0 : 1;
+		// A letter that was merged has a later copy if it is not finished.
+		this.hits.merge(hit.position(), hit,
+				(first, later) -> (later.fate().state() == State.RESOLVED) ? first : later);
+		if (this.hits.size() > MOST_HITS) {
+			this.hits.remove(Collections.max(this.hits.values(), this.order).position());
+		}
+	}
+
+	/**
+	 * Result of a step.
+	 *
+	 * @param hits at most 50 records of this step: the latest, or those that are due
+	 * first
+	 * @param matched number of all records that this step has found
+	 * @param scanned offsets searched since the start
+	 * @param toScan offsets to search in total
+	 * @param cursor continues the search, or {@code null} if it is complete
+	 * @param gaps what cannot be searched, and why
+	 */
+	public record Step(List<Hit> hits, long matched, long scanned, long toScan, @Nullable String cursor,
+			List<String> gaps) {
+	}
+
+}

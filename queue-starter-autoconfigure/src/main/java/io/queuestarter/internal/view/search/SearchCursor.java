@@ -1,0 +1,108 @@
+package io.queuestarter.internal.view.search;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
+
+import org.apache.kafka.common.TopicPartition;
+import org.springframework.util.Assert;
+
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.control.browse.InvalidParameterException;
+
+/**
+ * How far a search has come. The client carries it, so that any instance can continue.
+ * <em>Not thread-safe.</em>
+ */
+final class SearchCursor {
+
+	/** Keeps the text within what servers accept in an address. */
+	static final int MOST_COPIES = 200;
+
+	private static final int MOST_PARTITIONS = 10_000;
+
+	/**
+	 * For a source partition, the lowest offset that is searched; for others, the next
+	 * one to search.
+	 */
+	final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
+
+	/** Hash codes of the positions of records that were found as copies. */
+	final Set<Integer> copies = new HashSet<>();
+
+	/** Number of offsets that are searched. */
+	long scanned;
+
+	/** Number of source records to read in the next step. */
+	int window;
+
+	private final int query;
+
+	SearchCursor(Query query, int window) {
+		this.query = query.fingerprint();
+		this.window = window;
+	}
+
+	static SearchCursor of(String text, Query query) {
+		try (DataInputStream in = new DataInputStream(
+				new InflaterInputStream(new ByteArrayInputStream(Base64.getUrlDecoder().decode(text))))) {
+			SearchCursor cursor = new SearchCursor(query, in.readInt());
+			Assert.isTrue(in.readInt() == cursor.query && cursor.window > 0, "Another query");
+			cursor.scanned = in.readLong();
+			for (int left = Math.min(in.readInt(), MOST_COPIES); left > 0; left--) {
+				cursor.copies.add(in.readInt());
+			}
+			for (int left = Math.min(in.readInt(), MOST_PARTITIONS); left > 0; left--) {
+				String topic = in.readUTF();
+				Assert.isTrue(topic.length() <= TopicState.LONGEST_NAME, "No topic");
+				cursor.positions.put(new TopicPartition(topic, in.readInt()), in.readLong());
+			}
+			// The checksum is compared at the end.
+			Assert.isTrue(cursor.positions.size() == MOST_PARTITIONS || in.read() < 0, "Too long");
+			return cursor;
+		}
+		catch (IOException | IllegalArgumentException ex) {
+			throw new InvalidParameterException("cursor", text,
+					List.of("the nextCursor of an answer to the same query"));
+		}
+	}
+
+	String text() {
+		ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+		try (DataOutputStream out = new DataOutputStream(new DeflaterOutputStream(bytes))) {
+			out.writeInt(this.window);
+			out.writeInt(this.query);
+			out.writeLong(this.scanned);
+			out.writeInt(this.copies.size());
+			for (int copy : this.copies) {
+				out.writeInt(copy);
+			}
+			out.writeInt(this.positions.size());
+			for (TopicPartition partition : this.positions.keySet()
+				.stream()
+				.sorted(Comparator.comparing(TopicPartition::toString))
+				.toList()) {
+				out.writeUTF(partition.topic());
+				out.writeInt(partition.partition());
+				out.writeLong(this.positions.getOrDefault(partition, 0L));
+			}
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
+		return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+	}
+
+}

@@ -1,8 +1,0 @@
-/**
- * Tracks settled offsets and the watermark of a partition, and encodes them as commit
- * metadata. Pure Java.
- */
-@NullMarked
-package io.queuestarter.ledger;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Creates the listener containers of annotated methods, from their settings.
- */
-@NullMarked
-package io.queuestarter.listener;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Limits and formats log output.
- */
-@NullMarked
-package io.queuestarter.log;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Queues of this instance: settings, state, and the components their consumers share.
- */
-@NullMarked
-package io.queuestarter.queue;
-
-import org.jspecify.annotations.NullMarked;

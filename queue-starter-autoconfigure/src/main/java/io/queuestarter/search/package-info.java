@@ -1,8 +1,0 @@
-/**
- * Finds records by key, content or id in all topics of a queue, and tells what has become
- * of them.
- */
-@NullMarked
-package io.queuestarter.search;
-
-import org.jspecify.annotations.NullMarked;

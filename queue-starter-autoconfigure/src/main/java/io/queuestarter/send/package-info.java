@@ -1,7 +1,0 @@
-/**
- * Sending records to queues.
- */
-@NullMarked
-package io.queuestarter.send;
-
-import org.jspecify.annotations.NullMarked;

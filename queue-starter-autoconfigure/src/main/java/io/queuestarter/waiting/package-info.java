@@ -1,8 +1,0 @@
-/**
- * Where records wait: in memory until they are woken, in side and schedule topics, or in
- * their own log.
- */
-@NullMarked
-package io.queuestarter.waiting;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,75 @@
+package io.queuestarter.internal.control.jobs;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.ChildJvm;
+import io.queuestarter.testkit.LetterDesk;
+import io.queuestarter.testkit.MergeWorker;
+import io.queuestarter.testkit.ProcessTrial;
+import io.queuestarter.testkit.QueueApp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * A process that merges 10,000 dead letters, 500 a second, and is killed half-way.
+ */
+@Tag("slow")
+class MergeKillTests {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(MergeKillTests.class);
+
+	private static final int LETTERS = 10_000;
+
+	private static final int PARTITIONS = 2;
+
+	/**
+	 * One letter of so many is merged, so that the commits need notes.
+	 */
+	private static final int SPREAD = 21;
+
+	@Test
+	void mergeThatIsKilledHalfWayIsResumedWithoutALossAndWithFewRepeats(@TempDir Path folder) {
+		String topic = Broker.newTopic("merge-kill", PARTITIONS);
+		Broker.createTopic(topic + "-dlq", PARTITIONS, Map.of());
+		LetterDesk.write(Map.of("bootstrap.servers", Broker.bootstrap()), topic, LETTERS * SPREAD,
+				(number) -> (number % SPREAD == 7) ? MergeWorker.WANTED : "Other");
+
+		try (ChildJvm first = MergeWorker.start(Broker.bootstrap(), topic, folder, 0)) {
+			ProcessTrial.eventually().until(() -> MergeWorker.handled(folder, 0).size() >= LETTERS / 2);
+			first.kill();
+		}
+		List<String> before = MergeWorker.handled(folder, 0);
+		assertThat(before).as("handled by the first process").hasSizeLessThan(LETTERS);
+		assertThat(Broker.committed(topic + ".dlq", topic + "-dlq", 0).metadata()).startsWith("qs4");
+		try (ChildJvm second = MergeWorker.start(Broker.bootstrap(), topic, folder, 1);
+				LetterDesk desk = LetterDesk.of(QueueApp.of(Charges.class).with("topic", topic))) {
+			ProcessTrial.eventually()
+				.pollInterval(Duration.ofSeconds(1))
+				.until(() -> desk.causes().equals(Map.of("Other", LETTERS * (SPREAD - 1))));
+			assertThat(second.isAlive()).isTrue();
+		}
+		List<String> after = MergeWorker.handled(folder, 1);
+
+		Set<String> all = new HashSet<>(before);
+		all.addAll(after);
+		int repeats = before.size() + after.size() - all.size();
+		LOGGER.info("{} handled before the kill, {} after it, {} lost, {} repeated", before.size(), after.size(),
+				LETTERS - all.size(), repeats);
+		assertThat(all).as("handled at least once").hasSize(LETTERS);
+		assertThat(repeats).as("repeated").isLessThanOrEqualTo(MergeWorker.RATE);
+	}
+
+}

@@ -1,0 +1,73 @@
+package io.queuestarter.internal.engine.consumer;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.ChildJvm;
+import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.SmallHeapWorker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * A backlog of compressed records of 100 KB is processed with a heap of 256 MB.
+ */
+@Tag("slow")
+class SmallHeapTests {
+
+	@ParameterizedTest
+	@MethodSource
+	void memoryDoesNotGrowWithThePartitions(int partitions, int records, int randomBytes, boolean merges,
+			@TempDir Path folder) {
+		int width = partitions * Effort.of(1, 10);
+		int count = records * Effort.of(1, (randomBytes > 100 || merges) ? 2 : 10);
+		String topic = Broker.newTopic("heap", width);
+		send(topic, width, count, randomBytes);
+
+		try (ChildJvm worker = ChildJvm.start(SmallHeapWorker.class, folder.resolve("output"),
+				List.of(Broker.bootstrap(), topic, Integer.toString(count), Boolean.toString(merges)))) {
+			Awaitility.await().atMost(Duration.ofMinutes(Effort.of(12, 30))).until(() -> !worker.isAlive());
+
+			assertThat(worker.output().lines().filter((line) -> !line.contains(" INFO ") && !line.contains(" = ")))
+				.noneMatch((line) -> line.contains("OutOfMemoryError"))
+				.contains(SmallHeapWorker.DONE);
+			assertThat(Broker.committedSum(topic, topic)).isEqualTo(count);
+		}
+	}
+
+	static Stream<Object[]> memoryDoesNotGrowWithThePartitions() {
+		Object[][] all = { { 120, 6000, 100, false }, { 120, 6000, 30000, false }, { 12, 3000, 100, true },
+				{ 12, 6000, 100, false } };
+		return Stream.of(all).limit(Effort.of(3, 4));
+	}
+
+	private static void send(String topic, int partitions, int count, int randomBytes) {
+		SplittableRandom random = new SplittableRandom(1);
+		byte[] value = new byte[100_000];
+		try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(
+				Map.of("bootstrap.servers", Broker.bootstrap(), "compression.type", "zstd"), new ByteArraySerializer(),
+				new ByteArraySerializer())) {
+			for (int number = 0; number < count; number++) {
+				for (int index = 0; index < randomBytes; index++) {
+					value[index] = (byte) random.nextInt(128);
+				}
+				producer.send(new ProducerRecord<>(topic, number % partitions, Broker.bytes("key" + number), value));
+			}
+		}
+	}
+
+}

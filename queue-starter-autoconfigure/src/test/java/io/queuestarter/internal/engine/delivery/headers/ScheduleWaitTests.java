@@ -1,0 +1,43 @@
+package io.queuestarter.internal.engine.delivery.headers;
+
+import java.time.Duration;
+import java.util.SplittableRandom;
+
+import org.junit.jupiter.api.Test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * The way of a scheduled record through the partitions of its schedule topic.
+ */
+class ScheduleWaitTests {
+
+	private static final long MAX_MILLIS = Duration.ofDays(30).toMillis();
+
+	@Test
+	void recordReachesMemoryShortlyBeforeItIsDue() {
+		SplittableRandom random = new SplittableRandom(1);
+		for (int i = 0; i < 10_000; i++) {
+			// As many in the next minute as in the last week.
+			long left = (long) Math.pow(MAX_MILLIS, random.nextDouble());
+			int writes = 0;
+			for (int partition = Schedule.partition(left); partition > 0; partition = Schedule.partition(left)) {
+				// A busy consumer reads the record up to a second too late.
+				left -= Schedule.wait(partition).toMillis() + random.nextInt(1000);
+				writes++;
+				assertThat(left).isPositive();
+			}
+			assertThat(left).isLessThan(12_000);
+			assertThat(writes).isLessThanOrEqualTo(85);
+		}
+	}
+
+	@Test
+	void waitsGrowToHalfADay() {
+		assertThat(Schedule.wait(0)).isZero();
+		assertThat(Schedule.wait(1)).isEqualTo(Duration.ofSeconds(10));
+		assertThat(Schedule.wait(Schedule.PARTITIONS - 1)).isBetween(Duration.ofHours(11), Duration.ofHours(12));
+		assertThat(Schedule.wait(Schedule.PARTITIONS + 1)).isEqualTo(Schedule.wait(1));
+	}
+
+}

@@ -1,0 +1,91 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+import org.junit.jupiter.api.Test;
+import org.springframework.kafka.listener.BatchListenerFailedException;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.test.ManualClock;
+import io.queuestarter.testkit.NoAnswers;
+import io.queuestarter.testkit.Records;
+import io.queuestarter.testkit.Trust;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * What becomes of a batch whose handler has several transactions.
+ */
+class BatchTransactionTests {
+
+	private final NoAnswers answers = new NoAnswers();
+
+	/** A look-up in a transaction of its own comes before the bookings. */
+	@Test
+	void recordWhoseTransactionWasRolledBackIsNotSettledBecauseAnotherOneCommitted() {
+		Duration timeout = Duration.ofSeconds(30);
+		Assignment assignment = Records.assignment(new Dispatcher<>(8, 0, Runnable::run, (task, slot) -> true, () -> {
+		}));
+		List<Attempt> attempts = new ArrayList<>();
+		for (int i = 0; i < 2; i++) {
+			attempts.add(Objects
+				.requireNonNull(assignment.admit(Records.record(Records.partition(0), i, 10), RecordContext.DEFAULT, 0)
+					.start(this.answers, i, new ManualClock(), timeout, Trust.circuit())));
+		}
+		Manager manager = new Manager();
+		new TransactionGuard().postProcessAfterInitialization(manager, "manager");
+		TransactionTemplate transactions = new TransactionTemplate(manager);
+		BatchCall call = new BatchCall(attempts, this.answers);
+		call.enter();
+		try {
+			transactions.executeWithoutResult((look) -> {
+			});
+			transactions.executeWithoutResult((book) -> {
+				throw new BatchListenerFailedException("bad", 1);
+			});
+		}
+		catch (BatchListenerFailedException ex) {
+			call.failed(ex);
+		}
+		call.leave();
+
+		assertThat(manager.done).containsExactly("commit", "rollback");
+		assertThat(this.answers.received()).containsExactly("notReached", "failed");
+	}
+
+	private static final class Manager extends AbstractPlatformTransactionManager {
+
+		private final List<String> done = new ArrayList<>();
+
+		@Override
+		protected Object doGetTransaction() {
+			return "transaction";
+		}
+
+		@Override
+		protected void doBegin(Object transaction, TransactionDefinition definition) {
+		}
+
+		@Override
+		protected void doCommit(DefaultTransactionStatus status) {
+			this.done.add("commit");
+		}
+
+		@Override
+		protected void doRollback(DefaultTransactionStatus status) {
+			this.done.add("rollback");
+		}
+
+	}
+
+}

@@ -1,0 +1,309 @@
+package io.queuestarter.internal.engine.outage;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker.EventPublisher;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import io.github.resilience4j.core.EventProcessor;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+import io.queuestarter.outage.CircuitState;
+import io.queuestarter.test.ManualClock;
+import io.queuestarter.testkit.Records;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+@ExtendWith(OutputCaptureExtension.class)
+class CircuitsTests {
+
+	private static final long SECOND = Duration.ofSeconds(1).toNanos();
+
+	private static final IllegalStateException DOWN = new IllegalStateException("down");
+
+	private final ManualClock clock = new ManualClock();
+
+	private final CircuitBreakerRegistry registry = CircuitBreakerRegistry.ofDefaults();
+
+	@Test
+	void fiftyOutagesInARowBeginAPause(CapturedOutput output) {
+		Circuit circuit = circuits(null).of(null);
+
+		fail(circuit, 49, true);
+		circuit.succeeded(now(), now());
+		fail(circuit, 49, true);
+		assertThat(circuit.isPaused()).isFalse();
+		fail(circuit, 1, true);
+
+		assertThat(circuit.isPaused()).isTrue();
+		assertThat(circuit.state().reason()).startsWith("java.lang.IllegalStateException at ");
+		assertThat(output).containsOnlyOnce(
+				"Queue 'orders' paused after repeated failures, last: java.lang.IllegalStateException at ");
+	}
+
+	@Test
+	void twoHundredFailuresOfAnyKindInARowBeginAPause() {
+		Circuit circuit = circuits(null).of(null);
+
+		fail(circuit, 199, false);
+		circuit.succeeded(now(), now());
+		fail(circuit, 199, false);
+		assertThat(circuit.isPaused()).isFalse();
+		fail(circuit, 1, false);
+
+		assertThat(circuit.isPaused()).isTrue();
+	}
+
+	@Test
+	void oneAttemptASecondIsMadeDuringAPauseAndTheFirstThatSucceedsEndsIt(CapturedOutput output) {
+		Circuit circuit = circuits(null).of(null);
+		long before = now();
+		fail(circuit, 50, true);
+
+		assertThat(circuit.tryAcquire()).isFalse();
+		this.clock.advance(Duration.ofSeconds(1));
+		assertThat(circuit.tryAcquire()).isTrue();
+		assertThat(circuit.tryAcquire()).isFalse();
+		long hanging = now();
+		this.clock.advance(Duration.ofSeconds(1));
+		assertThat(circuit.tryAcquire()).as("although the first has not ended").isTrue();
+		circuit.succeeded(before - 1, now());
+		assertThat(circuit.isPaused()).as("it began before the pause").isTrue();
+
+		circuit.succeeded(hanging, now());
+
+		assertThat(circuit.isPaused()).isFalse();
+		assertThat(circuit.tryAcquire()).isTrue();
+		assertThat(circuit.state()).isEqualTo(new CircuitState("orders", false, null, null));
+		assertThat(output).contains("Queue 'orders' resumed after a pause of 2 s");
+	}
+
+	@Test
+	void clockOfWorkStandsStillDuringPauses() {
+		Circuit circuit = circuits(null).of(null);
+		CircuitBreaker breaker = this.registry.circuitBreaker("orders");
+		this.clock.advance(Duration.ofSeconds(1));
+		long before = circuit.workingNanos(now());
+		breaker.transitionToOpenState();
+		assertThat(circuit.isPaused()).isTrue();
+		this.clock.advance(Duration.ofHours(1));
+		assertThat(circuit.workingNanos(now())).isEqualTo(before);
+		breaker.transitionToClosedState();
+		assertThat(circuit.isPaused()).isFalse();
+		this.clock.advance(Duration.ofSeconds(2));
+
+		assertThat(circuit.workingNanos(now()) - before).isEqualTo(2 * SECOND);
+	}
+
+	@Test
+	void breakerThatIsForcedOpenIsLeftToWhoDidIt() {
+		Circuit circuit = circuits(null).of(null);
+		this.registry.circuitBreaker("orders").transitionToForcedOpenState();
+		this.clock.advance(Duration.ofSeconds(5));
+
+		assertThat(circuit.tryAcquire()).isFalse();
+		circuit.succeeded(now(), now());
+
+		assertThat(circuit.isPaused()).isTrue();
+	}
+
+	@Test
+	void breakerThatIsDisabledNeverPauses() {
+		Circuit circuit = circuits(null).of(null);
+		this.registry.circuitBreaker("orders").transitionToDisabledState();
+
+		fail(circuit, 1_000, true);
+
+		assertThat(circuit.isPaused()).isFalse();
+	}
+
+	@Test
+	void applicationConfiguresWhenTheBreakerOpens() {
+		this.registry.circuitBreaker("orders",
+				CircuitBreakerConfig.custom().minimumNumberOfCalls(4).failureRateThreshold(50).build());
+		Circuit circuit = circuits(null).of(null);
+
+		circuit.succeeded(now(), now());
+		circuit.succeeded(now(), now());
+		fail(circuit, 2, true);
+
+		assertThat(circuit.isPaused()).isTrue();
+	}
+
+	@Test
+	void noEventIsBuiltForAnAttemptUnlessSomebodyListens() {
+		circuits(null);
+
+		EventPublisher publisher = this.registry.circuitBreaker("orders").getEventPublisher();
+
+		assertThat(((EventProcessor<?>) publisher).hasConsumers()).isFalse();
+	}
+
+	@Test
+	void recordsOfOneKeyShareACircuit() {
+		Circuits circuits = circuits("provider");
+		this.registry.circuitBreaker("orders.visa").transitionToOpenState();
+
+		assertThat(circuits.of(record("visa")).tryAcquire()).isFalse();
+		assertThat(circuits.of(record("mastercard")).tryAcquire()).isTrue();
+		assertThat(circuits.of(record("visa"))).isSameAs(circuits.of(record("visa")));
+		assertThat(circuits.of(record(null))).isSameAs(circuits.of(null));
+		assertThat(circuits.isPaused()).as("intake goes on").isFalse();
+	}
+
+	@Test
+	void breakerOfAKeyIsConfiguredLikeTheInstance() {
+		this.registry.circuitBreaker("orders", CircuitBreakerConfig.custom().failureRateThreshold(7).build());
+		Circuits circuits = circuits("provider");
+
+		circuits.of(record("visa"));
+
+		assertThat(this.registry.circuitBreaker("orders.visa").getCircuitBreakerConfig().getFailureRateThreshold())
+			.isEqualTo(7);
+	}
+
+	@Test
+	void keysBeyondAHundredShareOneCircuit() {
+		Circuits circuits = circuits("provider");
+
+		IntStream.range(0, 10_000).forEach((key) -> circuits.of(record("key-" + key)));
+
+		assertThat(circuits.states()).hasSizeLessThanOrEqualTo(102);
+		assertThat(circuits.of(record("key-9998"))).isSameAs(circuits.of(record("key-9999")));
+	}
+
+	@Test
+	void keyThatCannotBeToldIsNoKey() {
+		Circuits circuits = new Circuits(new OutageSettings("orders", null), this.registry, (record) -> {
+			throw new IllegalStateException("no key");
+		}, new ManualClock());
+
+		assertThat(circuits.of(record("visa"))).isSameAs(circuits.of(null));
+	}
+
+	@Test
+	void keyThatThrowsACheckedExceptionOrAnErrorIsNoKey() {
+		for (Throwable error : List.of(new IOException("no key"), new AssertionError(), new NoClassDefFoundError())) {
+			Circuits circuits = new Circuits(new OutageSettings("orders", null), this.registry, (record) -> {
+				throw CircuitsTests.<RuntimeException>sneak(error);
+			}, new ManualClock());
+
+			assertThat(circuits.of(record("visa"))).isSameAs(circuits.of(null));
+		}
+	}
+
+	@Test
+	void registryThatThrowsOnANewBreakerLeavesTheCommonOne() {
+		Circuits circuits = circuits("provider");
+		this.registry.getEventPublisher().onEntryAdded((event) -> {
+			throw new IllegalStateException("no breaker");
+		});
+
+		assertThat(circuits.of(record("visa"))).isNotNull().extracting(Circuit::tryAcquire).isEqualTo(true);
+	}
+
+	@Test
+	void eventConsumerThatThrowsChangesNothing() {
+		this.registry.circuitBreaker("orders", CircuitBreakerConfig.custom().minimumNumberOfCalls(10).build())
+			.getEventPublisher()
+			.onEvent((event) -> {
+				throw CircuitsTests.<RuntimeException>sneak(new IOException("no event"));
+			});
+		Circuit circuit = circuits(null).of(null);
+
+		circuit.succeeded(SECOND, 2 * SECOND);
+		for (int failure = 0; failure < 9; failure++) {
+			circuit.failed(SECOND, 2 * SECOND, DOWN, true);
+		}
+
+		assertThat(circuit.isPaused()).isTrue();
+	}
+
+	@Test
+	void eventConsumerThatHangsHoldsUpNoOtherOutcome() throws InterruptedException {
+		CountDownLatch hangs = new CountDownLatch(1);
+		CountDownLatch over = new CountDownLatch(1);
+		this.registry.circuitBreaker("orders").getEventPublisher().onError((event) -> {
+			hangs.countDown();
+			try {
+				over.await();
+			}
+			catch (InterruptedException ex) {
+				Thread.currentThread().interrupt();
+			}
+		});
+		Circuit circuit = circuits(null).of(null);
+		Thread hanging = new Thread(() -> circuit.failed(SECOND, 2 * SECOND, DOWN, true));
+		hanging.start();
+		assertThat(hangs.await(30, TimeUnit.SECONDS)).isTrue();
+
+		Thread other = new Thread(() -> circuit.succeeded(3 * SECOND, 4 * SECOND));
+		other.start();
+		other.join(30_000);
+		boolean heldUp = other.isAlive();
+		over.countDown();
+		hanging.join();
+
+		assertThat(heldUp).isFalse();
+		assertThat(this.registry.circuitBreaker("orders").getMetrics().getNumberOfSuccessfulCalls()).isOne();
+	}
+
+	@SuppressWarnings("unchecked")
+	private static <E extends Throwable> E sneak(Throwable error) throws E {
+		throw (E) error;
+	}
+
+	@Test
+	void inventedKeysDoNotTakeTheBreakersOfOthersForGood() {
+		Circuits circuits = circuits("provider");
+		IntStream.range(0, 150).forEach((number) -> circuits.of(record("invented-" + number)));
+		assertThat(circuits.of(record("visa")).state().name()).isEqualTo("orders.others");
+
+		this.clock.advance(Duration.ofMinutes(10));
+
+		assertThat(circuits.of(record("visa")).state().name()).isEqualTo("orders.visa");
+		assertThat(this.registry.getAllCircuitBreakers()).hasSizeLessThan(5);
+	}
+
+	@Test
+	void nameOfABreakerIsShortAndPrintable() {
+		assertThat(circuits("provider").of(record("visa\nERROR " + "x".repeat(900_000))).state().name())
+			.startsWith("orders.visa?ERROR x")
+			.hasSizeLessThan(120);
+	}
+
+	private Circuits circuits(@Nullable String header) {
+		return new Circuits(new OutageSettings("orders", header), this.registry, null, this.clock);
+	}
+
+	private long now() {
+		return this.clock.nanoTime();
+	}
+
+	private void fail(Circuit circuit, int times, boolean isOutage) {
+		for (int i = 0; i < times; i++) {
+			circuit.failed(now(), now(), DOWN, isOutage);
+		}
+	}
+
+	private static ConsumerRecord<byte[], byte[]> record(@Nullable String provider) {
+		ConsumerRecord<byte[], byte[]> record = Records.record(Records.partition(0), 0, 10);
+		if (provider != null) {
+			record.headers().add("provider", provider.getBytes(StandardCharsets.UTF_8));
+		}
+		return record;
+	}
+
+}

@@ -1,0 +1,132 @@
+package io.queuestarter.internal.spring.inbox;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import javax.sql.DataSource;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.core.io.FileSystemResource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import io.queuestarter.delivery.RolledBackException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ClientFactory;
+import io.queuestarter.internal.base.thread.QueueThreads;
+import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
+import io.queuestarter.internal.spring.background.BackgroundTasks;
+import io.queuestarter.test.ManualClock;
+import io.queuestarter.test.ManualTimer;
+import io.queuestarter.testkit.Database;
+import io.queuestarter.testkit.Effort;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+/**
+ * The scripts and the removal of old ids, on each database that has a script.
+ */
+@Tag("slow")
+@ExtendWith(OutputCaptureExtension.class)
+class InboxTableTests {
+
+	static Stream<String> databases() {
+		// A database whose clock shows another time than that of the application.
+		return Stream.of(Database.h2(), Database.postgres(),
+				Database.mariadb() + "&forceConnectionTimeZoneToSession=false&sessionVariables=time_zone='-08:00'");
+	}
+
+	@ParameterizedTest
+	@MethodSource("databases")
+	void tableOfTheSecondReleaseWorksAndGetsItsIndex(String url, CapturedOutput output) {
+		DataSource database = new DriverManagerDataSource(url);
+		new ResourceDatabasePopulator(
+				new FileSystemResource("../queue-starter-autoconfigure/src/test/releases/3c26c42/inbox.sql"))
+			.execute(database);
+		List<String> scripts = new ArrayList<>();
+
+		new InboxTable(database).prepare(scripts::add);
+		removeOnlyOldIds(database);
+		create(database);
+		new InboxTable(database).prepare(scripts::add);
+
+		assertThat(scripts).hasSize(1);
+		assertThat(output).containsOnlyOnce("an index is missing");
+		assertThat(new JdbcInbox(database).add(Set.of("ddaab10d-05e5-8dae-9dde-258e802029fd"))).isEmpty();
+	}
+
+	@ParameterizedTest
+	@MethodSource("databases")
+	void newInstanceRemovesOldIds(String url) {
+		DataSource database = new DriverManagerDataSource(url);
+		create(database);
+
+		removeOnlyOldIds(database);
+	}
+
+	/**
+	 * A deadlock ends a transaction in the same way.
+	 */
+	@Test
+	void transactionThatMariaDbRolledBackIsNoticed() {
+		DataSource database = new DriverManagerDataSource(Database.mariadb());
+		create(database);
+		JdbcInbox inbox = new JdbcInbox(database);
+
+		new TransactionTemplate(new JdbcTransactionManager(database)).executeWithoutResult((transaction) -> {
+			inbox.add(Set.of("id"));
+			inbox.requireAdded("id");
+			new JdbcTemplate(database).execute("ROLLBACK");
+			assertThatExceptionOfType(RolledBackException.class).isThrownBy(() -> inbox.requireAdded("id"));
+		});
+	}
+
+	private static void create(DataSource database) {
+		new InboxTable(database)
+			.prepare((script) -> new ResourceDatabasePopulator(new ClassPathResource(script)).execute(database));
+	}
+
+	private static void removeOnlyOldIds(DataSource database) {
+		JdbcTemplate jdbc = new JdbcTemplate(database);
+		JdbcInbox store = new JdbcInbox(database);
+		store.add(IntStream.range(0, Effort.of(2_500, 25_000))
+			.mapToObj((number) -> "old-" + number)
+			.collect(Collectors.toSet()));
+		jdbc.update(
+				"UPDATE kafka_queue_inbox SET processed_at = processed_at - INTERVAL '2' HOUR WHERE id LIKE 'old%'");
+		store.add(Set.of("young"));
+
+		assertThat(store.removeBefore(Instant.now().minusSeconds(3600))).isEqualTo(1_000);
+		Inbox inbox = new Inbox(store, new JdbcTransactionManager(database), Duration.ofHours(1), TimeSource.SYSTEM);
+		ManualClock clock = new ManualClock();
+		ManualTimer timer = new ManualTimer(clock);
+		try (inbox;
+				BackgroundTasks tasks = new BackgroundTasks(
+						new ManualRuntime(new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM), timer, timer))) {
+			tasks.startInbox(inbox);
+			clock.advance(Duration.ofSeconds(2));
+			timer.runDue();
+			assertThat(jdbc.queryForList("SELECT id FROM kafka_queue_inbox WHERE id LIKE 'old%'")).isEmpty();
+		}
+		assertThat(store.removeBefore(Instant.now().minusSeconds(3600))).isZero();
+		assertThat(store.add(Set.of("young"))).isEmpty();
+	}
+
+}

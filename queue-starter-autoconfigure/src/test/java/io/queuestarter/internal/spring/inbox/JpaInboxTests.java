@@ -1,0 +1,114 @@
+package io.queuestarter.internal.spring.inbox;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+
+import javax.sql.DataSource;
+
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.Id;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+
+import io.queuestarter.QueueListener;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Database;
+import io.queuestarter.testkit.QueueApp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * An inbox in the transactions of JPA.
+ */
+@Tag("slow")
+class JpaInboxTests {
+
+	@Test
+	void entityAndInboxAreCommittedTogether() {
+		String topic = Broker.newTopic("payments", 1);
+		Broker.send(topic, null, "fails once");
+		Broker.send(topic, null, "succeeds");
+		String url = Database.h2();
+
+		for (int time = 0; time < 2; time++) {
+			try (QueueApp app = QueueApp.of(Jpa.class, Payments.class).with("topic", topic).with("url", url).start()) {
+				QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 2);
+
+				JdbcTemplate jdbc = new JdbcTemplate(app.bean(DataSource.class));
+				assertThat(jdbc.queryForList("SELECT name FROM Payment", String.class))
+					.containsExactlyInAnyOrder("fails once", "succeeds");
+				assertThat(app.bean(Payments.class).calls).hasValue((time == 0) ? 3 : 0);
+			}
+			Broker.await(Broker.admin().deleteConsumerGroups(List.of(topic)).all());
+		}
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	static class Jpa {
+
+		@Bean
+		DataSource dataSource(@Value("${url}") String url) {
+			return new DriverManagerDataSource(url);
+		}
+
+		@Bean
+		LocalContainerEntityManagerFactoryBean entityManagerFactory(DataSource database) {
+			LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
+			factory.setDataSource(database);
+			factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+			factory.setPackagesToScan(getClass().getPackageName());
+			factory.setJpaPropertyMap(Map.of("hibernate.hbm2ddl.auto", "update"));
+			return factory;
+		}
+
+		@Bean
+		JpaTransactionManager transactionManager(EntityManagerFactory factory) {
+			return new JpaTransactionManager(factory);
+		}
+
+	}
+
+	@Entity(name = "Payment")
+	static class Payment {
+
+		@Id
+		String name = "";
+
+	}
+
+	static class Payments {
+
+		final AtomicInteger calls = new AtomicInteger();
+
+		private final EntityManager entities;
+
+		Payments(EntityManagerFactory factory) {
+			this.entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+		}
+
+		@QueueListener(topics = "${topic}", groupId = "${topic}", inbox = "record")
+		void pay(String name) {
+			Payment payment = new Payment();
+			payment.name = name;
+			this.entities.persist(payment);
+			this.entities.flush();
+			if (this.calls.incrementAndGet() == 1) {
+				throw new IllegalStateException(name);
+			}
+		}
+
+	}
+
+}
