@@ -38,7 +38,7 @@ import org.springframework.util.CustomizableThreadCreator;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.thread.BackgroundScheduler;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.runtime.WorkerThreads;
 import io.queuestarter.internal.spring.background.BackgroundTasks;
 
@@ -136,7 +136,7 @@ class ArchitectureTests {
 				.getPackageName()
 				.contains("engine.delivery")
 					&& (access.getTargetOwner().getSimpleName() + "." + access.getName()).matches(
-							"Delivery.(<init>|claim|clear|sequence)|Attempt.<init>|Assignment.(settled|released)")));
+							"Delivery.(<init>|claim|clear|sequence)|Attempt.<init>|PartitionRange.(settled|released)")));
 
 	@ArchTest
 	static final ArchRule onlyTimeSourceReadsTheSystemClockOrSleeps = noClasses().that()
@@ -156,7 +156,7 @@ class ArchitectureTests {
 	static final ArchRule partsBelowSpringAreGivenTheirClock = noClasses().that()
 		.resideInAnyPackage("..base..", "..engine..", "..control..", "..view..", "..actuate..")
 		.and()
-		.haveNameNotMatching(".*\\.(Deserializers|PartDecoder|LogContext|Surroundings)")
+		.haveNameNotMatching(".*\\.(Deserializers|PartDecoder|LogContext|HandlerEnvironment)")
 		.should()
 		.accessField(TimeSource.class, "SYSTEM");
 
@@ -194,10 +194,10 @@ class ArchitectureTests {
 
 	@ArchTest
 	static final ArchRule fourClassesKnowTheKindsOfTopics = noClasses().that()
-		.haveNameNotMatching(".*\\.(Stage|Admission|Relief|SideTopics)(\\$.*)?")
+		.haveNameNotMatching(".*\\.(TopicRole|Admission|PartitionUnblocker|SideTopics)(\\$.*)?")
 		.should()
 		.dependOnClassesThat()
-		.belongToAnyOf(Stage.Kind.class);
+		.belongToAnyOf(TopicRole.Kind.class);
 
 	@ArchTest
 	static final ArchRule dispatchIsPureJava = classes().that()

@@ -172,11 +172,11 @@ class UserCodeFaultTests {
 	}
 
 	/** Throws what the value names, if the value is meant for this stage. */
-	private static void fault(String stage, String value) {
-		if (value.equals(stage + "-checked")) {
+	private static void fault(String role, String value) {
+		if (value.equals(role + "-checked")) {
 			sneak(new CloneNotSupportedException(value));
 		}
-		if (value.equals(stage + "-error")) {
+		if (value.equals(role + "-error")) {
 			throw new AssertionError(value);
 		}
 	}

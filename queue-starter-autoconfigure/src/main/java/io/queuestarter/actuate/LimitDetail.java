@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.queue.QueueEngine;
 
 /**
  * A limit that operators can change.
@@ -32,7 +32,7 @@ public record LimitDetail(String setting, String lane, @Nullable String configur
 			all.add(new LimitDetail(setting.id(), "", configured, (change != null) ? change.value() : configured,
 					change));
 		}
-		for (QueueEngine lane : queue.servedLanes().isEmpty() ? List.<QueueEngine>of() : queue.engines()) {
+		for (LaneEngine lane : queue.servedLanes().isEmpty() ? List.<LaneEngine>of() : queue.engines()) {
 			Stream.of(LiveSetting.values())
 				.filter(LiveSetting::isForLanes)
 				.forEach((setting) -> all.add(new LimitDetail(setting.id(), lane.lane(), setting.of(lane.ownLimits()),

@@ -25,8 +25,8 @@ import io.queuestarter.internal.control.commands.Command.Action;
 import io.queuestarter.internal.control.commands.LiveSetting;
 import io.queuestarter.internal.control.commands.UnconfirmedException;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.queue.QueueEngine;
 import io.queuestarter.internal.engine.queue.QueueLane;
 import io.queuestarter.internal.view.report.Group;
 
@@ -206,7 +206,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		return queue.engines()
 			.stream()
 			.filter((engine) -> engine.lane().equals(lane))
-			.map(QueueEngine::limits)
+			.map(LaneEngine::limits)
 			.anyMatch((limits) -> limits.rateOwner().isEmpty()
 					&& (limits.rate().records() != null || limits.rate().size() != null));
 	}

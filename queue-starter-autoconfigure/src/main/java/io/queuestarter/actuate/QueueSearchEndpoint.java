@@ -20,10 +20,10 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Reports;
-import io.queuestarter.internal.view.search.Fate;
 import io.queuestarter.internal.view.search.Hit;
 import io.queuestarter.internal.view.search.Query;
 import io.queuestarter.internal.view.search.RecordSearch;
+import io.queuestarter.internal.view.search.RecordStatus;
 
 /** Endpoint {@code queuesearch}: where a record is, and which records are scheduled. */
 @Endpoint(id = "queuesearch", defaultAccess = Access.READ_ONLY)
@@ -130,12 +130,12 @@ public class QueueSearchEndpoint {
 	 * @param key its key, or {@code null}
 	 * @param payload its payload, or {@code null}
 	 */
-	public record FoundRecord(String position, String place, @Nullable String id, Instant timestamp, Fate.State state,
-			@Nullable WaitReason waitsFor, @Nullable Instant until, @Nullable String instance, @Nullable String error,
-			@Nullable String key, @Nullable String payload) {
+	public record FoundRecord(String position, String place, @Nullable String id, Instant timestamp,
+			RecordStatus.State state, @Nullable WaitReason waitsFor, @Nullable Instant until, @Nullable String instance,
+			@Nullable String error, @Nullable String key, @Nullable String payload) {
 
 		static FoundRecord of(Hit hit, Contents contents) {
-			Fate fate = hit.fate();
+			RecordStatus fate = hit.fate();
 			Hit.Excerpts excerpts = hit.excerpts().get();
 			return new FoundRecord(hit.position(), hit.place(), contents.shown() ? hit.id() : null, hit.timestamp(),
 					fate.state(), fate.waitsFor(), fate.until(), fate.instance(), fate.error(), excerpts.key(),

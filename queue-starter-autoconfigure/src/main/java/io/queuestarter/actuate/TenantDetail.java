@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.dispatch.TenantLoad;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.queue.QueueEngine;
 import io.queuestarter.internal.view.report.Group;
 import io.queuestarter.internal.view.report.Report;
 import io.queuestarter.internal.view.report.TenantStatus;
@@ -52,7 +52,7 @@ public record TenantDetail(@Nullable String name, String lane, int inFlight, Lis
 
 	private static Map<Key, Supplier<Excerpt>> names(Queue queue, Contents contents) {
 		Map<Key, Supplier<Excerpt>> names = new HashMap<>();
-		for (QueueEngine lane : queue.engines()) {
+		for (LaneEngine lane : queue.engines()) {
 			String part = "header:" + lane.settings().properties().sharingHeader();
 			for (TenantLoad tenant : contents.shown() ? lane.dispatcher().tenants() : List.<TenantLoad>of()) {
 				names.put(new Key(lane.lane(), TenantStatus.idOf(queue, tenant.name())),

@@ -24,7 +24,7 @@ final class AttemptJournal implements AttemptObserver {
 	@Override
 	public Observed begin(String queue, String group, Attempt attempt) {
 		// A scheduled or moved record runs as a copy in another topic.
-		ConsumerRecord<?, ?> record = attempt.delivery().assignment().stage().original(attempt.record());
+		ConsumerRecord<?, ?> record = attempt.delivery().range().role().original(attempt.record());
 		String key = key(new TopicPartition(record.topic(), record.partition()), record.offset());
 		return new Observed() {
 

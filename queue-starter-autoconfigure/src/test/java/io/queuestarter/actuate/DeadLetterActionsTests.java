@@ -41,7 +41,7 @@ import io.queuestarter.internal.control.jobs.model.Edit;
 import io.queuestarter.internal.control.jobs.model.JobStatus;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
-import io.queuestarter.internal.engine.delivery.headers.History;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.Http.Answer;
@@ -97,7 +97,8 @@ class DeadLetterActionsTests {
 		letter("plans", "order", "com.acme.Declined");
 		letter("plans", "order", "com.acme.Declined");
 		letter("plans", "order", "com.acme.Expired");
-		letter("plans", "order", "com.acme.Declined", (headers) -> headers.add(History.MERGES, Broker.bytes("3")));
+		letter("plans", "order", "com.acme.Declined",
+				(headers) -> headers.add(HeaderHistory.MERGES, Broker.bytes("3")));
 		letter("plans", "order", "com.acme.Declined", (headers) -> headers.remove(KafkaHeaders.DLT_ORIGINAL_TOPIC)
 			.add(KafkaHeaders.DLT_ORIGINAL_TOPIC, Broker.bytes("elsewhere")));
 		Broker.send(topic("plans") + "-dlq", "key", "no headers");

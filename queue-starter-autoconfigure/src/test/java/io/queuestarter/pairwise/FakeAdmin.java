@@ -180,9 +180,7 @@ record FakeAdmin(FakeKafka kafka, BooleanSupplier isCutOff) implements Invocatio
 		require(!group.equals(World.GROUP) || this.kafka.members.isEmpty(), Errors.UNKNOWN_MEMBER_ID);
 		Map<TopicPartition, Errors> errors = new HashMap<>();
 		commits.forEach((partition, commit) -> {
-			// Kafka's client repeats a commit for an unknown partition until it times
-			// out.
-			errors.put(partition, !this.kafka.exists(partition) ? Errors.REQUEST_TIMED_OUT
+			errors.put(partition, !this.kafka.exists(partition) ? Errors.UNKNOWN_TOPIC_OR_PARTITION
 					: (commit.metadata().length() > MOST_METADATA) ? Errors.OFFSET_METADATA_TOO_LARGE : Errors.NONE);
 			if (errors.get(partition) == Errors.NONE) {
 				this.kafka.groups.computeIfAbsent(group, (name) -> new HashMap<>()).put(partition, commit);

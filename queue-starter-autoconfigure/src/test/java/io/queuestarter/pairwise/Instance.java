@@ -30,12 +30,12 @@ import io.queuestarter.internal.engine.consumer.IntakeListener;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.handler.BatchHandlerRunner;
+import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
-import io.queuestarter.internal.engine.handler.Surroundings;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.queue.QueueEngine;
 import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.background.BackgroundTasks;
@@ -149,7 +149,7 @@ final class Instance {
 		return GroupSummary.of(this.reports.of(this.queue), this.commands.pauses());
 	}
 
-	private void bind(QueueEngine engine) {
+	private void bind(LaneEngine engine) {
 		PartDecoder bytes = PartDecoder.single("value", new ByteArrayDeserializer());
 		RecordDecoder decoder = new RecordDecoder(bytes, bytes);
 		Consumer<?, ?> none = this.member.proxy();
@@ -157,13 +157,13 @@ final class Instance {
 			engine.runners()
 				.bind(new BatchHandlerRunner(decoder,
 						(records, call, unused) -> this.handler.handle(records, (HandlerCall) call), none,
-						engine.opener(), Surroundings.NONE));
+						engine.opener(), HandlerEnvironment.NONE));
 		}
 		else {
 			engine.runners()
 				.bind(new HandlerRunner(decoder,
 						(record, call, unused) -> this.handler.handle(List.of(record), (HandlerCall) call), none,
-						engine.opener(), Surroundings.NONE));
+						engine.opener(), HandlerEnvironment.NONE));
 		}
 	}
 

@@ -18,8 +18,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
-import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -137,9 +137,8 @@ class KafkaContractTests {
 			.isThrownBy(() -> groups.commit(this.topic, Map.of(this.first, new OffsetAndMetadata(8, "x".repeat(4097)))))
 			.withCauseInstanceOf(OffsetMetadataTooLarge.class);
 		assertThatExceptionOfType(ClusterException.class)
-			.isThrownBy(() -> groups.within(Duration.ofSeconds(1))
-				.commit(this.topic, Map.of(new TopicPartition(this.topic, 2), full)))
-			.withCauseInstanceOf(TimeoutException.class);
+			.isThrownBy(() -> groups.commit(this.topic, Map.of(new TopicPartition(this.topic, 2), full)))
+			.withCauseInstanceOf(UnknownTopicOrPartitionException.class);
 		assertThat(groups.commits(this.topic)).isEqualTo(Map.of(this.first, full));
 		assertThat(groups.names()).contains(this.topic);
 	}

@@ -21,8 +21,8 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.queue.QueueEngine;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.setting.QueueProperties;
 
@@ -271,7 +271,7 @@ final class Rules {
 				.forEach((view) -> require(!view.commit().truncated(),
 						"Finished work stays finished: the commit of %s is truncated", view.partition()));
 			instance.queue.records().forEach((records) -> records.first(20).forEach(this::requireReason));
-			for (QueueEngine engine : instance.queue.engines()) {
+			for (LaneEngine engine : instance.queue.engines()) {
 				if (engine.dispatcher().inFlight() >= engine.dispatcher().limit()) {
 					this.busy.put(List.of(instance, engine.lane()), this.world.millis());
 				}

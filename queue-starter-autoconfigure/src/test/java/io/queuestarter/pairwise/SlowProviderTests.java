@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.queue.QueueEngine;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -335,7 +335,7 @@ class SlowProviderTests {
 		providers.perSecond = perSecond;
 		providers.healthyMillis = healthyMillis;
 		providers.slowMillis = slowMillis;
-		QueueEngine lane = providers.queue().engines().get(0);
+		LaneEngine lane = providers.queue().engines().get(0);
 
 		providers.run(30);
 		assertThat(lane.slowRecordsSince() != null).isEqualTo(isReported);

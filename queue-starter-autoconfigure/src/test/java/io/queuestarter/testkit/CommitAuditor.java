@@ -49,7 +49,7 @@ public final class CommitAuditor {
 
 	private final AtomicInteger commits = new AtomicInteger();
 
-	private final AtomicInteger assignments = new AtomicInteger();
+	private final AtomicInteger ranges = new AtomicInteger();
 
 	private final AtomicInteger revocations = new AtomicInteger();
 
@@ -92,8 +92,8 @@ public final class CommitAuditor {
 	}
 
 	/** Number of times that partitions were assigned to a consumer. */
-	public int assignments() {
-		return this.assignments.get();
+	public int ranges() {
+		return this.ranges.get();
 	}
 
 	/** Number of times that partitions were revoked from a consumer, or lost. */
@@ -264,7 +264,7 @@ public final class CommitAuditor {
 			public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
 				partitions.forEach((partition) -> Audit.this.attempted.put(partition, -1L));
 				if (!partitions.isEmpty()) {
-					CommitAuditor.this.assignments.incrementAndGet();
+					CommitAuditor.this.ranges.incrementAndGet();
 				}
 				this.delegate.onPartitionsAssigned(partitions);
 			}

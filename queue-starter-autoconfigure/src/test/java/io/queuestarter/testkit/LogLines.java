@@ -3,6 +3,8 @@ package io.queuestarter.testkit;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 import ch.qos.logback.classic.Level;
@@ -23,6 +25,8 @@ public final class LogLines implements AutoCloseable {
 	/** Kafka's clients are quiet in tests, unless somebody listens to all loggers. */
 	private final Logger clients = (Logger) LoggerFactory.getLogger("org.apache.kafka.clients");
 
+	private final Set<Thread> ignored = ConcurrentHashMap.newKeySet();
+
 	private final Logger logger;
 
 	private final @Nullable Level levelBefore;
@@ -31,7 +35,7 @@ public final class LogLines implements AutoCloseable {
 
 		@Override
 		protected void append(ILoggingEvent event) {
-			if (isLate()) {
+			if (isLate() || LogLines.this.ignored.contains(Thread.currentThread())) {
 				return;
 			}
 			// It is that of the thread that asks first.
@@ -66,6 +70,19 @@ public final class LogLines implements AutoCloseable {
 	/** Listens to a logger, which has the level meanwhile. */
 	public static LogLines of(String logger, Level level) {
 		return new LogLines((Logger) LoggerFactory.getLogger(logger), level);
+	}
+
+	/**
+	 * Leaves out the other threads that run now, such as the clients that all tests
+	 * share.
+	 */
+	public LogLines withoutEarlierThreads() {
+		Thread.getAllStackTraces()
+			.keySet()
+			.stream()
+			.filter((thread) -> thread != Thread.currentThread())
+			.forEach(this.ignored::add);
+		return this;
 	}
 
 	/** Texts of the lines of a level. */

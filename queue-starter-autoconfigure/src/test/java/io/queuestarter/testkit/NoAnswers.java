@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.attempt.Answers;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
 
 /**
  * Notes every answer and draws no consequence.
  */
-public final class NoAnswers implements Answers {
+public final class NoAnswers implements AttemptResultListener {
 
 	private final List<String> received = new CopyOnWriteArrayList<>();
 

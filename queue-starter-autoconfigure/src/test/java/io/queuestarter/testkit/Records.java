@@ -17,9 +17,9 @@ import org.apache.kafka.common.record.TimestampType;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -98,18 +98,18 @@ public final class Records {
 	/**
 	 * An assignment that starts at offset 0, with room for 10,000 records and a mebibyte.
 	 */
-	public static Assignment assignment(Dispatcher<Delivery> dispatcher) {
+	public static PartitionRange range(Dispatcher<Delivery> dispatcher) {
 		ByteBudget common = new ByteBudget(1 << 20, () -> {
 		});
-		return assignment(dispatcher, 0, OffsetRanges.EMPTY, common, () -> {
+		return range(dispatcher, 0, OffsetRanges.EMPTY, common, () -> {
 		});
 	}
 
-	public static Assignment assignment(Dispatcher<Delivery> dispatcher, long watermark, OffsetRanges restored,
+	public static PartitionRange range(Dispatcher<Delivery> dispatcher, long watermark, OffsetRanges restored,
 			ByteBudget common, Runnable headListener) {
 		ByteBudget own = new ByteBudget(1 << 20, () -> {
 		});
-		return new Assignment(partition(0), Stage.source(partition(0).topic()),
+		return new PartitionRange(partition(0), TopicRole.source(partition(0).topic()),
 				new Progress(watermark, new AckedSet(restored, 0), -1), 10_000, new AckedSetCodec(),
 				PartitionTasks.of(dispatcher.open(0)), common, own, headListener);
 	}

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import io.queuestarter.internal.control.jobs.model.Edit;
 import io.queuestarter.internal.control.jobs.model.JobStatus;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
-import io.queuestarter.internal.engine.delivery.headers.History;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Provenance;
 import io.queuestarter.internal.engine.queue.QueueState;
@@ -86,7 +86,7 @@ class ReleasedApiTests {
 	 */
 	@Test
 	void rareHeadersAndValuesKeepTheirNames() {
-		assertThat(List.of(Origin.HEADER, Provenance.SEAL, History.MERGES, DeadLetterHeaders.DROPPED_BYTES,
+		assertThat(List.of(Origin.HEADER, Provenance.SEAL, HeaderHistory.MERGES, DeadLetterHeaders.DROPPED_BYTES,
 				Edit.EDITED_FROM))
 			.containsExactly("kafka_queue-origin", "kafka_queue-seal", "kafka_queue-merges",
 					"kafka_queue-dropped-bytes", "kafka_queue-edited-from");

@@ -21,7 +21,7 @@ public final class QueueControl implements QueueEvents {
 
 	private static final Duration COMMANDS = Duration.ofSeconds(2);
 
-	private static final Duration COMMANDS_AT_REST = Duration.ofSeconds(6);
+	private static final Duration COMMANDS_WHILE_IDLE = Duration.ofSeconds(6);
 
 	private final Queue queue;
 
@@ -29,7 +29,7 @@ public final class QueueControl implements QueueEvents {
 
 	private final Commands commands;
 
-	private final Rest rest;
+	private final IdleTracker idle;
 
 	private final TopicMonitor topics;
 
@@ -44,8 +44,8 @@ public final class QueueControl implements QueueEvents {
 	QueueControl(Queue queue, TopicCatalog catalog) {
 		this.queue = queue;
 		this.catalog = catalog;
-		this.rest = new Rest(queue);
-		this.commands = new Commands(queue, this.rest::isResting);
+		this.idle = new IdleTracker(queue);
+		this.commands = new Commands(queue, this.idle::isIdle);
 		this.readCommands = new RecurringTask(this::read, queue::isClosed);
 		this.expireCommands = new RecurringTask(this::expire, queue::isClosed);
 		this.surveyTopics = new RecurringTask(this::survey, queue::isClosed);
@@ -72,13 +72,13 @@ public final class QueueControl implements QueueEvents {
 
 	/** Whether a check of several queues may leave out its turn. */
 	public static boolean skips(Collection<Queue> queues, String check) {
-		return !queues.isEmpty() && queues.stream().allMatch((queue) -> of(queue).rest.isResting())
-				&& of(queues.iterator().next()).rest.skips(check);
+		return !queues.isEmpty() && queues.stream().allMatch((queue) -> of(queue).idle.isIdle())
+				&& of(queues.iterator().next()).idle.skips(check);
 	}
 
 	@Override
 	public void topicsChanged() {
-		this.rest.end();
+		this.idle.markBusy();
 		this.topics.searchSoon();
 		Stream.of(this.readCommands, this.expireCommands, this.surveyTopics, this.placeSidePartitions)
 			.forEach(RecurringTask::wake);
@@ -87,27 +87,27 @@ public final class QueueControl implements QueueEvents {
 	@Override
 	public void firstRecordOf(String source) {
 		if (!this.queue.topics().isPrepared(source)) {
-			this.rest.end();
+			this.idle.markBusy();
 			this.surveyTopics.wake();
 		}
 	}
 
 	private Duration read() {
 		this.commands.look();
-		return this.rest.isResting() ? COMMANDS_AT_REST : COMMANDS;
+		return this.idle.isIdle() ? COMMANDS_WHILE_IDLE : COMMANDS;
 	}
 
 	/** Apart from reading, so that a pause also ends in time without a broker. */
 	private Duration expire() {
 		this.commands.apply();
-		if (this.rest.look(this.commands)) {
+		if (this.idle.look(this.commands)) {
 			this.readCommands.wake();
 		}
 		return COMMANDS.dividedBy(2);
 	}
 
 	private Duration survey() {
-		return this.topics.survey(() -> this.rest.skips("survey"), this.commands.isReadable());
+		return this.topics.survey(() -> this.idle.skips("survey"), this.commands.isReadable());
 	}
 
 	/**
@@ -138,8 +138,8 @@ public final class QueueControl implements QueueEvents {
 		return this.commands;
 	}
 
-	public Rest rest() {
-		return this.rest;
+	public IdleTracker idle() {
+		return this.idle;
 	}
 
 	public RecurringTask readCommands() {

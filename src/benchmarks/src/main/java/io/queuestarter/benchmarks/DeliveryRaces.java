@@ -22,11 +22,11 @@ import org.openjdk.jcstress.infra.results.ZZ_Result;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.attempt.Answers;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -47,7 +47,7 @@ public final class DeliveryRaces {
 			CircuitBreakerRegistry.ofDefaults(), null, new ManualClock())
 		.of(null);
 
-	private static final Answers NO_ANSWERS = new NoAnswers();
+	private static final AttemptResultListener NO_ANSWERS = new NoAnswers();
 
 	private static final Dispatcher<Delivery> DISPATCHER = new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true,
 			() -> {
@@ -59,11 +59,11 @@ public final class DeliveryRaces {
 	private static Delivery delivery() {
 		ByteBudget budget = new ByteBudget(100, () -> {
 		});
-		Assignment assignment = new Assignment(new TopicPartition("orders", 0), Stage.source("orders"),
+		PartitionRange range = new PartitionRange(new TopicPartition("orders", 0), TopicRole.source("orders"),
 				Progress.UNKNOWN, 1, new AckedSetCodec(), PartitionTasks.of(DISPATCHER.open(0)), budget, budget, () -> {
 				});
-		return assignment.admit(new ConsumerRecord<>("orders", 0, 0, 0, TimestampType.CREATE_TIME, -1, 1, null,
-				new byte[1], new RecordHeaders(), Optional.empty()), RecordContext.DEFAULT, 0);
+		return range.admit(new ConsumerRecord<>("orders", 0, 0, 0, TimestampType.CREATE_TIME, -1, 1, null, new byte[1],
+				new RecordHeaders(), Optional.empty()), RecordContext.DEFAULT, 0);
 	}
 
 	private static Attempt start(Delivery delivery) {
@@ -108,9 +108,9 @@ public final class DeliveryRaces {
 		 */
 		@Arbiter
 		public void arbiter(ZZJ_Result result) {
-			Assignment assignment = this.delivery.assignment();
-			result.r3 = (assignment.outstanding() == 0 && assignment.memory().bytes().held() == 0)
-					? assignment.ledger().advance() : -1;
+			PartitionRange range = this.delivery.range();
+			result.r3 = (range.outstanding() == 0 && range.memory().bytes().held() == 0) ? range.ledger().advance()
+					: -1;
 		}
 
 	}
@@ -195,7 +195,7 @@ public final class DeliveryRaces {
 	}
 
 	/** Draws no consequence. */
-	private static final class NoAnswers implements Answers {
+	private static final class NoAnswers implements AttemptResultListener {
 
 		@Override
 		public void handled(Attempt attempt) {

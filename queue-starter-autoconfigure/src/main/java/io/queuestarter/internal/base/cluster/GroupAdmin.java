@@ -91,7 +91,7 @@ public final class GroupAdmin {
 	 * @return waits for the answer, and throws as {@link #commits} does
 	 */
 	public Supplier<Map<TopicPartition, OffsetAndMetadata>> requestCommits(String group) {
-		Denials denials = this.requests.denials("group");
+		DenialBackoff denials = this.requests.denials("group");
 		ClusterException denial = this.requests.isQuiet() ? denials.standing(group, this::visible) : null;
 		if (denial != null) {
 			return () -> {

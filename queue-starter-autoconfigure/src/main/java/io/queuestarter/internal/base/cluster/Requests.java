@@ -31,15 +31,15 @@ import org.springframework.core.NestedExceptionUtils;
  * @param descriptions describes topics for checks that repeat
  * @param commits gathers the requests for the commits of groups
  */
-record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, Map<String, Denials> denials,
-		Descriptions descriptions, Gathering<Map<TopicPartition, OffsetAndMetadata>> commits) {
+record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, Map<String, DenialBackoff> denials,
+		TopicDescriber descriptions, RequestBatcher<Map<TopicPartition, OffsetAndMetadata>> commits) {
 
 	/** Lets the client end a request first, so that it is not sent after it failed. */
 	private static final long MARGIN_MILLIS = 2_000;
 
 	Requests(AdminConnection connection) {
-		this(connection, Duration.ofSeconds(10), false, new ConcurrentHashMap<>(), new Descriptions(),
-				new Gathering<>());
+		this(connection, Duration.ofSeconds(10), false, new ConcurrentHashMap<>(), new TopicDescriber(),
+				new RequestBatcher<>());
 	}
 
 	Requests quietly() {
@@ -54,8 +54,8 @@ record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, M
 		return (int) Math.min(this.timeout.toMillis(), Integer.MAX_VALUE);
 	}
 
-	Denials denials(String kind) {
-		return this.denials.computeIfAbsent(kind, (key) -> new Denials(this.connection.time()::nanoTime));
+	DenialBackoff denials(String kind) {
+		return this.denials.computeIfAbsent(kind, (key) -> new DenialBackoff(this.connection.time()::nanoTime));
 	}
 
 	/** Runs a request for one resource, unless a recent denial answers it. */

@@ -90,7 +90,7 @@ public final class TopicAdmin {
 	 */
 	public Map<String, TopicState> states(Collection<String> topics) {
 		Map<String, TopicState> states = new HashMap<>();
-		Denials denials = this.requests.denials("topic");
+		DenialBackoff denials = this.requests.denials("topic");
 		Set<String> asked = new HashSet<>();
 		for (String topic : topics) {
 			if (topic.length() > TopicState.LONGEST_NAME) {
@@ -118,7 +118,7 @@ public final class TopicAdmin {
 		return new DescribeTopicsOptions().includeAuthorizedOperations(true).timeoutMs(this.requests.millis());
 	}
 
-	private TopicState state(String topic, KafkaFuture<TopicDescription> answer, Denials denials) {
+	private TopicState state(String topic, KafkaFuture<TopicDescription> answer, DenialBackoff denials) {
 		try {
 			return denials.note(topic, () -> this.requests.find("describe topic '" + topic + "'", answer))
 				.map(TopicState::of)
@@ -137,11 +137,11 @@ public final class TopicAdmin {
 	 * @param topics their names
 	 * @return the answers to come
 	 */
-	public TopicSightings sight(Collection<String> topics) {
-		Descriptions descriptions = this.requests.descriptions();
+	public PendingDescriptions sight(Collection<String> topics) {
+		TopicDescriber descriptions = this.requests.descriptions();
 		return this.requests.send((admin) -> {
 			Map<String, KafkaFuture<TopicDescription>> answers = descriptions.of(admin, topics, options());
-			return new TopicSightings(descriptions.cluster(answers.values(), () -> clusterId(admin)), answers);
+			return new PendingDescriptions(descriptions.cluster(answers.values(), () -> clusterId(admin)), answers);
 		});
 	}
 

@@ -31,7 +31,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 
 	private final Scanners scanners;
 
-	private final Map<KafkaCluster, LetterCensus> censuses = new ConcurrentHashMap<>();
+	private final Map<KafkaCluster, DeadLetterCounter> censuses = new ConcurrentHashMap<>();
 
 	private final SearchSettings settings;
 
@@ -85,7 +85,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 							}
 						}
 						return (found.size() < search.limit() && compared.get() < this.settings.maxScan())
-								? Verdict.NEXT : Verdict.STOP;
+								? ScanDecision.NEXT : ScanDecision.STOP;
 					});
 				plan.positions().putAll(scan.next());
 				scanned += scan.scanned();
@@ -150,7 +150,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 							if (source.owns(letter)) {
 								found.set(view.of(letter, log.resolved().contains(offset)));
 							}
-							return Verdict.STOP;
+							return ScanDecision.STOP;
 						});
 			if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
 				throw new BrowseException(partition + "@" + offset + " could not be read before the timeout", null);
@@ -171,9 +171,10 @@ public final class DeadLetterBrowser implements AutoCloseable {
 		Map<LetterSource, SourceOverview> found = new HashMap<>();
 		sources.stream()
 			.collect(Collectors.groupingBy(LetterSource::cluster))
-			.forEach((cluster, own) -> found
-				.putAll(this.censuses.computeIfAbsent(cluster, (key) -> new LetterCensus(cluster, this.scanners))
-					.count(own, isQuiet)));
+			.forEach((cluster,
+					own) -> found.putAll(this.censuses
+						.computeIfAbsent(cluster, (key) -> new DeadLetterCounter(cluster, this.scanners))
+						.count(own, isQuiet)));
 		return sources.stream().map((source) -> Objects.requireNonNull(found.get(source))).toList();
 	}
 

@@ -197,11 +197,11 @@ public final class LetterFilter {
 				case "reason" -> reason(trimmed);
 				case "header" -> header(value);
 				case "key" -> {
-					Text text = new Text(value);
+					ByteSearch text = new ByteSearch(value);
 					add(name, value, (letter) -> text.isAllOf(letter.record().key()));
 				}
 				case "contains" -> {
-					Text text = new Text(value);
+					ByteSearch text = new ByteSearch(value);
 					add(name, value, (letter) -> text.isPartOf(letter.record().value()));
 				}
 				case "topic" -> {
@@ -255,7 +255,7 @@ public final class LetterFilter {
 				add("header", name, (letter) -> letter.record().headers().lastHeader(name) != null);
 				return;
 			}
-			Text text = new Text(value.substring(separator + 1));
+			ByteSearch text = new ByteSearch(value.substring(separator + 1));
 			add("header", name + value.substring(separator), (letter) -> {
 				for (Header header : letter.record().headers().headers(name)) {
 					if (text.isAllOf(header.value())) {

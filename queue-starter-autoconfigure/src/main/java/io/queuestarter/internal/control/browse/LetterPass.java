@@ -54,7 +54,7 @@ public final class LetterPass {
 				scanner, deadline);
 		Scan scan = scanner.scan(plan.positions(), plan.ends(), Long.MAX_VALUE, deadline.remaining(), (letter) -> {
 			this.visitor.accept(letter, plan.isResolved(letter));
-			return Verdict.NEXT;
+			return ScanDecision.NEXT;
 		});
 		plan.positions().putAll(scan.next());
 		this.positions.putAll(scan.next());

@@ -122,7 +122,7 @@ public final class LetterScanner implements AutoCloseable {
 	 * @throws BrowseException if the broker returned an error
 	 */
 	public Scan scan(Map<TopicPartition, Long> positions, Map<TopicPartition, Long> ends, long maxScan,
-			Duration timeout, Function<DeadLetter, Verdict> visitor) {
+			Duration timeout, Function<DeadLetter, ScanDecision> visitor) {
 		Deadline deadline = new Deadline(timeout, this.nanoTime);
 		ScanProgress progress = new ScanProgress(positions, ends, maxScan, visitor);
 		Set<TopicPartition> open = progress.open();

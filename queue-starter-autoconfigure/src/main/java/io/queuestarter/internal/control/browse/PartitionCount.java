@@ -21,7 +21,7 @@ final class PartitionCount {
 
 	private final LetterLog log;
 
-	private final Tally.Names names;
+	private final LetterStatistics.Names names;
 
 	/**
 	 * By their first offset.
@@ -36,7 +36,7 @@ final class PartitionCount {
 	/**
 	 * Takes over what still holds of an earlier count.
 	 */
-	PartitionCount(LetterSource source, LetterLog log, @Nullable PartitionCount earlier, Tally.Names names) {
+	PartitionCount(LetterSource source, LetterLog log, @Nullable PartitionCount earlier, LetterStatistics.Names names) {
 		this.names = names;
 		this.source = source;
 		this.log = log;
@@ -103,7 +103,7 @@ final class PartitionCount {
 	}
 
 	static TopicOverview overview(String topic, List<PartitionCount> partitions) {
-		Tally all = new Tally();
+		LetterStatistics all = new LetterStatistics();
 		long toScan = 0;
 		long left = 0;
 		for (PartitionCount partition : partitions) {
@@ -116,7 +116,7 @@ final class PartitionCount {
 
 	private static final class Block {
 
-		private final Tally tally = new Tally();
+		private final LetterStatistics tally = new LetterStatistics();
 
 		/**
 		 * The offsets below are counted.

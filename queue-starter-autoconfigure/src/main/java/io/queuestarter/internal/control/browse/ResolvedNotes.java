@@ -149,7 +149,7 @@ public final class ResolvedNotes {
 					.put(record.offset(), offsetsIn(record.record())
 						.orElseThrow(() -> unreadable(source, record.partition(), record.offset())));
 			}
-			return Verdict.NEXT;
+			return ScanDecision.NEXT;
 		});
 		if (scan.stoppedBy() != StoppedBy.END) {
 			throw new BrowseException(

@@ -26,12 +26,12 @@ final class ScanProgress {
 
 	private final long maxScan;
 
-	private final Function<DeadLetter, Verdict> visitor;
+	private final Function<DeadLetter, ScanDecision> visitor;
 
 	private long scanned;
 
 	ScanProgress(Map<TopicPartition, Long> positions, Map<TopicPartition, Long> ends, long maxScan,
-			Function<DeadLetter, Verdict> visitor) {
+			Function<DeadLetter, ScanDecision> visitor) {
 		this.next = new HashMap<>(positions);
 		this.ends = ends;
 		this.maxScan = maxScan;
@@ -89,9 +89,9 @@ final class ScanProgress {
 			return StoppedBy.MAX_SCAN;
 		}
 		this.scanned++;
-		Verdict verdict = this.visitor.apply(new DeadLetter(record, partition));
+		ScanDecision verdict = this.visitor.apply(new DeadLetter(record, partition));
 		moved(partition, record.offset() + 1);
-		return (verdict == Verdict.STOP) ? StoppedBy.LIMIT : null;
+		return (verdict == ScanDecision.STOP) ? StoppedBy.LIMIT : null;
 	}
 
 	/** Advances a partition, also past offsets without records (transaction markers). */

@@ -63,11 +63,11 @@ final class CommandCommits {
 	}
 
 	/** Returns the sheets of the queue. */
-	Map<TopicPartition, CommandSheet> read(boolean isQuiet) {
+	Map<TopicPartition, CommandMetadata> read(boolean isQuiet) {
 		GroupAdmin groups = cluster().groups();
-		Map<TopicPartition, CommandSheet> sheets = new HashMap<>();
+		Map<TopicPartition, CommandMetadata> sheets = new HashMap<>();
 		(isQuiet ? groups.quietly() : groups).commits(this.group).forEach((place, commit) -> {
-			CommandSheet sheet = CommandSheet.of(commit);
+			CommandMetadata sheet = CommandMetadata.of(commit);
 			if (this.places.owns(place, sheet)) {
 				sheets.put(place, sheet);
 				note(place, commit, sheet);
@@ -77,7 +77,7 @@ final class CommandCommits {
 		return sheets;
 	}
 
-	private void note(TopicPartition place, OffsetAndMetadata commit, CommandSheet sheet) {
+	private void note(TopicPartition place, OffsetAndMetadata commit, CommandMetadata sheet) {
 		Stored last = this.stored.get(place);
 		long since = (last != null && last.sheet().equals(sheet)) ? last.sinceNanos() : this.time.nanoTime();
 		this.stored.put(place, new Stored(commit, sheet, since));
@@ -131,10 +131,10 @@ final class CommandCommits {
 	 * @param reservesPause whether room for a pause of the whole queue must be left
 	 * @return the form that was stored, or nothing if none fits
 	 */
-	Optional<CommandSheet> write(TopicPartition place, CommandSheet sheet, boolean reservesPause) {
+	Optional<CommandMetadata> write(TopicPartition place, CommandMetadata sheet, boolean reservesPause) {
 		Stored last = this.stored.get(place);
 		long offset = (last != null) ? last.commit().offset() : ends(List.of(place)).getOrDefault(place, 0L);
-		for (CommandSheet form : TEXT_LENGTHS.stream().map(sheet::shortened).distinct().toList()) {
+		for (CommandMetadata form : TEXT_LENGTHS.stream().map(sheet::shortened).distinct().toList()) {
 			String text = form.text(reservesPause);
 			if (text.length() <= AckedSetCodec.MAX_LENGTH && fits(place, new OffsetAndMetadata(offset, text))) {
 				return Optional.of(form);
@@ -183,7 +183,7 @@ final class CommandCommits {
 			else if (isUnchangedFor(place, SETTLED)) {
 				// Nobody repairs a change that a commit without a heading has
 				// overwritten.
-				due.put(place, new OffsetAndMetadata(offset, CommandSheet.emptyOf(this.places.queue()).text(false)));
+				due.put(place, new OffsetAndMetadata(offset, CommandMetadata.emptyOf(this.places.queue()).text(false)));
 			}
 		});
 		if (!due.isEmpty()) {
@@ -193,7 +193,7 @@ final class CommandCommits {
 
 	private void commit(Map<TopicPartition, OffsetAndMetadata> commits) {
 		cluster().groups().commit(this.group, commits);
-		commits.forEach((place, commit) -> note(place, commit, CommandSheet.of(commit)));
+		commits.forEach((place, commit) -> note(place, commit, CommandMetadata.of(commit)));
 	}
 
 	/** Needs the permission DELETE on the group. */
@@ -214,7 +214,7 @@ final class CommandCommits {
 		return this.group;
 	}
 
-	private record Stored(OffsetAndMetadata commit, CommandSheet sheet, long sinceNanos) {
+	private record Stored(OffsetAndMetadata commit, CommandMetadata sheet, long sinceNanos) {
 
 		/** Whether its format is unknown, so that its offset may mean something. */
 		boolean isUnknown() {

@@ -53,7 +53,7 @@ final class CommandMigration {
 		if (this.store.mayHidePause()) {
 			return;
 		}
-		Map<TopicPartition, CommandSheet> empty = onSources(CommandStore.WATCH);
+		Map<TopicPartition, CommandMetadata> empty = onSources(CommandStore.WATCH);
 		empty.values().removeIf((sheet) -> !sheet.isEmpty(this.time.now()));
 		delete(empty.keySet());
 		if (this.places.sideTopics().exist()) {
@@ -64,8 +64,8 @@ final class CommandMigration {
 		}
 	}
 
-	private Map<TopicPartition, CommandSheet> onSources(Duration unchanged) {
-		Map<TopicPartition, CommandSheet> sheets = new HashMap<>(this.store.sheets());
+	private Map<TopicPartition, CommandMetadata> onSources(Duration unchanged) {
+		Map<TopicPartition, CommandMetadata> sheets = new HashMap<>(this.store.sheets());
 		sheets.entrySet()
 			.removeIf((sheet) -> !this.places.isOnSource(sheet.getKey(), sheet.getValue())
 					|| !this.store.commits().isUnchangedFor(sheet.getKey(), unchanged));
@@ -75,12 +75,12 @@ final class CommandMigration {
 	private void move(TopicPartition from, Command command) {
 		List<TopicPartition> side = this.places.candidates(command.target())
 			.stream()
-			.filter((place) -> !this.places.isOnSource(place, CommandSheet.EMPTY))
+			.filter((place) -> !this.places.isOnSource(place, CommandMetadata.EMPTY))
 			.toList();
 		if (side.isEmpty()) {
 			return;
 		}
-		CommandSheet.Source source = this.places.source(side.get(0).topic());
+		CommandMetadata.Source source = this.places.source(side.get(0).topic());
 		this.store.read();
 		if (this.store.repair() || this.store.mayHidePause() || !commandsAt(from).contains(command)) {
 			return;
@@ -113,7 +113,7 @@ final class CommandMigration {
 	}
 
 	private List<Command> commandsAt(TopicPartition place) {
-		return this.store.sheets().getOrDefault(place, CommandSheet.EMPTY).inForce(this.time.now());
+		return this.store.sheets().getOrDefault(place, CommandMetadata.EMPTY).inForce(this.time.now());
 	}
 
 	private void delete(Set<TopicPartition> empty) {

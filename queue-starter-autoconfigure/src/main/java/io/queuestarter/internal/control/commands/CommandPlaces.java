@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.TopicState;
-import io.queuestarter.internal.control.commands.CommandSheet.Source;
+import io.queuestarter.internal.control.commands.CommandMetadata.Source;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
@@ -41,20 +41,20 @@ record CommandPlaces(String queue, Predicate<String> consumes, SideTopics sideTo
 	 * Queues of one group share no source. A queue keeps its commands if either its id or
 	 * its topics change.
 	 */
-	boolean owns(TopicPartition place, CommandSheet sheet) {
+	boolean owns(TopicPartition place, CommandMetadata sheet) {
 		Source source = sheet.source();
 		return this.queue.equals(sheet.queue())
 				|| this.consumes.test((source != null) ? source.topic() : sourceOf(place.topic()));
 	}
 
 	/** Whether a commit is on a topic that other applications write to. */
-	boolean isOnSource(TopicPartition place, CommandSheet sheet) {
+	boolean isOnSource(TopicPartition place, CommandMetadata sheet) {
 		Source source = sheet.source();
 		return place.topic().equals((source != null) ? source.topic() : sourceOf(place.topic()));
 	}
 
 	private String sourceOf(String topic) {
-		return this.sideTopics.stage(topic).source();
+		return this.sideTopics.role(topic).source();
 	}
 
 	/** The source of a topic of the queue, as it is now. Waits for the broker. */

@@ -47,7 +47,7 @@ public final class CommandStore {
 
 	private final String writer = Integer.toUnsignedString(UUID.randomUUID().hashCode(), Character.MAX_RADIX);
 
-	private Map<TopicPartition, CommandSheet> known = new HashMap<>();
+	private Map<TopicPartition, CommandMetadata> known = new HashMap<>();
 
 	/** Known sheets that the cluster does not hold. */
 	private final Set<TopicPartition> unsaved = new HashSet<>();
@@ -56,7 +56,7 @@ public final class CommandStore {
 	 * Sheets whose commands were stored anew. Kafka only hides those of a denied topic,
 	 * so they may return.
 	 */
-	private final Map<TopicPartition, CommandSheet> replaced = new HashMap<>();
+	private final Map<TopicPartition, CommandMetadata> replaced = new HashMap<>();
 
 	/** Recent changes by this instance, oldest first. */
 	private final List<Change> watched = new ArrayList<>();
@@ -81,7 +81,7 @@ public final class CommandStore {
 	}
 
 	/** The sheets after the last request. */
-	Map<TopicPartition, CommandSheet> sheets() {
+	Map<TopicPartition, CommandMetadata> sheets() {
 		return Map.copyOf(this.known);
 	}
 
@@ -112,12 +112,12 @@ public final class CommandStore {
 						+ this.commits.deletion(damaged));
 	}
 
-	private List<TopicPartition> placesOf(Predicate<CommandSheet> which) {
+	private List<TopicPartition> placesOf(Predicate<CommandMetadata> which) {
 		return this.known.keySet().stream().filter((place) -> which.test(at(this.known, place))).toList();
 	}
 
-	private static CommandSheet at(Map<TopicPartition, CommandSheet> sheets, TopicPartition place) {
-		return sheets.getOrDefault(place, CommandSheet.EMPTY);
+	private static CommandMetadata at(Map<TopicPartition, CommandMetadata> sheets, TopicPartition place) {
+		return sheets.getOrDefault(place, CommandMetadata.EMPTY);
 	}
 
 	/** Reads the commands, in a background check. */
@@ -127,8 +127,8 @@ public final class CommandStore {
 
 	private void read(boolean isQuiet) {
 		long start = this.time.nanoTime();
-		Map<TopicPartition, CommandSheet> stored = this.commits.read(isQuiet);
-		Map<TopicPartition, CommandSheet> sheets = new HashMap<>(stored);
+		Map<TopicPartition, CommandMetadata> stored = this.commits.read(isQuiet);
+		Map<TopicPartition, CommandMetadata> sheets = new HashMap<>(stored);
 		restoreOverwritten(sheets);
 		restoreVanished(sheets);
 		sheets.replaceAll((place, sheet) -> withoutDeletedRecords(sheet));
@@ -141,10 +141,10 @@ public final class CommandStore {
 			.forEach(this.unsaved::add);
 	}
 
-	private void restoreOverwritten(Map<TopicPartition, CommandSheet> sheets) {
+	private void restoreOverwritten(Map<TopicPartition, CommandMetadata> sheets) {
 		this.watched.removeIf((change) -> isPast(change.nanos()) || at(sheets, change.place()).queue() == null);
 		sheets.replaceAll((place, theirs) -> {
-			CommandSheet mine = at(this.known, place);
+			CommandMetadata mine = at(this.known, place);
 			return (theirs.queue() != null && theirs.revision() < mine.revision() && mine.covers(theirs)) ? mine
 					: theirs;
 		});
@@ -160,10 +160,10 @@ public final class CommandStore {
 	}
 
 	/** A pause or limit outlives the topic that held it. */
-	private void restoreVanished(Map<TopicPartition, CommandSheet> sheets) {
+	private void restoreVanished(Map<TopicPartition, CommandMetadata> sheets) {
 		sheets.replaceAll(
 				(place, sheet) -> sheet.equals(this.replaced.get(place)) ? signed(sheet.with(List.of())) : sheet);
-		Map<TopicPartition, CommandSheet> vanished = new HashMap<>(this.known);
+		Map<TopicPartition, CommandMetadata> vanished = new HashMap<>(this.known);
 		vanished.entrySet()
 			.removeIf((mine) -> sheets.containsKey(mine.getKey()) || wasCleanedUp(mine.getKey(), mine.getValue()));
 		vanished.values()
@@ -182,29 +182,29 @@ public final class CommandStore {
 	 * Whether this instance has missed that {@link CommandMigration} deleted a sheet
 	 * after its commands had ended.
 	 */
-	private boolean wasCleanedUp(TopicPartition place, CommandSheet sheet) {
+	private boolean wasCleanedUp(TopicPartition place, CommandMetadata sheet) {
 		return isPast(this.readNanos) && !this.unsaved.contains(place) && this.places.isOnSource(place, sheet)
 				&& ((sheet.source() != null) ? this.places.source(place.topic()).equals(sheet.source())
 						: this.places.exists(place));
 	}
 
-	private CommandSheet withoutDeletedRecords(CommandSheet sheet) {
-		CommandSheet.Source source = sheet.source();
+	private CommandMetadata withoutDeletedRecords(CommandMetadata sheet) {
+		CommandMetadata.Source source = sheet.source();
 		return (source != null && sheet.inForce(this.time.now()).stream().anyMatch(sheet::isForSourceRecord))
 				? sheet.forSource(this.places.source(source.topic())) : sheet;
 	}
 
-	private void redo(Map<TopicPartition, CommandSheet> sheets, TopicPartition place, String target,
+	private void redo(Map<TopicPartition, CommandMetadata> sheets, TopicPartition place, String target,
 			List<Command> added) {
 		if (!this.commits.mayHidePause(place)) {
-			CommandSheet sheet = added.isEmpty() ? at(sheets, place)
+			CommandMetadata sheet = added.isEmpty() ? at(sheets, place)
 					: at(sheets, place).forSource(this.places.source(place.topic()));
 			sheets.put(place, signed(sheet.with(target, added, this.time.now())));
 		}
 	}
 
 	/** Revisions follow the clock, so that they also rise after a commit has expired. */
-	private CommandSheet signed(CommandSheet sheet) {
+	private CommandMetadata signed(CommandMetadata sheet) {
 		this.revision = Math.max(this.time.now().toEpochMilli(), Math.max(this.revision, sheet.revision()) + 1);
 		return sheet.signed(this.places.queue(), this.writer, this.revision);
 	}
@@ -222,7 +222,7 @@ public final class CommandStore {
 
 	/** Stores the commands of a sheet that is too large one by one, pauses first. */
 	private void spread(TopicPartition place) {
-		CommandSheet sheet = at(this.known, place);
+		CommandMetadata sheet = at(this.known, place);
 		this.known.put(place, sheet.with(List.of()));
 		for (Command command : sheet.inForce(this.time.now())
 			.stream()
@@ -261,7 +261,7 @@ public final class CommandStore {
 	/** Replaces the commands for a target. */
 	void change(String target, List<Command> added) {
 		List<TopicPartition> candidates = this.places.candidates(target);
-		CommandSheet.Source source = this.places.source(candidates.get(0).topic());
+		CommandMetadata.Source source = this.places.source(candidates.get(0).topic());
 		read(false);
 		if (mayHidePause()) {
 			throw new UnreadableException(StringUtils.capitalize(unreadable().orElseThrow()));
@@ -288,11 +288,12 @@ public final class CommandStore {
 	}
 
 	/** Stores commands in the first place that takes them, and returns that. */
-	Optional<TopicPartition> put(List<TopicPartition> candidates, CommandSheet.Source source, String target,
+	Optional<TopicPartition> put(List<TopicPartition> candidates, CommandMetadata.Source source, String target,
 			List<Command> added) {
 		TopicPartition last = candidates.get(candidates.size() - 1);
 		for (TopicPartition place : candidates) {
-			CommandSheet sheet = signed(at(this.known, place).forSource(source).with(target, added, this.time.now()));
+			CommandMetadata sheet = signed(
+					at(this.known, place).forSource(source).with(target, added, this.time.now()));
 			// A pause of the whole queue can always use this partition.
 			boolean reservesPause = !target.isEmpty() && place.equals(new TopicPartition(source.topic(), 0));
 			try {
@@ -311,9 +312,9 @@ public final class CommandStore {
 	}
 
 	/** Writes a sheet without any command, unless a partition has one. */
-	void touch(TopicPartition place, CommandSheet.Source source) {
+	void touch(TopicPartition place, CommandMetadata.Source source) {
 		if (!this.known.containsKey(place)) {
-			require(write(place, signed(CommandSheet.EMPTY.forSource(source)), false));
+			require(write(place, signed(CommandMetadata.EMPTY.forSource(source)), false));
 		}
 	}
 
@@ -322,7 +323,7 @@ public final class CommandStore {
 	 * only in memory.
 	 */
 	void remove(TopicPartition place, String target) {
-		CommandSheet sheet = signed(at(this.known, place).with(target, List.of(), this.time.now()));
+		CommandMetadata sheet = signed(at(this.known, place).with(target, List.of(), this.time.now()));
 		if (this.unsaved.contains(place) && !this.places.exists(place)) {
 			this.known.put(place, sheet);
 		}
@@ -331,8 +332,8 @@ public final class CommandStore {
 		}
 	}
 
-	private boolean write(TopicPartition place, CommandSheet sheet, boolean reservesPause) {
-		Optional<CommandSheet> written = this.commits.write(place, sheet, reservesPause);
+	private boolean write(TopicPartition place, CommandMetadata sheet, boolean reservesPause) {
+		Optional<CommandMetadata> written = this.commits.write(place, sheet, reservesPause);
 		written.ifPresent((form) -> {
 			this.known.put(place, form);
 			this.unsaved.remove(place);

@@ -22,12 +22,12 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.queue.Directives;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.queue.QueueEngine;
 import io.queuestarter.internal.engine.queue.QueueTopics;
 
 /**
- * Commands of operators to a queue: pauses, limits, and {@link Errands}.
+ * Commands of operators to a queue: pauses, limits, and {@link OneTimeCommands}.
  * <p>
  * All instances follow within seconds. No record starts before the stored commands are
  * read. <em>Thread-safe.</em>
@@ -49,12 +49,12 @@ public final class Commands {
 	private final CommandStore store;
 
 	/** Used under the lock of the store. */
-	private final Announcements announcements;
+	private final SideTopicAnnouncer announcer;
 
 	/** Used under the lock of the store. */
 	private final CommandMigration migration;
 
-	private final BooleanSupplier isResting;
+	private final BooleanSupplier isIdle;
 
 	/** Volatile; the last known commands. Some may be over. */
 	private volatile List<Command> known = List.of();
@@ -73,22 +73,22 @@ public final class Commands {
 	@GuardedBy("this")
 	private List<Command> followed = List.of();
 
-	private final Errands errands;
+	private final OneTimeCommands oneTimeCommands;
 
 	/** Volatile; called after other commands were found. */
 	private volatile Runnable listener = () -> {
 	};
 
-	public Commands(Queue queue, BooleanSupplier isResting) {
+	public Commands(Queue queue, BooleanSupplier isIdle) {
 		QueueTopics topics = queue.topics();
 		this.queue = queue;
 		this.time = queue.time();
-		this.isResting = isResting;
-		this.errands = new Errands(queue);
+		this.isIdle = isIdle;
+		this.oneTimeCommands = new OneTimeCommands(queue);
 		CommandPlaces places = new CommandPlaces(queue.id(), topics::consumes, topics.sideTopics(), this::subject,
 				queue::cluster);
 		this.store = new CommandStore(queue.group(), places, this.time);
-		this.announcements = new Announcements(topics, places);
+		this.announcer = new SideTopicAnnouncer(topics, places);
 		this.migration = new CommandMigration(this.store, places, this.time);
 	}
 
@@ -129,8 +129,8 @@ public final class Commands {
 	 * Commands that apply once.
 	 * @return their results
 	 */
-	public Errands errands() {
-		return this.errands;
+	public OneTimeCommands oneTimeCommands() {
+		return this.oneTimeCommands;
 	}
 
 	/**
@@ -226,7 +226,7 @@ public final class Commands {
 				followStore();
 				answer(asked);
 				this.store.repair();
-				this.announcements.exchange(this.store);
+				this.announcer.exchange(this.store);
 			}
 			catch (QueueException ex) {
 				this.isReadable = false;
@@ -256,7 +256,7 @@ public final class Commands {
 
 	/** Between renewals, only the owner of a partition moves the offset of its commit. */
 	private Map<TopicPartition, Long> ownEnds() {
-		return (this.isResting.getAsBoolean() || !this.isReadable) ? Map.of() : this.store.commits()
+		return (this.isIdle.getAsBoolean() || !this.isReadable) ? Map.of() : this.store.commits()
 			.ends((place) -> this.queue.records().stream().anyMatch((records) -> records.partition().equals(place)));
 	}
 
@@ -295,7 +295,7 @@ public final class Commands {
 		boolean isNew = !Set.copyOf(found).equals(Set.copyOf(this.known));
 		this.known = found;
 		apply();
-		this.errands.follow(found);
+		this.oneTimeCommands.follow(found);
 		if (isNew) {
 			this.listener.run();
 		}
@@ -316,7 +316,7 @@ public final class Commands {
 		this.queue.follow(new Directives(this.answered, paused,
 				this.queue.engines()
 					.stream()
-					.collect(Collectors.toMap(QueueEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits)))));
+					.collect(Collectors.toMap(LaneEngine::lane, (engine) -> LiveSetting.limitsOf(engine, limits)))));
 		List<Command> before = this.followed;
 		this.followed = now;
 		now.stream()

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.engine.queue.QueueEngine;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.setting.QueueProperties;
@@ -141,7 +141,7 @@ public enum LiveSetting {
 	 * The limits of a lane. It inherits a change for the queue unless it has a value of
 	 * its own.
 	 */
-	static Limits limitsOf(QueueEngine engine, List<Command> changes) {
+	static Limits limitsOf(LaneEngine engine, List<Command> changes) {
 		QueueSettings settings = engine.settings();
 		String lane = engine.lane();
 		Limits limits = engine.ownLimits();

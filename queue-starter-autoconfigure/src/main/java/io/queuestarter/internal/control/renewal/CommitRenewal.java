@@ -28,7 +28,7 @@ public final class CommitRenewal implements AutoCloseable {
 
 	private static final String CHECK = "renewal";
 
-	private final Map<Queue, ResolvedKeeper> keepers = new ConcurrentHashMap<>();
+	private final Map<Queue, ResolvedGroupMember> keepers = new ConcurrentHashMap<>();
 
 	private final String instance;
 
@@ -42,8 +42,8 @@ public final class CommitRenewal implements AutoCloseable {
 
 	/** Returns what renews the commits of a queue once. That waits for the broker. */
 	public Runnable add(Queue queue) {
-		ResolvedKeeper keeper = this.keepers.computeIfAbsent(queue,
-				(added) -> new ResolvedKeeper(queue, this.instance));
+		ResolvedGroupMember keeper = this.keepers.computeIfAbsent(queue,
+				(added) -> new ResolvedGroupMember(queue, this.instance));
 		return () -> renew(queue, keeper);
 	}
 
@@ -52,13 +52,13 @@ public final class CommitRenewal implements AutoCloseable {
 	 * @param queue the queue
 	 */
 	public void remove(Queue queue) {
-		ResolvedKeeper keeper = this.keepers.remove(queue);
+		ResolvedGroupMember keeper = this.keepers.remove(queue);
 		if (keeper != null) {
 			keeper.close();
 		}
 	}
 
-	private static void renew(Queue queue, ResolvedKeeper keeper) {
+	private static void renew(Queue queue, ResolvedGroupMember keeper) {
 		RuntimeException commands = failureOf(queue, QueueControl.of(queue)::renewCommits);
 		RuntimeException letters = queue.topics().writesDeadLetters() ? failureOf(queue, keeper::keep) : null;
 		RuntimeException failure = (commands != null) ? commands : letters;
@@ -87,8 +87,8 @@ public final class CommitRenewal implements AutoCloseable {
 
 	@Override
 	public void close() {
-		this.keepers.values().forEach(ResolvedKeeper::close);
-		this.keepers.values().forEach(ResolvedKeeper::awaitClosed);
+		this.keepers.values().forEach(ResolvedGroupMember::close);
+		this.keepers.values().forEach(ResolvedGroupMember::awaitClosed);
 	}
 
 }

@@ -18,7 +18,7 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.deadletter.WriterLabel;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
@@ -90,7 +90,7 @@ final class FormerTopicSearch {
 
 	/** A queue with a pattern knows its targets only after its first assignment. */
 	private boolean isCurrent(String topic, Set<String> existing) {
-		String source = this.queue.topics().stage(topic).source();
+		String source = this.queue.topics().role(topic).source();
 		return existing.contains(source) && this.queue.topics().sideTopics().allFor(source).anyMatch(topic::equals);
 	}
 
@@ -111,10 +111,10 @@ final class FormerTopicSearch {
 	}
 
 	/** The role of a candidate, or nothing if it is not the queue's. Blocks. */
-	Optional<Stage> stageOf(TopicState topic) {
+	Optional<TopicRole> roleOf(TopicState topic) {
 		TopicSample sample = this.catalog.sample(this.cluster, topic).orElse(null);
 		if (sample == null) {
-			return Optional.ofNullable(this.retired.get(topic.name())).map(Stage::side);
+			return Optional.ofNullable(this.retired.get(topic.name())).map(TopicRole::side);
 		}
 		boolean isNamed = this.named.contains(topic.name());
 		boolean isCommitted = this.committed.contains(topic.name());
@@ -129,7 +129,7 @@ final class FormerTopicSearch {
 				&& sample.copies().stream().anyMatch((copy) -> this.queue.topics().consumes(copy.source()))) {
 			own = TopicSample.findUncommitted(this.cluster, topic, this.commits, isOwn);
 		}
-		return own.map(TopicSample.Copy::stage);
+		return own.map(TopicSample.Copy::role);
 	}
 
 }

@@ -20,7 +20,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.finding.Finding;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueTopics;
 
@@ -50,7 +50,7 @@ final class FormerTopics {
 
 	private final TopicCatalog catalog;
 
-	private final Map<String, Stage> found = new HashMap<>();
+	private final Map<String, TopicRole> found = new HashMap<>();
 
 	/** Those with unprocessed records. */
 	private final Set<String> draining = new HashSet<>();
@@ -105,8 +105,8 @@ final class FormerTopics {
 			try {
 				if (isReadable(topic, search, grants)) {
 					Optional.ofNullable(this.found.get(topic.name()))
-						.or(() -> search.stageOf(topic))
-						.flatMap((stage) -> drain(topic, stage, commits))
+						.or(() -> search.roleOf(topic))
+						.flatMap((role) -> drain(topic, role, commits))
 						.ifPresent(findings::add);
 				}
 			}
@@ -140,9 +140,9 @@ final class FormerTopics {
 		if (topic.allows(AclOperation.READ)) {
 			return true;
 		}
-		Stage stage = this.found.get(name);
-		if (stage != null) {
-			this.topics.sideTopics().former(name, stage, false);
+		TopicRole role = this.found.get(name);
+		if (role != null) {
+			this.topics.sideTopics().former(name, role, false);
 		}
 		if ((topic.isDenied() || topic.exists()) && (this.draining.contains(name) || search.isLikely(name))) {
 			grants.needed(topic, AclOperation.READ, NOT_READ);
@@ -159,7 +159,7 @@ final class FormerTopics {
 	 * A drained topic is read for as long as it holds records. Otherwise its commits
 	 * would expire, and the records would run again.
 	 */
-	private Optional<Finding> drain(TopicState topic, Stage stage, Map<TopicPartition, OffsetAndMetadata> commits) {
+	private Optional<Finding> drain(TopicState topic, TopicRole role, Map<TopicPartition, OffsetAndMetadata> commits) {
 		String name = topic.name();
 		Map<TopicPartition, Long> ends = TopicCatalog.ends(this.queue.cluster(), topic);
 		if (ends.isEmpty()) {
@@ -170,9 +170,9 @@ final class FormerTopics {
 			searchSoon();
 			return Optional.empty();
 		}
-		this.found.put(name, stage);
+		this.found.put(name, role);
 		this.topics.sideTopics().deny(name, false);
-		this.topics.sideTopics().former(name, stage, !ends.isEmpty());
+		this.topics.sideTopics().former(name, role, !ends.isEmpty());
 		commits.forEach((partition, commit) -> ends.remove(partition, commit.offset()));
 		if (!ends.isEmpty()) {
 			if (this.draining.add(name)) {

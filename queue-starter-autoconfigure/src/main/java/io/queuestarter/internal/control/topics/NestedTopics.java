@@ -78,7 +78,7 @@ final class NestedTopics {
 		Supplier<Map<String, Map<TopicPartition, OffsetAndMetadata>>> commits = SingletonSupplier
 			.of(this::commitsByGroup)::obtain;
 		return names.stream()
-			.map((name) -> topics.stage(name).source())
+			.map((name) -> topics.role(name).source())
 			.distinct()
 			.filter(topics::consumes)
 			.filter(topics::mayBeOfNeighbour)

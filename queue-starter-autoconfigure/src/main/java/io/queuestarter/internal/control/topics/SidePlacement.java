@@ -89,13 +89,13 @@ public final class SidePlacement {
 			return true;
 		}
 		Set<String> names = new HashSet<>(read);
-		read.forEach((topic) -> names.add(this.topics.stage(topic).source()));
+		read.forEach((topic) -> names.add(this.topics.role(topic).source()));
 		Map<String, TopicState> states = this.queue.cluster().topics().quietly().states(names);
 		Function<String, TopicState> state = (topic) -> Objects.requireNonNull(states.get(topic));
 		read.stream().map(state).forEach(this::checkExists);
 		Set<String> orphans = read.stream()
 			.filter((topic) -> state.apply(topic).description() != null)
-			.filter((topic) -> isAbsent(state.apply(this.topics.stage(topic).source())))
+			.filter((topic) -> isAbsent(state.apply(this.topics.role(topic).source())))
 			.collect(Collectors.toSet());
 		this.topics.orphans(orphans);
 		Set<TopicPartition> taken = assigned();

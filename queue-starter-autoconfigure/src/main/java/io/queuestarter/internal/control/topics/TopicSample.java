@@ -24,12 +24,12 @@ import io.queuestarter.internal.base.context.TypedHeaders;
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.LetterScanner;
 import io.queuestarter.internal.control.browse.Scan;
+import io.queuestarter.internal.control.browse.ScanDecision;
 import io.queuestarter.internal.control.browse.StoppedBy;
-import io.queuestarter.internal.control.browse.Verdict;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
-import io.queuestarter.internal.engine.delivery.headers.History;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
@@ -60,7 +60,7 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 					Scan scan = scanner.scan(Map.of(partition, start), Map.of(partition, span.end()), RECORDS, TIMEOUT,
 							(record) -> {
 								found.add(Copy.of(record));
-								return Verdict.NEXT;
+								return ScanDecision.NEXT;
 							});
 					if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
 						throw new QueueException("'" + partition + "' could not be read in time", null);
@@ -89,7 +89,7 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 			});
 			Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, TIMEOUT, (record) -> {
 				Copy.of(record).filter(isWanted).ifPresent(found::add);
-				return found.isEmpty() ? Verdict.NEXT : Verdict.STOP;
+				return found.isEmpty() ? ScanDecision.NEXT : ScanDecision.STOP;
 			});
 			if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
 				throw new QueueException("'" + topic.name() + "' could not be read in time", null);
@@ -149,14 +149,14 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 		private static Shape shapeOf(DeadLetter copy) {
 			List<String> counts = List.of(DeadLetterHeaders.RETRIES, DeadLetterHeaders.TIMEOUTS);
 			if (counts.stream().allMatch((name) -> copy.record().headers().lastHeader(name) != null)) {
-				return counts.stream().anyMatch((name) -> History.number(copy.record(), name) == 0) ? Shape.WAITING
-						: Shape.WAITING_OR_DEAD;
+				return counts.stream().anyMatch((name) -> HeaderHistory.number(copy.record(), name) == 0)
+						? Shape.WAITING : Shape.WAITING_OR_DEAD;
 			}
 			return DeadLetterReason.BLOCKING.tag().equals(copy.reason()) ? Shape.WAITING_OR_DEAD : Shape.DEAD;
 		}
 
-		Stage stage() {
-			return (this.shape == Shape.SCHEDULED) ? Stage.schedule(this.source) : Stage.side(this.source);
+		TopicRole role() {
+			return (this.shape == Shape.SCHEDULED) ? TopicRole.schedule(this.source) : TopicRole.side(this.source);
 		}
 
 	}

@@ -13,19 +13,19 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.base.log.LogLimit;
-import io.queuestarter.internal.engine.deadletter.DeadLetterPublisher;
-import io.queuestarter.internal.engine.deadletter.DeadLetters;
+import io.queuestarter.internal.engine.deadletter.CopyPublisher;
+import io.queuestarter.internal.engine.deadletter.CopyWriter;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.headers.Stage.Kind;
-import io.queuestarter.internal.engine.waiting.Shelf;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole.Kind;
+import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.setting.QueueProperties;
 
 /**
  * Decides what happens to a record that was just polled or merged. The first rule that
  * applies decides; if none does, the record waits for a slot. {@link StartGate} checks it
- * again when it has one, and {@link Relief} when its partition is nearly full.
- * <em>Thread-safe; never blocks.</em>
+ * again when it has one, and {@link PartitionUnblocker} when its partition is nearly
+ * full. <em>Thread-safe; never blocks.</em>
  */
 public final class Admission {
 
@@ -33,7 +33,7 @@ public final class Admission {
 
 	private final Policy policy;
 
-	private final DeadLetters copies;
+	private final CopyWriter copies;
 
 	private final SurplusRule surplus;
 
@@ -49,7 +49,7 @@ public final class Admission {
 	 * @param copies writes records to other topics
 	 * @param time clock
 	 */
-	public Admission(List<Lane> lanes, Policy policy, DeadLetterPublisher copies, TimeSource time) {
+	public Admission(List<Lane> lanes, Policy policy, CopyPublisher copies, TimeSource time) {
 		this.lanes = lanes;
 		this.policy = policy;
 		this.copies = copies;
@@ -93,10 +93,10 @@ public final class Admission {
 		// Records of other lanes get no further than the rule for them.
 		Lane lane = this.lanes.get(Math.max(0, delivery.context().index()));
 		lane.label(delivery, record);
-		for (Rule rule : Objects.requireNonNull(this.rules.get(delivery.assignment().stage().kind()))) {
-			Verdict verdict = rule.check(delivery, record, lane);
+		for (Rule rule : Objects.requireNonNull(this.rules.get(delivery.range().role().kind()))) {
+			AdmissionDecision verdict = rule.check(delivery, record, lane);
 			if (verdict != null) {
-				this.skipped.add((verdict instanceof Verdict.Skip) ? 1 : 0);
+				this.skipped.add((verdict instanceof AdmissionDecision.Skip) ? 1 : 0);
 				verdict.apply(delivery, lane.room(), this.copies);
 				return false;
 			}
@@ -116,14 +116,14 @@ public final class Admission {
 	}
 
 	/**
-	 * Creates the relief of one consumer.
-	 * @param shelf the consumer's shelf
+	 * Creates the unblocker of one consumer.
+	 * @param refetcher the consumer's refetcher
 	 * @param moves limits the log lines about moved records
 	 * @param nowNanos current time
-	 * @return the relief
+	 * @return the unblocker
 	 */
-	public Relief relief(Shelf shelf, LogLimit moves, long nowNanos) {
-		return new Relief(this.lanes, this.policy.settings().isOrdered(), shelf, moves,
+	public PartitionUnblocker unblocker(Refetcher refetcher, LogLimit moves, long nowNanos) {
+		return new PartitionUnblocker(this.lanes, this.policy.settings().isOrdered(), refetcher, moves,
 				new QueuedSurplus(this.lanes, this.surplus, this.copies, nowNanos), nowNanos);
 	}
 

@@ -21,7 +21,7 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
 record CountdownRule(boolean isOrdered, TimeSource time) implements Rule {
 
 	@Override
-	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		long due = Schedule.dueMillis(record, this.time);
 		long left = due - this.time.now().toEpochMilli();
 		if (due == 0 || left <= 0) {
@@ -30,8 +30,8 @@ record CountdownRule(boolean isOrdered, TimeSource time) implements Rule {
 		long dueNanos = this.time.nanoTime() + TimeUnit.MILLISECONDS.toNanos(left);
 		Destination next = Schedule.isFar(left) ? lane.routes().schedule(delivery, dueNanos)
 				: lane.routes().side(delivery);
-		return (next != null) ? new Verdict.Move(next, Failure.NONE, this.isOrdered ? Delivery.NOT_KNOWN : dueNanos)
-				: null;
+		return (next != null)
+				? new AdmissionDecision.Move(next, Failure.NONE, this.isOrdered ? Delivery.NOT_KNOWN : dueNanos) : null;
 	}
 
 }

@@ -6,7 +6,7 @@ import java.util.List;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
  * Frees the commit metadata of a side partition in which paused records lie between
@@ -28,7 +28,7 @@ final class Defragmentation {
 	}
 
 	/** Returns whether records are on their way. */
-	boolean look(Assignment side, long nowNanos) {
+	boolean look(PartitionRange side, long nowNanos) {
 		this.moving.removeIf((delivery) -> !delivery.isDropped() && delivery.waitsFor() != WaitReason.MOVE);
 		if (this.moving.isEmpty() && side.window().isFragmented()) {
 			side.ledger().forEachOutstanding((delivery) -> {
@@ -41,12 +41,12 @@ final class Defragmentation {
 		return !this.moving.isEmpty();
 	}
 
-	/** A record in memory that has had no attempt goes to the shelf instead. */
+	/** A record in memory that has had no attempt is dropped instead. */
 	private static boolean isScattered(Delivery delivery) {
 		WaitReason reason = delivery.waitsFor();
 		return (reason == WaitReason.OUTAGE || reason == WaitReason.PAUSE) && delivery.context().isServed()
 				&& !delivery.isAwaited()
-				&& (delivery.isDropped() ? delivery.assignment().dropped().isScattered() : delivery.attempt() != null);
+				&& (delivery.isDropped() ? delivery.range().dropped().isScattered() : delivery.attempt() != null);
 	}
 
 	private void move(Delivery delivery, long nowNanos) {

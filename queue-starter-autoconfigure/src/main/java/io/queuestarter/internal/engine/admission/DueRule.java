@@ -18,15 +18,15 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
 record DueRule(boolean sortsLate, TimeSource time) implements Rule {
 
 	@Override
-	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		long due = Schedule.dueMillis(record, this.time);
 		return (due != 0) ? check(delivery, due, due - this.time.now().toEpochMilli(), lane) : null;
 	}
 
-	@Nullable Verdict check(Delivery delivery, long due, long left, Lane lane) {
+	@Nullable AdmissionDecision check(Delivery delivery, long due, long left, Lane lane) {
 		if (left > 0 || this.sortsLate) {
 			boolean isRetry = delivery.history().attempts() > 0;
-			return new Verdict.WaitUntil(isRetry ? WaitReason.RETRY_AFTER : WaitReason.SCHEDULE, due);
+			return new AdmissionDecision.WaitUntil(isRetry ? WaitReason.RETRY_AFTER : WaitReason.SCHEDULE, due);
 		}
 		lane.room().wakeDue();
 		return null;

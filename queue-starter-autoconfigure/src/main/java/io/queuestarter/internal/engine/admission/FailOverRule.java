@@ -21,15 +21,15 @@ import io.queuestarter.setting.QueueProperties.ZoneMode;
 record FailOverRule(Zone zone, TimeSource time) implements Rule {
 
 	@Override
-	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		if (!delivery.context().remote() || this.zone.mode() != ZoneMode.STRICT) {
 			return null;
 		}
 		long now = this.time.now().toEpochMilli();
-		long sent = delivery.assignment().stage().original(record).timestamp();
+		long sent = delivery.range().role().original(record).timestamp();
 		long due = Math.min(sent, now) + this.zone.failOverAfter().toMillis();
 		boolean isLast = due > now && due >= Schedule.dueMillis(record, this.time);
-		return isLast ? new Verdict.WaitUntil(WaitReason.ZONE, due) : null;
+		return isLast ? new AdmissionDecision.WaitUntil(WaitReason.ZONE, due) : null;
 	}
 
 }

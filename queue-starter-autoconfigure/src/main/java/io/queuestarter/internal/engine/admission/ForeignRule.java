@@ -33,7 +33,7 @@ record ForeignRule(String group, Lanes lanes, Routes routes, LogLimit unknown) i
 	private static final Logger LOGGER = LoggerFactory.getLogger(ForeignRule.class);
 
 	@Override
-	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		RecordContext context = delivery.context();
 		if (context.isServed()) {
 			return null;
@@ -45,8 +45,8 @@ record ForeignRule(String group, Lanes lanes, Routes routes, LogLimit unknown) i
 					valueIn(record));
 		}
 		return switch (this.lanes.onForeign()) {
-			case SKIP -> new Verdict.Skip();
-			case HOLD -> new Verdict.Keep(WaitReason.FOREIGN_LANE);
+			case SKIP -> new AdmissionDecision.Skip();
+			case HOLD -> new AdmissionDecision.Keep(WaitReason.FOREIGN_LANE);
 			case DEAD_LETTER, FORWARD -> move(delivery, context.lane(), isUnknown ? ": " + valueIn(record) : "");
 		};
 	}
@@ -58,16 +58,16 @@ record ForeignRule(String group, Lanes lanes, Routes routes, LogLimit unknown) i
 				+ "', which names no lane or several";
 	}
 
-	private Verdict move(Delivery delivery, String lane, String detail) {
+	private AdmissionDecision move(Delivery delivery, String lane, String detail) {
 		String forwardTopic = this.lanes.forwardTopic();
 		Destination destination = (this.lanes.onForeign() == Foreign.FORWARD && forwardTopic != null)
 				? new Destination(Destination.Kind.FORWARD,
 						forwardTopic.replace("{topic}", delivery.source().topic()).replace("{lane}", lane))
 				: this.routes.deadLetter(delivery);
-		return (destination != null) ? new Verdict.Move(destination,
+		return (destination != null) ? new AdmissionDecision.Move(destination,
 				new Failure(DeadLetterReason.FOREIGN_LANE, 0,
 						new QueueException("Lane '" + lane + "' is not served here" + detail, null)),
-				Delivery.NOT_KNOWN) : new Verdict.Keep(WaitReason.FOREIGN_LANE);
+				Delivery.NOT_KNOWN) : new AdmissionDecision.Keep(WaitReason.FOREIGN_LANE);
 	}
 
 }

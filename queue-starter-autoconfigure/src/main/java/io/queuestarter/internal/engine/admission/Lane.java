@@ -11,8 +11,8 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.settle.Settler;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
-import io.queuestarter.internal.engine.waiting.WaitingRoom;
 
 /**
  * The parts of one lane that the rules look at and act on.
@@ -27,8 +27,8 @@ import io.queuestarter.internal.engine.waiting.WaitingRoom;
  * @param tenants finds the surplus of its tenants, or {@code null} without
  * {@code tenant-header}
  */
-public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, WaitingRoom room, Routes routes, Settler settler,
-		Duration timeout, @Nullable String sharingHeader, @Nullable Tenants tenants) {
+public record Lane(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords room, Routes routes,
+		Settler settler, Duration timeout, @Nullable String sharingHeader, @Nullable Tenants tenants) {
 
 	/**
 	 * Whether an operator or an outage keeps all its records from starting, so that

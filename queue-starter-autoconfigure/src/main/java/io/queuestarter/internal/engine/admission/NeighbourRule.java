@@ -56,14 +56,14 @@ public final class NeighbourRule implements Rule {
 	}
 
 	@Override
-	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		if (skips(record)) {
 			if (this.skipped.add(record.topic())) {
 				LOGGER.info(
 						"'{}' matches the topic pattern of group '{}', but a queue of another group writes to it; its records are skipped",
 						record.topic(), this.group);
 			}
-			return new Verdict.Skip();
+			return new AdmissionDecision.Skip();
 		}
 		if (this.reads != null && !hasPassed(record.topic()) && this.passed.add(record.topic())) {
 			this.onFirstRecord.accept(record.topic());

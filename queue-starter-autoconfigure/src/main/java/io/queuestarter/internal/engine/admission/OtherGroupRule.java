@@ -31,7 +31,7 @@ final class OtherGroupRule implements Rule {
 	}
 
 	@Override
-	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		Header writer = record.headers().lastHeader(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP);
 		if (writer == null || writer.value() == null || Arrays.equals(this.group, writer.value())) {
 			return null;
@@ -39,7 +39,7 @@ final class OtherGroupRule implements Rule {
 		if (this.shared.add(record.topic())) {
 			LOGGER.info("'{}' contains records of other consumer groups, which are skipped", record.topic());
 		}
-		return new Verdict.Skip();
+		return new AdmissionDecision.Skip();
 	}
 
 }

@@ -20,11 +20,10 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 record OwnerRule(BooleanSupplier applies, boolean mayRunHere, TimeSource time) implements Rule {
 
 	@Override
-	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		Destination side = this.applies.getAsBoolean() ? lane.routes().side(delivery) : null;
-		return (side != null)
-				? new Verdict.Move(side, Failure.NONE, this.mayRunHere ? this.time.nanoTime() : Delivery.NOT_KNOWN)
-				: null;
+		return (side != null) ? new AdmissionDecision.Move(side, Failure.NONE,
+				this.mayRunHere ? this.time.nanoTime() : Delivery.NOT_KNOWN) : null;
 	}
 
 }

@@ -8,11 +8,11 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-import io.queuestarter.internal.engine.deadletter.DeadLetters;
+import io.queuestarter.internal.engine.deadletter.CopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
  * Applies the {@link SurplusRule} again to records that wait for a slot. They can fill a
@@ -26,11 +26,11 @@ final class QueuedSurplus {
 
 	private final SurplusRule rule;
 
-	private final DeadLetters copies;
+	private final CopyWriter copies;
 
 	private long lookedNanos;
 
-	QueuedSurplus(List<Lane> lanes, SurplusRule rule, DeadLetters copies, long nowNanos) {
+	QueuedSurplus(List<Lane> lanes, SurplusRule rule, CopyWriter copies, long nowNanos) {
 		this.lanes = lanes;
 		this.rule = rule;
 		this.copies = copies;
@@ -41,7 +41,7 @@ final class QueuedSurplus {
 		return this.rule.slowLanes().isSurplus(delivery, nowNanos);
 	}
 
-	void lookIfDue(Iterable<Assignment> assignments, long nowNanos) {
+	void lookIfDue(Iterable<PartitionRange> ranges, long nowNanos) {
 		if (nowNanos - this.lookedNanos < INTERVAL_NANOS) {
 			return;
 		}
@@ -50,20 +50,19 @@ final class QueuedSurplus {
 		for (int index = 0; index < this.lanes.size(); index++) {
 			Lane lane = this.lanes.get(index);
 			if (!lane.isPaused() && (lane.tenants() != null || this.rule.slowLanes().delaysOthers(index))) {
-				look(assignments, index, nowNanos);
+				look(ranges, index, nowNanos);
 			}
 		}
 	}
 
-	private void look(Iterable<Assignment> assignments, int index, long nowNanos) {
+	private void look(Iterable<PartitionRange> ranges, int index, long nowNanos) {
 		Lane lane = this.lanes.get(index);
 		boolean isCrowded = lane.tenants() != null && lane.tenants().isBufferCrowded();
-		Map<Delivery, Verdict> surplus = new LinkedHashMap<>();
-		for (Assignment assignment : assignments) {
-			if (this.rule.appliesTo(assignment) && !assignment.queues().isPaused()
-					&& (isCrowded || assignment.window().isTight())) {
-				assignment.ledger().forEachOutstanding((delivery) -> {
-					Verdict verdict = (delivery.context().index() == index && mayMove(delivery))
+		Map<Delivery, AdmissionDecision> surplus = new LinkedHashMap<>();
+		for (PartitionRange range : ranges) {
+			if (this.rule.appliesTo(range) && !range.queues().isPaused() && (isCrowded || range.window().isTight())) {
+				range.ledger().forEachOutstanding((delivery) -> {
+					AdmissionDecision verdict = (delivery.context().index() == index && mayMove(delivery))
 							? this.rule.decide(delivery, lane, true, nowNanos) : null;
 					if (verdict != null) {
 						surplus.put(delivery, verdict);
@@ -80,11 +79,11 @@ final class QueuedSurplus {
 	/** In another topic, nobody would know that a record is a suspect. */
 	private static boolean mayMove(Delivery delivery) {
 		return delivery.state() == DeliveryState.QUEUED && delivery.attempt() == null
-				&& !(delivery.waitedFor(WaitReason.SUSPECT) && delivery.assignment().suspects().exist());
+				&& !(delivery.waitedFor(WaitReason.SUSPECT) && delivery.range().suspects().exist());
 	}
 
 	/** Records leave their queue first, so that none of them starts meanwhile. */
-	private void move(Map<Delivery, Verdict> surplus, Lane lane) {
+	private void move(Map<Delivery, AdmissionDecision> surplus, Lane lane) {
 		Set<Delivery> taken = new HashSet<>();
 		surplus.keySet()
 			.stream()

@@ -18,6 +18,6 @@ interface Rule {
 	 * @param lane its lane
 	 * @return what happens to it, or {@code null} if this rule lets it pass
 	 */
-	@Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane);
+	@Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane);
 
 }

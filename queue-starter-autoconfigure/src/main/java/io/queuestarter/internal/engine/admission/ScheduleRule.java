@@ -24,17 +24,17 @@ record ScheduleRule(boolean isOrdered, TimeSource time) implements Rule {
 	private static final long SOON_MILLIS = 1_000;
 
 	@Override
-	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		long due = Schedule.dueMillis(record, this.time);
 		if (due == 0) {
 			return null;
 		}
 		long now = this.time.now().toEpochMilli();
 		// In an ordered queue, a record that stays could pass one that has just left.
-		boolean leaves = this.isOrdered ? delivery.assignment().departures().add(due, now) : due - now > SOON_MILLIS;
+		boolean leaves = this.isOrdered ? delivery.range().scheduledMoves().add(due, now) : due - now > SOON_MILLIS;
 		long dueNanos = this.time.nanoTime() + TimeUnit.MILLISECONDS.toNanos(due - now);
 		Destination schedule = leaves ? lane.routes().schedule(delivery, dueNanos) : null;
-		return (schedule != null) ? new Verdict.Move(schedule, Failure.NONE, dueNanos)
+		return (schedule != null) ? new AdmissionDecision.Move(schedule, Failure.NONE, dueNanos)
 				: new DueRule(false, this.time).check(delivery, due, due - now, lane);
 	}
 

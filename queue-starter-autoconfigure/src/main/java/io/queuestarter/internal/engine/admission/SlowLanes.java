@@ -52,8 +52,8 @@ final class SlowLanes {
 	boolean isSurplus(Delivery delivery, long nowNanos) {
 		State lane = this.lanes.get(delivery.context().index());
 		Judgement judgement = lane.judgement;
-		boolean isSurplus = ((judgement.followsMoved && !delivery.assignment().stretches().isFreshFirst())
-				|| (judgement.delaysOthers && delivery.assignment().window().isTight()))
+		boolean isSurplus = ((judgement.followsMoved && !delivery.range().ranges().isFreshFirst())
+				|| (judgement.delaysOthers && delivery.range().window().isTight()))
 				&& !(judgement.isQuick
 						&& this.quick.stays(lane, delivery, judgement.isBehind, judgement.hasThirdParty, nowNanos));
 		if (isSurplus) {
@@ -72,11 +72,11 @@ final class SlowLanes {
 		this.lookedNanos = nowNanos;
 		this.lanes.forEach((lane) -> lane.load.sample(nowNanos));
 		for (int index = 0; index < this.lanes.size(); index++) {
-			this.lanes.get(index).judgement = judge(this.lanes.get(index), index == this.defaultLane, nowNanos);
+			this.lanes.get(index).judgement = selector(this.lanes.get(index), index == this.defaultLane, nowNanos);
 		}
 	}
 
-	private Judgement judge(State lane, boolean isDefault, long nowNanos) {
+	private Judgement selector(State lane, boolean isDefault, long nowNanos) {
 		LaneLoad load = lane.load;
 		if (!load.isSlow(nowNanos)) {
 			return Judgement.HARMLESS;

@@ -16,7 +16,7 @@ import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.handler.Gate;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.Circuits;
-import io.queuestarter.internal.engine.waiting.WaitingRoom;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
 
 /**
  * Decides whether a record that has a slot starts. It checks what may have changed since
@@ -26,14 +26,14 @@ import io.queuestarter.internal.engine.waiting.WaitingRoom;
  * @param circuits its circuit breakers
  * @param room parks its records
  * @param order its order, or {@code null}
- * @param standstill delays starts after the JVM was frozen
+ * @param freezeDetector delays starts after the JVM was frozen
  */
-public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, WaitingRoom room,
-		@Nullable DeliveryOrder order, Standstill standstill) implements Gate {
+public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, ParkedRecords room,
+		@Nullable DeliveryOrder order, FreezeDetector freezeDetector) implements Gate {
 
 	@Override
 	public @Nullable Circuit pass(Delivery delivery) {
-		this.standstill.hold();
+		this.freezeDetector.hold();
 		Circuit circuit = check(delivery);
 		if (circuit == null) {
 			this.dispatcher.refund(delivery);
@@ -45,7 +45,7 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Wait
 		if (delivery.state() != DeliveryState.QUEUED) {
 			return null;
 		}
-		if (waitsForPause(delivery, delivery.source()) || waitsForPause(delivery, delivery.assignment().partition())) {
+		if (waitsForPause(delivery, delivery.source()) || waitsForPause(delivery, delivery.range().partition())) {
 			return null;
 		}
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
@@ -53,7 +53,7 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Wait
 			fetch(delivery);
 			return null;
 		}
-		if (!delivery.assignment().suspects().lets(delivery, this.room::dispatch)) {
+		if (!delivery.range().suspects().lets(delivery, this.room::dispatch)) {
 			return null;
 		}
 		Circuit circuit = this.circuits.of(record);

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
  * Moves the surplus of a tenant or lane to the side topic, so that the records of the
@@ -22,12 +22,12 @@ import io.queuestarter.internal.engine.delivery.range.Assignment;
 record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isFailing) implements Rule {
 
 	@Override
-	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		this.slowLanes.polled(delivery);
-		if (!appliesTo(delivery.assignment())) {
+		if (!appliesTo(delivery.range())) {
 			return null;
 		}
-		Verdict verdict = decide(delivery, lane, false, delivery.admittedNanos());
+		AdmissionDecision verdict = decide(delivery, lane, false, delivery.admittedNanos());
 		if (verdict == null && lane.tenants() != null) {
 			lane.tenants().count(delivery);
 		}
@@ -35,12 +35,12 @@ record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isF
 	}
 
 	/** A backlog hides no new record, so it stays where it is. */
-	boolean appliesTo(Assignment assignment) {
-		return !this.isOrdered && !assignment.isBacklog() && !Relief.isMoved(assignment);
+	boolean appliesTo(PartitionRange range) {
+		return !this.isOrdered && !range.isBacklog() && !PartitionUnblocker.isMoved(range);
 	}
 
 	/** Decides on a new record, or again on one that was admitted. */
-	@Nullable Verdict decide(Delivery delivery, Lane lane, boolean isAdmitted, long nowNanos) {
+	@Nullable AdmissionDecision decide(Delivery delivery, Lane lane, boolean isAdmitted, long nowNanos) {
 		Tenants tenants = lane.tenants();
 		// In a lane with tenants, the healthy ones must not move with the slow ones.
 		boolean isSurplus = (tenants != null)
@@ -50,8 +50,8 @@ record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isF
 			return null;
 		}
 		Destination side = lane.routes().side(delivery);
-		return (side != null && !this.isFailing.test(side.topic())) ? new Verdict.Move(side, Failure.NONE, nowNanos)
-				: null;
+		return (side != null && !this.isFailing.test(side.topic()))
+				? new AdmissionDecision.Move(side, Failure.NONE, nowNanos) : null;
 	}
 
 }

@@ -101,7 +101,7 @@ public final class Tenants {
 	boolean isSurplus(Delivery delivery, boolean isCounted, boolean isOfSlowLane, long nowNanos) {
 		String tenant = delivery.tenant();
 		boolean isTooMany = this.unfinished.getOrDefault(tenant, 0) + (isCounted ? 0 : 1) > this.most;
-		boolean isShortOfRoom = isBufferCrowded() || delivery.assignment().window().isTight();
+		boolean isShortOfRoom = isBufferCrowded() || delivery.range().window().isTight();
 		if (!isTooMany && !isShortOfRoom && !isOfSlowLane && !this.moving.containsKey(tenant)) {
 			return false;
 		}
@@ -109,7 +109,7 @@ public final class Tenants {
 		TenantLoad load = all.of(tenant);
 		// Slow records between quick ones would hold the window.
 		boolean followsMoved = this.moving.containsKey(tenant) && load.waiting() > 0 && all.isSlow(load)
-				&& !delivery.assignment().stretches().isFreshFirst();
+				&& !delivery.range().ranges().isFreshFirst();
 		boolean isOwn = (isTooMany || followsMoved || (isShortOfRoom && all.delaysOthers(load)))
 				&& !all.isUndecided(load);
 		if (!isOwn && !isOfSlowLane) {

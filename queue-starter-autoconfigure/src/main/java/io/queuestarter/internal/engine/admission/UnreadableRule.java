@@ -13,8 +13,8 @@ import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
 record UnreadableRule() implements Rule {
 
 	@Override
-	public @Nullable Verdict check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
-		return CopyFormat.isReadable(record) ? null : new Verdict.Keep(WaitReason.UNREADABLE);
+	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
+		return CopyFormat.isReadable(record) ? null : new AdmissionDecision.Keep(WaitReason.UNREADABLE);
 	}
 
 }

@@ -16,7 +16,7 @@ import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.intake.RetentionLoss;
-import io.queuestarter.internal.engine.consumer.topicid.TopicWatch;
+import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 
 /**
  * Passes polled records on to the intake. <em>Consumer thread only.</em>
@@ -38,13 +38,13 @@ final class PollResults {
 
 	private final RetentionLoss retentionLoss;
 
-	private final TopicWatch topics;
+	private final RecreatedTopicDetector topics;
 
 	/** Polled, but not yet passed to the listener. */
 	private @Nullable ConsumerRecords<byte[], byte[]> handedOver;
 
 	PollResults(Consumer<?, ?> consumer, Intake intake, Positions positions, RetentionLoss retentionLoss,
-			TopicWatch topics) {
+			RecreatedTopicDetector topics) {
 		this.consumer = consumer;
 		this.intake = intake;
 		this.positions = positions;
@@ -108,8 +108,8 @@ final class PollResults {
 			if (owned != null && !owned.reading().isPlaced()) {
 				rewound.add(partition);
 			}
-			else if (owned != null && first < owned.reading().next() && first > owned.stretches().watermark()
-					&& (owned.hasDropped() || owned.stretches().isSplit())) {
+			else if (owned != null && first < owned.reading().next() && first > owned.ranges().watermark()
+					&& (owned.hasDropped() || owned.ranges().isSplit())) {
 				this.intake.rewind(owned, first);
 				rewound.add(partition);
 			}
@@ -119,7 +119,7 @@ final class PollResults {
 
 	private void noteEnd(TopicPartition partition) {
 		OwnedPartition owned = this.intake.partition(partition);
-		if (owned != null && !owned.stage().delay().isZero()) {
+		if (owned != null && !owned.role().delay().isZero()) {
 			owned.reading().pending().sawEnd(owned.reading().next() + this.positions.lag(partition));
 		}
 	}

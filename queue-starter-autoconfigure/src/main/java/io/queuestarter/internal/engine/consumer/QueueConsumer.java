@@ -12,31 +12,31 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.engine.admission.Relief;
+import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.client.DeniedTopics;
+import io.queuestarter.internal.engine.consumer.client.FetchPauses;
 import io.queuestarter.internal.engine.consumer.client.JoinedConsumer;
-import io.queuestarter.internal.engine.consumer.client.Pauses;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.commit.Committer;
 import io.queuestarter.internal.engine.consumer.freshfirst.FreshFirst;
 import io.queuestarter.internal.engine.consumer.freshfirst.GapReader;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
-import io.queuestarter.internal.engine.consumer.intake.Feed;
+import io.queuestarter.internal.engine.consumer.intake.FetchFlowControl;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
-import io.queuestarter.internal.engine.consumer.intake.Overflow;
-import io.queuestarter.internal.engine.consumer.intake.RankWatch;
+import io.queuestarter.internal.engine.consumer.intake.PendingRecordEvictor;
+import io.queuestarter.internal.engine.consumer.intake.PriorityTracker;
 import io.queuestarter.internal.engine.consumer.intake.RetentionLoss;
 import io.queuestarter.internal.engine.consumer.membership.SessionWatch;
-import io.queuestarter.internal.engine.consumer.rebalance.Handover;
+import io.queuestarter.internal.engine.consumer.rebalance.PartitionRevoker;
+import io.queuestarter.internal.engine.consumer.rebalance.PartitionStarter;
 import io.queuestarter.internal.engine.consumer.rebalance.PausedPartitions;
 import io.queuestarter.internal.engine.consumer.rebalance.RebalanceHandler;
 import io.queuestarter.internal.engine.consumer.rebalance.SidePartitions;
-import io.queuestarter.internal.engine.consumer.rebalance.Takeover;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionViews;
-import io.queuestarter.internal.engine.consumer.topicid.TopicWatch;
+import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 import io.queuestarter.internal.engine.crash.CrashSearch;
 import io.queuestarter.internal.engine.waiting.Readers;
 
@@ -69,7 +69,7 @@ public final class QueueConsumer {
 
 	private final Intake intake;
 
-	private final Feed feed;
+	private final FetchFlowControl feed;
 
 	private final Committer committer;
 
@@ -81,23 +81,23 @@ public final class QueueConsumer {
 
 	private final RetentionLoss retentionLoss;
 
-	private final TopicWatch topics;
+	private final RecreatedTopicDetector topics;
 
 	private final PartitionViews views;
 
 	private final Positions positions;
 
-	private final Takeover takeover;
+	private final PartitionStarter starter;
 
-	private final Handover handover;
+	private final PartitionRevoker revoker;
 
-	private final Relief relief;
+	private final PartitionUnblocker unblocker;
 
-	private final Overflow overflow;
+	private final PendingRecordEvictor overflow;
 
 	private final DeniedTopics denied;
 
-	private final RankWatch ranks;
+	private final PriorityTracker ranks;
 
 	private final CrashSearch crashes;
 
@@ -115,26 +115,26 @@ public final class QueueConsumer {
 	 * @param time clock
 	 * @param signal wakes the consumer thread when there is room for records
 	 * @param intake receives the polled records
-	 * @param relief moves records that block a partition
+	 * @param unblocker moves records that block a partition
 	 * @param latest whether partitions without a committed offset are read from their end
 	 */
 	public QueueConsumer(ConsumerHost queue, Consumer<byte[], byte[]> member, Readers readers, TimeSource time,
-			ConsumerSignal signal, Intake intake, Relief relief, boolean latest) {
+			ConsumerSignal signal, Intake intake, PartitionUnblocker unblocker, boolean latest) {
 		JoinedConsumer joined = new JoinedConsumer(member, readers);
 		Consumer<byte[], byte[]> consumer = joined.proxy();
 		this.session = new SessionWatch(member);
 		SidePartitions side = new SidePartitions(queue, joined);
-		this.ranks = new RankWatch(consumer, intake, time);
+		this.ranks = new PriorityTracker(consumer, intake, time);
 		this.queue = queue;
 		this.consumer = consumer;
 		this.time = time;
 		this.signal = signal;
 		this.intake = intake;
 		this.feed = intake.feed();
-		this.relief = relief;
+		this.unblocker = unblocker;
 		this.denied = new DeniedTopics(consumer);
-		this.overflow = new Overflow(consumer, this.feed, time.nanoTime());
-		this.topics = new TopicWatch(queue.topicLives());
+		this.overflow = new PendingRecordEvictor(consumer, this.feed, time.nanoTime());
+		this.topics = new RecreatedTopicDetector(queue.topicIds());
 		this.committer = new Committer(queue, consumer, time, intake, this.topics);
 		this.positions = new Positions(consumer);
 		this.gaps = new GapReader(queue, readers, intake, time);
@@ -143,11 +143,11 @@ public final class QueueConsumer {
 		this.retentionLoss = new RetentionLoss(queue.id(), joined::of, this.positions, this.feed, intake.counts(),
 				time.nanoTime());
 		this.crashes = new CrashSearch(queue.crashes());
-		this.takeover = new Takeover(queue, consumer, time, intake, this.topics, this.crashes, latest);
-		this.handover = new Handover(queue, consumer, time, signal, this.topics, this.crashes);
-		this.pauses = new PausedPartitions(queue, new Pauses(queue.id(), consumer), intake, this.takeover, side);
+		this.starter = new PartitionStarter(queue, consumer, time, intake, this.topics, this.crashes, latest);
+		this.revoker = new PartitionRevoker(queue, consumer, time, signal, this.topics, this.crashes);
+		this.pauses = new PausedPartitions(queue, new FetchPauses(queue.id(), consumer), intake, this.starter, side);
 		this.results = new PollResults(consumer, intake, this.positions, this.retentionLoss, this.topics);
-		this.rebalances = new RebalanceHandler(queue, consumer, intake, side, this.takeover, this.handover, this.pauses,
+		this.rebalances = new RebalanceHandler(queue, consumer, intake, side, this.starter, this.revoker, this.pauses,
 				this.views::take);
 	}
 
@@ -206,7 +206,7 @@ public final class QueueConsumer {
 		this.pauses.apply();
 		long slice = pollNanos(timeout.toNanos());
 		boolean waits = this.feed.isAllPaused();
-		ConsumerRecords<byte[], byte[]> records = this.handover
+		ConsumerRecords<byte[], byte[]> records = this.revoker
 			.owned(Positions.withoutEmptyLists(this.consumer.poll(waits ? Duration.ZERO : Duration.ofNanos(slice))));
 		if (waits && records.isEmpty()) {
 			this.signal.await(slice);
@@ -242,20 +242,20 @@ public final class QueueConsumer {
 		this.rebalances.followPlacement(this.time.nanoTime());
 		long now = this.time.nanoTime();
 		this.topics.lookIfDue(this.intake.partitions(), now);
-		this.takeover.beginAnew(this.topics.outlived(this.intake.partitions()));
+		this.starter.beginAnew(this.topics.outlived(this.intake.partitions()));
 		this.rebalances.askAgainIfDue();
 		this.denied.askIfDue(now);
 		this.retentionLoss.lookIfDue(now);
-		this.takeover.notePositions(this.positions);
+		this.starter.notePositions(this.positions);
 		boolean hasJumped = this.freshFirst.lookIfDue(this.pauses.byContainer());
 		this.gaps.look(this.pauses.byContainer());
-		this.takeover.place();
+		this.starter.place();
 		this.crashes.look(now);
 		this.feed.readAhead(this.positions, now);
 		admit();
 		this.overflow.look(now);
-		this.relief.lookIfDue(this.intake.assignments(), now);
-		this.relief.shelf().look(this.intake.assignments(), now);
+		this.unblocker.lookIfDue(this.intake.ranges(), now);
+		this.unblocker.refetcher().look(this.intake.ranges(), now);
 		this.committer.commits().hurry(this.crashes.commitNanos(now));
 		this.committer.commitIfDue(now);
 		if (hasJumped) {
@@ -284,8 +284,8 @@ public final class QueueConsumer {
 
 	/** Maximum duration of the next poll. */
 	private long pollNanos(long timeoutNanos) {
-		long slice = this.takeover.waiting().isEmpty() ? timeoutNanos
-				: Math.min(timeoutNanos, Takeover.ASK_AGAIN_NANOS);
+		long slice = this.starter.waiting().isEmpty() ? timeoutNanos
+				: Math.min(timeoutNanos, PartitionStarter.ASK_AGAIN_NANOS);
 		if (this.feed.readings().isEmpty()) {
 			slice = Math.min(slice, UNASSIGNED_NANOS);
 		}
@@ -294,7 +294,8 @@ public final class QueueConsumer {
 			long interval = this.queue.commitInterval().toNanos();
 			slice = Math.min(slice, Math.max(Math.min(due, interval), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
-		slice = Math.min(slice, Math.min(this.relief.shelf().nanosUntilLook(), this.freshFirst.nanosUntilLook()));
+		slice = Math.min(slice,
+				Math.min(this.unblocker.refetcher().nanosUntilLook(), this.freshFirst.nanosUntilLook()));
 		if (this.crashes.isWaitedFor()) {
 			slice = Math.min(slice, PAUSED_POLL_NANOS);
 		}
@@ -325,7 +326,7 @@ public final class QueueConsumer {
 	void leave() {
 		this.rebalances.leave(() -> {
 			this.crashes.close();
-			this.relief.shelf().close();
+			this.unblocker.refetcher().close();
 			this.gaps.close();
 		});
 	}

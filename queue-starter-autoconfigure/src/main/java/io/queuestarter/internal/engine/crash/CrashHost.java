@@ -12,14 +12,14 @@ import io.queuestarter.internal.engine.delivery.Delivery;
  * @param queue its id
  * @param slots number of records that may be in flight, in all lanes
  * @param commitNanos its commit interval; so much work is unknown after a crash
- * @param solo shared by all queues of the application
+ * @param suspectLock shared by all queues of the application
  * @param deadLetter dead-letters a record with a text, or returns {@code false} if it has
  * no dead-letter topic
  * @param isOutOfMemory whether the queue is stopping for an {@link OutOfMemoryError}
  * @param ends how often operators have ended the searches
  */
-public record CrashHost(String queue, int slots, long commitNanos, Solo solo, BiPredicate<Delivery, String> deadLetter,
-		BooleanSupplier isOutOfMemory, IntSupplier ends) {
+public record CrashHost(String queue, int slots, long commitNanos, SuspectLock suspectLock,
+		BiPredicate<Delivery, String> deadLetter, BooleanSupplier isOutOfMemory, IntSupplier ends) {
 
 	private static final int LEAST_PORTION = 125;
 
@@ -34,19 +34,19 @@ public record CrashHost(String queue, int slots, long commitNanos, Solo solo, Bi
 	 * Whether the suspects of a partition have passed. That takes a least time: quick
 	 * records were ahead of the commit.
 	 */
-	boolean isSearched(Watched partition, long passed, long nanos, long idleNanos) {
+	boolean isSearched(SearchedPartition partition, long passed, long nanos, long idleNanos) {
 		long least = LEAST_INTERVALS * this.commitNanos;
 		return idleNanos >= least
-				|| (nanos >= least && passed >= mostSuspects() * (partition.stretches().isSplit() ? 2 : 1));
+				|| (nanos >= least && passed >= mostSuspects() * (partition.ranges().isSplit() ? 2 : 1));
 	}
 
 	/**
 	 * Keeps further records out of the ledger while enough suspects wait. These take no
 	 * room in the buffer, but would fill it many times over when the search ends.
 	 */
-	void limitSuspects(Watched partition) {
+	void limitSuspects(SearchedPartition partition) {
 		partition.admit(mostSuspects() - partition.suspects().waiting()
-				- partition.stretches().sum((stretch) -> stretch.queues().waiting()));
+				- partition.ranges().sum((range) -> range.queues().waiting()));
 	}
 
 	/** Those in flight or waiting at the last commit, and one portion more. */

@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.range.Stretches;
+import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
@@ -21,9 +21,9 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
  * do. The next owner is one step more careful.
  *
  * The first crash may leave no mark. The second has a known place, and the third happens
- * there again (Probation). The fourth names a record, and in two more that record runs
- * alone (Lineup). After these, the record is dead-lettered (Conviction). An owner that
- * gets through its step starts the count again.
+ * there again (MarkedRunPhase). The fourth names a record, and in two more that record
+ * runs alone (OneAtATimePhase). After these, the record is dead-lettered
+ * (DeadLetterPhase). An owner that gets through its step starts the count again.
  */
 public final class CrashSearch {
 
@@ -35,7 +35,7 @@ public final class CrashSearch {
 	/** Null if the consumer belongs to no queue, or the search is off. */
 	private final @Nullable CrashHost host;
 
-	private final Map<Stretches, Watch> watches = new LinkedHashMap<>();
+	private final Map<PartitionRanges, Watch> watches = new LinkedHashMap<>();
 
 	/**
 	 * Creates a search.
@@ -50,32 +50,32 @@ public final class CrashSearch {
 	 * @param partition a partition that was just assigned
 	 * @param nowNanos current time
 	 */
-	public void begin(Watched partition, long nowNanos) {
+	public void begin(SearchedPartition partition, long nowNanos) {
 		if (this.host != null) {
-			Phase phase = phase(this.host, partition, partition.suspects().mark().next(), nowNanos);
-			this.watches.put(partition.stretches(), new Watch(partition, phase, this.host.ends().getAsInt()));
+			CrashSearchPhase phase = phase(this.host, partition, partition.suspects().mark().next(), nowNanos);
+			this.watches.put(partition.ranges(), new Watch(partition, phase, this.host.ends().getAsInt()));
 		}
 		else {
 			partition.suspects().mark(CrashMark.NONE);
 		}
 	}
 
-	private static Phase phase(CrashHost host, Watched partition, CrashMark plan, long nowNanos) {
+	private static CrashSearchPhase phase(CrashHost host, SearchedPartition partition, CrashMark plan, long nowNanos) {
 		return switch (plan.step()) {
-			case NONE, START, REPEAT -> new Probation(host, partition, plan, nowNanos);
+			case NONE, START, REPEAT -> new MarkedRunPhase(host, partition, plan, nowNanos);
 			case SINGLE -> {
 				LOGGER.warn("Queue '{}': the owners of '{}' crashed repeatedly at the same records; "
 						+ "these now run one at a time at first. The cause may be one of them, or may lie elsewhere",
 						host.queue(), partition.id());
-				yield new Lineup(host, partition, plan, nowNanos);
+				yield new OneAtATimePhase(host, partition, plan, nowNanos);
 			}
 			case ALONE -> {
 				if (plan.crashes() >= MOST_CRASHES) {
-					yield new Conviction(host, partition, plan, nowNanos);
+					yield new DeadLetterPhase(host, partition, plan, nowNanos);
 				}
 				LOGGER.warn("Queue '{}': {}@{} was running in the last crash; it now runs alone", host.queue(),
 						partition.id(), plan.offset());
-				yield new Lineup(host, partition, plan, nowNanos);
+				yield new OneAtATimePhase(host, partition, plan, nowNanos);
 			}
 		};
 	}
@@ -92,7 +92,7 @@ public final class CrashSearch {
 		}
 		this.watches.values().removeIf((watch) -> {
 			CrashMark mark = watch.partition.suspects().mark();
-			Phase next = (watch.partition.isClosed() || watch.ends != queue.ends().getAsInt()) ? null
+			CrashSearchPhase next = (watch.partition.isClosed() || watch.ends != queue.ends().getAsInt()) ? null
 					: watch.phase.look(nowNanos);
 			if (queue.isOutOfMemory().getAsBoolean()) {
 				// It happened during this look.
@@ -109,8 +109,8 @@ public final class CrashSearch {
 		});
 	}
 
-	private static void finish(CrashHost host, Watched partition) {
-		host.solo().leave(partition);
+	private static void finish(CrashHost host, SearchedPartition partition) {
+		host.suspectLock().leave(partition);
 		partition.suspects().mark(CrashMark.NONE);
 		partition.suspects().suspect(null);
 		partition.admit(Long.MAX_VALUE);
@@ -122,12 +122,12 @@ public final class CrashSearch {
 	 * @param partition a partition whose records in flight have ended, or are about to be
 	 * cancelled
 	 */
-	public void end(Stretches partition) {
+	public void end(PartitionRanges partition) {
 		Watch watch = this.watches.remove(partition);
 		if (watch != null && this.host != null) {
-			this.host.solo().leave(watch.partition);
+			this.host.suspectLock().leave(watch.partition);
 			if (!this.host.isOutOfMemory().getAsBoolean() && !watch.partition.hasAny(CrashSearch::isExiting)) {
-				partition.suspects().mark(watch.phase.handover());
+				partition.suspects().mark(watch.phase.revoker());
 			}
 		}
 	}
@@ -170,13 +170,13 @@ public final class CrashSearch {
 
 	private static final class Watch {
 
-		private final Watched partition;
+		private final SearchedPartition partition;
 
 		private final int ends;
 
-		private Phase phase;
+		private CrashSearchPhase phase;
 
-		Watch(Watched partition, Phase phase, int ends) {
+		Watch(SearchedPartition partition, CrashSearchPhase phase, int ends) {
 			this.ends = ends;
 			this.partition = partition;
 			this.phase = phase;

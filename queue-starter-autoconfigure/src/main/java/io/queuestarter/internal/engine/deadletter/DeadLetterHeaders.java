@@ -20,9 +20,9 @@ import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.internal.base.log.Errors;
-import io.queuestarter.internal.engine.deadletter.Letter.Form;
+import io.queuestarter.internal.engine.deadletter.PendingCopy.Form;
 import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
-import io.queuestarter.internal.engine.delivery.headers.History;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 
 /**
@@ -45,12 +45,12 @@ public final class DeadLetterHeaders {
 	/**
 	 * Number of attempts made; decimal text.
 	 */
-	public static final String ATTEMPTS = History.ATTEMPTS;
+	public static final String ATTEMPTS = HeaderHistory.ATTEMPTS;
 
 	/**
 	 * Number of merges from the dead-letter topic; decimal text, absent for 0.
 	 */
-	public static final String MERGES = History.MERGES;
+	public static final String MERGES = HeaderHistory.MERGES;
 
 	/**
 	 * Size of the value that a stub left out, in bytes; decimal text. The value can be
@@ -94,10 +94,10 @@ public final class DeadLetterHeaders {
 	 * producer named like one of ours is kept, but does not count: the last one of each
 	 * name is always ours, empty if there is nothing to say.
 	 */
-	static Headers of(Passage passage, Form form, String listener, String group) {
-		List<Header> kept = headersOf(passage);
-		Map<String, byte[]> ours = origin(kept, passage, group);
-		RetryState retry = passage.failure().retry();
+	static Headers of(CopyDetails details, Form form, String listener, String group) {
+		List<Header> kept = headersOf(details);
+		Map<String, byte[]> ours = origin(kept, details, group);
+		RetryState retry = details.failure().retry();
 		if (retry != null) {
 			ours.put(RetryState.HEADER, text(retry.text()));
 			if (retry.retries() > 0) {
@@ -106,8 +106,8 @@ public final class DeadLetterHeaders {
 			kept.add(new RecordHeader(QueueSchedule.HEADER, text(Long.toString(retry.dueMillis()))));
 		}
 		ours.put(LISTENER, text(listener));
-		failure(passage.failure(), form, ours);
-		byte[] value = passage.record().value();
+		failure(details.failure(), form, ours);
+		byte[] value = details.record().value();
 		if (form == Form.STUB && value != null) {
 			ours.put(DROPPED_BYTES, text(Integer.toString(value.length)));
 		}
@@ -119,9 +119,9 @@ public final class DeadLetterHeaders {
 	 * that a reader assumes anyway are left out, because small records are moved by the
 	 * million.
 	 */
-	static Headers healthy(Passage passage, String group) {
-		List<Header> kept = headersOf(passage);
-		Map<String, byte[]> ours = origin(kept, passage, group);
+	static Headers healthy(CopyDetails details, String group) {
+		List<Header> kept = headersOf(details);
+		Map<String, byte[]> ours = origin(kept, details, group);
 		if (kept.stream().noneMatch((header) -> header.key().equals(CopyFormat.HEADER))) {
 			ours.remove(CopyFormat.HEADER);
 		}
@@ -131,19 +131,19 @@ public final class DeadLetterHeaders {
 		return join(kept, ours);
 	}
 
-	private static List<Header> headersOf(Passage passage) {
-		return passage.isFromOwnTopic() ? RetryState.withoutDueTime(passage.record())
-				: new ArrayList<>(List.of(passage.record().headers().toArray()));
+	private static List<Header> headersOf(CopyDetails details) {
+		return details.isFromOwnTopic() ? RetryState.withoutDueTime(details.record())
+				: new ArrayList<>(List.of(details.record().headers().toArray()));
 	}
 
 	/**
 	 * Returns the origin of a record, in Spring Kafka's format, and removes it from the
 	 * headers of a record that the queue itself wrote.
 	 */
-	private static Map<String, byte[]> origin(List<Header> kept, Passage passage, String group) {
+	private static Map<String, byte[]> origin(List<Header> kept, CopyDetails details, String group) {
 		Map<String, byte[]> ours = new HashMap<>();
-		origin(passage.record(), ours);
-		if (passage.isFromOwnTopic()) {
+		origin(details.record(), ours);
+		if (details.isFromOwnTopic()) {
 			Map<String, byte[]> before = takeOurs(kept);
 			before.keySet().retainAll(ours.keySet());
 			if (before.containsKey(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP)) {
@@ -153,8 +153,8 @@ public final class DeadLetterHeaders {
 		}
 		ours.put(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, text(group));
 		ours.put(CopyFormat.HEADER, text(Integer.toString(CopyFormat.VERSION)));
-		if (passage.merges() > 0) {
-			ours.put(MERGES, text(Integer.toString(passage.merges())));
+		if (details.merges() > 0) {
+			ours.put(MERGES, text(Integer.toString(details.merges())));
 		}
 		return ours;
 	}
@@ -217,7 +217,7 @@ public final class DeadLetterHeaders {
 	 * @return {@code true} if the record in the source topic had a value
 	 */
 	public static boolean isStub(ConsumerRecord<?, ?> letter) {
-		return History.number(letter, DROPPED_BYTES) > 0;
+		return HeaderHistory.number(letter, DROPPED_BYTES) > 0;
 	}
 
 	private static void origin(ConsumerRecord<?, ?> record, Map<String, byte[]> ours) {

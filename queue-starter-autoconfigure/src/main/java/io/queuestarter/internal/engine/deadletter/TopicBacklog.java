@@ -21,7 +21,7 @@ final class TopicBacklog {
 	 */
 	private static final long UNLIMITED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-	private final ArrayDeque<Letter> held = new ArrayDeque<>();
+	private final ArrayDeque<PendingCopy> held = new ArrayDeque<>();
 
 	/**
 	 * Retry delays in a row; increased by the publisher thread and reset by the producer
@@ -36,7 +36,7 @@ final class TopicBacklog {
 	private volatile @Nullable String problem;
 
 	/** Letters that wait for room in the window. */
-	private final ArrayDeque<Letter> queued = new ArrayDeque<>();
+	private final ArrayDeque<PendingCopy> queued = new ArrayDeque<>();
 
 	private final WriteWindow window;
 
@@ -56,12 +56,12 @@ final class TopicBacklog {
 	}
 
 	/** Returns false if the letter need not wait for the window. */
-	boolean queue(Letter letter) {
+	boolean queue(PendingCopy letter) {
 		return (!this.queued.isEmpty() || !(this.pausing || hasRoom())) && this.queued.add(letter);
 	}
 
 	/** The next queued letter, if it has room. */
-	@Nullable Letter next() {
+	@Nullable PendingCopy next() {
 		return (!this.queued.isEmpty() && !this.pausing && hasRoom()) ? this.queued.remove() : null;
 	}
 
@@ -69,7 +69,7 @@ final class TopicBacklog {
 		return this.window.hasRoom() || this.nanoTime.getAsLong() - this.pausedNanos < UNLIMITED_NANOS;
 	}
 
-	void hold(Letter letter) {
+	void hold(PendingCopy letter) {
 		this.held.add(letter);
 	}
 
@@ -85,7 +85,7 @@ final class TopicBacklog {
 	}
 
 	/** Removes and returns the next held letter. */
-	Letter remove() {
+	PendingCopy remove() {
 		return this.held.remove();
 	}
 
@@ -108,10 +108,10 @@ final class TopicBacklog {
 	void resume() {
 		this.pausing = false;
 		// Only now, so that they stay behind the letters that were in flight.
-		this.queued.forEach(Letter::hold);
+		this.queued.forEach(PendingCopy::hold);
 		this.held.addAll(this.queued);
 		this.queued.clear();
-		if (this.held.stream().allMatch(Letter::isOver)) {
+		if (this.held.stream().allMatch(PendingCopy::isOver)) {
 			this.problem = null;
 		}
 	}

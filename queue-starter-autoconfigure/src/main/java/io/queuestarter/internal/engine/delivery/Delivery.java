@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.engine.delivery.attempt.Answers;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.Circuit;
 
@@ -50,9 +50,9 @@ public final class Delivery extends DeliveryHistory {
 	/** Set once by the consumer thread, before the delivery is dispatched. */
 	private @Nullable Runnable endAction;
 
-	public Delivery(Assignment assignment, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
+	public Delivery(PartitionRange range, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
-		super(assignment, record, context, size, admittedNanos);
+		super(range, record, context, size, admittedNanos);
 	}
 
 	/**
@@ -64,7 +64,8 @@ public final class Delivery extends DeliveryHistory {
 	 * @param circuit counts the outcome
 	 * @return the attempt, or {@code null} if the delivery is no longer queued
 	 */
-	public @Nullable Attempt start(Answers answers, int slot, TimeSource time, Duration timeout, Circuit circuit) {
+	public @Nullable Attempt start(AttemptResultListener answers, int slot, TimeSource time, Duration timeout,
+			Circuit circuit) {
 		Attempt before = this.attempt;
 		FailedAttempts failed = failures();
 		int number = ((before != null) ? before.attempt() : history().attempts())
@@ -94,7 +95,7 @@ public final class Delivery extends DeliveryHistory {
 	/** Lets a queued record wait until its content is fetched again. */
 	public void fetch() {
 		if (park(DeliveryState.QUEUED, WaitReason.FETCH, NOT_KNOWN)) {
-			assignment().wanted().add(this);
+			range().wanted().add(this);
 		}
 	}
 
@@ -120,7 +121,7 @@ public final class Delivery extends DeliveryHistory {
 	 * @return {@code false} if the record is not dropped; the action does not run then
 	 */
 	public boolean fetchFor(Runnable action) {
-		return onRestore(action) && assignment().wanted().add(this);
+		return onRestore(action) && range().wanted().add(this);
 	}
 
 	/**
@@ -214,7 +215,7 @@ public final class Delivery extends DeliveryHistory {
 
 	private void settled() {
 		this.attempt = null;
-		assignment().settled(this);
+		range().settled(this);
 		ended();
 	}
 
@@ -278,7 +279,7 @@ public final class Delivery extends DeliveryHistory {
 		}
 		this.begun = this.attempt != null;
 		this.attempt = null;
-		assignment().released(this);
+		range().released(this);
 		ended();
 		cancelBackoff();
 		if (from instanceof Attempt open) {

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
  * What has happened to a polled record: its failures and its last wait. None of it is a
@@ -28,9 +28,9 @@ public abstract class DeliveryHistory extends PolledRecord {
 	/** Volatile; end of that wait. */
 	private volatile long untilNanos;
 
-	DeliveryHistory(Assignment assignment, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
+	DeliveryHistory(PartitionRange range, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
-		super(assignment, record, context, size, admittedNanos);
+		super(range, record, context, size, admittedNanos);
 	}
 
 	final @Nullable FailedAttempts failures() {
@@ -66,7 +66,7 @@ public abstract class DeliveryHistory extends PolledRecord {
 	public FailedAttempts failed() {
 		FailedAttempts current = this.failures;
 		if (current == null) {
-			current = new FailedAttempts(assignment().stage().retryState(record()));
+			current = new FailedAttempts(range().role().retryState(record()));
 			this.failures = current;
 		}
 		return current;

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.engine.delivery.headers.History;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.PartialOutage;
 
@@ -30,7 +30,7 @@ public abstract class PolledRecord {
 	private static final AtomicReferenceFieldUpdater<PolledRecord, @Nullable ConsumerRecord> RECORD = AtomicReferenceFieldUpdater
 		.newUpdater(PolledRecord.class, ConsumerRecord.class, "record");
 
-	private final Assignment assignment;
+	private final PartitionRange range;
 
 	private final TopicPartition source;
 
@@ -44,7 +44,7 @@ public abstract class PolledRecord {
 
 	private final long admittedNanos;
 
-	private final History history;
+	private final HeaderHistory history;
 
 	/** Computed on first use; threads that race compute equal values. */
 	private @Nullable Object orderKey;
@@ -67,11 +67,11 @@ public abstract class PolledRecord {
 	@GuardedBy("this")
 	private @Nullable Runnable onRestore;
 
-	PolledRecord(Assignment assignment, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
+	PolledRecord(PartitionRange range, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
-		this.assignment = assignment;
-		this.source = assignment.stage().sourceOf(assignment.partition(), record);
-		this.history = assignment.stage().history(record);
+		this.range = range;
+		this.source = range.role().sourceOf(range.partition(), record);
+		this.history = range.role().history(record);
 		this.context = context;
 		this.admittedNanos = admittedNanos;
 		this.offset = record.offset();
@@ -109,7 +109,7 @@ public abstract class PolledRecord {
 
 	public final void clear() {
 		if (RECORD.getAndSet(this, null) != null) {
-			this.assignment.memory().release(this.size);
+			this.range.memory().release(this.size);
 		}
 	}
 
@@ -118,9 +118,9 @@ public abstract class PolledRecord {
 	 * @param content the record as it was polled
 	 */
 	public void restore(ConsumerRecord<byte[], byte[]> content) {
-		this.assignment.memory().take(this.size);
+		this.range.memory().take(this.size);
 		if (!RECORD.compareAndSet(this, null, content)) {
-			this.assignment.memory().release(this.size);
+			this.range.memory().release(this.size);
 		}
 		else if (isEnded()) {
 			clear();
@@ -172,8 +172,8 @@ public abstract class PolledRecord {
 	 * The partition assignment that the record belongs to.
 	 * @return the assignment
 	 */
-	public Assignment assignment() {
-		return this.assignment;
+	public PartitionRange range() {
+		return this.range;
 	}
 
 	/**
@@ -225,7 +225,7 @@ public abstract class PolledRecord {
 	 * @return the queue, or {@code null} if this instance does not serve its lane
 	 */
 	public @Nullable TaskQueue<Delivery> queue() {
-		return assignment().queues().of(this.context, this.history.attempts() > 0);
+		return range().queues().of(this.context, this.history.attempts() > 0);
 	}
 
 	/**
@@ -240,7 +240,7 @@ public abstract class PolledRecord {
 	 * Earlier attempts and merges of the record.
 	 * @return its history
 	 */
-	public History history() {
+	public HeaderHistory history() {
 		return this.history;
 	}
 
@@ -309,7 +309,7 @@ public abstract class PolledRecord {
 
 	@Override
 	public String toString() {
-		return this.assignment.partition() + "@" + this.offset;
+		return this.range.partition() + "@" + this.offset;
 	}
 
 }

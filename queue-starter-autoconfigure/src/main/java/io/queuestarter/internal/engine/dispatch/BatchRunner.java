@@ -18,6 +18,6 @@ public interface BatchRunner<T> {
 	 * @return the finished tasks, whose slots are released; the others continue
 	 * asynchronously and keep their slots until {@link Dispatcher#release(int)}
 	 */
-	Collection<Taken<T>> run(List<Taken<T>> batch);
+	Collection<TaskInSlot<T>> run(List<TaskInSlot<T>> batch);
 
 }

@@ -23,7 +23,7 @@ public final class Dispatcher<T> {
 	 */
 	private static final int RETRY_SHARE = 8;
 
-	final Roster<T> roster;
+	final SlotAllocator<T> allocator;
 
 	private final Share retries;
 
@@ -62,7 +62,8 @@ public final class Dispatcher<T> {
 		if (maxInFlight < 1) {
 			throw new IllegalArgumentException("'maxInFlight' must be at least 1: " + maxInFlight);
 		}
-		this.roster = new Roster<>(maxInFlight, lowMark, workers, runner, roomListener, order, batching, tenancy);
+		this.allocator = new SlotAllocator<>(maxInFlight, lowMark, workers, runner, roomListener, order, batching,
+				tenancy);
 		this.retries = new Share(Math.max(1, maxInFlight / RETRY_SHARE));
 	}
 
@@ -82,7 +83,7 @@ public final class Dispatcher<T> {
 	 * @return the queue, for this dispatcher only
 	 */
 	public TaskQueue<T> open(int queueLowMark, int rank) {
-		return new TaskQueue<>(this.roster, queueLowMark, true, Buffer.COMMON, new Share(Integer.MAX_VALUE), rank);
+		return new TaskQueue<>(this.allocator, queueLowMark, true, Buffer.COMMON, new Share(Integer.MAX_VALUE), rank);
 	}
 
 	/**
@@ -91,7 +92,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openUnbuffered(int rank) {
-		return new TaskQueue<>(this.roster, -1, true, Buffer.NONE, new Share(Integer.MAX_VALUE), rank);
+		return new TaskQueue<>(this.allocator, -1, true, Buffer.NONE, new Share(Integer.MAX_VALUE), rank);
 	}
 
 	/**
@@ -102,7 +103,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openForBacklog(int queueLowMark, int rank) {
-		return new TaskQueue<>(this.roster, queueLowMark, true, Buffer.BACKLOG, new Share(Integer.MAX_VALUE), rank);
+		return new TaskQueue<>(this.allocator, queueLowMark, true, Buffer.BACKLOG, new Share(Integer.MAX_VALUE), rank);
 	}
 
 	/**
@@ -110,7 +111,7 @@ public final class Dispatcher<T> {
 	 * @param isRanked {@code false} to let all queues take turns
 	 */
 	public void rank(boolean isRanked) {
-		this.roster.change(() -> this.roster.queues.rank(isRanked));
+		this.allocator.change(() -> this.allocator.queues.rank(isRanked));
 	}
 
 	/**
@@ -118,7 +119,7 @@ public final class Dispatcher<T> {
 	 * @return all that have a slot, and a limited number of others
 	 */
 	public List<TenantLoad> tenants() {
-		return this.roster.ofTenants(TenantsInTurn::loads, List.of());
+		return this.allocator.ofTenants(TenantsInTurn::loads, List.of());
 	}
 
 	/**
@@ -126,7 +127,7 @@ public final class Dispatcher<T> {
 	 * @return the number, 0 without tenants
 	 */
 	public int reserved() {
-		return this.roster.ofTenants((tenants) -> tenants.used().reserved(), 0);
+		return this.allocator.ofTenants((tenants) -> tenants.used().reserved(), 0);
 	}
 
 	/**
@@ -134,7 +135,7 @@ public final class Dispatcher<T> {
 	 * @param task a task that has a slot
 	 */
 	public void refund(T task) {
-		this.roster.refund(task);
+		this.allocator.refund(task);
 	}
 
 	/**
@@ -145,7 +146,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openAside(int share) {
-		return new TaskQueue<>(this.roster, -1, false, Buffer.NONE, (share > 0) ? new Share(share) : this.none, 0);
+		return new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, (share > 0) ? new Share(share) : this.none, 0);
 	}
 
 	/**
@@ -153,7 +154,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openForRetries() {
-		return new TaskQueue<>(this.roster, -1, false, Buffer.NONE, this.retries, 0);
+		return new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, this.retries, 0);
 	}
 
 	/**
@@ -163,7 +164,7 @@ public final class Dispatcher<T> {
 	 * @return the queue
 	 */
 	public TaskQueue<T> openForReruns(int rank) {
-		TaskQueue<T> queue = new TaskQueue<>(this.roster, -1, false, Buffer.NONE, this.retries, rank);
+		TaskQueue<T> queue = new TaskQueue<>(this.allocator, -1, false, Buffer.NONE, this.retries, rank);
 		queue.batched = true;
 		return queue;
 	}
@@ -174,14 +175,14 @@ public final class Dispatcher<T> {
 	 * @param slot the slot of a run that returned {@code false}; release it only once
 	 */
 	public void release(int slot) {
-		this.roster.release(slot);
+		this.allocator.release(slot);
 	}
 
 	/**
 	 * Resumes after {@link #stop()}.
 	 */
 	public void start() {
-		this.roster.change(() -> this.roster.stop(false));
+		this.allocator.change(() -> this.allocator.stop(false));
 		catchUp();
 	}
 
@@ -191,14 +192,14 @@ public final class Dispatcher<T> {
 	 * may run on a thread of the handler.
 	 */
 	public void catchUp() {
-		this.roster.workers.start(this.roster.locked(this.roster::look));
+		this.allocator.workers.start(this.allocator.locked(this.allocator::look));
 	}
 
 	/**
 	 * Stops taking tasks. Running tasks continue and waiting tasks are kept.
 	 */
 	public void stop() {
-		this.roster.change(() -> this.roster.stop(true));
+		this.allocator.change(() -> this.allocator.stop(true));
 	}
 
 	/**
@@ -207,7 +208,7 @@ public final class Dispatcher<T> {
 	 * @param isPaused whether to take no tasks
 	 */
 	public void pause(boolean isPaused) {
-		this.roster.change(() -> this.roster.pause(isPaused));
+		this.allocator.change(() -> this.allocator.pause(isPaused));
 	}
 
 	/**
@@ -215,7 +216,7 @@ public final class Dispatcher<T> {
 	 * @return {@code true} after {@link #pause(boolean)} with {@code true}
 	 */
 	public boolean isPaused() {
-		return this.roster.locked(() -> this.roster.isPaused() ? 1 : 0) == 1;
+		return this.allocator.locked(() -> this.allocator.isPaused() ? 1 : 0) == 1;
 	}
 
 	/**
@@ -223,7 +224,7 @@ public final class Dispatcher<T> {
 	 * @return the number; may be slightly outdated
 	 */
 	public int waiting() {
-		return this.roster.queues.counted();
+		return this.allocator.queues.counted();
 	}
 
 	/**
@@ -231,7 +232,7 @@ public final class Dispatcher<T> {
 	 * @return the number; may be slightly outdated
 	 */
 	public int buffered() {
-		return this.roster.queues.buffered();
+		return this.allocator.queues.buffered();
 	}
 
 	/**
@@ -239,7 +240,7 @@ public final class Dispatcher<T> {
 	 * @return the number; may be slightly outdated
 	 */
 	public int backlog() {
-		return this.roster.queues.backlog();
+		return this.allocator.queues.backlog();
 	}
 
 	/**
@@ -247,7 +248,7 @@ public final class Dispatcher<T> {
 	 * @return the number, 0 if tasks are not ordered
 	 */
 	public int waitingForTurn() {
-		return this.roster.ofTurns(KeyTurns::waiting);
+		return this.allocator.ofTurns(KeyOrdering::waiting);
 	}
 
 	/**
@@ -255,12 +256,12 @@ public final class Dispatcher<T> {
 	 * @return {@code true} if the dispatcher has an order
 	 */
 	public boolean isOrdered() {
-		return this.roster.isOrdered();
+		return this.allocator.isOrdered();
 	}
 
 	/** Number of keys with an unfinished task. */
 	int keysInTurn() {
-		return this.roster.ofTurns(KeyTurns::keys);
+		return this.allocator.ofTurns(KeyOrdering::keys);
 	}
 
 	/**
@@ -268,7 +269,7 @@ public final class Dispatcher<T> {
 	 * @return the number of tasks in flight
 	 */
 	public int inFlight() {
-		return this.roster.locked(this.roster.slots::occupied);
+		return this.allocator.locked(this.allocator.slots::occupied);
 	}
 
 	/**
@@ -276,11 +277,11 @@ public final class Dispatcher<T> {
 	 * @return the number; never falls
 	 */
 	public int size() {
-		return this.roster.slots.size();
+		return this.allocator.slots.size();
 	}
 
 	public int batchSize() {
-		return this.roster.batchSize();
+		return this.allocator.batchSize();
 	}
 
 	/**
@@ -288,7 +289,7 @@ public final class Dispatcher<T> {
 	 * @param size number of slots; a smaller number changes nothing
 	 */
 	public void grow(int size) {
-		this.roster.change(() -> this.roster.slots.grow(size));
+		this.allocator.change(() -> this.allocator.slots.grow(size));
 	}
 
 	/**
@@ -296,7 +297,7 @@ public final class Dispatcher<T> {
 	 * @return the number
 	 */
 	public int limit() {
-		return this.roster.locked(this.roster.slots::limit);
+		return this.allocator.locked(this.allocator.slots::limit);
 	}
 
 	/**
@@ -304,8 +305,8 @@ public final class Dispatcher<T> {
 	 * @param limit from 1 to the number of slots
 	 */
 	public void limit(int limit) {
-		this.roster.change(() -> {
-			this.roster.slots.limit(limit);
+		this.allocator.change(() -> {
+			this.allocator.slots.limit(limit);
 			this.retries.limit(Math.max(1, limit / RETRY_SHARE));
 		});
 	}
@@ -315,7 +316,7 @@ public final class Dispatcher<T> {
 	 * @param visitor called for each task
 	 */
 	public void forEachInFlight(Consumer<? super T> visitor) {
-		this.roster.slots.forEach(visitor);
+		this.allocator.slots.forEach(visitor);
 	}
 
 	/**
@@ -324,7 +325,7 @@ public final class Dispatcher<T> {
 	 * @param visitor gets the task and the rank of its queue; called under the lock
 	 */
 	public void forEachNext(ObjIntConsumer<? super T> visitor) {
-		this.roster.forEachNext(visitor);
+		this.allocator.forEachNext(visitor);
 	}
 
 }

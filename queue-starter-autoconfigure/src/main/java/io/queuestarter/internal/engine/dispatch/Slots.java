@@ -33,7 +33,7 @@ final class Slots<T> {
 	private int limit;
 
 	/** Null if tasks may start at any rate. */
-	private volatile @Nullable Throttle<T> throttle;
+	private volatile @Nullable RateLimiter<T> throttle;
 
 	private final BacklogShare backlog;
 
@@ -94,7 +94,7 @@ final class Slots<T> {
 	/** Number of slots that may be occupied now. */
 	int available() {
 		int available = unused();
-		Throttle<T> limits = this.throttle;
+		RateLimiter<T> limits = this.throttle;
 		return (limits != null) ? Math.min(available, limits.left()) : available;
 	}
 
@@ -106,7 +106,7 @@ final class Slots<T> {
 		this.limit = newLimit;
 	}
 
-	void throttle(@Nullable Throttle<T> limits) {
+	void throttle(@Nullable RateLimiter<T> limits) {
 		this.throttle = limits;
 	}
 
@@ -117,7 +117,7 @@ final class Slots<T> {
 
 	/** Needs no lock. */
 	void refund(T task) {
-		Throttle<T> limits = this.throttle;
+		RateLimiter<T> limits = this.throttle;
 		if (limits != null) {
 			limits.refund(task);
 		}
@@ -130,7 +130,7 @@ final class Slots<T> {
 		this.owners[slot] = queue;
 		queue.share.occupied();
 		this.backlog.started(queue);
-		Throttle<T> limits = this.throttle;
+		RateLimiter<T> limits = this.throttle;
 		if (limits != null) {
 			limits.started(task);
 		}

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TaskQueue<T> {
 
-	private final Roster<T> roster;
+	private final SlotAllocator<T> allocator;
 
 	/** Empty if the dispatcher has tenants. */
 	final ArrayDeque<T> tasks = new ArrayDeque<>();
@@ -65,8 +65,8 @@ public final class TaskQueue<T> {
 	/** Number of its tasks that have a slot. */
 	int running;
 
-	TaskQueue(Roster<T> roster, int lowMark, boolean counted, Buffer buffer, Share share, int rank) {
-		this.roster = roster;
+	TaskQueue(SlotAllocator<T> allocator, int lowMark, boolean counted, Buffer buffer, Share share, int rank) {
+		this.allocator = allocator;
 		this.lowMark = lowMark;
 		this.counted = counted;
 		this.buffer = buffer;
@@ -81,18 +81,18 @@ public final class TaskQueue<T> {
 	 */
 	public void submit(Collection<? extends T> added) {
 		int start;
-		this.roster.lock.lock();
+		this.allocator.lock.lock();
 		try {
 			if (this.closed || added.isEmpty()) {
 				return;
 			}
-			this.roster.add(this, added);
-			start = this.roster.reserve();
+			this.allocator.add(this, added);
+			start = this.allocator.reserve();
 		}
 		finally {
-			this.roster.lock.unlock();
+			this.allocator.lock.unlock();
 		}
-		this.roster.workers.start(start);
+		this.allocator.workers.start(start);
 	}
 
 	/**
@@ -123,7 +123,7 @@ public final class TaskQueue<T> {
 	 * @param task the task
 	 */
 	public void ended(T task) {
-		this.roster.ended(task);
+		this.allocator.ended(task);
 	}
 
 	/**
@@ -131,12 +131,12 @@ public final class TaskQueue<T> {
 	 * @return the task, or {@code null} if none waits
 	 */
 	public @Nullable T first() {
-		this.roster.lock.lock();
+		this.allocator.lock.lock();
 		try {
-			return this.roster.queues.first(this);
+			return this.allocator.queues.first(this);
 		}
 		finally {
-			this.roster.lock.unlock();
+			this.allocator.lock.unlock();
 		}
 	}
 
@@ -145,7 +145,7 @@ public final class TaskQueue<T> {
 	 * @return the number of tasks
 	 */
 	public int waiting() {
-		return this.roster.locked(() -> this.roster.queues.size(this));
+		return this.allocator.locked(() -> this.allocator.queues.size(this));
 	}
 
 	/**
@@ -153,7 +153,7 @@ public final class TaskQueue<T> {
 	 * @return the waiting tasks, without those of tenants at their limit
 	 */
 	public int buffered() {
-		return this.roster.locked(() -> this.roster.queues.sizeBelowLimit(this));
+		return this.allocator.locked(() -> this.allocator.queues.sizeBelowLimit(this));
 	}
 
 	/**
@@ -162,12 +162,12 @@ public final class TaskQueue<T> {
 	 * @return the first obstacle that applies
 	 */
 	public Obstacle obstacle(T task) {
-		this.roster.lock.lock();
+		this.allocator.lock.lock();
 		try {
-			return this.paused ? Obstacle.PAUSE : this.roster.obstacle(task);
+			return this.paused ? Obstacle.PAUSE : this.allocator.obstacle(task);
 		}
 		finally {
-			this.roster.lock.unlock();
+			this.allocator.lock.unlock();
 		}
 	}
 
@@ -176,7 +176,7 @@ public final class TaskQueue<T> {
 	 * @param over selects the tasks to drop; called under the lock
 	 */
 	public void drop(Predicate<? super T> over) {
-		this.roster.change(() -> this.roster.queues.drop(this, over));
+		this.allocator.change(() -> this.allocator.queues.drop(this, over));
 	}
 
 	/**
@@ -186,8 +186,8 @@ public final class TaskQueue<T> {
 	public void pause(boolean isPaused) {
 		if (isPaused != this.paused) {
 			AtomicBoolean room = new AtomicBoolean();
-			this.roster.change(() -> room.set(this.roster.queues.pause(this, isPaused)));
-			this.roster.tell(room.get(), 0);
+			this.allocator.change(() -> room.set(this.allocator.queues.pause(this, isPaused)));
+			this.allocator.tell(room.get(), 0);
 		}
 	}
 
@@ -206,7 +206,7 @@ public final class TaskQueue<T> {
 	 */
 	public void yieldToOthers(boolean isYielding) {
 		if (isYielding != this.yields) {
-			this.roster.change(() -> this.roster.queues.yieldToOthers(this, isYielding));
+			this.allocator.change(() -> this.allocator.queues.yieldToOthers(this, isYielding));
 		}
 	}
 
@@ -214,7 +214,7 @@ public final class TaskQueue<T> {
 	 * Closes the queue and drops its waiting tasks. Running tasks continue.
 	 */
 	public void close() {
-		this.roster.close(this);
+		this.allocator.close(this);
 	}
 
 	/** Where waiting tasks take room. */

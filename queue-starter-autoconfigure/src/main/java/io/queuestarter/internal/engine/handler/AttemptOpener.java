@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.attempt.Answers;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
@@ -20,8 +20,8 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * @param maxTimeout the same if its handler asks for more time
  * @param gate decides whether a record starts
  */
-public record AttemptOpener(Answers answers, TimeSource time, Supplier<Duration> timeout, Duration maxTimeout,
-		Gate gate) {
+public record AttemptOpener(AttemptResultListener answers, TimeSource time, Supplier<Duration> timeout,
+		Duration maxTimeout, Gate gate) {
 
 	/**
 	 * Creates an opener whose attempts cannot be extended.
@@ -30,7 +30,7 @@ public record AttemptOpener(Answers answers, TimeSource time, Supplier<Duration>
 	 * @param timeout maximum duration of an attempt
 	 * @param gate decides whether a record starts
 	 */
-	public AttemptOpener(Answers answers, TimeSource time, Duration timeout, Gate gate) {
+	public AttemptOpener(AttemptResultListener answers, TimeSource time, Duration timeout, Gate gate) {
 		this(answers, time, () -> timeout, timeout, gate);
 	}
 

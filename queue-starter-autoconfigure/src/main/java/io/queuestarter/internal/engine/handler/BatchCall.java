@@ -12,8 +12,8 @@ import org.springframework.kafka.support.Acknowledgment;
 
 import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.attempt.Answers;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 import io.queuestarter.internal.engine.delivery.transaction.OpenSends;
@@ -33,7 +33,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 
 	private final List<Attempt> attempts;
 
-	private final Answers answers;
+	private final AttemptResultListener answers;
 
 	private final ReentrantLock lock = new ReentrantLock();
 
@@ -65,7 +65,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	/** Volatile; set by the worker before the handler runs. */
 	private volatile @Nullable OpenSends sends;
 
-	BatchCall(List<Attempt> attempts, Answers answers) {
+	BatchCall(List<Attempt> attempts, AttemptResultListener answers) {
 		this.attempts = attempts;
 		this.handed = attempts;
 		this.answers = answers;

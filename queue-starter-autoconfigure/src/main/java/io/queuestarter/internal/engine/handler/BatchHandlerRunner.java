@@ -14,7 +14,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.BatchRunner;
-import io.queuestarter.internal.engine.dispatch.Taken;
+import io.queuestarter.internal.engine.dispatch.TaskInSlot;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 
 /**
@@ -31,7 +31,7 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 
 	private final AttemptOpener opener;
 
-	private final Surroundings surroundings;
+	private final HandlerEnvironment environment;
 
 	/**
 	 * Creates a runner.
@@ -39,25 +39,25 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 	 * @param listener calls the handler method
 	 * @param consumer placeholder that Spring Kafka passes as the consumer
 	 * @param opener starts the attempts
-	 * @param surroundings sets up the worker thread
+	 * @param environment sets up the worker thread
 	 */
 	public BatchHandlerRunner(RecordDecoder decoder,
 			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> listener, Consumer<?, ?> consumer,
-			AttemptOpener opener, Surroundings surroundings) {
+			AttemptOpener opener, HandlerEnvironment environment) {
 		this.decoder = decoder;
 		this.listener = listener;
 		this.consumer = consumer;
 		this.opener = opener;
-		this.surroundings = surroundings;
+		this.environment = environment;
 	}
 
 	@Override
-	public Collection<Taken<Delivery>> run(List<Taken<Delivery>> batch) {
-		List<Taken<Delivery>> ended = new ArrayList<>(batch.size());
-		List<Taken<Delivery>> begun = new ArrayList<>(batch.size());
+	public Collection<TaskInSlot<Delivery>> run(List<TaskInSlot<Delivery>> batch) {
+		List<TaskInSlot<Delivery>> ended = new ArrayList<>(batch.size());
+		List<TaskInSlot<Delivery>> begun = new ArrayList<>(batch.size());
 		List<Attempt> attempts = new ArrayList<>(batch.size());
 		List<Delivery> leftOut = new ArrayList<>();
-		for (Taken<Delivery> taken : batch) {
+		for (TaskInSlot<Delivery> taken : batch) {
 			Attempt attempt = open(taken, leftOut);
 			if (attempt != null) {
 				begun.add(taken);
@@ -86,7 +86,7 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 		return ended;
 	}
 
-	private @Nullable Attempt open(Taken<Delivery> taken, List<Delivery> leftOut) {
+	private @Nullable Attempt open(TaskInSlot<Delivery> taken, List<Delivery> leftOut) {
 		if (this.opener.gate().isHeldBack(taken.task(), leftOut)) {
 			this.opener.gate().giveBack(taken.task());
 			return null;
@@ -97,7 +97,7 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 	private void call(BatchCall call, List<Attempt> attempts) {
 		Runnable end = null;
 		try {
-			end = this.surroundings.begin(attempts);
+			end = this.environment.begin(attempts);
 			call.enter();
 			List<ConsumerRecord<Object, Object>> records = call.decode(this.decoder, this.opener.gate());
 			if (!records.isEmpty()) {

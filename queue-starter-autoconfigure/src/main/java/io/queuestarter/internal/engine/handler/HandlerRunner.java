@@ -23,7 +23,7 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 
 	private final AttemptOpener opener;
 
-	private final Surroundings surroundings;
+	private final HandlerEnvironment environment;
 
 	/**
 	 * Creates a runner.
@@ -31,15 +31,15 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 	 * @param listener calls the handler method
 	 * @param consumer placeholder that Spring Kafka passes as the consumer
 	 * @param opener starts the attempts
-	 * @param surroundings sets up the worker thread
+	 * @param environment sets up the worker thread
 	 */
 	public HandlerRunner(RecordDecoder decoder, AcknowledgingConsumerAwareMessageListener<Object, Object> listener,
-			Consumer<?, ?> consumer, AttemptOpener opener, Surroundings surroundings) {
+			Consumer<?, ?> consumer, AttemptOpener opener, HandlerEnvironment environment) {
 		this.decoder = decoder;
 		this.listener = listener;
 		this.consumer = consumer;
 		this.opener = opener;
-		this.surroundings = surroundings;
+		this.environment = environment;
 	}
 
 	@Override
@@ -50,7 +50,7 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 		}
 		HandlerScope scope = null;
 		try {
-			scope = this.surroundings.begin(attempt);
+			scope = this.environment.begin(attempt);
 			attempt.enter();
 			this.listener.onMessage(this.decoder.decode(attempt), attempt, this.consumer);
 			if (attempt.isRolledBack()) {

@@ -16,7 +16,7 @@ import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
  */
 final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 
-	private final Surroundings surroundings;
+	private final HandlerEnvironment environment;
 
 	private final Attempt attempt;
 
@@ -28,8 +28,8 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 	/** Volatile; entries that the observer has put into the MDC, such as a trace id. */
 	private volatile @Nullable LogContext traced;
 
-	HandlerScope(Surroundings surroundings, Attempt attempt, @Nullable ObservedAttempt observed) {
-		this.surroundings = surroundings;
+	HandlerScope(HandlerEnvironment environment, Attempt attempt, @Nullable ObservedAttempt observed) {
+		this.environment = environment;
 		this.attempt = attempt;
 		this.observed = observed;
 	}
@@ -50,7 +50,7 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 			fill();
 		}
 		catch (Throwable ex) {
-			this.surroundings.incomplete(this.attempt, ex);
+			this.environment.incomplete(this.attempt, ex);
 		}
 		if (this.attempt.delivery().context().isTold()) {
 			CurrentContext.set(this.attempt);
@@ -58,10 +58,10 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 	}
 
 	private void fill() {
-		if (!this.surroundings.hasMdc()) {
+		if (!this.environment.hasMdc()) {
 			return;
 		}
-		MDC.put("queue", this.surroundings.queue());
+		MDC.put("queue", this.environment.queue());
 		MDC.put("topic", this.attempt.record().topic());
 		MDC.put("partition", Integer.toString(this.attempt.record().partition()));
 		MDC.put("offset", Long.toString(this.attempt.record().offset()));
@@ -95,7 +95,7 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 
 	@Override
 	public IdentityRule identities() {
-		return this.surroundings.identities();
+		return this.environment.identities();
 	}
 
 	@Override

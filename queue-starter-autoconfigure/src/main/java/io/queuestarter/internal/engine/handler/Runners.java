@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.BatchRunner;
-import io.queuestarter.internal.engine.dispatch.Taken;
+import io.queuestarter.internal.engine.dispatch.TaskInSlot;
 import io.queuestarter.internal.engine.dispatch.TaskRunner;
 
 /**
@@ -45,7 +45,7 @@ public final class Runners implements TaskRunner<Delivery>, BatchRunner<Delivery
 	}
 
 	@Override
-	public Collection<Taken<Delivery>> run(List<Taken<Delivery>> records) {
+	public Collection<TaskInSlot<Delivery>> run(List<TaskInSlot<Delivery>> records) {
 		return Objects.requireNonNull(this.batch).run(records);
 	}
 

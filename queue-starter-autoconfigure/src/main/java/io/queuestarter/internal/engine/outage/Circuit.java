@@ -56,7 +56,7 @@ public final class Circuit {
 
 	private final AtomicInteger failedInARow = new AtomicInteger();
 
-	private final Silence silence = new Silence();
+	private final TimeWithoutSuccess silence = new TimeWithoutSuccess();
 
 	private final PartialOutage partialOutage;
 

@@ -23,7 +23,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.finding.ActiveFindings;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.log.LogLimit;
-import io.queuestarter.internal.engine.admission.Relief;
+import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
@@ -34,14 +34,14 @@ import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
-import io.queuestarter.internal.engine.consumer.topicid.TopicLives;
+import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.crash.CrashHost;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.waiting.Readers;
-import io.queuestarter.internal.engine.waiting.Shelf;
+import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
@@ -57,7 +57,7 @@ final class Consumers implements ConsumerHost {
 
 	private final TimeSource time;
 
-	private final TopicLives topicLives;
+	private final TopicIdTracker topicIds;
 
 	private final PartitionMemory memory = new PartitionMemory();
 
@@ -77,7 +77,7 @@ final class Consumers implements ConsumerHost {
 	/** Volatile; set before the first consumer of a container is added. */
 	private volatile Duration longestSilence = ConsumerHost.super.longestSilence();
 
-	private final TopicTurns turns;
+	private final StarvationGuard turns;
 
 	/** Partitions by source topic; written by the consumer threads. */
 	private final Map<String, Integer> sizes = new ConcurrentHashMap<>();
@@ -108,37 +108,38 @@ final class Consumers implements ConsumerHost {
 		this.lanes = lanes;
 		this.topics = topics;
 		this.time = runtime.time();
-		this.topicLives = new TopicLives(settings.id(), queue.cluster().sightings());
+		this.topicIds = new TopicIdTracker(settings.id(), queue.cluster().sightings());
 		this.moves = new LogLimit(this.time::nanoTime);
 		this.pauses = new PausesAndLimits(lanes.engines(), this::records, this.time);
 		this.onAssigned = queue.onAssigned();
 		this.crashes = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
-				settings.properties().ledger().commitInterval().toNanos(), runtime.solo(), lanes::convict,
+				settings.properties().ledger().commitInterval().toNanos(), runtime.suspectLock(), lanes::convict,
 				queue.isOutOfMemory(), this.endedSearches::get);
 		this.findings = queue.findings();
-		this.turns = new TopicTurns(settings.id(), settings.properties().priority(), this::stageOf, lanes.engines());
+		this.turns = new StarvationGuard(settings.id(), settings.properties().priority(), this::roleOf,
+				lanes.engines());
 	}
 
 	/** Adds a consumer; {@link #closed} removes it. */
 	QueueConsumer add(Consumer<byte[], byte[]> consumer, Readers readers, ConsumerSignal signal, boolean latest) {
 		IntakeLimits limits = this.settings.limits();
-		Shelf shelf = new Shelf(readers, limits.bytes(), limits.partitionBytes(), this.lanes.intakeCounts()::lost,
-				this.time);
-		Relief relief = this.lanes.admission().relief(shelf, this.moves, this.time.nanoTime());
-		Intake intake = new Intake(limits, this::stageOf, this.lanes.intake(relief), this.lanes.bytes(),
+		Refetcher refetcher = new Refetcher(readers, limits.bytes(), limits.partitionBytes(),
+				this.lanes.intakeCounts()::lost, this.time);
+		PartitionUnblocker unblocker = this.lanes.admission().unblocker(refetcher, this.moves, this.time.nanoTime());
+		Intake intake = new Intake(limits, this::roleOf, this.lanes.intake(unblocker), this.lanes.bytes(),
 				this.lanes.intakeCounts(), this.time, signal::raise);
-		QueueConsumer added = new QueueConsumer(this, consumer, readers, this.time, signal, intake, relief, latest);
+		QueueConsumer added = new QueueConsumer(this, consumer, readers, this.time, signal, intake, unblocker, latest);
 		this.all.add(added);
 		return added;
 	}
 
-	private Stage stageOf(String topic) {
-		Stage stage = this.topics.sideTopics().stage(topic);
-		return stage.with(this.settings.properties().delay(),
-				this.settings.properties().priority().rankOf(stage.source()));
+	private TopicRole roleOf(String topic) {
+		TopicRole role = this.topics.sideTopics().role(topic);
+		return role.with(this.settings.properties().delay(),
+				this.settings.properties().priority().rankOf(role.source()));
 	}
 
-	TopicTurns turns() {
+	StarvationGuard turns() {
 		return this.turns;
 	}
 
@@ -161,7 +162,7 @@ final class Consumers implements ConsumerHost {
 
 	/** Asks for the topic ids first: a recreated topic must not get the old offsets. */
 	void renewCommits() {
-		this.topicLives.awaitAll(partitions().stream().map((view) -> view.partition().topic()).distinct().toList(),
+		this.topicIds.awaitAll(partitions().stream().map((view) -> view.partition().topic()).distinct().toList(),
 				Duration.ofSeconds(3));
 		this.all.forEach(QueueConsumer::renewCommits);
 	}
@@ -252,7 +253,7 @@ final class Consumers implements ConsumerHost {
 
 	@Override
 	public boolean mayHaveGaps(String topic) {
-		return this.settings.properties().allowsFreshFirst() && stageOf(topic).allowsSkipping();
+		return this.settings.properties().allowsFreshFirst() && roleOf(topic).allowsSkipping();
 	}
 
 	@Override
@@ -281,8 +282,8 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public TopicLives topicLives() {
-		return this.topicLives;
+	public TopicIdTracker topicIds() {
+		return this.topicIds;
 	}
 
 	@Override

@@ -22,7 +22,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
  */
 public final class PausesAndLimits {
 
-	private final List<QueueEngine> engines;
+	private final List<LaneEngine> engines;
 
 	private final Supplier<List<OpenRecords>> partitions;
 
@@ -41,7 +41,7 @@ public final class PausesAndLimits {
 	/** Volatile; set after they are applied, so that no record slips through. */
 	private volatile int answered;
 
-	PausesAndLimits(List<QueueEngine> engines, Supplier<List<OpenRecords>> partitions, TimeSource time) {
+	PausesAndLimits(List<LaneEngine> engines, Supplier<List<OpenRecords>> partitions, TimeSource time) {
 		this.engines = engines;
 		this.partitions = partitions;
 		this.container = new LocalPauses(this::apply, time);
@@ -100,7 +100,7 @@ public final class PausesAndLimits {
 		Set<String> paused = Stream.of(this.directives.paused(), this.container.targets(), this.cutOff.targets())
 			.flatMap(Set::stream)
 			.collect(Collectors.toUnmodifiableSet());
-		for (QueueEngine engine : this.engines) {
+		for (LaneEngine engine : this.engines) {
 			engine.limit(Objects.requireNonNullElseGet(this.directives.limits().get(engine.lane()), engine::ownLimits));
 			engine.room().pause(paused);
 			engine.pause(paused.contains("") || paused.contains(engine.lane()));

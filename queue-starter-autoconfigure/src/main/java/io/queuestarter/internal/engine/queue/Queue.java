@@ -24,7 +24,7 @@ import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.membership.StaticMembers;
-import io.queuestarter.internal.engine.deadletter.DeadLetterPublisher;
+import io.queuestarter.internal.engine.deadletter.CopyPublisher;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
@@ -33,7 +33,7 @@ import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.settle.Interventions;
-import io.queuestarter.internal.engine.spread.Seat;
+import io.queuestarter.internal.engine.spread.GroupMembership;
 import io.queuestarter.internal.engine.waiting.Readers;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
@@ -59,7 +59,7 @@ public final class Queue extends QueueFigures {
 
 	private final Consumers consumers;
 
-	private final QueueLife life;
+	private final QueueLifecycle life;
 
 	private final ClusterLink cluster;
 
@@ -89,11 +89,11 @@ public final class Queue extends QueueFigures {
 		this.runtime = runtime;
 		this.cluster = new ClusterLink(() -> runtime.clusters().of(properties));
 		this.findings = new ActiveFindings(settings.id(), runtime.time());
-		this.life = new QueueLife(settings.id(), group, this::stopWorkers, runtime);
+		this.life = new QueueLifecycle(settings.id(), group, this::stopWorkers, runtime);
 		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
 		ClusterAccess access = runtime.accessTo(this.cluster, this::ensure);
-		DeadLetterPublisher publisher = runtime.deadLetters(settings, group,
-				(delivery) -> admission().deadLetterOf(delivery), sideTopics::read, access);
+		CopyPublisher publisher = runtime.deadLetters(settings, group, (delivery) -> admission().deadLetterOf(delivery),
+				sideTopics::read, access);
 		NeighbourRule neighbours = new NeighbourRule(group, (source) -> this.events.firstRecordOf(source));
 		this.lanes = new QueueLanes(settings, group, sideTopics, neighbours, runtime, publisher, this::raise,
 				this::share, this.life::fail);
@@ -140,9 +140,9 @@ public final class Queue extends QueueFigures {
 		this.fetchMinBytes = minBytes;
 		this.topics.bind(listenerContainer.getContainerProperties().getTopicPattern());
 		this.life.bind(listenerContainer);
-		Seat seat = this.runtime.spread().seat(id());
-		if (seat != null) {
-			seat.onHandOver(listenerContainer::enforceRebalance);
+		GroupMembership membership = this.runtime.spread().membership(id());
+		if (membership != null) {
+			membership.onHandOver(listenerContainer::enforceRebalance);
 		}
 	}
 

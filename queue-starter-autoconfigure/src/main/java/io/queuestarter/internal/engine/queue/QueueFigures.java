@@ -14,14 +14,14 @@ import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
-import io.queuestarter.internal.engine.consumer.topicid.TopicLives;
-import io.queuestarter.internal.engine.deadletter.DeadLetterPublisher;
+import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
+import io.queuestarter.internal.engine.deadletter.CopyPublisher;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.settle.Outcomes;
-import io.queuestarter.internal.engine.settle.Overstays;
+import io.queuestarter.internal.engine.settle.StuckHandlers;
 import io.queuestarter.outage.CircuitState;
 
 /**
@@ -261,14 +261,14 @@ public abstract class QueueFigures {
 	 * @return the number
 	 */
 	public int leaked() {
-		return lanes().sum((engine) -> engine.overstays().leaked());
+		return lanes().sum((engine) -> engine.stuckHandlers().leaked());
 	}
 
 	/**
 	 * Slots that stuck handlers keep.
 	 * @return one entry for each lane that has such slots
 	 */
-	public List<Overstays.Blockage> blockages() {
+	public List<StuckHandlers.Blockage> blockages() {
 		return lanes().blockages();
 	}
 
@@ -284,7 +284,7 @@ public abstract class QueueFigures {
 	 * Writes records to dead-letter, side and forward topics.
 	 * @return the publisher with its counters
 	 */
-	public DeadLetterPublisher deadLetters() {
+	public CopyPublisher deadLetters() {
 		return lanes().deadLetters();
 	}
 
@@ -292,8 +292,8 @@ public abstract class QueueFigures {
 	 * Topic ids, which reveal topics that were deleted and created again.
 	 * @return the topic ids
 	 */
-	public TopicLives topicLives() {
-		return consumers().topicLives();
+	public TopicIdTracker topicIds() {
+		return consumers().topicIds();
 	}
 
 	/**
@@ -317,7 +317,7 @@ public abstract class QueueFigures {
 	 * lanes has one.
 	 * @return one engine per lane
 	 */
-	public List<QueueEngine> engines() {
+	public List<LaneEngine> engines() {
 		return lanes().engines();
 	}
 

@@ -13,11 +13,11 @@ public final class QueueLane {
 
 	private final Consumers consumers;
 
-	private final QueueEngine engine;
+	private final LaneEngine engine;
 
 	private final int index;
 
-	QueueLane(Consumers consumers, QueueEngine engine, int index) {
+	QueueLane(Consumers consumers, LaneEngine engine, int index) {
 		this.consumers = consumers;
 		this.engine = engine;
 		this.index = index;

@@ -12,11 +12,11 @@ import java.util.stream.Stream;
 import io.queuestarter.context.Foreign;
 import io.queuestarter.internal.engine.admission.Admission;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
+import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.admission.Policy;
-import io.queuestarter.internal.engine.admission.Relief;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.LaneSorter;
-import io.queuestarter.internal.engine.deadletter.DeadLetterPublisher;
+import io.queuestarter.internal.engine.deadletter.CopyPublisher;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
@@ -27,7 +27,7 @@ import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.settle.Interventions;
 import io.queuestarter.internal.engine.settle.Outcomes;
-import io.queuestarter.internal.engine.settle.Overstays;
+import io.queuestarter.internal.engine.settle.StuckHandlers;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 import io.queuestarter.outage.CircuitState;
@@ -42,9 +42,9 @@ public final class QueueLanes {
 
 	private final QueueSettings settings;
 
-	private final List<QueueEngine> engines = new ArrayList<>();
+	private final List<LaneEngine> engines = new ArrayList<>();
 
-	private final DeadLetterPublisher deadLetters;
+	private final CopyPublisher deadLetters;
 
 	private final ByteBudget bytes;
 
@@ -57,7 +57,7 @@ public final class QueueLanes {
 	private final Admission admission;
 
 	QueueLanes(QueueSettings settings, String group, SideTopics sideTopics, NeighbourRule neighbours,
-			QueueRuntime runtime, DeadLetterPublisher deadLetters, Runnable roomListener, DoubleSupplier share,
+			QueueRuntime runtime, CopyPublisher deadLetters, Runnable roomListener, DoubleSupplier share,
 			Consumer<Throwable> fatal) {
 		this.settings = settings;
 		this.rates = new Rates(share, runtime.time());
@@ -65,15 +65,15 @@ public final class QueueLanes {
 		this.deadLetters = deadLetters;
 		for (Map.Entry<String, QueueSettings> lane : settings.lanes().settings(settings).entrySet()) {
 			Routes own = routes(lane.getValue(), sideTopics);
-			this.engines.add(new QueueEngine(lane.getKey(), lane.getValue(), group, own, this.deadLetters, runtime,
+			this.engines.add(new LaneEngine(lane.getKey(), lane.getValue(), group, own, this.deadLetters, runtime,
 					roomListener, this.rates, fatal));
 		}
-		int defaultLane = this.engines.stream().map(QueueEngine::lane).toList().indexOf(settings.lanes().defaultLane());
+		int defaultLane = this.engines.stream().map(LaneEngine::lane).toList().indexOf(settings.lanes().defaultLane());
 		this.admission = new Admission(
-				this.engines.stream().map(QueueEngine::parts).toList(), new Policy(group, settings.properties(),
+				this.engines.stream().map(LaneEngine::parts).toList(), new Policy(group, settings.properties(),
 						routes(settings, sideTopics), this.rates::hasNoShare, neighbours, defaultLane),
 				deadLetters, runtime.time());
-		this.outcomes = new Outcomes(this.engines.stream().map(QueueEngine::outcomes).toList());
+		this.outcomes = new Outcomes(this.engines.stream().map(LaneEngine::outcomes).toList());
 	}
 
 	private static Routes routes(QueueSettings lane, SideTopics sideTopics) {
@@ -84,7 +84,7 @@ public final class QueueLanes {
 	public Stream<String> deadLetterTopics(String source) {
 		Stream<QueueSettings> foreign = (this.settings.lanes().foreign() == Foreign.DEAD_LETTER)
 				? Stream.of(this.settings) : Stream.empty();
-		return Stream.concat(this.engines.stream().map(QueueEngine::settings), foreign)
+		return Stream.concat(this.engines.stream().map(LaneEngine::settings), foreign)
 			.map((lane) -> lane.properties().dlq())
 			.filter(QueueProperties.Dlq::enabled)
 			.map((letters) -> letters.topic().replace("{topic}", source))
@@ -92,15 +92,15 @@ public final class QueueLanes {
 	}
 
 	/** Engines in index order. */
-	List<QueueEngine> engines() {
+	List<LaneEngine> engines() {
 		return this.engines;
 	}
 
 	/** Creates the sorter of a new consumer. */
-	LaneSorter intake(Relief relief) {
+	LaneSorter intake(PartitionUnblocker unblocker) {
 		LaneSettings lanes = this.settings.lanes();
-		return new LaneSorter(lanes.rules(), this.engines.stream().map(QueueEngine::dispatcher).toList(),
-				this.settings.properties().zone().own() != null, this.admission::admits, relief::follow);
+		return new LaneSorter(lanes.rules(), this.engines.stream().map(LaneEngine::dispatcher).toList(),
+				this.settings.properties().zone().own() != null, this.admission::admits, unblocker::follow);
 	}
 
 	Admission admission() {
@@ -112,17 +112,17 @@ public final class QueueLanes {
 	}
 
 	void start() {
-		this.engines.forEach(QueueEngine::start);
+		this.engines.forEach(LaneEngine::start);
 	}
 
 	void stop() {
-		this.engines.forEach(QueueEngine::stop);
+		this.engines.forEach(LaneEngine::stop);
 	}
 
 	void close() {
-		this.engines.forEach(QueueEngine::stopTimeouts);
+		this.engines.forEach(LaneEngine::stopTimeouts);
 		this.deadLetters.close();
-		this.engines.forEach(QueueEngine::close);
+		this.engines.forEach(LaneEngine::close);
 	}
 
 	Interventions interventionsFor(Delivery delivery) {
@@ -148,8 +148,8 @@ public final class QueueLanes {
 		return this.engines.stream().flatMap((engine) -> engine.circuits().states().stream()).toList();
 	}
 
-	List<Overstays.Blockage> blockages() {
-		return this.engines.stream().flatMap((engine) -> Stream.ofNullable(engine.overstays().blockage())).toList();
+	List<StuckHandlers.Blockage> blockages() {
+		return this.engines.stream().flatMap((engine) -> Stream.ofNullable(engine.stuckHandlers().blockage())).toList();
 	}
 
 	LimitReason limitReason() {
@@ -159,11 +159,11 @@ public final class QueueLanes {
 			.orElse(LimitReason.MAX_IN_FLIGHT);
 	}
 
-	int sum(ToIntFunction<QueueEngine> number) {
+	int sum(ToIntFunction<LaneEngine> number) {
 		return this.engines.stream().mapToInt(number).sum();
 	}
 
-	DeadLetterPublisher deadLetters() {
+	CopyPublisher deadLetters() {
 		return this.deadLetters;
 	}
 

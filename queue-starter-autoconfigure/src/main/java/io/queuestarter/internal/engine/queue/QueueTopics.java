@@ -28,7 +28,7 @@ import io.queuestarter.internal.engine.admission.NeighbourRule;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.TargetTopic;
 import io.queuestarter.internal.engine.deadletter.WriterLabel;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
@@ -117,7 +117,7 @@ public final class QueueTopics {
 	 * deleted.
 	 */
 	public boolean isSubscribed(String topic) {
-		return this.current.contains(stage(topic).source());
+		return this.current.contains(role(topic).source());
 	}
 
 	/** Forgets known topics, because they may have changed since the last run. */
@@ -154,7 +154,7 @@ public final class QueueTopics {
 	 */
 	void assigned(Set<String> subscribed) {
 		this.current = Set.copyOf(subscribed);
-		subscribed.stream().map((topic) -> this.sideTopics.stage(topic).source()).distinct().forEach((source) -> {
+		subscribed.stream().map((topic) -> this.sideTopics.role(topic).source()).distinct().forEach((source) -> {
 			if (this.seen.add(source)) {
 				this.settings.lanes().forwardTopics(source).forEach(this::refuseLoop);
 				this.lanes.deadLetterTopics(source).forEach(this::refuseLoop);
@@ -360,8 +360,8 @@ public final class QueueTopics {
 	 * @param topic its name
 	 * @return its stage
 	 */
-	public Stage stage(String topic) {
-		return this.sideTopics.stage(topic);
+	public TopicRole role(String topic) {
+		return this.sideTopics.role(topic);
 	}
 
 	/**

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueException;
 import io.queuestarter.QueueRetryException;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.deadletter.CopyWriter;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
-import io.queuestarter.internal.engine.deadletter.DeadLetters;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -22,8 +22,8 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
-import io.queuestarter.internal.engine.waiting.WaitingRoom;
 
 /**
  * Takes a record from where it waits, or from its running handler: because it would block
@@ -41,25 +41,25 @@ public final class Interventions {
 
 	private final Routes routes;
 
-	private final DeadLetters deadLetters;
+	private final CopyWriter deadLetters;
 
-	private final Decisions decisions;
+	private final OutcomeApplier decisions;
 
-	private final WaitingRoom room;
+	private final ParkedRecords room;
 
-	private final Overstays overstays;
+	private final StuckHandlers stuckHandlers;
 
 	private final boolean isOrdered;
 
 	private final TimeSource time;
 
-	Interventions(Routes routes, DeadLetters deadLetters, Decisions decisions, WaitingRoom room, Overstays overstays,
-			boolean isOrdered, TimeSource time) {
+	Interventions(Routes routes, CopyWriter deadLetters, OutcomeApplier decisions, ParkedRecords room,
+			StuckHandlers stuckHandlers, boolean isOrdered, TimeSource time) {
 		this.routes = routes;
 		this.deadLetters = deadLetters;
 		this.decisions = decisions;
 		this.room = room;
-		this.overstays = overstays;
+		this.stuckHandlers = stuckHandlers;
 		this.isOrdered = isOrdered;
 		this.time = time;
 	}
@@ -102,8 +102,7 @@ public final class Interventions {
 	 * does not end it. If that cannot be written, it runs here at its time.
 	 */
 	void storeLongDelay(Delivery delivery, Throwable cause) {
-		if (!(cause instanceof QueueRetryException) || this.isOrdered
-				|| delivery.assignment().stage().isSecondChance()) {
+		if (!(cause instanceof QueueRetryException) || this.isOrdered || delivery.range().role().isSecondChance()) {
 			return;
 		}
 		long until = delivery.waitsUntil();
@@ -236,7 +235,7 @@ public final class Interventions {
 			return false;
 		}
 		attempt.cancel();
-		this.overstays.add(attempt, this.time.nanoTime());
+		this.stuckHandlers.add(attempt, this.time.nanoTime());
 		return taken.get();
 	}
 

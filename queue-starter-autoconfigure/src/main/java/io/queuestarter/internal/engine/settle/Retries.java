@@ -15,8 +15,8 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.delivery.attempt.RequestState;
-import io.queuestarter.internal.engine.dispatch.limit.Pace;
-import io.queuestarter.internal.engine.waiting.WaitingRoom;
+import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
 
 /**
  * Parks a failed record until its next attempt, and logs why. <em>Thread-safe.</em>
@@ -34,9 +34,9 @@ final class Retries {
 
 	private final Backoff backoff;
 
-	private final WaitingRoom room;
+	private final ParkedRecords room;
 
-	private final Pace pace;
+	private final ConcurrencyLimit pace;
 
 	private final Outcomes outcomes;
 
@@ -44,7 +44,8 @@ final class Retries {
 
 	private final FailureLog failures;
 
-	Retries(String queue, Backoff backoff, WaitingRoom room, Pace pace, Outcomes outcomes, TimeSource time) {
+	Retries(String queue, Backoff backoff, ParkedRecords room, ConcurrencyLimit pace, Outcomes outcomes,
+			TimeSource time) {
 		this.backoff = backoff;
 		this.room = room;
 		this.pace = pace;

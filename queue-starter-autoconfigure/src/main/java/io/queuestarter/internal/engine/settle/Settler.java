@@ -15,30 +15,30 @@ import io.queuestarter.QueueRetryException;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.deadletter.CopyWriter;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
-import io.queuestarter.internal.engine.deadletter.DeadLetters;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.FailedAttempts;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.attempt.Answers;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
 import io.queuestarter.internal.engine.delivery.attempt.RequestState;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.limit.Pace;
+import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
-import io.queuestarter.internal.engine.waiting.WaitingRoom;
 
 /**
  * Settles, retries or dead-letters each record by the first outcome of its attempt.
  * <em>Thread-safe; never blocks.</em>
  */
-public final class Settler implements Answers {
+public final class Settler implements AttemptResultListener {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(FailureLog.SETTLE);
 
@@ -48,17 +48,17 @@ public final class Settler implements Answers {
 
 	private final Routes routes;
 
-	private final DeadLetters deadLetters;
+	private final CopyWriter deadLetters;
 
 	private final Dispatcher<Delivery> dispatcher;
 
-	private final Decisions decisions;
+	private final OutcomeApplier decisions;
 
-	private final Pace pace;
+	private final ConcurrencyLimit pace;
 
-	private final WaitingRoom room;
+	private final ParkedRecords room;
 
-	private final Overstays overstays;
+	private final StuckHandlers stuckHandlers;
 
 	private final Interventions interventions;
 
@@ -68,7 +68,7 @@ public final class Settler implements Answers {
 
 	private final Retries retries;
 
-	private final Blame blame;
+	private final SharedFailureCheck sharedFailures;
 
 	private final Slowdown slowdown;
 
@@ -91,29 +91,29 @@ public final class Settler implements Answers {
 	 * @param dispatcher dispatcher that owns the slots
 	 * @param pace limits the records in flight
 	 * @param room holds records until their next attempt
-	 * @param overstays tracks stuck handlers
+	 * @param stuckHandlers tracks stuck handlers
 	 * @param outcomes counts outcomes
 	 * @param time clock
 	 * @param fatal called on {@code OutOfMemoryError}, or if an outcome could not be
 	 * applied; the state of the record is unknown then
 	 */
-	public Settler(String queue, FailureRule rule, Backoff backoff, Routes routes, DeadLetters deadLetters,
-			Dispatcher<Delivery> dispatcher, Pace pace, WaitingRoom room, Overstays overstays, Outcomes outcomes,
-			TimeSource time, Consumer<Throwable> fatal) {
+	public Settler(String queue, FailureRule rule, Backoff backoff, Routes routes, CopyWriter deadLetters,
+			Dispatcher<Delivery> dispatcher, ConcurrencyLimit pace, ParkedRecords room, StuckHandlers stuckHandlers,
+			Outcomes outcomes, TimeSource time, Consumer<Throwable> fatal) {
 		this.rule = rule;
 		this.routes = routes;
 		this.deadLetters = deadLetters;
 		this.dispatcher = dispatcher;
-		this.decisions = new Decisions(dispatcher, fatal);
+		this.decisions = new OutcomeApplier(dispatcher, fatal);
 		this.pace = pace;
 		this.room = room;
-		this.overstays = overstays;
-		this.interventions = new Interventions(routes, deadLetters, this.decisions, room, overstays,
+		this.stuckHandlers = stuckHandlers;
+		this.interventions = new Interventions(routes, deadLetters, this.decisions, room, stuckHandlers,
 				dispatcher.isOrdered(), time);
 		this.outcomes = outcomes;
 		this.time = time;
 		this.retries = new Retries(queue, backoff, room, pace, outcomes, time);
-		this.blame = new Blame(rule, dispatcher, pace, new HangingKeys());
+		this.sharedFailures = new SharedFailureCheck(rule, dispatcher, pace, new HangingKeys());
 		this.slowdown = new Slowdown(queue, pace, time);
 		this.slowRecords = new SlowRecordWatch(dispatcher, time);
 		this.outOfMemory = new LogLimit(time::nanoTime);
@@ -123,12 +123,12 @@ public final class Settler implements Answers {
 
 	@Override
 	public void entered(Attempt attempt) {
-		this.overstays.entered(attempt);
+		this.stuckHandlers.entered(attempt);
 	}
 
 	@Override
 	public void left(Attempt attempt) {
-		this.overstays.left(attempt);
+		this.stuckHandlers.left(attempt);
 	}
 
 	@Override
@@ -140,7 +140,7 @@ public final class Settler implements Answers {
 				this.pace.succeeded(attempt.startedNanos(), now);
 				attempt.circuit().succeeded(attempt.startedNanos(), now);
 				this.slowRecords.succeeded(now - attempt.startedNanos());
-				this.blame.succeeded(attempt);
+				this.sharedFailures.succeeded(attempt);
 				attempt.concluded(AttemptOutcome.ACKED, null);
 			});
 		}
@@ -259,10 +259,10 @@ public final class Settler implements Answers {
 		attempt.run(() -> this.decisions.conclude(attempt, () -> {
 			this.outcomes.abandoned();
 			this.pace.cancelled();
-			this.blame.mayHang(attempt);
+			this.sharedFailures.mayHang(attempt);
 			attempt.concluded(AttemptOutcome.CANCELLED, null);
 		}));
-		this.overstays.add(attempt, this.time.nanoTime());
+		this.stuckHandlers.add(attempt, this.time.nanoTime());
 	}
 
 	/**
@@ -286,7 +286,7 @@ public final class Settler implements Answers {
 					this.outcomes.timedOut();
 					attempt.concluded(AttemptOutcome.TIMED_OUT, cause);
 					if (attempt.isShared()) {
-						this.blame.mayHang(attempt);
+						this.sharedFailures.mayHang(attempt);
 						this.slowdown.after(attempt, cause);
 						this.retries.retryAlone(attempt, "timed out" + missingCall(attempt), cause);
 					}
@@ -296,11 +296,11 @@ public final class Settler implements Answers {
 					}
 				})) {
 					attempt.cancel();
-					this.overstays.add(attempt, nowNanos);
+					this.stuckHandlers.add(attempt, nowNanos);
 				}
 			}
 		});
-		this.overstays.look(nowNanos);
+		this.stuckHandlers.look(nowNanos);
 		this.room.look();
 		this.slowRecords.look(nowNanos);
 	}
@@ -341,21 +341,22 @@ public final class Settler implements Answers {
 		FailedAttempts failures = delivery.failed();
 		// A merged record goes back to the dead-letter topic without waiting for an
 		// outage to end.
-		boolean merged = delivery.assignment().stage().isSecondChance();
+		boolean merged = delivery.range().role().isSecondChance();
 		DeadLetterReason reason = (merged && supposed == DeadLetterReason.OUTAGE) ? DeadLetterReason.RETRIES_EXHAUSTED
 				: supposed;
 		boolean isUnreadable = FailureRule.isUnreadable(reason);
 		boolean isOverloaded = !isUnreadable && this.slowdown.after(attempt, cause);
 		if (!failures.isCounted() && delivery.history().attempts() == 0 && !Retries.isWish(cause) && !merged
-				&& !isUnreadable && !this.blame.isOfOneTenant(attempt, cause, now)) {
+				&& !isUnreadable && !this.sharedFailures.isOfOneTenant(attempt, cause, now)) {
 			circuit.failed(attempt.startedNanos(), now, cause,
 					reason == DeadLetterReason.OUTAGE || reason == DeadLetterReason.TIMEOUT);
 		}
-		boolean isSpared = reason == DeadLetterReason.TIMEOUT && !merged && this.blame.isPartialOutage(attempt, now);
+		boolean isSpared = reason == DeadLetterReason.TIMEOUT && !merged
+				&& this.sharedFailures.isPartialOutage(attempt, now);
 		failures.timedOut(reason == DeadLetterReason.TIMEOUT);
 		boolean paused = circuit.isPaused() && !merged;
 		long working = circuit.workingNanos(now);
-		failures.add(cause, working - Blame.nanosAside(attempt, this.time, now));
+		failures.add(cause, working - SharedFailureCheck.nanosAside(attempt, this.time, now));
 		RequestState request = attempt.request();
 		if (request != null && request.isRetry()) {
 			failures.countRetry();
@@ -367,10 +368,10 @@ public final class Settler implements Answers {
 		int attempts = (wasPaused || isOverloaded) ? 0 : failures.count(counted == DeadLetterReason.OUTAGE);
 		boolean givenUp = this.rule.isGivenUp(counted, attempts, failing, paused);
 		if (reason == DeadLetterReason.OUTAGE && !paused) {
-			givenUp = this.blame.ofOutage(attempt, givenUp, cause, now);
+			givenUp = this.sharedFailures.ofOutage(attempt, givenUp, cause, now);
 		}
 		else if (reason == DeadLetterReason.TIMEOUT && !paused && !merged) {
-			givenUp = this.blame.ofTimeout(attempt, givenUp, cause, now);
+			givenUp = this.sharedFailures.ofTimeout(attempt, givenUp, cause, now);
 		}
 		String what = (reason == DeadLetterReason.TIMEOUT) ? "timed out" + missingCall(attempt)
 				: "failed with " + failures.lastError();

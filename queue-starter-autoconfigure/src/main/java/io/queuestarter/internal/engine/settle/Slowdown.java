@@ -6,7 +6,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.dispatch.limit.Pace;
+import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 
 /**
  * Lowers the limit for a failure that is a timeout, and logs an overload.
@@ -18,13 +18,13 @@ final class Slowdown {
 
 	private final String queue;
 
-	private final Pace pace;
+	private final ConcurrencyLimit pace;
 
 	private final TimeSource time;
 
 	private final LogLimit overloads;
 
-	Slowdown(String queue, Pace pace, TimeSource time) {
+	Slowdown(String queue, ConcurrencyLimit pace, TimeSource time) {
 		this.queue = queue;
 		this.pace = pace;
 		this.time = time;

@@ -29,7 +29,7 @@ public final class Spread {
 
 	private final String instance;
 
-	private final Map<String, Seat> seats = new ConcurrentSkipListMap<>();
+	private final Map<String, GroupMembership> memberships = new ConcurrentSkipListMap<>();
 
 	/**
 	 * Starts without queues.
@@ -44,17 +44,17 @@ public final class Spread {
 	 * @param queues their ids
 	 */
 	public void queues(Collection<String> queues) {
-		queues.forEach((queue) -> this.seats.computeIfAbsent(queue, (id) -> new Seat(this, id)));
-		this.seats.keySet().retainAll(Set.copyOf(queues));
+		queues.forEach((queue) -> this.memberships.computeIfAbsent(queue, (id) -> new GroupMembership(this, id)));
+		this.memberships.keySet().retainAll(Set.copyOf(queues));
 	}
 
 	/**
-	 * Finds the seat of a queue.
+	 * Finds the membership of a queue.
 	 * @param queue id of the queue
-	 * @return its seat, or {@code null} if the queue is not spread
+	 * @return its membership, or {@code null} if the queue is not spread
 	 */
-	public @Nullable Seat seat(String queue) {
-		return this.seats.get(queue);
+	public @Nullable GroupMembership membership(String queue) {
+		return this.memberships.get(queue);
 	}
 
 	String instance() {
@@ -65,7 +65,7 @@ public final class Spread {
 	String homeOf(String queue, int partitions, Set<String> instances) {
 		Set<String> queues = alike(partitions % instances.size(), instances);
 		queues.add(queue);
-		return Objects.requireNonNull(Plan.of(queues, instances).get(queue));
+		return Objects.requireNonNull(QueuePlacement.of(queues, instances).get(queue));
 	}
 
 	/**
@@ -73,10 +73,10 @@ public final class Spread {
 	 * not take the places of small ones.
 	 */
 	private Set<String> alike(int remainder, Set<String> instances) {
-		return this.seats.values()
+		return this.memberships.values()
 			.stream()
-			.filter((seat) -> seat.mayLeave(remainder, instances.size()))
-			.map(Seat::queue)
+			.filter((membership) -> membership.mayLeave(remainder, instances.size()))
+			.map(GroupMembership::queue)
 			.collect(Collectors.toCollection(HashSet::new));
 	}
 
@@ -85,33 +85,36 @@ public final class Spread {
 	 * queues or instances come and go, because a queue stays where it is. Never blocks.
 	 */
 	public void relieve() {
-		Map<Kind, List<Seat>> homes = new HashMap<>();
-		for (Seat seat : this.seats.values()) {
-			Set<String> instances = seat.instances();
-			if (seat.isHome() && !instances.isEmpty()) {
+		Map<Kind, List<GroupMembership>> homes = new HashMap<>();
+		for (GroupMembership membership : this.memberships.values()) {
+			Set<String> instances = membership.instances();
+			if (membership.isHome() && !instances.isEmpty()) {
 				homes
-					.computeIfAbsent(new Kind(seat.partitions() % instances.size(), instances),
+					.computeIfAbsent(new Kind(membership.partitions() % instances.size(), instances),
 							(kind) -> new ArrayList<>())
-					.add(seat);
+					.add(membership);
 			}
 		}
 		homes.forEach((kind, own) -> {
 			Set<String> queues = alike(kind.remainder(), kind.instances());
-			own.forEach((seat) -> queues.add(seat.queue()));
+			own.forEach((membership) -> queues.add(membership.queue()));
 			double mean = (double) queues.size() / kind.instances().size();
 			int excess = own.size() - (int) Math.max(Math.ceil(mean), mean * TOLERANCE);
 			if (excess > 0 && kind.remainder() > 0) {
-				handOver(own, excess, Plan.of(queues, kind.instances()));
+				handOver(own, excess, QueuePlacement.of(queues, kind.instances()));
 			}
 		});
 	}
 
-	private void handOver(List<Seat> own, int count, Map<String, String> plan) {
-		own.stream().filter((seat) -> !this.instance.equals(plan.get(seat.queue()))).limit(count).forEach((seat) -> {
-			LOGGER.info("Queue '{}' moves to another instance, because this one has {} of {} queues", seat.queue(),
-					own.size(), plan.size());
-			seat.handOver(Objects.requireNonNull(plan.get(seat.queue())));
-		});
+	private void handOver(List<GroupMembership> own, int count, Map<String, String> plan) {
+		own.stream()
+			.filter((membership) -> !this.instance.equals(plan.get(membership.queue())))
+			.limit(count)
+			.forEach((membership) -> {
+				LOGGER.info("Queue '{}' moves to another instance, because this one has {} of {} queues",
+						membership.queue(), own.size(), plan.size());
+				membership.handOver(Objects.requireNonNull(plan.get(membership.queue())));
+			});
 	}
 
 	private record Kind(int remainder, Set<String> instances) {

@@ -14,8 +14,6 @@ import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.Configurable;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.engine.delivery.range.Assignment;
-
 /**
  * Divides partitions evenly and keeps them where they are, as Kafka's cooperative
  * assignor does. But that one gives the remainder of every group to its oldest members,
@@ -24,17 +22,17 @@ import io.queuestarter.internal.engine.delivery.range.Assignment;
  */
 public final class SpreadAssignor implements ConsumerPartitionAssignor, Configurable {
 
-	private @Nullable Seat seat;
+	private @Nullable GroupMembership membership;
 
 	private boolean isNew = true;
 
 	@Override
 	public void configure(Map<String, ?> configs) {
-		this.seat = (Seat) configs.get(Seat.PROPERTY);
+		this.membership = (GroupMembership) configs.get(GroupMembership.PROPERTY);
 	}
 
-	private Seat seat() {
-		return Objects.requireNonNull(this.seat, "Only queues can use this assignor");
+	private GroupMembership membership() {
+		return Objects.requireNonNull(this.membership, "Only queues can use this assignor");
 	}
 
 	@Override
@@ -50,25 +48,25 @@ public final class SpreadAssignor implements ConsumerPartitionAssignor, Configur
 	@Override
 	public ByteBuffer subscriptionUserData(Set<String> topics) {
 		if (this.isNew) {
-			seat().assigned(List.of());
+			membership().assigned(List.of());
 		}
-		return seat().claim(this.isNew).bytes();
+		return membership().claim(this.isNew).bytes();
 	}
 
 	@Override
 	public void onAssignment(Assignment assignment, ConsumerGroupMetadata metadata) {
 		this.isNew = false;
-		seat().assigned(Claim.decode(assignment.userData()));
+		membership().assigned(SubscriptionData.decode(assignment.userData()));
 	}
 
 	@Override
 	public GroupAssignment assign(Cluster cluster, GroupSubscription group) {
-		List<Cohort> cohorts = Cohort.of(group.groupSubscription());
-		if (cohorts.isEmpty()) {
+		List<QueueMembers> queues = QueueMembers.of(group.groupSubscription());
+		if (queues.isEmpty()) {
 			return new CooperativeStickyAssignor().assign(cluster, group);
 		}
 		Map<String, Assignment> assignments = new HashMap<>();
-		cohorts.forEach((cohort) -> assignments.putAll(cohort.assign(cluster, seat().spread())));
+		queues.forEach((members) -> assignments.putAll(members.assign(cluster, membership().spread())));
 		return new GroupAssignment(assignments);
 	}
 

@@ -51,7 +51,7 @@ public interface Readers {
 		/** Side and schedule partitions. */
 		SIDE,
 
-		/** A few dropped records at a time. */
+		/** A few dropped records at a time. The name is part of the client id. */
 		SHELF,
 
 		/** The gaps of source partitions. */

@@ -14,7 +14,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 
 /**
  * Topics in which records of a queue wait. Each source topic may have a side topic, for
@@ -48,7 +48,7 @@ public final class SideTopics {
 	private final Set<String> denied = ConcurrentHashMap.newKeySet();
 
 	/** Topics that the queue wrote under other names or settings, and only reads now. */
-	private final Map<String, Stage> former = new ConcurrentHashMap<>();
+	private final Map<String, TopicRole> former = new ConcurrentHashMap<>();
 
 	/**
 	 * Volatile; for each partition to read, the source partition whose owner reads it.
@@ -138,19 +138,19 @@ public final class SideTopics {
 	 */
 	public void read(String topic) {
 		if (this.read.add(topic)) {
-			readSideOf(stage(topic));
+			readSideOf(role(topic));
 			this.listener.run();
 		}
 	}
 
-	private void readSideOf(Stage stage) {
-		if (keepsTime(stage) && exist()) {
-			this.read.add(nameFor(stage.source()));
+	private void readSideOf(TopicRole role) {
+		if (keepsTime(role) && exist()) {
+			this.read.add(nameFor(role.source()));
 		}
 	}
 
-	private static boolean keepsTime(Stage stage) {
-		return stage.kind() == Stage.Kind.SCHEDULED;
+	private static boolean keepsTime(TopicRole role) {
+		return role.kind() == TopicRole.Kind.SCHEDULED;
 	}
 
 	/**
@@ -159,17 +159,17 @@ public final class SideTopics {
 	 * @return {@code true} for a schedule topic
 	 */
 	public boolean keepsTime(String topic) {
-		return keepsTime(stage(topic));
+		return keepsTime(role(topic));
 	}
 
 	/**
 	 * Sets the role of a topic that the queue no longer writes to.
 	 * @param topic its name
-	 * @param stage its role
+	 * @param role its role
 	 * @param isRead whether to read it
 	 */
-	public void former(String topic, Stage stage, boolean isRead) {
-		this.former.put(topic, stage);
+	public void former(String topic, TopicRole role, boolean isRead) {
+		this.former.put(topic, role);
 		if (isRead) {
 			read(topic);
 		}
@@ -235,12 +235,12 @@ public final class SideTopics {
 	public synchronized void place(ToIntFunction<String> partitionsOf, Set<TopicPartition> taken) {
 		Map<TopicPartition, TopicPartition> found = new HashMap<>();
 		for (String topic : toRead()) {
-			Stage stage = stage(topic);
-			String source = stage.source();
+			TopicRole role = role(topic);
+			String source = role.source();
 			int sources = partitionsOf.applyAsInt(source);
 			int partitions = (sources > 0) ? partitionsOf.applyAsInt(topic) : 0;
 			for (int number = 0; number < partitions; number++) {
-				int owner = (keepsTime(stage) ? number / Schedule.PARTITIONS : number) % sources;
+				int owner = (keepsTime(role) ? number / Schedule.PARTITIONS : number) % sources;
 				found.put(new TopicPartition(topic, number), new TopicPartition(source, owner));
 			}
 		}
@@ -281,13 +281,13 @@ public final class SideTopics {
 	 * @param topic its name
 	 * @return its stage
 	 */
-	public Stage stage(String topic) {
+	public TopicRole role(String topic) {
 		String scheduled = sourceOf(topic, SCHEDULED);
 		if (scheduled != null) {
-			return Stage.schedule(scheduled);
+			return TopicRole.schedule(scheduled);
 		}
 		String aside = sourceOf(topic, "");
-		return (aside != null) ? Stage.side(aside) : this.former.getOrDefault(topic, Stage.source(topic));
+		return (aside != null) ? TopicRole.side(aside) : this.former.getOrDefault(topic, TopicRole.source(topic));
 	}
 
 	private @Nullable String sourceOf(String topic, String end) {

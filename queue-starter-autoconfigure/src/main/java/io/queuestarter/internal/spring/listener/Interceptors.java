@@ -27,7 +27,7 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
-import io.queuestarter.internal.engine.handler.Screening;
+import io.queuestarter.internal.engine.handler.RecordFiltering;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -35,7 +35,7 @@ import io.queuestarter.internal.engine.queue.Queue;
  * records, but its consumers fetch bytes. So they run on the workers, one call at a time.
  * Those declared for bytes stay in the consumers. <em>Thread-safe.</em>
  */
-final class Interceptors implements Screening.Interception, AutoCloseable {
+final class Interceptors implements RecordFiltering.Interception, AutoCloseable {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Interceptors.class);
 

@@ -13,12 +13,12 @@ import io.queuestarter.QueueSchedule;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
 import io.queuestarter.internal.engine.handler.BatchHandlerRunner;
+import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
-import io.queuestarter.internal.engine.handler.Screening;
-import io.queuestarter.internal.engine.handler.Surroundings;
+import io.queuestarter.internal.engine.handler.RecordFiltering;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.queue.QueueEngine;
 import io.queuestarter.internal.spring.inbox.Inbox;
 
 /**
@@ -28,7 +28,7 @@ final class QueueBinding implements AutoCloseable {
 
 	private final QueueConsumerFactory consumers;
 
-	private final Screening screening;
+	private final RecordFiltering screening;
 
 	private final ApplicationBeans application;
 
@@ -41,7 +41,7 @@ final class QueueBinding implements AutoCloseable {
 		this.consumers = consumers;
 		this.application = application;
 		this.isOwnConverter = isOwnConverter;
-		this.screening = new Screening(consumers.interceptors().isEmpty() ? null : consumers.interceptors(),
+		this.screening = new RecordFiltering(consumers.interceptors().isEmpty() ? null : consumers.interceptors(),
 				handler.filter(), readBefore(queue().settings().inbox()));
 		queue().engines().forEach((engine) -> bind(engine, handler));
 	}
@@ -64,7 +64,7 @@ final class QueueBinding implements AutoCloseable {
 	}
 
 	@SuppressWarnings("unchecked")
-	private void bind(QueueEngine engine, Handler handler) {
+	private void bind(LaneEngine engine, Handler handler) {
 		Queue queue = queue();
 		Object adapter = handler.adapter();
 		RecordDecoder decoder = this.consumers.decoders()
@@ -78,20 +78,20 @@ final class QueueBinding implements AutoCloseable {
 		IdentityRule identities = queue.identities(engine.lane());
 		int isolation = QueueDefinition.isolationOf(handler.methods());
 		Inbox own = (part != null) ? inbox(id) : null;
-		Surroundings surroundings = new Surroundings(id, identities, this.application.hasMdc(), observer);
+		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer);
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
 			var batches = (BatchAcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
 			engine.runners()
 				.bind(new BatchHandlerRunner(decoder,
 						this.screening.guard((own != null) ? own.guard(batches, identities, isolation) : batches),
-						guard(id), engine.opener(), surroundings));
+						guard(id), engine.opener(), environment));
 		}
 		else {
 			var records = (AcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
 			engine.runners()
 				.bind(new HandlerRunner(decoder,
 						this.screening.guard((own != null) ? own.guard(records, identities, isolation) : records),
-						guard(id), engine.opener(), surroundings));
+						guard(id), engine.opener(), environment));
 		}
 	}
 

@@ -20,7 +20,7 @@ import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
-import io.queuestarter.internal.engine.spread.Seat;
+import io.queuestarter.internal.engine.spread.GroupMembership;
 import io.queuestarter.internal.engine.spread.SpreadAssignor;
 import io.queuestarter.internal.engine.waiting.Readers;
 
@@ -172,10 +172,10 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	 */
 	private void assignors(Properties properties) {
 		String assignors = CooperativeStickyAssignor.class.getName();
-		Seat seat = this.runtime.spread().seat(this.queue.id());
-		if (seat != null) {
+		GroupMembership membership = this.runtime.spread().membership(this.queue.id());
+		if (membership != null) {
 			assignors = SpreadAssignor.class.getName() + "," + assignors;
-			properties.put(Seat.PROPERTY, seat);
+			properties.put(GroupMembership.PROPERTY, membership);
 		}
 		properties.setProperty(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, assignors);
 	}

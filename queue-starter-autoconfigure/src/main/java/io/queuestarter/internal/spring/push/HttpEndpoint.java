@@ -125,8 +125,8 @@ final class HttpEndpoint implements Endpoint {
 	}
 
 	/** The body only explains a failure, so the answer does not wait long for it. */
-	private Beginning read(ResponseInfo head, QueueContext attempt, CompletableFuture<Answer> answer) {
-		Beginning body = new Beginning();
+	private ResponsePrefix read(ResponseInfo head, QueueContext attempt, CompletableFuture<Answer> answer) {
+		ResponsePrefix body = new ResponsePrefix();
 		Answer known = answerOf(head, "");
 		if (known.verdict() == Verdict.DONE) {
 			answer.complete(known);
@@ -135,7 +135,7 @@ final class HttpEndpoint implements Endpoint {
 		Future<?> unused = body.getBody()
 			.toCompletableFuture()
 			.copy()
-			.completeOnTimeout("", Math.min(Beginning.PATIENCE_MILLIS * 2, attempt.remaining().toMillis() / 2),
+			.completeOnTimeout("", Math.min(ResponsePrefix.PATIENCE_MILLIS * 2, attempt.remaining().toMillis() / 2),
 					TimeUnit.MILLISECONDS)
 			.thenAccept((reason) -> answer.complete(answerOf(head, reason)));
 		return body;

@@ -18,7 +18,7 @@ import io.queuestarter.internal.base.finding.Finding.Kind;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.commands.Command;
-import io.queuestarter.internal.control.topics.LogWatch;
+import io.queuestarter.internal.control.topics.LogBoundsReader;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.outage.CircuitState;
 
@@ -53,7 +53,7 @@ public final class Doctor {
 	private volatile Map<String, List<Finding>> loadFindings = Map.of();
 
 	/** By queue id. */
-	private final Map<String, Demand> demands = new ConcurrentHashMap<>();
+	private final Map<String, ConcurrencyDemand> demands = new ConcurrentHashMap<>();
 
 	/** Confined to its task. */
 	private Map<String, String> known = Map.of();
@@ -86,7 +86,7 @@ public final class Doctor {
 				.anyMatch((view) -> view.old().records() > 0 && view.log().start() < 0))
 			.toList();
 		if (!this.asked.containsAll(behind)) {
-			LogWatch.look(behind);
+			LogBoundsReader.look(behind);
 		}
 		this.asked = behind;
 	}
@@ -95,21 +95,22 @@ public final class Doctor {
 	public void check() {
 		if (!QueueControl.skips(this.queues.all(), "doctor") || !this.known.isEmpty()) {
 			this.sourceFindings = this.sources.look(this.queues.all());
-			LogWatch.look(this.queues.all());
+			LogBoundsReader.look(this.queues.all());
 			this.loadFindings = this.load.look(this.queues.all(), this.time.now());
 		}
-		this.queues.all().forEach((queue) -> demand(queue).look(Demand.Counts.of(queue), this.time.nanoTime()));
+		this.queues.all()
+			.forEach((queue) -> demand(queue).look(ConcurrencyDemand.Counts.of(queue), this.time.nanoTime()));
 		report();
 	}
 
-	private Demand demand(Queue queue) {
+	private ConcurrencyDemand demand(Queue queue) {
 		return this.demands.computeIfAbsent(queue.id(),
-				(id) -> new Demand(Demand.Counts.of(queue), this.time.nanoTime()));
+				(id) -> new ConcurrencyDemand(ConcurrencyDemand.Counts.of(queue), this.time.nanoTime()));
 	}
 
 	/** Number of records that a queue should have in flight on this instance. */
 	double wanted(Queue queue) {
-		Demand demand = this.demands.get(queue.id());
+		ConcurrencyDemand demand = this.demands.get(queue.id());
 		return (demand != null) ? demand.wanted() : 0;
 	}
 

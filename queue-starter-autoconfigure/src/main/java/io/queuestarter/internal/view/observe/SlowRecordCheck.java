@@ -4,8 +4,8 @@ import java.time.Instant;
 import java.util.List;
 
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.queue.QueueEngine;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 /**
@@ -18,7 +18,7 @@ final class SlowRecordCheck {
 	}
 
 	static List<Finding> findings(Queue queue) {
-		for (QueueEngine lane : queue.engines()) {
+		for (LaneEngine lane : queue.engines()) {
 			Instant since = lane.slowRecordsSince();
 			if (since != null && !lane.hasTenants()) {
 				String where = queue.servedLanes().isEmpty() ? "" : " of lane '" + lane.lane() + "'";

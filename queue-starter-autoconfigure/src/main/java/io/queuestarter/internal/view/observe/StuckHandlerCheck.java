@@ -7,7 +7,7 @@ import java.util.List;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.finding.Finding.Kind;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.settle.Overstays.Blockage;
+import io.queuestarter.internal.engine.settle.StuckHandlers.Blockage;
 
 /**
  * Reports slots that stuck handlers keep, because no more of them may be released.

@@ -31,11 +31,12 @@ public record GroupJobs(List<JobView> jobs, Duration age, @Nullable String probl
 	/** An active job is reported every second. */
 	private static final Duration DEAD = Duration.ofSeconds(30);
 
-	static GroupJobs of(List<JobView> own, List<Board.Dated<JobView>> reported, @Nullable String problem, Instant now) {
+	static GroupJobs of(List<JobView> own, List<ReceivedReports.Dated<JobView>> reported, @Nullable String problem,
+			Instant now) {
 		Map<String, JobView> all = new HashMap<>();
 		own.forEach((job) -> all.put(job.id(), job));
 		Duration age = Duration.ZERO;
-		for (Board.Dated<JobView> report : reported) {
+		for (ReceivedReports.Dated<JobView> report : reported) {
 			JobView job = (problem == null && report.age(now).compareTo(DEAD) > 0) ? abandoned(report) : report.value();
 			if (all.putIfAbsent(job.id(), job) == null && !job.status().isEnded()) {
 				age = Collections.max(List.of(age, report.age(now)));
@@ -47,7 +48,7 @@ public record GroupJobs(List<JobView> jobs, Duration age, @Nullable String probl
 		return new GroupJobs(jobs, age, problem);
 	}
 
-	private static JobView abandoned(Board.Dated<JobView> report) {
+	private static JobView abandoned(ReceivedReports.Dated<JobView> report) {
 		JobView job = report.value();
 		return job.status().isEnded() ? job : job.with(job.filter(), JobStatus.FAILED, report.written(), SILENT);
 	}

@@ -127,7 +127,7 @@ final class PartitionStatuses {
 	}
 
 	private String sourceOf(TopicPartition partition) {
-		TopicPartition unplaced = new TopicPartition(this.queue.topics().stage(partition.topic()).source(),
+		TopicPartition unplaced = new TopicPartition(this.queue.topics().role(partition.topic()).source(),
 				partition.partition());
 		return this.queue.topics().sidePartitions().getOrDefault(partition, unplaced).toString();
 	}

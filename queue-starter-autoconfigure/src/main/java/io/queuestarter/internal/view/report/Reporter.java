@@ -45,7 +45,7 @@ final class Reporter {
 
 	private final Instance instance;
 
-	private final Board board;
+	private final ReceivedReports board;
 
 	private final Sampler sampler;
 
@@ -69,7 +69,7 @@ final class Reporter {
 		this.queue = queue;
 
 		this.instance = instance;
-		this.board = new Board(queue.time());
+		this.board = new ReceivedReports(queue.time());
 		this.sampler = new Sampler(queue);
 	}
 
@@ -77,7 +77,7 @@ final class Reporter {
 		return this.queue;
 	}
 
-	Board board() {
+	ReceivedReports board() {
 		return this.board;
 	}
 
@@ -194,7 +194,7 @@ final class Reporter {
 							lane.outcomes().acknowledgedCount()))
 					.toList(),
 				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
-						QueueControl.of(own).commands().errands().results(), own.giveUpPaused(true)),
+						QueueControl.of(own).commands().oneTimeCommands().results(), own.giveUpPaused(true)),
 				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
 				TenantStatus.largest(own));
 	}

@@ -25,7 +25,7 @@ import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.Deadline;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.JobCommands;
-import io.queuestarter.internal.control.topics.LogWatch;
+import io.queuestarter.internal.control.topics.LogBoundsReader;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
@@ -82,7 +82,7 @@ public final class Reports implements AutoCloseable {
 	/** Starts to follow the queues and their commands. */
 	public void start() {
 		this.queues.forEach((queue) -> {
-			QueueControl.of(queue).commands().errands().jobs(new JobCommands(this.jobs)::carryOut);
+			QueueControl.of(queue).commands().oneTimeCommands().jobs(new JobCommands(this.jobs)::carryOut);
 			QueueControl.of(queue).commands().onChange(() -> hurry(queue));
 		});
 		this.queues.onRemoval(this::removed);
@@ -123,7 +123,7 @@ public final class Reports implements AutoCloseable {
 		for (Queue queue : this.queues.all()) {
 			if (queue.isStarted()) {
 				if (this.jobs.active(queue.id()) > 0) {
-					QueueControl.of(queue).rest().end();
+					QueueControl.of(queue).idle().markBusy();
 				}
 				reporter(queue).sampleIfDue(now);
 				link(queue.cluster());
@@ -165,7 +165,7 @@ public final class Reports implements AutoCloseable {
 
 	public void readPausedEnds(KafkaCluster cluster) {
 		try {
-			LogWatch.lookAtPaused(cluster, queuesOf(cluster));
+			LogBoundsReader.lookAtPaused(cluster, queuesOf(cluster));
 		}
 		catch (ClusterException ex) {
 			LOGGER.debug("Ends of paused partitions stay as they are; the queues report a missing broker", ex);
@@ -224,7 +224,7 @@ public final class Reports implements AutoCloseable {
 	 */
 	public LastHour history(Queue queue) {
 		String problem = read(List.of(queue), Kind.SAMPLE).get(queue);
-		Board board = reporter(queue).board();
+		ReceivedReports board = reporter(queue).board();
 		return LastHour.of(board.history(board.reports().isEmpty()), problem);
 	}
 

@@ -8,7 +8,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.function.SingletonSupplier;
 
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -22,17 +22,18 @@ import io.queuestarter.internal.engine.queue.Queue;
  * @param fate what has become of it
  * @param excerpts what is shown of its content
  */
-public record Hit(String place, String position, String id, Instant timestamp, Fate fate, Supplier<Excerpts> excerpts) {
+public record Hit(String place, String position, String id, Instant timestamp, RecordStatus fate,
+		Supplier<Excerpts> excerpts) {
 
 	/** A larger record is not kept, although most hits are never shown. */
 	private static final int KEPT_BYTES = 16 * 1024;
 
-	static Hit of(ConsumerRecord<byte[], byte[]> record, Stage stage, Queue queue, Fate fate,
+	static Hit of(ConsumerRecord<byte[], byte[]> record, TopicRole role, Queue queue, RecordStatus fate,
 			Function<ConsumerRecord<byte[], byte[]>, Excerpts> view) {
-		ConsumerRecord<byte[], byte[]> original = stage.original(record);
+		ConsumerRecord<byte[], byte[]> original = role.original(record);
 		Supplier<Excerpts> excerpts = (RangeMemory.sizeOf(record) > KEPT_BYTES)
 				? SingletonSupplier.of(view.apply(record))::obtain : () -> view.apply(record);
-		return new Hit(positionOf(record), positionOf(original), idOf(record, stage, queue),
+		return new Hit(positionOf(record), positionOf(original), idOf(record, role, queue),
 				Instant.ofEpochMilli(original.timestamp()), fate, excerpts);
 	}
 
@@ -40,8 +41,8 @@ public record Hit(String place, String position, String id, Instant timestamp, F
 		return record.topic() + "-" + record.partition() + "@" + record.offset();
 	}
 
-	static String idOf(ConsumerRecord<byte[], byte[]> record, Stage stage, Queue queue) {
-		return queue.identities(queue.settings().lanes().rules().of(record.headers()).lane()).of(record, stage);
+	static String idOf(ConsumerRecord<byte[], byte[]> record, TopicRole role, Queue queue) {
+		return queue.identities(queue.settings().lanes().rules().of(record.headers()).lane()).of(record, role);
 	}
 
 	/**

@@ -16,7 +16,7 @@ import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.control.browse.LogSpan;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -58,10 +58,10 @@ public record Query(LetterFilter content, @Nullable String id, boolean isSchedul
 		return isHere ? new LogSpan(offset, offset + 1) : new LogSpan(log.end(), log.end());
 	}
 
-	boolean matches(DeadLetter record, Stage stage, Queue queue) {
-		return this.content.matches(record) && (!this.isScheduled || isEarly(stage.original(record.record()), queue))
-				&& (this.id == null || this.id.equalsIgnoreCase(hasIdentity() ? Hit.idOf(record.record(), stage, queue)
-						: Hit.positionOf(stage.original(record.record()))));
+	boolean matches(DeadLetter record, TopicRole role, Queue queue) {
+		return this.content.matches(record) && (!this.isScheduled || isEarly(role.original(record.record()), queue))
+				&& (this.id == null || this.id.equalsIgnoreCase(hasIdentity() ? Hit.idOf(record.record(), role, queue)
+						: Hit.positionOf(role.original(record.record()))));
 	}
 
 	private static boolean isEarly(ConsumerRecord<?, ?> original, Queue queue) {

@@ -29,13 +29,13 @@ import io.queuestarter.internal.control.browse.LetterSource;
 import io.queuestarter.internal.control.browse.LogSpan;
 import io.queuestarter.internal.control.browse.ResolvedNotes;
 import io.queuestarter.internal.control.browse.Scan;
+import io.queuestarter.internal.control.browse.ScanDecision;
 import io.queuestarter.internal.control.browse.StoppedBy;
-import io.queuestarter.internal.control.browse.Verdict;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Reports;
-import io.queuestarter.internal.view.search.Fate.State;
+import io.queuestarter.internal.view.search.RecordStatus.State;
 
 /**
  * One step of a search. It reads a limited number of records, for a limited time. <em>Not
@@ -61,7 +61,7 @@ public final class RecordSearch {
 
 	private final SearchCursor cursor;
 
-	private final Fates fates;
+	private final RecordStatusResolver statuses;
 
 	private final Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view;
 
@@ -74,13 +74,13 @@ public final class RecordSearch {
 
 	private long matched;
 
-	private RecordSearch(Queue queue, Query query, SearchCursor cursor, Fates fates,
+	private RecordSearch(Queue queue, Query query, SearchCursor cursor, RecordStatusResolver statuses,
 			Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view) {
 		this.view = view;
 		this.queue = queue;
 		this.query = query;
 		this.cursor = cursor;
-		this.fates = fates;
+		this.statuses = statuses;
 		this.order = query.isScheduled()
 				? Comparator.comparing((Hit hit) -> Objects.requireNonNullElse(hit.fate().until(), Instant.MIN))
 				: Comparator.comparing(Hit::timestamp).reversed();
@@ -99,9 +99,10 @@ public final class RecordSearch {
 	public static Step step(Queue queue, Query query, @Nullable String from, Reports reports, DeadLetterBrowser browser,
 			Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view) {
 		SearchCursor cursor = (from != null) ? SearchCursor.of(from, query) : new SearchCursor(query, MOST_RECORDS / 4);
-		Fates fates = new Fates(queue, reports.of(queue), queue.cluster().groups().commits(queue.group()));
+		RecordStatusResolver statuses = new RecordStatusResolver(queue, reports.of(queue),
+				queue.cluster().groups().commits(queue.group()));
 		return browser.lend(LetterSource.of(queue),
-				(scanner, letters) -> new RecordSearch(queue, query, cursor, fates, view).run(scanner, letters,
+				(scanner, letters) -> new RecordSearch(queue, query, cursor, statuses, view).run(scanner, letters,
 						browser.settings().timeout()));
 	}
 
@@ -110,7 +111,7 @@ public final class RecordSearch {
 		Map<TopicPartition, LogSpan> copies = new HashMap<>();
 		scanner.spans(partitions(), timeout).forEach((partition, log) -> {
 			boolean isSource = this.queue.topics().consumes(partition.topic());
-			long open = Math.min(log.end(), Math.max(log.start(), this.fates.committed(partition)));
+			long open = Math.min(log.end(), Math.max(log.start(), this.statuses.committed(partition)));
 			LogSpan span = (isSource && !this.query.isScheduled()) ? log : new LogSpan(open, log.end());
 			(isSource ? sources : copies).put(partition, isSource ? this.query.narrow(partition, span) : span);
 		});
@@ -171,7 +172,7 @@ public final class RecordSearch {
 			else if (letters.owns(record) && !ResolvedNotes.isNote(record)) {
 				visitLetter(record, log.resolved().contains(record.offset()));
 			}
-			return Verdict.NEXT;
+			return ScanDecision.NEXT;
 		});
 		this.cursor.positions.putAll(scan.next());
 		this.cursor.scanned += sum(scan.next()) - sum(starts);
@@ -201,7 +202,7 @@ public final class RecordSearch {
 		});
 		Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, SCAN, (record) -> {
 			visit(record);
-			return Verdict.NEXT;
+			return ScanDecision.NEXT;
 		});
 		ends.forEach((partition, end) -> {
 			long lowest = end.equals(scan.next().get(partition)) ? starts.getOrDefault(partition, end) : end;
@@ -213,33 +214,33 @@ public final class RecordSearch {
 	}
 
 	private void visit(DeadLetter record) {
-		Stage stage = this.queue.topics().stage(record.partition().topic());
-		if (!this.query.matches(record, stage, this.queue) || this.queue.topics().isOfNeighbour(record.record())) {
+		TopicRole role = this.queue.topics().role(record.partition().topic());
+		if (!this.query.matches(record, role, this.queue) || this.queue.topics().isOfNeighbour(record.record())) {
 			return;
 		}
-		Fate fate = this.fates.of(record.partition(), record.record());
+		RecordStatus fate = this.statuses.of(record.partition(), record.record());
 		boolean isSource = this.queue.topics().consumes(record.partition().topic());
 		if (fate != null) {
-			add(Hit.of(record.record(), stage, this.queue, fate, this.view), !isSource);
+			add(Hit.of(record.record(), role, this.queue, fate, this.view), !isSource);
 		}
 		else if (isSource && !this.query.isScheduled()
 				&& !this.cursor.copies.contains(Hit.positionOf(record.record()).hashCode())) {
 			boolean isSure = this.gaps.isEmpty() && this.cursor.copies.size() < SearchCursor.MOST_COPIES
 					&& !this.cursor.copies.contains(stubOf(record.record()));
-			add(Hit.of(record.record(), stage, this.queue, Fate.of(isSure ? State.PROCESSED : State.SETTLED),
+			add(Hit.of(record.record(), role, this.queue, RecordStatus.of(isSure ? State.PROCESSED : State.SETTLED),
 					this.view), false);
 		}
 	}
 
 	private void visitLetter(DeadLetter letter, boolean isResolved) {
-		Stage stage = Stage.merge(Objects.requireNonNullElse(letter.originTopic(), letter.partition().topic()));
-		if (this.query.matches(letter, stage, this.queue)) {
-			add(Hit.of(letter.record(), stage, this.queue,
-					new Fate(isResolved ? State.RESOLVED : State.DEAD_LETTERED, null, null, null, letter.kind()),
-					this.view), true);
+		TopicRole role = TopicRole.merge(Objects.requireNonNullElse(letter.originTopic(), letter.partition().topic()));
+		if (this.query.matches(letter, role, this.queue)) {
+			add(Hit.of(letter.record(), role, this.queue, new RecordStatus(
+					isResolved ? State.RESOLVED : State.DEAD_LETTERED, null, null, null, letter.kind()), this.view),
+					true);
 		}
 		else if (DeadLetterHeaders.isStub(letter.record()) && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
-			this.cursor.copies.add(stubOf(stage.original(letter.record())));
+			this.cursor.copies.add(stubOf(role.original(letter.record())));
 		}
 	}
 

@@ -110,7 +110,8 @@ class MissingPermissionTests {
 				.during(Duration.ofSeconds(Effort.of(25, 100)))
 				.until(() -> app.queue(Charges.ID).state() == QueueState.RUNNING);
 
-			assertThat(linesOfChecks()).hasSizeLessThanOrEqualTo(lines + 3)
+			assertThat(linesOfChecks().stream().skip(lines)).hasSizeLessThanOrEqualTo(3);
+			assertThat(linesOfChecks())
 				.filteredOn((line) -> !line.startsWith("INFO") && line.contains("io.queuestarter"))
 				.singleElement()
 				.asString()
@@ -222,7 +223,7 @@ class MissingPermissionTests {
 		return this.service.app()
 			.with("kafka-queue.doctor.interval", "5s")
 			.with("kafka-queue.metrics.dlq-depth-interval", "1s")
-			.prepare((context) -> this.log = LogLines.of("ROOT", Level.INFO))
+			.prepare((context) -> this.log = LogLines.of("ROOT", Level.INFO).withoutEarlierThreads())
 			.start();
 	}
 

@@ -40,7 +40,7 @@ class PartitionCountTests {
 			more.add(first, Math.min(span.end() - 1, first + random.nextInt(1 << random.nextInt(14))));
 			resolved = OffsetRanges.union(List.of(resolved, more.build()));
 			LetterLog log = new LetterLog(Uuid.ZERO_UUID, span, new Resolved(0, resolved));
-			count = new PartitionCount(this.source, log, count, new Tally.Names());
+			count = new PartitionCount(this.source, log, count, new LetterStatistics.Names());
 			while (count.wanted().size() > 0) {
 				assertThat(PartitionCount.overview("", List.of(count)).complete()).isFalse();
 				long stop = Math.min(span.end(), count.wanted().start() + random.nextInt(9_000));
@@ -51,7 +51,7 @@ class PartitionCountTests {
 				if (!hasFailed) {
 					count.reached(stop);
 				}
-				count = new PartitionCount(this.source, log, count, new Tally.Names());
+				count = new PartitionCount(this.source, log, count, new LetterStatistics.Names());
 			}
 
 			TopicOverview overview = PartitionCount.overview("", List.of(count));

@@ -44,7 +44,7 @@ class CommandStoreTests {
 		this.store.repair();
 
 		assertThat(this.store.commands()).isEmpty();
-		assertThat(CommandSheet.of(stored()).commands()).isEmpty();
+		assertThat(CommandMetadata.of(stored()).commands()).isEmpty();
 	}
 
 	@Test
@@ -73,7 +73,7 @@ class CommandStoreTests {
 
 		assertThat(this.store.commands())
 			.containsExactly(new Command(Command.Action.LIMIT, "/rate", Instant.EPOCH, null, "ops", "INC-7", "5"));
-		assertThat(CommandSheet.of(stored()).unreadable()).hasSize(2);
+		assertThat(CommandMetadata.of(stored()).unreadable()).hasSize(2);
 		assertThat(this.store.mayHidePause()).isFalse();
 	}
 
@@ -83,7 +83,7 @@ class CommandStoreTests {
 		Command theirs = new Command(Command.Action.SKIP, this.topic + "-0@7", Instant.EPOCH, null, "dev", "INC-8");
 		this.store.change("", List.of(PAUSE));
 		commit(new OffsetAndMetadata(theirRevision,
-				CommandSheet.of(null)
+				CommandMetadata.of(null)
 					.with(theirs.target(), List.of(theirs), Instant.now())
 					.signed("billing", "other", theirRevision)
 					.text(false)));
@@ -91,7 +91,7 @@ class CommandStoreTests {
 		this.store.read();
 
 		assertThat(this.store.repair()).isTrue();
-		assertThat(CommandSheet.of(stored()).commands()).containsExactlyInAnyOrder(PAUSE, theirs);
+		assertThat(CommandMetadata.of(stored()).commands()).containsExactlyInAnyOrder(PAUSE, theirs);
 	}
 
 	@Test
@@ -113,7 +113,7 @@ class CommandStoreTests {
 		OffsetAndMetadata readByAnother = stored();
 		this.store.change("", List.of());
 		Command later = new Command(Command.Action.PAUSE, "",
-				Instant.ofEpochMilli(CommandSheet.of(stored()).revision() + 1), null, "dev", "INC-8");
+				Instant.ofEpochMilli(CommandMetadata.of(stored()).revision() + 1), null, "dev", "INC-8");
 		commit(readByAnother);
 		store("billing", this.topic).change("", List.of(later));
 

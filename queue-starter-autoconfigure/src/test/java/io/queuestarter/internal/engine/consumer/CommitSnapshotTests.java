@@ -18,7 +18,7 @@ import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
@@ -54,9 +54,9 @@ class CommitSnapshotTests {
 		Dispatcher<Delivery> dispatcher = new Dispatcher<>(1, 0, (task) -> {
 		}, (delivery, slot) -> true, () -> {
 		});
-		Assignment assignment = Records.assignment(dispatcher);
+		PartitionRange range = Records.range(dispatcher);
 		Records.range(Records.partition(0), 0, RECORDS)
-			.forEach((record) -> assignment.admit(record, RecordContext.DEFAULT, 0));
+			.forEach((record) -> range.admit(record, RecordContext.DEFAULT, 0));
 		AtomicIntegerArray ended = new AtomicIntegerArray(RECORDS);
 		CountDownLatch start = new CountDownLatch(1);
 		List<Future<?>> tasks = new ArrayList<>();
@@ -65,16 +65,16 @@ class CommitSnapshotTests {
 				start.await();
 				for (int offset : share) {
 					ended.set(offset, 1);
-					assignment.ledger().settle(offset);
+					range.ledger().settle(offset);
 				}
 				return null;
 			}));
 		}
-		OwnedPartition partition = new OwnedPartition(assignment, null, 0, new IntakeCounts());
+		OwnedPartition partition = new OwnedPartition(range, null, 0, new IntakeCounts());
 		start.countDown();
 		long watermark = 0;
 		while (watermark < RECORDS) {
-			assignment.ledger().advance();
+			range.ledger().advance();
 			OffsetAndMetadata commit = partition.change();
 			if (commit != null) {
 				check(commit, watermark, ended);

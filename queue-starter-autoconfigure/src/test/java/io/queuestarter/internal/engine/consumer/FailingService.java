@@ -28,9 +28,9 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.Lane;
-import io.queuestarter.internal.engine.admission.Relief;
-import io.queuestarter.internal.engine.admission.Standstill;
+import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.admission.StartGate;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
@@ -41,14 +41,14 @@ import io.queuestarter.internal.engine.deadletter.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.headers.History;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.limit.Pace;
+import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
+import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
-import io.queuestarter.internal.engine.handler.Surroundings;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.ledger.AckedSet;
@@ -58,12 +58,12 @@ import io.queuestarter.internal.engine.settle.Backoff;
 import io.queuestarter.internal.engine.settle.ExceptionTypes;
 import io.queuestarter.internal.engine.settle.FailureRule;
 import io.queuestarter.internal.engine.settle.Outcomes;
-import io.queuestarter.internal.engine.settle.Overstays;
 import io.queuestarter.internal.engine.settle.Settler;
+import io.queuestarter.internal.engine.settle.StuckHandlers;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
+import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.Routes;
-import io.queuestarter.internal.engine.waiting.Shelf;
 import io.queuestarter.internal.engine.waiting.SideTopics;
-import io.queuestarter.internal.engine.waiting.WaitingRoom;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.test.ManualTimer;
 import io.queuestarter.testkit.Records;
@@ -121,14 +121,14 @@ final class FailingService {
 
 	private final SideTopics sideTopics = new SideTopics("{topic}-retry", TOPIC::equals);
 
-	private final Pace pace = new Pace(this.dispatcher, false, this.clock.nanoTime());
+	private final ConcurrencyLimit pace = new ConcurrencyLimit(this.dispatcher, false, this.clock.nanoTime());
 
 	private final Circuits circuits = new Circuits(new OutageSettings(TOPIC, null), CircuitBreakerRegistry.ofDefaults(),
 			null, this.clock);
 
 	private final Intake intake;
 
-	private final Relief relief;
+	private final PartitionUnblocker unblocker;
 
 	private final Settler settler;
 
@@ -169,13 +169,13 @@ final class FailingService {
 		this.outcomes = outcomes;
 		this.sideTopics.ready(TOPIC, PARTITIONS);
 		this.circuits.onChange(() -> this.pace.restart(this.clock.nanoTime()));
-		WaitingRoom room = new WaitingRoom(this.timer, this.dispatcher, this.clock);
+		ParkedRecords room = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		Routes routes = new Routes(this.sideTopics, "{topic}-dlq");
 		this.settler = new Settler(TOPIC,
 				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
 				new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), this.random::nextDouble), routes,
 				this::publish, this.dispatcher, this.pace, room,
-				new Overstays(this.dispatcher, Duration.ofSeconds(5), 62, this.clock), new Outcomes(), this.clock,
+				new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 62, this.clock), new Outcomes(), this.clock,
 				(error) -> {
 					throw new IllegalStateException(error);
 				});
@@ -184,16 +184,16 @@ final class FailingService {
 						PartDecoder.single("value", new ByteArrayDeserializer())),
 				(record, acknowledgment, consumer) -> call((Attempt) acknowledgment), new MockConsumer<>("earliest"),
 				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30),
-						new StartGate(this.dispatcher, this.circuits, room, null, new Standstill(this.clock))),
-				Surroundings.NONE);
+						new StartGate(this.dispatcher, this.circuits, room, null, new FreezeDetector(this.clock))),
+				HandlerEnvironment.NONE);
 		ByteBudget bytes = new ByteBudget(10 << 20, () -> {
 		});
 		this.intake = new Intake(new IntakeLimits(Integer.MAX_VALUE, 1_000, 10 << 20, 500, 5 << 20),
-				this.sideTopics::stage, new LaneSorter(this.dispatcher), bytes, new IntakeCounts(), this.clock, () -> {
+				this.sideTopics::role, new LaneSorter(this.dispatcher), bytes, new IntakeCounts(), this.clock, () -> {
 				});
-		this.relief = new Relief(List.of(new Lane(this.dispatcher, this.circuits, room, routes, this.settler,
-				Duration.ofSeconds(30), null, null)), false, Shelf.none(this.clock), new LogLimit(this.clock::nanoTime),
-				0);
+		this.unblocker = new PartitionUnblocker(List.of(new Lane(this.dispatcher, this.circuits, room, routes,
+				this.settler, Duration.ofSeconds(30), null, null)), false, Refetcher.none(this.clock),
+				new LogLimit(this.clock::nanoTime), 0);
 		for (String topic : List.of(TOPIC, TOPIC + "-retry")) {
 			IntStream.range(0, PARTITIONS)
 				.mapToObj((partition) -> new TopicPartition(topic, partition))
@@ -237,7 +237,7 @@ final class FailingService {
 		if (this.steps++ % STEPS_PER_LOOK == 0) {
 			this.settler.look();
 			this.pace.look(0, now);
-			this.relief.lookIfDue(this.intake.assignments(), now);
+			this.unblocker.lookIfDue(this.intake.ranges(), now);
 			this.dispatcher.catchUp();
 		}
 		this.logs.forEach(this::poll);
@@ -305,7 +305,7 @@ final class FailingService {
 	}
 
 	private void publish(Delivery delivery, Failure failure, Destination destination) {
-		TopicPartition from = delivery.assignment().partition();
+		TopicPartition from = delivery.range().partition();
 		int number = numberOf(from.topic(), from.partition(), delivery.offset());
 		Runnable toSide = () -> log(TOPIC + "-retry", from.partition())
 			.add(new Written(number, this.clock.now().toEpochMilli(), failure.attempts()));
@@ -376,7 +376,7 @@ final class FailingService {
 		ConsumerRecord<byte[], byte[]> read(TopicPartition partition, long offset) {
 			Headers headers = new RecordHeaders();
 			if (this.attempts > 0) {
-				headers.add(History.ATTEMPTS, Integer.toString(this.attempts).getBytes(StandardCharsets.UTF_8));
+				headers.add(HeaderHistory.ATTEMPTS, Integer.toString(this.attempts).getBytes(StandardCharsets.UTF_8));
 			}
 			return new ConsumerRecord<>(partition.topic(), partition.partition(), offset, this.timestamp,
 					TimestampType.CREATE_TIME, -1, 10, null, new byte[10], headers, Optional.empty());

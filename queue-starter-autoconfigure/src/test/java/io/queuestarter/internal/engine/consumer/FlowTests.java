@@ -133,7 +133,7 @@ class FlowTests {
 			hold.release();
 			trial.awaitAll(40);
 			assertThat(trial.journal().started()).hasSize(40);
-			assertThat(trial.auditor().assignments()).isOne();
+			assertThat(trial.auditor().ranges()).isOne();
 			Trial.awaitQuiet(app);
 		}
 	}
@@ -173,7 +173,7 @@ class FlowTests {
 			QueueApp app = trial.start("concurrency=2", "kafka-queue.defaults.ledger.capacity=20",
 					"kafka-queue.defaults.dispatch.max-in-flight=3");
 			Trial.awaitPartitions(app, 4);
-			QueueApp.eventually().until(() -> trial.auditor().assignments() >= 2);
+			QueueApp.eventually().until(() -> trial.auditor().ranges() >= 2);
 			trial.send(4, 2000);
 
 			trial.awaitAll(2000);

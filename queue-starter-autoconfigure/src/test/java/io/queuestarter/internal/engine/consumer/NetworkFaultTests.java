@@ -85,7 +85,7 @@ class NetworkFaultTests {
 				for (Fault fault : faults) {
 					int revocations = trial.auditor().revocations();
 					// The last fault may have thrown the member out.
-					QueueApp.eventually().until(() -> trial.auditor().assignments() > revocations);
+					QueueApp.eventually().until(() -> trial.auditor().ranges() > revocations);
 					AtomicLong end = new AtomicLong();
 					stalls.around(protocol + " " + fault, () -> fault.happen(random), () -> {
 						RELAY.heal();

@@ -15,7 +15,7 @@ import io.queuestarter.internal.engine.consumer.intake.LaneSorter;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -37,8 +37,8 @@ class SetBackTests {
 	}, (delivery, slot) -> true, () -> {
 	});
 
-	private final Intake intake = new Intake(new IntakeLimits(10_000, 10_000, 1 << 20, 10_000, 1 << 20), Stage::source,
-			new LaneSorter(this.dispatcher), new ByteBudget(1 << 20, () -> {
+	private final Intake intake = new Intake(new IntakeLimits(10_000, 10_000, 1 << 20, 10_000, 1 << 20),
+			TopicRole::source, new LaneSorter(this.dispatcher), new ByteBudget(1 << 20, () -> {
 			}), new IntakeCounts(), new ManualClock(), () -> {
 			});
 
@@ -49,7 +49,7 @@ class SetBackTests {
 		this.intake.accept(Records.polled(Records.range(P0, 0, 5, 0)));
 		this.intake.proceed(false, Integer.MIN_VALUE);
 
-		OffsetAndMetadata commit = Objects.requireNonNull(this.intake.present(P0).stretches().commit());
+		OffsetAndMetadata commit = Objects.requireNonNull(this.intake.present(P0).ranges().commit());
 
 		assertThat(commit.offset()).isZero();
 		assertThat(commit.leaderEpoch().orElse(0)).isZero();

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
-import io.queuestarter.internal.engine.consumer.intake.Reading;
+import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -53,7 +53,7 @@ final class SimulatedMember {
 	private final Set<TopicPartition> pausedByContainer = new HashSet<>();
 
 	/** Of assignments of which a record was handled. */
-	private final Map<Assignment, Ownership> ownerships = new WeakHashMap<>();
+	private final Map<PartitionRange, Ownership> ownerships = new WeakHashMap<>();
 
 	/** Whether the last poll waited in vain, with all partitions paused. */
 	private boolean waited;
@@ -218,23 +218,22 @@ final class SimulatedMember {
 		Set<TopicPartition> begunOrHeld = this.queue.pauses().paused();
 		begunOrHeld.addAll(begun());
 		assertThat(begunOrHeld).isEqualTo(Set.copyOf(this.kafka.owned.keySet()));
-		for (Assignment assignment : intake.assignments()) {
-			Ownership ownership = Objects.requireNonNull(this.kafka.owned.get(assignment.partition()));
-			PartitionLedger<Delivery> ledger = assignment.ledger();
+		for (PartitionRange range : intake.ranges()) {
+			Ownership ownership = Objects.requireNonNull(this.kafka.owned.get(range.partition()));
+			PartitionLedger<Delivery> ledger = range.ledger();
 			List<Long> outstanding = new ArrayList<>();
 			ledger.forEachOutstanding((delivery) -> outstanding.add(delivery.offset()));
 			if (!outstanding.equals(ownership.open(ledger.next()))) {
-				assertThat(outstanding).as("%s outstanding", assignment.partition())
+				assertThat(outstanding).as("%s outstanding", range.partition())
 					.isEqualTo(ownership.open(ledger.next()));
 			}
 			Long lowest = ownership.lowestOpen();
 			long watermark = ledger.watermark();
 			if (lowest != null && watermark > lowest) {
-				assertThat(watermark).as("%s watermark", assignment.partition()).isLessThanOrEqualTo(lowest);
+				assertThat(watermark).as("%s watermark", range.partition()).isLessThanOrEqualTo(lowest);
 			}
-			if (assignment.outstanding() != outstanding.size() || ledger.tracked() > ledger.capacity()) {
-				assertThat(assignment.outstanding()).as("%s count", assignment.partition())
-					.isEqualTo(outstanding.size());
+			if (range.outstanding() != outstanding.size() || ledger.tracked() > ledger.capacity()) {
+				assertThat(range.outstanding()).as("%s count", range.partition()).isEqualTo(outstanding.size());
 				assertThat(ledger.tracked()).isLessThanOrEqualTo(ledger.capacity());
 			}
 		}
@@ -243,13 +242,13 @@ final class SimulatedMember {
 	/** Now the watermark is exact, and a pause has a reason. */
 	private void checkAccepted() {
 		int outstanding = 0;
-		for (Assignment assignment : this.queue.intake().assignments()) {
-			PartitionLedger<Delivery> ledger = assignment.ledger();
-			outstanding += assignment.outstanding();
-			Ownership ownership = Objects.requireNonNull(this.kafka.owned.get(assignment.partition()));
+		for (PartitionRange range : this.queue.intake().ranges()) {
+			PartitionLedger<Delivery> ledger = range.ledger();
+			outstanding += range.outstanding();
+			Ownership ownership = Objects.requireNonNull(this.kafka.owned.get(range.partition()));
 			Long lowest = ownership.lowestOpen();
 			if (ledger.head() != null && (lowest == null || ledger.watermark() != lowest)) {
-				assertThat(ledger.watermark()).as("%s watermark", assignment.partition()).isEqualTo(lowest);
+				assertThat(ledger.watermark()).as("%s watermark", range.partition()).isEqualTo(lowest);
 			}
 		}
 		if (outstanding == 0 && !isHeldBack()) {
@@ -263,17 +262,17 @@ final class SimulatedMember {
 	 * Such records wait for a commit. They are pending, so they may pause others, too.
 	 */
 	private boolean isHeldBack() {
-		return this.queue.intake().feed().readings().stream().anyMatch(Reading::isHeldBack);
+		return this.queue.intake().feed().readings().stream().anyMatch(RangeReader::isHeldBack);
 	}
 
 	/** An assignment that is drained has left the intake, and still runs. */
-	@Nullable Ownership ownership(Assignment assignment) {
-		Ownership now = this.kafka.owned.get(assignment.partition());
-		OwnedPartition partition = this.queue.intake().partition(assignment.partition());
-		if (now != null && partition != null && partition.reading().assignment() == assignment) {
-			this.ownerships.put(assignment, now);
+	@Nullable Ownership ownership(PartitionRange range) {
+		Ownership now = this.kafka.owned.get(range.partition());
+		OwnedPartition partition = this.queue.intake().partition(range.partition());
+		if (now != null && partition != null && partition.reading().range() == range) {
+			this.ownerships.put(range, now);
 		}
-		return this.ownerships.get(assignment);
+		return this.ownerships.get(range);
 	}
 
 	private Set<TopicPartition> begun() {
@@ -284,15 +283,15 @@ final class SimulatedMember {
 		return this.queue.intake()
 			.partitions()
 			.stream()
-			.mapToInt((partition) -> partition.reading().assignment().outstanding())
+			.mapToInt((partition) -> partition.reading().range().outstanding())
 			.sum();
 	}
 
 	List<Delivery> convicted() {
 		List<Delivery> convicted = new ArrayList<>();
-		for (Assignment assignment : this.queue.intake().assignments()) {
-			CrashMark verdict = assignment.suspects().mark();
-			Delivery suspect = assignment.suspects().first((offset) -> offset == verdict.offset());
+		for (PartitionRange range : this.queue.intake().ranges()) {
+			CrashMark verdict = range.suspects().mark();
+			Delivery suspect = range.suspects().first((offset) -> offset == verdict.offset());
 			if (suspect != null && verdict.crashes() >= CRASHES_BEFORE_VERDICT) {
 				convicted.add(suspect);
 			}

@@ -23,17 +23,17 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.BatchRunner;
-import io.queuestarter.internal.engine.dispatch.Taken;
+import io.queuestarter.internal.engine.dispatch.TaskInSlot;
 import io.queuestarter.internal.engine.handler.BatchHandlerRunner;
+import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
-import io.queuestarter.internal.engine.handler.Surroundings;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.queue.Directives;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.queue.QueueEngine;
 import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
@@ -69,7 +69,7 @@ final class SimulatedProcess {
 	private final ArrayDeque<SimulatedCall> answered = new ArrayDeque<>();
 
 	/** Tasks of the batch that runs. */
-	private List<Taken<Delivery>> taken = List.of();
+	private List<TaskInSlot<Delivery>> taken = List.of();
 
 	/** Records of batches that failed as a whole. */
 	private final Set<Delivery> alone = Collections.newSetFromMap(new WeakHashMap<>());
@@ -92,14 +92,14 @@ final class SimulatedProcess {
 		this.queue.starting();
 	}
 
-	private void bind(QueueEngine engine) {
+	private void bind(LaneEngine engine) {
 		PartDecoder bytes = PartDecoder.single("value", new ByteArrayDeserializer());
 		RecordDecoder decoder = new RecordDecoder(bytes, bytes);
 		if (engine.settings().properties().batch() != null) {
 			BatchRunner<Delivery> runner = new BatchHandlerRunner(decoder,
 					(records, acknowledgment, consumer) -> watch(
 							() -> handle(records, (HandlerCall) Objects.requireNonNull(acknowledgment))),
-					CONSUMER, engine.opener(), Surroundings.NONE);
+					CONSUMER, engine.opener(), HandlerEnvironment.NONE);
 			engine.runners().bind((batch) -> {
 				this.taken = batch;
 				return runner.run(batch);
@@ -110,7 +110,7 @@ final class SimulatedProcess {
 				.bind(new HandlerRunner(decoder,
 						(record, acknowledgment,
 								consumer) -> watch(() -> handle((Attempt) Objects.requireNonNull(acknowledgment))),
-						CONSUMER, engine.opener(), Surroundings.NONE));
+						CONSUMER, engine.opener(), HandlerEnvironment.NONE));
 		}
 	}
 
@@ -158,9 +158,9 @@ final class SimulatedProcess {
 	}
 
 	/** Two consumers may believe to own a partition, one of them wrongly. */
-	private @Nullable Ownership owner(Assignment assignment) {
+	private @Nullable Ownership owner(PartitionRange range) {
 		for (SimulatedMember member : this.members) {
-			Ownership ownership = member.ownership(assignment);
+			Ownership ownership = member.ownership(range);
 			if (ownership != null && !ownership.ended) {
 				return ownership;
 			}
@@ -226,7 +226,7 @@ final class SimulatedProcess {
 
 	/** An attempt begins, together with those of its batch. */
 	private SimulatedAttempt begin(Attempt attempt, List<Attempt> batch) {
-		Ownership ownership = owner(attempt.delivery().assignment());
+		Ownership ownership = owner(attempt.delivery().range());
 		assertThat(ownership).as("Owner of %s, which is handled", attempt).isNotNull();
 		ownership.delivers(attempt.delivery().offset(), attempt.attempt(),
 				this.queue.settings().properties().batch() != null);
@@ -280,7 +280,7 @@ final class SimulatedProcess {
 
 	void check() {
 		assertThat(this.queue.failure()).isNull();
-		for (QueueEngine engine : this.queue.engines()) {
+		for (LaneEngine engine : this.queue.engines()) {
 			assertThat(engine.dispatcher().inFlight())
 				.isLessThanOrEqualTo(engine.settings().properties().dispatch().maxInFlight());
 		}

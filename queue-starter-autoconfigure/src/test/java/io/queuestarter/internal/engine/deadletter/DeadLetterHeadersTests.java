@@ -12,8 +12,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.control.browse.DeadLetter;
-import io.queuestarter.internal.engine.deadletter.Letter.Form;
-import io.queuestarter.internal.engine.delivery.headers.History;
+import io.queuestarter.internal.engine.deadletter.PendingCopy.Form;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.testkit.Records;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,7 +31,7 @@ class DeadLetterHeadersTests {
 	private final Failure failure = new Failure(DeadLetterReason.BLOCKING, 1, new IllegalStateException());
 
 	@ParameterizedTest
-	@ValueSource(strings = { History.ATTEMPTS, History.MERGES, DeadLetterHeaders.DROPPED_BYTES,
+	@ValueSource(strings = { HeaderHistory.ATTEMPTS, HeaderHistory.MERGES, DeadLetterHeaders.DROPPED_BYTES,
 			KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN,
 			KafkaHeaders.DLT_ORIGINAL_OFFSET })
 	void headerThatAProducerForgedMeansNothingAndStaysWithTheRecord(String name) {
@@ -52,7 +52,7 @@ class DeadLetterHeadersTests {
 	@ParameterizedTest
 	@EnumSource(Form.class)
 	void recordKeepsItsHeadersThroughSideTopicAndDeadLetterTopic(Form form) {
-		for (String name : List.of(History.MERGES, DeadLetterHeaders.DROPPED_BYTES,
+		for (String name : List.of(HeaderHistory.MERGES, DeadLetterHeaders.DROPPED_BYTES,
 				KafkaHeaders.DLT_EXCEPTION_MESSAGE)) {
 			this.record.headers().add(name, FORGED);
 		}
@@ -66,7 +66,7 @@ class DeadLetterHeadersTests {
 	}
 
 	private ConsumerRecord<byte[], byte[]> letter(ConsumerRecord<byte[], byte[]> from, boolean own, Form form) {
-		Headers headers = DeadLetterHeaders.of(new Passage(from, own, this.failure, 0), form, "orders", "group");
+		Headers headers = DeadLetterHeaders.of(new CopyDetails(from, own, this.failure, 0), form, "orders", "group");
 		ConsumerRecord<byte[], byte[]> letter = new ConsumerRecord<>("orders-dlq", 0, 7, from.key(), from.value());
 		for (Header header : headers) {
 			letter.headers().add(header);

@@ -28,7 +28,7 @@ import io.queuestarter.internal.base.cluster.CopyProducers;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.setting.TooLarge;
 import io.queuestarter.testkit.QueueApp;
@@ -47,8 +47,8 @@ import static org.mockito.Mockito.mock;
 @ExtendWith(OutputCaptureExtension.class)
 class DeadLetterWriteFailureTests {
 
-	private final Assignment assignment = Records
-		.assignment(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
+	private final PartitionRange range = Records
+		.range(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
 		}));
 
 	private final List<ProducerRecord<byte[], byte[]>> sent = new CopyOnWriteArrayList<>();
@@ -67,7 +67,7 @@ class DeadLetterWriteFailureTests {
 
 	@Test
 	void errorOfTheProducerIsLoggedAndTheLetterWrittenLater(CapturedOutput output) {
-		try (DeadLetterPublisher publisher = publisher((call) -> (call == 1) ? missingLibrary() : null)) {
+		try (CopyPublisher publisher = publisher((call) -> (call == 1) ? missingLibrary() : null)) {
 			Delivery delivery = publish(publisher, 0);
 
 			awaitSettled(delivery);
@@ -81,7 +81,7 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void errorOfTheTopicLookUpIsLogged(CapturedOutput output) {
 		AtomicInteger lookUps = new AtomicInteger();
-		try (DeadLetterPublisher publisher = publisher((call) -> null, (source, topic, kind) -> {
+		try (CopyPublisher publisher = publisher((call) -> null, (source, topic, kind) -> {
 			if (lookUps.incrementAndGet() == 1) {
 				throw new NoClassDefFoundError("org/example/Login");
 			}
@@ -100,7 +100,7 @@ class DeadLetterWriteFailureTests {
 	void lettersBehindOneWhoseFailureCannotBeToldAreNotForgotten() {
 		this.firstPause = Duration.ofMillis(200);
 		this.maxPause = Duration.ofMillis(200);
-		try (DeadLetterPublisher publisher = publisher((call) -> {
+		try (CopyPublisher publisher = publisher((call) -> {
 			if (call == 1) {
 				return new KafkaException("away");
 			}
@@ -120,7 +120,7 @@ class DeadLetterWriteFailureTests {
 	void topicThatIsAwayHoldsNoLettersForAnother() {
 		this.firstPause = Duration.ofHours(1);
 		this.maxPause = Duration.ofHours(1);
-		try (DeadLetterPublisher publisher = publisher((call) -> null, (source, topic, kind) -> {
+		try (CopyPublisher publisher = publisher((call) -> null, (source, topic, kind) -> {
 			if (topic.equals("orders-dlq")) {
 				throw new QueueException("'orders-dlq' is away", null);
 			}
@@ -137,7 +137,7 @@ class DeadLetterWriteFailureTests {
 
 	@Test
 	void letterThatIsTooLargeIsWrittenWithoutMessageAndStackTrace(CapturedOutput output) {
-		try (DeadLetterPublisher publisher = publisher((call) -> (call == 1) ? tooLarge() : null)) {
+		try (CopyPublisher publisher = publisher((call) -> (call == 1) ? tooLarge() : null)) {
 			awaitSettled(publish(publisher, 0));
 
 			assertThat(this.sent).hasSize(2);
@@ -156,8 +156,7 @@ class DeadLetterWriteFailureTests {
 	void letterThatASideTopicRefusesBecomesADeadLetter() {
 		this.destination = new Destination(Destination.Kind.SIDE, "orders-retry");
 		this.fallback = new Destination(Destination.Kind.DEAD_LETTER, "orders-dlq");
-		try (DeadLetterPublisher publisher = publisher(
-				(call) -> (call == 1) ? new InvalidRecordException("no key") : null)) {
+		try (CopyPublisher publisher = publisher((call) -> (call == 1) ? new InvalidRecordException("no key") : null)) {
 			awaitSettled(publish(publisher, 0));
 
 			assertThat(this.sent).extracting(ProducerRecord::topic).containsExactly("orders-retry", "orders-dlq");
@@ -169,7 +168,7 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void problemNamesLettersThatAreTooLargeAlthoughOthersAreWritten(CapturedOutput output) {
 		this.maxPause = Duration.ofSeconds(2);
-		try (DeadLetterPublisher publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
+		try (CopyPublisher publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
 			Delivery large = publish(publisher, 0);
 			QueueApp.eventually().until(() -> large.state() == DeliveryState.DEAD_LETTER_HELD);
 			Delivery small = publish(publisher, 1);
@@ -189,7 +188,7 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void stubTakesThePlaceOfALetterThatIsTooLarge() {
 		this.onTooLarge = TooLarge.STUB;
-		try (DeadLetterPublisher publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
+		try (CopyPublisher publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
 			awaitSettled(publish(publisher, 0));
 
 			assertThat(this.sent).hasSize(3);
@@ -206,7 +205,7 @@ class DeadLetterWriteFailureTests {
 	void letterOfWhichTheStubIsTooLargeIsHeld() {
 		this.onTooLarge = TooLarge.STUB;
 		this.maxPause = Duration.ofSeconds(30);
-		try (DeadLetterPublisher publisher = publisher((call) -> tooLarge())) {
+		try (CopyPublisher publisher = publisher((call) -> tooLarge())) {
 			Delivery delivery = publish(publisher, 0);
 
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
@@ -220,7 +219,7 @@ class DeadLetterWriteFailureTests {
 		this.fallback = this.destination;
 		this.destination = new Destination(Destination.Kind.SIDE, "orders-retry");
 		this.onTooLarge = TooLarge.STUB;
-		try (DeadLetterPublisher publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
+		try (CopyPublisher publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
 			awaitSettled(publish(publisher, 0));
 
 			assertThat(this.sent).extracting(ProducerRecord::topic)
@@ -235,7 +234,7 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void problemForgetsLettersThatWereLetGo() {
 		this.maxPause = Duration.ofSeconds(30);
-		try (DeadLetterPublisher publisher = publisher((call) -> tooLarge())) {
+		try (CopyPublisher publisher = publisher((call) -> tooLarge())) {
 			Delivery large = publish(publisher, 0);
 			QueueApp.eventually().until(() -> publisher.problem() != null);
 
@@ -249,7 +248,7 @@ class DeadLetterWriteFailureTests {
 	void heldLettersAreLetGoByADrain() {
 		this.firstPause = Duration.ofSeconds(30);
 		this.maxPause = Duration.ofSeconds(30);
-		try (DeadLetterPublisher publisher = publisher((call) -> new KafkaException("away"))) {
+		try (CopyPublisher publisher = publisher((call) -> new KafkaException("away"))) {
 			Delivery first = publish(publisher, 0);
 			Delivery second = publish(publisher, 1);
 			QueueApp.eventually()
@@ -259,7 +258,7 @@ class DeadLetterWriteFailureTests {
 			assertThat(first.letGoIfIdle()).isTrue();
 			assertThat(second.letGoIfIdle()).isTrue();
 
-			assertThat(this.assignment.outstanding()).isZero();
+			assertThat(this.range.outstanding()).isZero();
 		}
 	}
 
@@ -267,7 +266,7 @@ class DeadLetterWriteFailureTests {
 	void letterLetGoWhileItWasHeldIsNotWritten() {
 		this.firstPause = Duration.ofSeconds(1);
 		this.maxPause = Duration.ofSeconds(1);
-		try (DeadLetterPublisher publisher = publisher((call) -> (call == 1) ? new KafkaException("away") : null)) {
+		try (CopyPublisher publisher = publisher((call) -> (call == 1) ? new KafkaException("away") : null)) {
 			Delivery delivery = publish(publisher, 0);
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
 			delivery.letGoIfIdle();
@@ -293,7 +292,7 @@ class DeadLetterWriteFailureTests {
 			}
 			return null;
 		});
-		try (DeadLetterPublisher publisher = publisher(slow, (source, topic, kind) -> {
+		try (CopyPublisher publisher = publisher(slow, (source, topic, kind) -> {
 		})) {
 			Delivery delivery = publish(publisher, 0);
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
@@ -319,7 +318,7 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void letterIsWrittenByANewProducerIfTheOldOneIsOfNoUse() {
 		Producers producers = new Producers(new TimeoutException("Expiring 1 record"));
-		try (DeadLetterPublisher publisher = new DeadLetterPublisher(settings(), producers, (source, topic, kind) -> {
+		try (CopyPublisher publisher = new CopyPublisher(settings(), producers, (source, topic, kind) -> {
 		}, TimeSource.SYSTEM)) {
 			awaitSettled(publish(publisher, 0));
 
@@ -330,7 +329,7 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void producerIsKeptWhileARightIsMissing() {
 		Producers producers = new Producers(new TopicAuthorizationException("orders-dlq"));
-		try (DeadLetterPublisher publisher = new DeadLetterPublisher(settings(), producers, (source, topic, kind) -> {
+		try (CopyPublisher publisher = new CopyPublisher(settings(), producers, (source, topic, kind) -> {
 		}, TimeSource.SYSTEM)) {
 			Delivery delivery = publish(publisher, 0);
 			QueueApp.eventually().until(() -> publisher.failures() > 2);
@@ -347,7 +346,7 @@ class DeadLetterWriteFailureTests {
 			this.callbacks.add(call.getArgument(1));
 			return null;
 		});
-		try (DeadLetterPublisher publisher = publisher(silent, (source, topic, kind) -> {
+		try (CopyPublisher publisher = publisher(silent, (source, topic, kind) -> {
 		})) {
 			Delivery delivery = publish(publisher, 0);
 			QueueApp.eventually().until(() -> this.callbacks.size() == 1);
@@ -374,7 +373,7 @@ class DeadLetterWriteFailureTests {
 			}
 			return null;
 		});
-		try (DeadLetterPublisher publisher = publisher(throwing, (source, topic, kind) -> {
+		try (CopyPublisher publisher = publisher(throwing, (source, topic, kind) -> {
 		})) {
 			Delivery delivery = publish(publisher, 0);
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
@@ -388,22 +387,22 @@ class DeadLetterWriteFailureTests {
 		}
 	}
 
-	private Delivery publish(DeadLetterPublisher publisher, long offset, Runnable answer) {
+	private Delivery publish(CopyPublisher publisher, long offset, Runnable answer) {
 		Delivery delivery = publish(publisher, offset);
 		QueueApp.eventually().until(() -> this.callbacks.size() > offset);
 		answer.run();
 		return delivery;
 	}
 
-	private Delivery publish(DeadLetterPublisher publisher, long offset) {
-		Delivery delivery = this.assignment.admit(Records.record(Records.partition(0), offset, 10),
-				RecordContext.DEFAULT, 0);
+	private Delivery publish(CopyPublisher publisher, long offset) {
+		Delivery delivery = this.range.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT,
+				0);
 		delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING);
 		publish(publisher, delivery);
 		return delivery;
 	}
 
-	private void publish(DeadLetterPublisher publisher, Delivery delivery) {
+	private void publish(CopyPublisher publisher, Delivery delivery) {
 		publisher.publish(delivery, new Failure(DeadLetterReason.NACK, 1, new IllegalStateException("of the handler")),
 				this.destination);
 	}
@@ -426,12 +425,12 @@ class DeadLetterWriteFailureTests {
 		return new RecordTooLargeException("as the broker says");
 	}
 
-	private DeadLetterPublisher publisher(Answer answer) {
+	private CopyPublisher publisher(Answer answer) {
 		return publisher(answer, (source, topic, kind) -> {
 		});
 	}
 
-	private DeadLetterPublisher publisher(Answer answer, DeadLetterTopics topics) {
+	private CopyPublisher publisher(Answer answer, CopyTopics topics) {
 		Producer<byte[], byte[]> producer = mock();
 		given(producer.send(any(), any())).willAnswer((call) -> {
 			this.sent.add(call.getArgument(0));
@@ -449,18 +448,18 @@ class DeadLetterWriteFailureTests {
 		return publisher(producer, topics);
 	}
 
-	private DeadLetterPublisher publisher(Producer<byte[], byte[]> producer, DeadLetterTopics topics) {
+	private CopyPublisher publisher(Producer<byte[], byte[]> producer, CopyTopics topics) {
 		// Compression does not help: the library of one is missing, the other saves
 		// nothing.
-		return new DeadLetterPublisher(settings(), (name, compression) -> switch (compression) {
+		return new CopyPublisher(settings(), (name, compression) -> switch (compression) {
 			case CONFIGURED -> producer;
 			case ZSTD -> throw new KafkaException(new UnsatisfiedLinkError("zstd"));
 			case GZIP -> throw new RecordTooLargeException("Still too large");
 		}, topics, TimeSource.SYSTEM);
 	}
 
-	private DeadLetterSettings settings() {
-		return new DeadLetterSettings("orders", "group", (delivery) -> this.fallback, (topic) -> {
+	private CopySettings settings() {
+		return new CopySettings("orders", "group", (delivery) -> this.fallback, (topic) -> {
 		}, this.onTooLarge, this.firstPause, this.maxPause);
 	}
 

@@ -108,7 +108,7 @@ class TargetTopicTests {
 		assertThat(retention.value()).isEqualTo(expected);
 	}
 
-	private static DeadLetterTopics topics(boolean create) {
+	private static CopyTopics topics(boolean create) {
 		KafkaCluster cluster = Broker.cluster(Map.of());
 		return (source, topic, kind) -> new TargetTopic(topic, kind, List.of(source))
 			.ensure(cluster.topics().state(topic), cluster, create ? cluster.writtenTopics() : null);

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.testkit.Records;
 
@@ -29,11 +29,11 @@ class TopicBacklogTests {
 
 	private final TopicBacklog backlog = new TopicBacklog(this.nanos::get);
 
-	private final Assignment assignment = Records
-		.assignment(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
+	private final PartitionRange range = Records
+		.range(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
 		}));
 
-	private final Deque<Letter> inFlight = new ArrayDeque<>();
+	private final Deque<PendingCopy> inFlight = new ArrayDeque<>();
 
 	private int offset;
 
@@ -56,7 +56,7 @@ class TopicBacklogTests {
 	void failureKeepsTheOrderAndLetsOtherPartitionsPass() {
 		publish(5);
 		this.backlog.pause();
-		for (Letter failed : this.inFlight) {
+		for (PendingCopy failed : this.inFlight) {
 			this.backlog.hold(failed);
 			this.backlog.window().answered(BYTES, false);
 			assertThat(this.backlog.next()).isNull();
@@ -73,9 +73,8 @@ class TopicBacklogTests {
 
 	private void publish(int count) {
 		for (int number = 0; number < count; number++) {
-			Letter letter = Letter.of(
-					this.assignment.admit(Records.record(Records.partition(0), this.offset++, 10),
-							RecordContext.DEFAULT, 0),
+			PendingCopy letter = PendingCopy.of(
+					this.range.admit(Records.record(Records.partition(0), this.offset++, 10), RecordContext.DEFAULT, 0),
 					Failure.NONE, new Destination(Destination.Kind.DEAD_LETTER, "orders-dlq"));
 			if (!this.backlog.queue(letter)) {
 				send(letter);
@@ -83,7 +82,7 @@ class TopicBacklogTests {
 		}
 	}
 
-	private void send(Letter letter) {
+	private void send(PendingCopy letter) {
 		this.backlog.window().sent(BYTES);
 		this.inFlight.add(letter);
 	}

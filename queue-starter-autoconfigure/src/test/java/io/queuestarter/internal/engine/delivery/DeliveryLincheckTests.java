@@ -9,9 +9,9 @@ import org.junit.jupiter.api.Test;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
-import io.queuestarter.internal.engine.delivery.attempt.Answers;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.test.ManualClock;
@@ -39,17 +39,17 @@ class DeliveryLincheckTests {
 	/**
 	 * What workers, timer and consumer thread do to a record.
 	 */
-	public static class Operations implements Answers {
+	public static class Operations implements AttemptResultListener {
 
 		private static final Duration TIMEOUT = Duration.ofNanos(1);
 
 		private static final Circuit CIRCUIT = Trust.circuit();
 
-		private final Assignment assignment = Records
-			.assignment(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
+		private final PartitionRange range = Records
+			.range(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
 			}));
 
-		private final Delivery delivery = this.assignment.admit(Records.record(Records.partition(0), 0, 10),
+		private final Delivery delivery = this.range.admit(Records.record(Records.partition(0), 0, 10),
 				RecordContext.DEFAULT, 0);
 
 		private final TimeSource time = new ManualClock();
@@ -94,13 +94,13 @@ class DeliveryLincheckTests {
 		@Validate
 		public void heldUntilItEnds() {
 			int held = this.delivery.isEnded() ? 0 : 1;
-			if (this.assignment.outstanding() != held || this.assignment.memory().bytes().held() != 10L * held
+			if (this.range.outstanding() != held || this.range.memory().bytes().held() != 10L * held
 					|| (this.delivery.record() != null) != (held == 1)) {
-				throw new IllegalStateException(this.delivery.state() + " with " + this.assignment.outstanding()
-						+ " outstanding of " + this.assignment.memory().bytes().held() + " bytes");
+				throw new IllegalStateException(this.delivery.state() + " with " + this.range.outstanding()
+						+ " outstanding of " + this.range.memory().bytes().held() + " bytes");
 			}
-			if (this.assignment.ledger().advance() != ((this.delivery.state() == DeliveryState.SETTLED) ? 1 : 0)) {
-				throw new IllegalStateException(this.delivery.state() + " at " + this.assignment.ledger().watermark());
+			if (this.range.ledger().advance() != ((this.delivery.state() == DeliveryState.SETTLED) ? 1 : 0)) {
+				throw new IllegalStateException(this.delivery.state() + " at " + this.range.ledger().watermark());
 			}
 		}
 

@@ -19,10 +19,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.headers.History;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
@@ -48,8 +48,8 @@ class DeliveryTests {
 
 	private final ByteBudget common = new ByteBudget(100, this.toldOfRoom::incrementAndGet);
 
-	private final Assignment assignment = Records
-		.assignment(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
+	private final PartitionRange range = Records
+		.range(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
 		}), 0, OffsetRanges.EMPTY, this.common, this.toldOfHead::incrementAndGet);
 
 	@Test
@@ -61,8 +61,8 @@ class DeliveryTests {
 		assertThat(delivery.attempt()).isNull();
 		assertThat(delivery.size()).isEqualTo(10);
 		assertThat(delivery).hasToString("orders-0@0");
-		assertThat(this.assignment.outstanding()).isOne();
-		assertThat(this.assignment.memory().bytes().held()).isEqualTo(10);
+		assertThat(this.range.outstanding()).isOne();
+		assertThat(this.range.memory().bytes().held()).isEqualTo(10);
 		assertThat(this.common.held()).isEqualTo(10);
 	}
 
@@ -108,14 +108,14 @@ class DeliveryTests {
 		Delivery second = admit(1);
 		Delivery third = admit(5);
 		admit(6);
-		assertThat(this.assignment.progress().above().begun()).isZero();
+		assertThat(this.range.progress().above().begun()).isZero();
 
 		start(second);
-		assertThat(this.assignment.progress().above().begun()).isEqualTo(2);
+		assertThat(this.range.progress().above().begun()).isEqualTo(2);
 		start(third);
-		assertThat(this.assignment.progress().above().begun()).isEqualTo(6);
+		assertThat(this.range.progress().above().begun()).isEqualTo(6);
 		Records.settle(third);
-		assertThat(this.assignment.progress().above().begun()).isEqualTo(6);
+		assertThat(this.range.progress().above().begun()).isEqualTo(6);
 	}
 
 	@Test
@@ -129,10 +129,10 @@ class DeliveryTests {
 		assertThat(delivery.isEnded()).isTrue();
 		assertThat(delivery.record()).isNull();
 		assertThat(delivery.attempt()).isNull();
-		assertThat(this.assignment.outstanding()).isZero();
-		assertThat(this.assignment.memory().bytes().held()).isZero();
+		assertThat(this.range.outstanding()).isZero();
+		assertThat(this.range.memory().bytes().held()).isZero();
 		assertThat(this.common.held()).isZero();
-		assertThat(this.assignment.ledger().advance()).isOne();
+		assertThat(this.range.ledger().advance()).isOne();
 	}
 
 	@Test
@@ -145,7 +145,7 @@ class DeliveryTests {
 		assertThat(delivery.letGo()).isFalse();
 
 		assertThat(this.common.held()).isZero();
-		assertThat(this.assignment.outstanding()).isZero();
+		assertThat(this.range.outstanding()).isZero();
 	}
 
 	@ParameterizedTest
@@ -193,7 +193,7 @@ class DeliveryTests {
 		assertThat(Records.settle(delivery)).isFalse();
 		assertThat(delivery.move(DeliveryState.DECIDED, DeliveryState.BACKOFF)).isFalse();
 
-		assertThat(this.assignment.ledger().advance()).isZero();
+		assertThat(this.range.ledger().advance()).isZero();
 		assertThat(this.common.held()).isZero();
 	}
 
@@ -202,14 +202,14 @@ class DeliveryTests {
 		Delivery nobodyWaits = admit(0);
 		start(nobodyWaits);
 		Records.settle(nobodyWaits);
-		this.assignment.ledger().advance();
+		this.range.ledger().advance();
 		assertThat(this.toldOfHead).hasValue(0);
 
 		List<Delivery> deliveries = new ArrayList<>();
 		for (int offset = 1; offset <= 20; offset++) {
 			deliveries.add(admit(offset));
 		}
-		assertThat(this.assignment.memory().isOverBytes()).isTrue();
+		assertThat(this.range.memory().isOverBytes()).isTrue();
 		start(deliveries.get(0));
 		start(deliveries.get(1));
 		Records.settle(deliveries.get(1));
@@ -225,12 +225,12 @@ class DeliveryTests {
 		for (int offset = 0; offset < 10; offset++) {
 			deliveries.add(admit(offset));
 		}
-		assertThat(this.assignment.memory().isOverBytes()).isTrue();
+		assertThat(this.range.memory().isOverBytes()).isTrue();
 		assertThat(this.common.isSpent()).isTrue();
 
 		deliveries.subList(0, 4).forEach(Delivery::letGo);
 		assertThat(this.toldOfRoom).hasValue(1);
-		assertThat(this.assignment.memory().isOverBytes()).isFalse();
+		assertThat(this.range.memory().isOverBytes()).isFalse();
 		deliveries.forEach(Delivery::letGo);
 
 		assertThat(this.toldOfRoom).hasValue(1);
@@ -242,8 +242,7 @@ class DeliveryTests {
 		var record = Records.record(Records.partition(0), 0, 10);
 		record.headers().add("trace", new byte[7]).add("empty", null);
 
-		assertThat(this.assignment.admit(record, RecordContext.DEFAULT, 0).size())
-			.isEqualTo(10 + 120 + 5 + 7 + 120 + 5);
+		assertThat(this.range.admit(record, RecordContext.DEFAULT, 0).size()).isEqualTo(10 + 120 + 5 + 7 + 120 + 5);
 	}
 
 	@Test
@@ -262,27 +261,27 @@ class DeliveryTests {
 	 */
 	@Test
 	void recordOfASourceIsAtItsBeginningWhateverItsHeadersSay() {
-		Delivery delivery = this.assignment.admit(withCounts(), RecordContext.DEFAULT, 0);
+		Delivery delivery = this.range.admit(withCounts(), RecordContext.DEFAULT, 0);
 
-		assertThat(delivery.history()).isEqualTo(new History(0, 0));
+		assertThat(delivery.history()).isEqualTo(new HeaderHistory(0, 0));
 		assertThat(start(delivery).attempt()).isOne();
 	}
 
 	@Test
 	void recordOfAnOwnTopicGoesOnWithItsCounts() {
-		Assignment own = new Assignment(Records.partition(0), Stage.side("orders"), Progress.UNKNOWN, 10,
-				new AckedSetCodec(), this.assignment.queues(), this.common, this.common, () -> {
+		PartitionRange own = new PartitionRange(Records.partition(0), TopicRole.side("orders"), Progress.UNKNOWN, 10,
+				new AckedSetCodec(), this.range.queues(), this.common, this.common, () -> {
 				});
 
 		Delivery delivery = own.admit(withCounts(), RecordContext.DEFAULT, 0);
 
-		assertThat(delivery.history()).isEqualTo(new History(7, 0));
+		assertThat(delivery.history()).isEqualTo(new HeaderHistory(7, 0));
 		assertThat(start(delivery).attempt()).isEqualTo(8);
 	}
 
 	private static ConsumerRecord<byte[], byte[]> withCounts() {
 		ConsumerRecord<byte[], byte[]> record = Records.record(Records.partition(0), 0, 10);
-		record.headers().add(History.ATTEMPTS, new byte[] { '7' });
+		record.headers().add(HeaderHistory.ATTEMPTS, new byte[] { '7' });
 		return record;
 	}
 
@@ -295,7 +294,7 @@ class DeliveryTests {
 		int letGo = 0;
 		CyclicBarrier barrier = new CyclicBarrier(2);
 		Delivery[] deliveries = new Delivery[rounds];
-		Assignment own = Records.assignment(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
+		PartitionRange own = Records.range(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
 		}));
 		Thread worker = new Thread(() -> {
 			for (int round = 0; round < rounds; round++) {
@@ -346,7 +345,7 @@ class DeliveryTests {
 			return attempt.freeSlot();
 		}, () -> {
 		}, DeliveryOrder.of(Ordering.PARTITION), null, null);
-		Assignment own = Records.assignment(dispatcher);
+		PartitionRange own = Records.range(dispatcher);
 		List<Delivery> deliveries = IntStream.range(0, 3)
 			.mapToObj((offset) -> own.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT, 0))
 			.toList();
@@ -375,11 +374,11 @@ class DeliveryTests {
 		assertThat(delivery.letGoIfIdle()).isTrue();
 		assertThat(delivery.record()).isNull();
 		assertThat(delivery.attempt()).isNull();
-		assertThat(this.assignment.outstanding()).isZero();
-		assertThat(this.assignment.memory().bytes().held()).isZero();
+		assertThat(this.range.outstanding()).isZero();
+		assertThat(this.range.memory().bytes().held()).isZero();
 		assertThat(this.common.held()).isZero();
-		assertThat(this.assignment.ledger().advance()).isZero();
-		assertThat(this.assignment.ledger().settled()).isZero();
+		assertThat(this.range.ledger().advance()).isZero();
+		assertThat(this.range.ledger().settled()).isZero();
 	}
 
 	private @Nullable Attempt bring(Delivery delivery, DeliveryState state) {
@@ -395,7 +394,7 @@ class DeliveryTests {
 	}
 
 	private Delivery admit(long offset) {
-		return this.assignment.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT,
+		return this.range.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT,
 				this.clock.nanoTime());
 	}
 

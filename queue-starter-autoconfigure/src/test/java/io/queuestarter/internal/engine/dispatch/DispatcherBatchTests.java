@@ -71,7 +71,7 @@ class DispatcherBatchTests {
 
 	@Test
 	void batchIsNoLargerThanTheSlotsThatAreFree() {
-		List<Taken<String>> running = new ArrayList<>();
+		List<TaskInSlot<String>> running = new ArrayList<>();
 		Dispatcher<String> dispatcher = new Dispatcher<>(5, 0, this.workers::add, (task, slot) -> true, () -> {
 		}, null, new Batching<>(3, 0, (batch) -> {
 			running.addAll(batch);
@@ -80,8 +80,8 @@ class DispatcherBatchTests {
 
 		dispatcher.open(0).submit(tasks("a", 9));
 		work();
-		assertThat(running).extracting(Taken::task).containsExactly("a0", "a1", "a2", "a3", "a4");
-		assertThat(running).extracting(Taken::slot).doesNotHaveDuplicates();
+		assertThat(running).extracting(TaskInSlot::task).containsExactly("a0", "a1", "a2", "a3", "a4");
+		assertThat(running).extracting(TaskInSlot::slot).doesNotHaveDuplicates();
 		assertThat(dispatcher.inFlight()).isEqualTo(5);
 
 		List.copyOf(running).forEach((taken) -> dispatcher.release(taken.slot()));
@@ -157,7 +157,7 @@ class DispatcherBatchTests {
 				threads.execute(worker);
 			}, (task, slot) -> true, () -> {
 			}, null, new Batching<>(3, TimeUnit.MINUTES.toNanos(5), (batch) -> {
-				batches.add(batch.stream().map(Taken::task).toList());
+				batches.add(batch.stream().map(TaskInSlot::task).toList());
 				ran.countDown();
 				return batch;
 			}), null);
@@ -191,7 +191,7 @@ class DispatcherBatchTests {
 					Objects.requireNonNull(onAside.get()).run();
 				}
 				else {
-					batches.add(batch.stream().map(Taken::task).toList());
+					batches.add(batch.stream().map(TaskInSlot::task).toList());
 					ran.countDown();
 				}
 				return batch;
@@ -288,7 +288,7 @@ class DispatcherBatchTests {
 		AtomicReference<@Nullable TaskQueue<KeyedTask>> queue = new AtomicReference<>();
 		Dispatcher<KeyedTask> dispatcher = new Dispatcher<>(10, 0, this.workers::add, (task, slot) -> true, () -> {
 		}, KeyedTask.ORDER, new Batching<>(2, 0, (batch) -> {
-			List<KeyedTask> tasks = batch.stream().map(Taken::task).toList();
+			List<KeyedTask> tasks = batch.stream().map(TaskInSlot::task).toList();
 			runs.add(tasks.toString());
 			for (KeyedTask task : tasks) {
 				task.over = runs.size() > 2;
@@ -354,7 +354,7 @@ class DispatcherBatchTests {
 					if (batch.get(0).task().equals("throw")) {
 						throw new IllegalStateException("runner");
 					}
-					this.ran.add(batch.stream().map(Taken::task).toList());
+					this.ran.add(batch.stream().map(TaskInSlot::task).toList());
 					return batch;
 				}), null);
 	}
@@ -403,15 +403,15 @@ class DispatcherBatchTests {
 			}
 		}
 
-		private Collection<Taken<KeyedTask>> run(List<Taken<KeyedTask>> batch) {
+		private Collection<TaskInSlot<KeyedTask>> run(List<TaskInSlot<KeyedTask>> batch) {
 			Set<KeyedTask> members = new HashSet<>();
 			batch.forEach((taken) -> {
 				assertIsFirst(taken.task(), members);
 				members.add(taken.task());
 			});
 			batch.forEach((taken) -> this.running.put(taken.slot(), taken.task()));
-			List<Taken<KeyedTask>> ended = new ArrayList<>();
-			for (Taken<KeyedTask> taken : batch) {
+			List<TaskInSlot<KeyedTask>> ended = new ArrayList<>();
+			for (TaskInSlot<KeyedTask> taken : batch) {
 				// One that was over while it waited for a slot does not begin.
 				if (taken.task().over || this.random.nextBoolean()) {
 					decide(taken.task());

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-import io.queuestarter.internal.engine.dispatch.limit.Pace;
+import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -43,7 +43,7 @@ class ResizeTests {
 		});
 		Dispatcher<Integer> dispatcher = new Dispatcher<>(4, 0, threads, this::run, () -> {
 		}, null, isBatched ? batching : null, null);
-		Pace pace = new Pace(dispatcher, isAdaptive, 0);
+		ConcurrencyLimit pace = new ConcurrencyLimit(dispatcher, isAdaptive, 0);
 		TaskQueue<Integer> queue = dispatcher.open(0);
 		Random random = new Random(1);
 		try {

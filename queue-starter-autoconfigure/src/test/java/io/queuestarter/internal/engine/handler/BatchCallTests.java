@@ -16,7 +16,7 @@ import org.springframework.kafka.listener.ListenerExecutionFailedException;
 import io.queuestarter.QueueBatchException;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
@@ -37,8 +37,8 @@ class BatchCallTests {
 
 	private final NoAnswers answers = new NoAnswers();
 
-	private final Assignment assignment = Records
-		.assignment(new Dispatcher<>(8, 0, Runnable::run, (task, slot) -> true, () -> {
+	private final PartitionRange range = Records
+		.range(new Dispatcher<>(8, 0, Runnable::run, (task, slot) -> true, () -> {
 		}));
 
 	private final RecordDecoder decoder = new RecordDecoder(PartDecoder.single("key", new ByteArrayDeserializer()),
@@ -226,9 +226,9 @@ class BatchCallTests {
 
 	private BatchCall enter(int size) {
 		for (int index = 0; index < size; index++) {
-			long offset = this.assignment.ledger().next();
+			long offset = this.range.ledger().next();
 			this.attempts.add(Objects.requireNonNull(
-					this.assignment.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT, 0)
+					this.range.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT, 0)
 						.start(this.answers, index, new ManualClock(), TIMEOUT, Trust.circuit())));
 		}
 		BatchCall call = new BatchCall(List.copyOf(this.attempts), this.answers);

@@ -14,7 +14,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.NoAnswers;
@@ -34,12 +34,12 @@ class BatchTransactionTests {
 	@Test
 	void recordWhoseTransactionWasRolledBackIsNotSettledBecauseAnotherOneCommitted() {
 		Duration timeout = Duration.ofSeconds(30);
-		Assignment assignment = Records.assignment(new Dispatcher<>(8, 0, Runnable::run, (task, slot) -> true, () -> {
+		PartitionRange range = Records.range(new Dispatcher<>(8, 0, Runnable::run, (task, slot) -> true, () -> {
 		}));
 		List<Attempt> attempts = new ArrayList<>();
 		for (int i = 0; i < 2; i++) {
 			attempts.add(Objects
-				.requireNonNull(assignment.admit(Records.record(Records.partition(0), i, 10), RecordContext.DEFAULT, 0)
+				.requireNonNull(range.admit(Records.record(Records.partition(0), i, 10), RecordContext.DEFAULT, 0)
 					.start(this.answers, i, new ManualClock(), timeout, Trust.circuit())));
 		}
 		Manager manager = new Manager();

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import io.queuestarter.internal.engine.admission.Standstill;
+import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Deliveries;
 import io.queuestarter.testkit.DiskJournal;
@@ -58,10 +58,10 @@ class FrozenProcessTests {
 			Deliveries deliveries = trial.awaitAll();
 			assertThat(deliveries.violations()).isEmpty();
 			assertThat(deliveries.takeovers())
-				.allSatisfy((takeover) -> assertThat(takeover.beyond()).as(takeover.toString()).isEmpty());
+				.allSatisfy((starter) -> assertThat(starter.beyond()).as(starter.toString()).isEmpty());
 			// Workers hold until the consumer knows; one may have been about to start.
 			assertThat(deliveries.stale()).as("started of what another process had been assigned")
-				.filteredOn((start) -> start.micros() < thaw.micros() + Standstill.HOLD_NANOS / 1000)
+				.filteredOn((start) -> start.micros() < thaw.micros() + FreezeDetector.HOLD_NANOS / 1000)
 				.hasSizeLessThanOrEqualTo(ProcessTrial.MAX_IN_FLIGHT);
 		}
 	}

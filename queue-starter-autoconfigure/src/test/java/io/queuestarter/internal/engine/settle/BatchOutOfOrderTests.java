@@ -15,18 +15,18 @@ import io.queuestarter.QueueRejectException;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Batching;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.limit.Pace;
+import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
 import io.queuestarter.internal.engine.handler.BatchHandlerRunner;
-import io.queuestarter.internal.engine.handler.Surroundings;
+import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
-import io.queuestarter.internal.engine.waiting.WaitingRoom;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.test.ManualTimer;
 import io.queuestarter.testkit.Records;
@@ -49,7 +49,7 @@ class BatchOutOfOrderTests {
 	private final Dispatcher<Delivery> dispatcher = new Dispatcher<>(2, 0, this::work, (task, slot) -> true, () -> {
 	}, null, new Batching<>(2, 0, (batch) -> Objects.requireNonNull(this.runner).run(batch)), null);
 
-	private final Assignment assignment = Records.assignment(this.dispatcher);
+	private final PartitionRange range = Records.range(this.dispatcher);
 
 	private void work(Runnable worker) {
 		try {
@@ -63,14 +63,14 @@ class BatchOutOfOrderTests {
 	/** Memory ends while the answer for the first record is carried out. */
 	@Test
 	void recordsOfABatchCanBeLetGoAfterItsAnswerCouldNotBeCarriedOut() {
-		Overstays overstays = new Overstays(this.dispatcher, Duration.ofSeconds(5), 1, this.clock);
+		StuckHandlers stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, this.clock);
 		Settler settler = new Settler("orders",
 				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
 				new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 1),
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"), (delivery, failure, destination) -> {
 					throw new OutOfMemoryError("test");
-				}, this.dispatcher, new Pace(this.dispatcher, false, 0),
-				new WaitingRoom(this.timer, this.dispatcher, this.clock), overstays, new Outcomes(), this.clock,
+				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0),
+				new ParkedRecords(this.timer, this.dispatcher, this.clock), stuckHandlers, new Outcomes(), this.clock,
 				(error) -> this.dispatcher.stop());
 		Duration timeout = Duration.ofSeconds(30);
 		this.runner = new BatchHandlerRunner(
@@ -79,10 +79,10 @@ class BatchOutOfOrderTests {
 				(records, acknowledgment, consumer) -> {
 					throw new QueueBatchException(Map.of(0, new QueueRejectException("bad")));
 				}, new MockConsumer<>("earliest"), new AttemptOpener(settler, this.clock, timeout, Trust.gate()),
-				Surroundings.NONE);
-		Delivery first = this.assignment.admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT, 0);
-		Delivery second = this.assignment.admit(Records.record(Records.partition(0), 1, 10), RecordContext.DEFAULT, 0);
-		this.assignment.queues().own().get(0).submit(List.of(first, second));
+				HandlerEnvironment.NONE);
+		Delivery first = this.range.admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT, 0);
+		Delivery second = this.range.admit(Records.record(Records.partition(0), 1, 10), RecordContext.DEFAULT, 0);
+		this.range.queues().own().get(0).submit(List.of(first, second));
 		assertThat(first.state()).isEqualTo(DeliveryState.LET_GO);
 		assertThat(this.dispatcher.inFlight()).isZero();
 

@@ -30,12 +30,12 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.limit.Pace;
+import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
-import io.queuestarter.internal.engine.waiting.WaitingRoom;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Records;
 import io.queuestarter.testkit.Seeds;
@@ -81,28 +81,29 @@ class InterventionsConcurrencyTests {
 				new FailureRule(3, Duration.ofHours(1), new ExceptionTypes(List.of(), List.of())),
 				new Backoff(Duration.ofMillis(1), 1, Duration.ofMillis(1), () -> 1),
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"),
-				(delivery, failure, destination) -> write(delivery), dispatcher, new Pace(dispatcher, false, 0),
-				new WaitingRoom(this.timer, dispatcher, TimeSource.SYSTEM),
-				new Overstays(dispatcher, Duration.ofDays(1), 1, TimeSource.SYSTEM), new Outcomes(), TimeSource.SYSTEM,
-				(error) -> this.fault.set("fatal: " + error));
-		Assignment assignment = Records.assignment(dispatcher);
+				(delivery, failure, destination) -> write(delivery), dispatcher,
+				new ConcurrencyLimit(dispatcher, false, 0),
+				new ParkedRecords(this.timer, dispatcher, TimeSource.SYSTEM),
+				new StuckHandlers(dispatcher, Duration.ofDays(1), 1, TimeSource.SYSTEM), new Outcomes(),
+				TimeSource.SYSTEM, (error) -> this.fault.set("fatal: " + error));
+		PartitionRange range = Records.range(dispatcher);
 		List<Delivery> deliveries = IntStream.range(0, RECORDS)
-			.mapToObj((offset) -> assignment.admit(
+			.mapToObj((offset) -> range.admit(
 					new ConsumerRecord<>("orders", 0, offset, new byte[] { (byte) random.nextInt(20) }, new byte[0]),
 					RecordContext.DEFAULT, 0))
 			.toList();
 		this.timer.scheduleWithFixedDelay(settler[0]::look, 1, 1, TimeUnit.MILLISECONDS);
-		assignment.queues().own().get(0).submit(deliveries);
+		range.queues().own().get(0).submit(deliveries);
 
 		Interventions interventions = settler[0].interventions();
 		long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-		while (assignment.outstanding() > 0 && this.fault.get() == null && System.nanoTime() < end) {
-			int ended = RECORDS - assignment.outstanding();
+		while (range.outstanding() > 0 && this.fault.get() == null && System.nanoTime() < end) {
+			int ended = RECORDS - range.outstanding();
 			Delivery delivery = deliveries.get(Math.min(RECORDS - 1, ended + random.nextInt(100)));
 			switch (random.nextInt(5)) {
 				case 0 -> interventions.skip(delivery, "test");
 				case 1 -> interventions.deadLetter(delivery, LETTERS, "test");
-				case 2 -> assignment.queues().pause(random.nextBoolean());
+				case 2 -> range.queues().pause(random.nextBoolean());
 				default -> interventions.retry(delivery, "test");
 			}
 		}
@@ -110,8 +111,8 @@ class InterventionsConcurrencyTests {
 		assertThat(this.fault).hasNullValue();
 		assertThat(deliveries).extracting(Delivery::state)
 			.containsOnly(DeliveryState.SETTLED, DeliveryState.REDIRECTED);
-		assertThat(assignment.ledger().advance()).isEqualTo(RECORDS);
-		assignment.queues().pause(false);
+		assertThat(range.ledger().advance()).isEqualTo(RECORDS);
+		range.queues().pause(false);
 		QueueApp.eventually().until(() -> dispatcher.inFlight() == 0 && dispatcher.waiting() == 0);
 		assertThat(dispatcher.waitingForTurn()).isZero();
 		pool.shutdown();

@@ -27,12 +27,12 @@ import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.limit.Pace;
+import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
-import io.queuestarter.internal.engine.waiting.WaitingRoom;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.test.ManualTimer;
 import io.queuestarter.testkit.Records;
@@ -76,8 +76,9 @@ class SettlerConcurrencyTests {
 				new Backoff(Duration.ofDays(1), 1, Duration.ofDays(1), () -> 1),
 				new Routes(new SideTopics(null, (topic) -> true), "{topic}-dlq"),
 				(delivery, failure, destination) -> this.parked.incrementAndGet(), dispatcher,
-				new Pace(dispatcher, false, 0), new WaitingRoom(this.timer, dispatcher, this.clock),
-				new Overstays(dispatcher, Duration.ofDays(1), 1, this.clock), this.outcomes, this.clock, (error) -> {
+				new ConcurrencyLimit(dispatcher, false, 0), new ParkedRecords(this.timer, dispatcher, this.clock),
+				new StuckHandlers(dispatcher, Duration.ofDays(1), 1, this.clock), this.outcomes, this.clock,
+				(error) -> {
 				});
 		List<Consumer<Attempt>> answers = List.of(Attempt::ack, (attempt) -> attempt.reject("no"),
 				(attempt) -> settler[0].failed(attempt, new IllegalStateException("down")),
@@ -85,10 +86,10 @@ class SettlerConcurrencyTests {
 				(attempt) -> attempt.delivery().letGo());
 		Map<DeliveryState, Integer> ends = new EnumMap<>(DeliveryState.class);
 		for (int round = 0; round < ROUNDS; round++) {
-			Assignment assignment = Records.assignment(dispatcher);
-			Delivery delivery = assignment.admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT,
+			PartitionRange range = Records.range(dispatcher);
+			Delivery delivery = range.admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT,
 					this.clock.nanoTime());
-			assignment.queues().own().get(0).submit(delivery);
+			range.queues().own().get(0).submit(delivery);
 			Attempt attempt = Objects.requireNonNull(this.attempts.poll(20, TimeUnit.SECONDS), "a slot was lost");
 			this.clock.advance(Duration.ofSeconds(1));
 
@@ -98,9 +99,9 @@ class SettlerConcurrencyTests {
 			ends.merge(delivery.state(), 1, Integer::sum);
 			assertThat(delivery.state()).isIn(DeliveryState.SETTLED, DeliveryState.DEAD_LETTERING,
 					DeliveryState.LET_GO);
-			assertThat(assignment.outstanding()).isEqualTo((delivery.state() == DeliveryState.DEAD_LETTERING) ? 1 : 0);
-			assertThat(assignment.ledger().advance()).isEqualTo((delivery.state() == DeliveryState.SETTLED) ? 1 : 0);
-			assignment.queues().own().get(0).close();
+			assertThat(range.outstanding()).isEqualTo((delivery.state() == DeliveryState.DEAD_LETTERING) ? 1 : 0);
+			assertThat(range.ledger().advance()).isEqualTo((delivery.state() == DeliveryState.SETTLED) ? 1 : 0);
+			range.queues().own().get(0).close();
 		}
 		pool.shutdown();
 		assertThat(pool.awaitTermination(20, TimeUnit.SECONDS)).isTrue();

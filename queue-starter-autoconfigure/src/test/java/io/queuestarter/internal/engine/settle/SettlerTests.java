@@ -27,32 +27,32 @@ import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.Lane;
-import io.queuestarter.internal.engine.admission.Relief;
-import io.queuestarter.internal.engine.admission.Standstill;
+import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.admission.StartGate;
+import io.queuestarter.internal.engine.deadletter.CopyWriter;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
-import io.queuestarter.internal.engine.deadletter.DeadLetters;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.Destination.Kind;
 import io.queuestarter.internal.engine.deadletter.Failure;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.limit.Pace;
+import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
+import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
-import io.queuestarter.internal.engine.handler.Surroundings;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.outage.OutageSettings;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
+import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.Routes;
-import io.queuestarter.internal.engine.waiting.Shelf;
 import io.queuestarter.internal.engine.waiting.SideTopics;
-import io.queuestarter.internal.engine.waiting.WaitingRoom;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.test.ManualTimer;
 import io.queuestarter.testkit.LogLines;
@@ -87,13 +87,14 @@ class SettlerTests {
 	private final Dispatcher<Delivery> dispatcher = new Dispatcher<>(2, 0, Runnable::run, this::run, () -> {
 	});
 
-	private final Assignment assignment = Records.assignment(this.dispatcher);
+	private final PartitionRange range = Records.range(this.dispatcher);
 
-	private final Overstays overstays = new Overstays(this.dispatcher, Duration.ofSeconds(5), 1, this.clock);
+	private final StuckHandlers stuckHandlers = new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1,
+			this.clock);
 
 	private ExceptionTypes exceptions = new ExceptionTypes(List.of(), List.of());
 
-	private WaitingRoom room;
+	private ParkedRecords room;
 
 	private Routes routes;
 
@@ -113,7 +114,7 @@ class SettlerTests {
 
 		assertThat(delivery.state()).isEqualTo(DeliveryState.SETTLED);
 		assertThat(this.outcomes.acknowledgedCount()).isOne();
-		assertThat(this.assignment.ledger().advance()).isOne();
+		assertThat(this.range.ledger().advance()).isOne();
 		assertThat(this.dispatcher.inFlight()).isZero();
 	}
 
@@ -139,7 +140,7 @@ class SettlerTests {
 		assertThat(this.parked).containsExactly(new Failure(DeadLetterReason.RETRIES_EXHAUSTED, 3, error));
 		assertThat(delivery.state()).isEqualTo(DeliveryState.DEAD_LETTERING);
 		assertThat(this.outcomes.retriedCount()).isEqualTo(2);
-		assertThat(this.assignment.ledger().advance()).isZero();
+		assertThat(this.range.ledger().advance()).isZero();
 		assertThat(this.dispatcher.inFlight()).isZero();
 	}
 
@@ -345,11 +346,11 @@ class SettlerTests {
 		};
 
 		Delivery delivery = admit();
-		this.assignment.queues().own().get(0).submit(delivery);
+		this.range.queues().own().get(0).submit(delivery);
 
 		assertThat(delivery.state()).isEqualTo(DeliveryState.LET_GO);
 		assertThat(this.outOfMemory.get()).isInstanceOf(NoClassDefFoundError.class);
-		assertThat(this.assignment.ledger().advance()).isZero();
+		assertThat(this.range.ledger().advance()).isZero();
 		assertThat(this.dispatcher.inFlight()).isZero();
 	}
 
@@ -411,7 +412,7 @@ class SettlerTests {
 			assertThat(this.attempts).hasSize(attempt);
 			assertThat(delivery.state()).isEqualTo(DeliveryState.BACKOFF);
 		}
-		assertThat(this.assignment.ledger().advance()).isZero();
+		assertThat(this.range.ledger().advance()).isZero();
 	}
 
 	@Test
@@ -459,9 +460,9 @@ class SettlerTests {
 					Duration.ofSeconds(5).minusNanos(1), Duration.ofNanos(1))) {
 				this.clock.advance(time);
 				this.settler.look();
-				seen.add(
-						"cancelled " + attempt.isCancelled() + ", interrupted " + Thread.currentThread().isInterrupted()
-								+ ", in flight " + this.dispatcher.inFlight() + ", leaked " + this.overstays.leaked());
+				seen.add("cancelled " + attempt.isCancelled() + ", interrupted "
+						+ Thread.currentThread().isInterrupted() + ", in flight " + this.dispatcher.inFlight()
+						+ ", leaked " + this.stuckHandlers.leaked());
 			}
 		};
 
@@ -472,7 +473,7 @@ class SettlerTests {
 				"cancelled true, interrupted true, in flight 1, leaked 0",
 				"cancelled true, interrupted true, in flight 1, leaked 0",
 				"cancelled true, interrupted true, in flight 0, leaked 1");
-		assertThat(this.overstays.leaked()).isZero();
+		assertThat(this.stuckHandlers.leaked()).isZero();
 		assertThat(delivery.state()).isEqualTo(DeliveryState.SETTLED);
 		assertThat(this.outcomes.acknowledgedCount()).isOne();
 		assertThat(this.outcomes.timedOutCount()).isZero();
@@ -517,16 +518,16 @@ class SettlerTests {
 	@Test
 	void handlerThatIsToldTwiceLosesItsPlaceOnce() {
 		this.handler = (attempt) -> {
-			this.overstays.add(attempt, this.clock.nanoTime());
-			this.overstays.add(attempt, this.clock.nanoTime());
+			this.stuckHandlers.add(attempt, this.clock.nanoTime());
+			this.stuckHandlers.add(attempt, this.clock.nanoTime());
 			this.clock.advance(Duration.ofSeconds(5));
-			this.overstays.look(this.clock.nanoTime());
+			this.stuckHandlers.look(this.clock.nanoTime());
 		};
 
 		dispatch();
-		this.overstays.look(this.clock.nanoTime());
+		this.stuckHandlers.look(this.clock.nanoTime());
 
-		assertThat(this.overstays.leaked()).isZero();
+		assertThat(this.stuckHandlers.leaked()).isZero();
 	}
 
 	@Test
@@ -570,13 +571,13 @@ class SettlerTests {
 	@Test
 	void recordThatIsRetriedInsteadOfDeadLetteredTimesOutLikeOthers() {
 		this.handler = Attempt::awaitAnswer;
-		this.assignment.queues().pause(true);
+		this.range.queues().pause(true);
 		Delivery delivery = dispatch();
 		Destination letters = new Destination(Kind.DEAD_LETTER, "orders-dlq");
 		assertThat(this.settler.interventions().deadLetter(delivery, letters, "test")).isTrue();
 		delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DEAD_LETTER_HELD);
 		assertThat(this.settler.interventions().retry(delivery, "test")).isTrue();
-		this.assignment.queues().pause(false);
+		this.range.queues().pause(false);
 		assertThat(delivery.state()).isEqualTo(DeliveryState.IN_FLIGHT);
 		assertThat(this.dispatcher.inFlight()).isOne();
 
@@ -593,22 +594,22 @@ class SettlerTests {
 		this.handler = (attempt) -> {
 			throw new IllegalStateException("down");
 		};
-		Delivery delivery = this.assignment.admit(Records.record(Records.partition(0), 0, 1 << 20),
-				RecordContext.DEFAULT, this.clock.nanoTime());
-		this.assignment.queues().own().get(0).submit(delivery);
-		this.assignment.queues().pause(true);
+		Delivery delivery = this.range.admit(Records.record(Records.partition(0), 0, 1 << 20), RecordContext.DEFAULT,
+				this.clock.nanoTime());
+		this.range.queues().own().get(0).submit(delivery);
+		this.range.queues().pause(true);
 		passTime(Duration.ofMillis(100));
 		assertThat(delivery.state()).isEqualTo(DeliveryState.QUEUED);
-		Relief relief = new Relief(
+		PartitionUnblocker unblocker = new PartitionUnblocker(
 				List.of(new Lane(this.dispatcher, this.circuits, this.room, this.routes, this.settler,
 						Duration.ofSeconds(30), null, null)),
-				false, Shelf.none(this.clock), new LogLimit(this.clock::nanoTime), this.clock.nanoTime());
+				false, Refetcher.none(this.clock), new LogLimit(this.clock::nanoTime), this.clock.nanoTime());
 
 		passTime(Duration.ofSeconds(1));
-		relief.lookIfDue(List.of(this.assignment), this.clock.nanoTime());
+		unblocker.lookIfDue(List.of(this.range), this.clock.nanoTime());
 		assertThat(this.destinations).isEmpty();
 
-		this.assignment.queues().pause(false);
+		this.range.queues().pause(false);
 	}
 
 	@Test
@@ -636,7 +637,7 @@ class SettlerTests {
 				dispatch();
 				passTime(Duration.ofSeconds(30));
 				this.settler.look();
-				this.assignment.ledger().forEachOutstanding(Delivery::letGo);
+				this.range.ledger().forEachOutstanding(Delivery::letGo);
 			}
 
 			assertThat(lines.texts(Level.WARN)).hasSize(3);
@@ -662,9 +663,9 @@ class SettlerTests {
 	@Test
 	void handlersThatDoNotEndAreTold() {
 		this.handler = (attempt) -> {
-			this.overstays.add(attempt, this.clock.nanoTime());
+			this.stuckHandlers.add(attempt, this.clock.nanoTime());
 			this.clock.advance(Duration.ofSeconds(5));
-			this.overstays.look(this.clock.nanoTime());
+			this.stuckHandlers.look(this.clock.nanoTime());
 		};
 		try (LogLines lines = LogLines.of("io.queuestarter.settle", Level.WARN)) {
 			dispatch();
@@ -722,7 +723,7 @@ class SettlerTests {
 		assertThat(this.parked).isEmpty();
 		assertThat(this.timer.delaysNanos()).isEmpty();
 		assertThat(this.outcomes.acknowledgedCount()).isZero();
-		assertThat(this.assignment.ledger().advance()).isZero();
+		assertThat(this.range.ledger().advance()).isZero();
 		assertThat(this.dispatcher.inFlight()).isZero();
 		assertThat(Thread.currentThread().isInterrupted()).isFalse();
 	}
@@ -780,7 +781,7 @@ class SettlerTests {
 
 		assertThat(this.outcomes.lateCount()).isOne();
 		assertThat(this.outcomes.acknowledgedCount()).isZero();
-		assertThat(this.assignment.ledger().advance()).isZero();
+		assertThat(this.range.ledger().advance()).isZero();
 	}
 
 	@Test
@@ -794,7 +795,7 @@ class SettlerTests {
 		passTime(Duration.ofHours(1));
 
 		assertThat(this.attempts).hasSize(1);
-		assertThat(this.assignment.ledger().settled()).isZero();
+		assertThat(this.range.ledger().settled()).isZero();
 	}
 
 	@Test
@@ -904,14 +905,14 @@ class SettlerTests {
 	}
 
 	private Delivery admit() {
-		long offset = this.assignment.ledger().next();
-		return this.assignment.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT,
+		long offset = this.range.ledger().next();
+		return this.range.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT,
 				this.clock.nanoTime());
 	}
 
 	private Delivery dispatch() {
 		Delivery delivery = admit();
-		this.assignment.queues().own().get(0).submit(delivery);
+		this.range.queues().own().get(0).submit(delivery);
 		return delivery;
 	}
 
@@ -929,8 +930,8 @@ class SettlerTests {
 			call(attempt);
 		}, new MockConsumer<>("earliest"),
 				new AttemptOpener(this.settler, this.clock, Duration.ofSeconds(30),
-						new StartGate(this.dispatcher, this.circuits, this.room, null, new Standstill(this.clock))),
-				Surroundings.NONE)
+						new StartGate(this.dispatcher, this.circuits, this.room, null, new FreezeDetector(this.clock))),
+				HandlerEnvironment.NONE)
 			.run(delivery, slot);
 	}
 
@@ -948,18 +949,18 @@ class SettlerTests {
 		throw (E) error;
 	}
 
-	private Settler settler(@Nullable DeadLetters deadLetters) {
+	private Settler settler(@Nullable CopyWriter deadLetters) {
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofSeconds(1), () -> 1);
 		SideTopics sideTopics = new SideTopics("{topic}-side", "orders"::equals);
 		sideTopics.ready("orders", 1);
 		Routes routes = new Routes(sideTopics, (deadLetters != null) ? "{topic}-dlq" : null);
-		this.room = new WaitingRoom(this.timer, this.dispatcher, this.clock);
+		this.room = new ParkedRecords(this.timer, this.dispatcher, this.clock);
 		this.routes = routes;
 		return new Settler("orders", new FailureRule(3, Duration.ofHours(1), this.exceptions), backoff, routes,
 				(deadLetters != null) ? deadLetters : (delivery, failure, destination) -> {
 					throw new IllegalStateException("Nowhere to go");
-				}, this.dispatcher, new Pace(this.dispatcher, false, 0), this.room, this.overstays, this.outcomes,
-				this.clock, this.outOfMemory::set);
+				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0), this.room, this.stuckHandlers,
+				this.outcomes, this.clock, this.outOfMemory::set);
 	}
 
 	private interface Handler {

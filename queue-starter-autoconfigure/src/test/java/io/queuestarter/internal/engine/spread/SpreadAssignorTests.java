@@ -214,9 +214,9 @@ class SpreadAssignorTests {
 			this.owned.keySet().retainAll(wanted);
 			wanted.stream().filter((queue) -> this.owned.putIfAbsent(queue, List.of()) == null).forEach((queue) -> {
 				Runnable rebalance = () -> SpreadAssignorTests.this.rebalancing.add(queue);
-				this.spread.seat(queue).onHandOver(rebalance);
+				this.spread.membership(queue).onHandOver(rebalance);
 				this.assignors.put(queue, new SpreadAssignor());
-				this.assignors.get(queue).configure(Map.of(Seat.PROPERTY, this.spread.seat(queue)));
+				this.assignors.get(queue).configure(Map.of(GroupMembership.PROPERTY, this.spread.membership(queue)));
 				rebalance.run();
 			});
 		}

@@ -24,7 +24,7 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
-import io.queuestarter.internal.engine.delivery.headers.History;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Database;
@@ -87,7 +87,7 @@ class InboxIdentityTests {
 		Broker.await(Broker.admin()
 			.incrementalAlterConfigs(Broker.topicConfig(this.topic, Map.of("message.timestamp.type", timestamps)))
 			.all());
-		send("declined", History.MERGES, "999999999");
+		send("declined", HeaderHistory.MERGES, "999999999");
 		try (QueueApp app = app().start()) {
 			int letters = 1;
 			for (int merge = 0; merge < Effort.of(4, 10); merge++) {

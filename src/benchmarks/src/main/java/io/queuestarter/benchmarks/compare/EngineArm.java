@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.log.LogLimit;
-import io.queuestarter.internal.engine.admission.Relief;
+import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.consumer.ConsumerGate;
 import io.queuestarter.internal.engine.consumer.IntakeListener;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
@@ -26,12 +26,12 @@ import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.host.PartitionMemory;
-import io.queuestarter.internal.engine.consumer.topicid.TopicLives;
+import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.waiting.Readers;
-import io.queuestarter.internal.engine.waiting.Shelf;
+import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
@@ -76,7 +76,7 @@ final class EngineArm implements Arm {
 
 		private final Stages stages;
 
-		private final TopicLives topicLives = new TopicLives(id(), null);
+		private final TopicIdTracker topicIds = new TopicIdTracker(id(), null);
 
 		private final PartitionMemory memory = new PartitionMemory();
 
@@ -86,10 +86,10 @@ final class EngineArm implements Arm {
 			ConsumerSignal signal = new ConsumerSignal();
 			this.stages = new Stages(scenario.inFlight(), Math.max(1000, 2 * scenario.inFlight()), workers, timer,
 					this::handle, signal::raise);
-			Relief relief = new Relief(List.of(), false, Shelf.none(TimeSource.SYSTEM), new LogLimit(System::nanoTime),
-					0);
+			PartitionUnblocker unblocker = new PartitionUnblocker(List.of(), false, Refetcher.none(TimeSource.SYSTEM),
+					new LogLimit(System::nanoTime), 0);
 			this.consumer = new ConsumerGate(kafka, new QueueConsumer(this, kafka, Readers.NONE, TimeSource.SYSTEM,
-					signal, this.stages.intake(BYTES, signal::raise), relief, false))
+					signal, this.stages.intake(BYTES, signal::raise), unblocker, false))
 				.proxy();
 		}
 
@@ -155,8 +155,8 @@ final class EngineArm implements Arm {
 		}
 
 		@Override
-		public TopicLives topicLives() {
-			return this.topicLives;
+		public TopicIdTracker topicIds() {
+			return this.topicIds;
 		}
 
 		@Override

@@ -13,9 +13,9 @@ import org.apache.kafka.common.record.TimestampType;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -63,53 +63,53 @@ public final class Footprint {
 	private double waiting() {
 		List<ConsumerRecord<byte[], byte[]>> records = records();
 		long before = heap();
-		List<Assignment> assignments = admit(records);
+		List<PartitionRange> ranges = admit(records);
 		long held = heap() - before;
-		int outstanding = assignments.stream().mapToInt(Assignment::outstanding).sum();
+		int outstanding = ranges.stream().mapToInt(PartitionRange::outstanding).sum();
 		if (outstanding != RECORDS || this.dispatcher.waiting() != RECORDS || records.size() != RECORDS) {
 			throw new IllegalStateException(outstanding + " records wait");
 		}
-		assignments.forEach((assignment) -> assignment.queues().own().get(0).close());
+		ranges.forEach((range) -> range.queues().own().get(0).close());
 		return (double) held / RECORDS;
 	}
 
 	private double settled() {
 		long before = heap();
-		List<Assignment> assignments = admit(records());
-		for (Assignment assignment : assignments) {
-			assignment.queues().own().get(0).close();
-			assignment.ledger().forEachOutstanding((delivery) -> {
+		List<PartitionRange> ranges = admit(records());
+		for (PartitionRange range : ranges) {
+			range.queues().own().get(0).close();
+			range.ledger().forEachOutstanding((delivery) -> {
 				if (delivery.offset() > 0) {
 					delivery.settle(DeliveryState.QUEUED);
 				}
 			});
-			assignment.stretches().commit();
+			range.ranges().commit();
 		}
 		long held = heap() - before;
-		int settled = assignments.stream().mapToInt((assignment) -> assignment.ledger().settled()).sum();
+		int settled = ranges.stream().mapToInt((range) -> range.ledger().settled()).sum();
 		if (settled != RECORDS - PARTITIONS) {
 			throw new IllegalStateException(settled + " records are settled");
 		}
 		return (double) held / settled;
 	}
 
-	private List<Assignment> admit(List<ConsumerRecord<byte[], byte[]>> records) {
-		List<Assignment> assignments = new ArrayList<>();
+	private List<PartitionRange> admit(List<ConsumerRecord<byte[], byte[]>> records) {
+		List<PartitionRange> ranges = new ArrayList<>();
 		ByteBudget bytes = new ByteBudget(Long.MAX_VALUE, NOBODY);
 		for (int number = 0; number < PARTITIONS; number++) {
-			Assignment assignment = new Assignment(new TopicPartition("footprint", number), Stage.source("footprint"),
-					Progress.UNKNOWN, WINDOW, new AckedSetCodec(), PartitionTasks.of(this.dispatcher.open(0)), bytes,
-					bytes, NOBODY);
-			assignments.add(assignment);
-			assignment.queues()
+			PartitionRange range = new PartitionRange(new TopicPartition("footprint", number),
+					TopicRole.source("footprint"), Progress.UNKNOWN, WINDOW, new AckedSetCodec(),
+					PartitionTasks.of(this.dispatcher.open(0)), bytes, bytes, NOBODY);
+			ranges.add(range);
+			range.queues()
 				.own()
 				.get(0)
 				.submit(records.subList(number * WINDOW, (number + 1) * WINDOW)
 					.stream()
-					.map((record) -> assignment.admit(record, RecordContext.DEFAULT, 0))
+					.map((record) -> range.admit(record, RecordContext.DEFAULT, 0))
 					.toList());
 		}
-		return assignments;
+		return ranges;
 	}
 
 	private static List<ConsumerRecord<byte[], byte[]>> records() {

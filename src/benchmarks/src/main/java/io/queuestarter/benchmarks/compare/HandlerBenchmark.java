@@ -37,17 +37,17 @@ import org.springframework.messaging.handler.annotation.support.DefaultMessageHa
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
+import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
-import io.queuestarter.internal.engine.handler.Surroundings;
 import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
@@ -85,7 +85,7 @@ public class HandlerBenchmark {
 
 	private final List<Object> tasks = new ArrayList<>(Collections.nCopies(BATCH, "task"));
 
-	private final Assignment assignment = new Assignment(new TopicPartition("orders", 0), Stage.source("orders"),
+	private final PartitionRange range = new PartitionRange(new TopicPartition("orders", 0), TopicRole.source("orders"),
 			Progress.UNKNOWN, 10_000, new AckedSetCodec(), PartitionTasks.of(this.stages.dispatcher().open(0)),
 			budget(), budget(), () -> {
 			});
@@ -109,7 +109,7 @@ public class HandlerBenchmark {
 		AttemptOpener opener = new AttemptOpener(this.stages.settler(), TimeSource.SYSTEM, Stages.TIMEOUT,
 				this.stages.gate());
 		return new HandlerRunner(decoder, listener, new MockConsumer<>("earliest"), opener,
-				new Surroundings("orders", new IdentityRule("group", IdentityRule.RECORD), this.mdc, null));
+				new HandlerEnvironment("orders", new IdentityRule("group", IdentityRule.RECORD), this.mdc, null));
 	}
 
 	/**
@@ -163,9 +163,9 @@ public class HandlerBenchmark {
 		for (int i = 0; i < BATCH; i++) {
 			ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>("orders", 0, this.offset++, 0,
 					TimestampType.CREATE_TIME, 4, 100, KEY, VALUE, new RecordHeaders(), Optional.empty());
-			runner.run(this.assignment.admit(record, RecordContext.DEFAULT, 0), 0);
+			runner.run(this.range.admit(record, RecordContext.DEFAULT, 0), 0);
 		}
-		return this.assignment.ledger().advance();
+		return this.range.ledger().advance();
 	}
 
 	/**

@@ -8,7 +8,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.engine.admission.Standstill;
+import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.StartGate;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
@@ -18,18 +18,18 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.TaskRunner;
-import io.queuestarter.internal.engine.dispatch.limit.Pace;
+import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.settle.Backoff;
 import io.queuestarter.internal.engine.settle.ExceptionTypes;
 import io.queuestarter.internal.engine.settle.FailureRule;
 import io.queuestarter.internal.engine.settle.Outcomes;
-import io.queuestarter.internal.engine.settle.Overstays;
 import io.queuestarter.internal.engine.settle.Settler;
+import io.queuestarter.internal.engine.settle.StuckHandlers;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
-import io.queuestarter.internal.engine.waiting.WaitingRoom;
 
 /**
  * The stages of a queue, wired as the queue wires them, but without dead letters.
@@ -59,13 +59,13 @@ final class Stages {
 		FailureRule rule = new FailureRule(Handlers.ATTEMPTS, Duration.ofHours(1),
 				new ExceptionTypes(List.of(), List.of()));
 		Backoff backoff = new Backoff(Duration.ofMillis(100), 2, Duration.ofMinutes(5), () -> 0.5);
-		WaitingRoom room = new WaitingRoom(timer, this.dispatcher, TimeSource.SYSTEM);
-		this.gate = new StartGate(this.dispatcher, this.circuits, room, null, new Standstill(TimeSource.SYSTEM));
+		ParkedRecords room = new ParkedRecords(timer, this.dispatcher, TimeSource.SYSTEM);
+		this.gate = new StartGate(this.dispatcher, this.circuits, room, null, new FreezeDetector(TimeSource.SYSTEM));
 		this.settler = new Settler("orders", rule, backoff, new Routes(SIDE_TOPICS, null),
 				(delivery, failure, destination) -> {
 					throw new IllegalStateException("There is no dead-letter topic");
-				}, this.dispatcher, new Pace(this.dispatcher, false, 0), room,
-				new Overstays(this.dispatcher, Duration.ofSeconds(5), 1, TimeSource.SYSTEM), new Outcomes(),
+				}, this.dispatcher, new ConcurrencyLimit(this.dispatcher, false, 0), room,
+				new StuckHandlers(this.dispatcher, Duration.ofSeconds(5), 1, TimeSource.SYSTEM), new Outcomes(),
 				TimeSource.SYSTEM, (error) -> {
 					throw new IllegalStateException(error);
 				});
@@ -73,7 +73,7 @@ final class Stages {
 
 	Intake intake(long bytes, Runnable roomListener) {
 		return new Intake(new IntakeLimits(Integer.MAX_VALUE, this.buffer, bytes, this.buffer / 2, bytes),
-				SIDE_TOPICS::stage, new LaneSorter(this.dispatcher), new ByteBudget(bytes, roomListener),
+				SIDE_TOPICS::role, new LaneSorter(this.dispatcher), new ByteBudget(bytes, roomListener),
 				new IntakeCounts(), TimeSource.SYSTEM, roomListener);
 	}
 

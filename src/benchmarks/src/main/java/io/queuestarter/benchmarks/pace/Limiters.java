@@ -10,7 +10,7 @@ import com.netflix.concurrency.limits.limit.VegasLimit;
 import com.netflix.concurrency.limits.limit.WindowedLimit;
 
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.limit.Pace;
+import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 
 /**
  * The limiters that are compared. Those of other projects have their default settings,
@@ -74,10 +74,10 @@ enum Limiters implements Function<Dispatcher<?>, Limiter> {
 
 	private static final class Adaptive implements Limiter {
 
-		private final Pace pace;
+		private final ConcurrencyLimit pace;
 
 		Adaptive(Dispatcher<?> dispatcher) {
-			this.pace = new Pace(dispatcher, true, 0);
+			this.pace = new ConcurrencyLimit(dispatcher, true, 0);
 		}
 
 		@Override

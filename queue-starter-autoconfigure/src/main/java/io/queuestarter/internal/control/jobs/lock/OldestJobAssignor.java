@@ -15,8 +15,6 @@ import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.engine.delivery.range.Assignment;
-
 /**
  * Assigns all partitions of a dead-letter topic to one job: the current owner, or else
  * the job that started first. This turns the consumer group into a lock. A crashed

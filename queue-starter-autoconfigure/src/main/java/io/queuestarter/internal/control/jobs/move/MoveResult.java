@@ -5,7 +5,7 @@ import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.SerializationException;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.engine.deadletter.Refusals;
+import io.queuestarter.internal.engine.deadletter.WriteErrors;
 
 /**
  * Result of moving a dead letter.
@@ -28,7 +28,7 @@ public record MoveResult(End end, @Nullable Throwable error) {
 	/** Whether the error concerns only this record, not the target. */
 	private static boolean isOfLetter(Throwable error) {
 		return error instanceof RecordTooLargeException || error instanceof RecordBatchTooLargeException
-				|| Refusals.isOfRecord(error) || error instanceof SerializationException;
+				|| WriteErrors.isOfRecord(error) || error instanceof SerializationException;
 	}
 
 	public enum End {

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
@@ -56,7 +56,7 @@ public final class Redelivery implements AutoCloseable {
 	/** Dead letters that wait for others, so that they form a batch. */
 	private final Map<TaskQueue<Delivery>, List<Delivery>> gathered = new LinkedHashMap<>();
 
-	private final Map<Stage, Map<TopicPartition, Assignment>> assignments = new HashMap<>();
+	private final Map<TopicRole, Map<TopicPartition, PartitionRange>> ranges = new HashMap<>();
 
 	public Redelivery(Queue queue) {
 		this.queue = queue;
@@ -73,7 +73,7 @@ public final class Redelivery implements AutoCloseable {
 		if (!this.queue.pausesAndLimits().areKnown()) {
 			return "commands of operators are not read yet";
 		}
-		if (paused && assignments().anyMatch((assignment) -> assignment.outstanding() > 0)) {
+		if (paused && ranges().anyMatch((range) -> range.outstanding() > 0)) {
 			// One dead letter is tried: if it succeeds, the pause ends.
 			return "queue is PAUSED because record after record failed";
 		}
@@ -92,24 +92,24 @@ public final class Redelivery implements AutoCloseable {
 				}
 			}
 		}
-		return !this.queue.bytes().isSpent() && assignments().allMatch(Redelivery::hasRoom);
+		return !this.queue.bytes().isSpent() && ranges().allMatch(Redelivery::hasRoom);
 	}
 
 	/**
 	 * Removes cancelled dead letters, which stay in their topic, when the ledger is half
 	 * full.
 	 */
-	private static boolean hasRoom(Assignment assignment) {
-		PartitionLedger<Delivery> ledger = assignment.ledger();
+	private static boolean hasRoom(PartitionRange range) {
+		PartitionLedger<Delivery> ledger = range.ledger();
 		if (ledger.tracked() >= WINDOW / 2) {
-			ledger.forEachOutstanding(assignment::forget);
+			ledger.forEachOutstanding(range::forget);
 			ledger.advance();
 		}
 		return ledger.tracked() < WINDOW / 2;
 	}
 
-	private Stream<Assignment> assignments() {
-		return this.assignments.values().stream().flatMap((partitions) -> partitions.values().stream());
+	private Stream<PartitionRange> ranges() {
+		return this.ranges.values().stream().flatMap((partitions) -> partitions.values().stream());
 	}
 
 	private RecordContext contextOf(ConsumerRecord<byte[], byte[]> letter) {
@@ -124,15 +124,15 @@ public final class Redelivery implements AutoCloseable {
 	 * @return the delivery, whose state shows the result
 	 */
 	Delivery deliver(ConsumerRecord<byte[], byte[]> letter, String source) {
-		Assignment assignment = this.assignments.computeIfAbsent(Stage.merge(source), (stage) -> new HashMap<>())
+		PartitionRange range = this.ranges.computeIfAbsent(TopicRole.merge(source), (role) -> new HashMap<>())
 			.computeIfAbsent(new TopicPartition(letter.topic(), letter.partition()),
-					(partition) -> assignment(partition, source, letter.offset()));
-		assignment.ledger().advance();
+					(partition) -> range(partition, source, letter.offset()));
+		range.ledger().advance();
 		RecordContext context = contextOf(letter);
 		if (!context.isServed()) {
 			throw new IllegalArgumentException("Lane of " + letter + " is not served");
 		}
-		Delivery delivery = assignment.admit(letter, context, this.startedNanos);
+		Delivery delivery = range.admit(letter, context, this.startedNanos);
 		if (this.queue.admission().admits(delivery)) {
 			gather(delivery);
 		}
@@ -142,7 +142,7 @@ public final class Redelivery implements AutoCloseable {
 	private void gather(Delivery delivery) {
 		int lane = delivery.context().index();
 		QueueProperties.Batch batch = this.queue.engines().get(lane).settings().properties().batch();
-		List<Delivery> together = this.gathered.computeIfAbsent(delivery.assignment().queues().own().get(lane),
+		List<Delivery> together = this.gathered.computeIfAbsent(delivery.range().queues().own().get(lane),
 				(same) -> new ArrayList<>());
 		together.add(delivery);
 		if (batch == null || together.size() >= batch.size()) {
@@ -159,14 +159,14 @@ public final class Redelivery implements AutoCloseable {
 		this.gathered.clear();
 	}
 
-	private Assignment assignment(TopicPartition partition, String source, long offset) {
+	private PartitionRange range(TopicPartition partition, String source, long offset) {
 		List<TaskQueue<Delivery>> lanes = this.tasks.computeIfAbsent(
 				this.queue.settings().properties().priority().rankOf(source),
 				(rank) -> this.queue.engines()
 					.stream()
 					.map((engine) -> engine.dispatcher().openForReruns(rank))
 					.toList());
-		return new Assignment(partition, Stage.merge(source), new Progress(offset, AckedSet.EMPTY, -1), WINDOW,
+		return new PartitionRange(partition, TopicRole.merge(source), new Progress(offset, AckedSet.EMPTY, -1), WINDOW,
 				this.codec, new PartitionTasks(lanes, List.of(), List.of()), this.queue.bytes(),
 				new ByteBudget(Long.MAX_VALUE, NOBODY), NOBODY);
 	}
@@ -187,7 +187,7 @@ public final class Redelivery implements AutoCloseable {
 	}
 
 	private void forEachOutstanding(Consumer<Delivery> action) {
-		assignments().forEach((assignment) -> assignment.ledger().forEachOutstanding(action));
+		ranges().forEach((range) -> range.ledger().forEachOutstanding(action));
 	}
 
 }

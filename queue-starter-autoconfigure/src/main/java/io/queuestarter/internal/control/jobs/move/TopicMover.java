@@ -23,7 +23,7 @@ import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.jobs.model.Edit;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
-import io.queuestarter.internal.engine.deadletter.Refusals;
+import io.queuestarter.internal.engine.deadletter.WriteErrors;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Provenance;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
@@ -177,7 +177,7 @@ public final class TopicMover implements Mover {
 	}
 
 	private boolean isPassing(String topic, Exception error) {
-		return this.producers.failed(topic, error) || Refusals.isOfAnother(error)
+		return this.producers.failed(topic, error) || WriteErrors.isOfAnother(error)
 				|| error instanceof BufferExhaustedException;
 	}
 

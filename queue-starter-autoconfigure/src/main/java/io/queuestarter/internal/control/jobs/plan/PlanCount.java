@@ -15,7 +15,7 @@ import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
 import io.queuestarter.internal.control.jobs.model.SkipReason;
-import io.queuestarter.internal.control.jobs.run.LetterJudge;
+import io.queuestarter.internal.control.jobs.run.LetterSelector;
 
 /**
  * What a job would do with the dead letters that were read so far. <em>Not
@@ -25,7 +25,7 @@ final class PlanCount {
 
 	private final JobRequest request;
 
-	private final LetterJudge judge;
+	private final LetterSelector selector;
 
 	private final LetterPass pass;
 
@@ -50,9 +50,9 @@ final class PlanCount {
 
 	private long old;
 
-	PlanCount(JobRequest request, LetterJudge judge) {
+	PlanCount(JobRequest request, LetterSelector selector) {
 		this.request = request;
-		this.judge = judge;
+		this.selector = selector;
 		this.pass = new LetterPass(request.filter(), request.isPurgeOfAll(), this::add);
 	}
 
@@ -61,19 +61,19 @@ final class PlanCount {
 	}
 
 	private void add(DeadLetter letter, boolean isResolved) {
-		boolean isKept = this.judge.keeps(letter);
-		if (isResolved || !this.judge.selects(letter)) {
+		boolean isKept = this.selector.keeps(letter);
+		if (isResolved || !this.selector.selects(letter)) {
 			return;
 		}
 		this.matched++;
-		SkipReason reason = this.judge.reasonToStay(letter);
-		if (reason != null || this.judge.refusal(letter) != null) {
+		SkipReason reason = this.selector.reasonToStay(letter);
+		if (reason != null || this.selector.refusal(letter) != null) {
 			this.skipped.merge((reason != null) ? reason.tag() : "refused", 1L, Long::sum);
 		}
 		else if (this.moves < this.request.max()) {
 			this.moves++;
 			this.notDeleted += isKept ? 1 : 0;
-			this.old += this.judge.isOld(letter) ? 1 : 0;
+			this.old += this.selector.isOld(letter) ? 1 : 0;
 			this.reached.put(letter.partition(), letter.offset() + 1);
 			this.perException.merge(this.exceptions.of(letter.kind()), 1L, Long::sum);
 			this.perTarget.merge(target(letter), 1L, Long::sum);

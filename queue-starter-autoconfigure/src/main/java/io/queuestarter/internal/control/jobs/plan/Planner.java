@@ -11,7 +11,7 @@ import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.LetterSource;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.MergeRules;
-import io.queuestarter.internal.control.jobs.run.LetterJudge;
+import io.queuestarter.internal.control.jobs.run.LetterSelector;
 import io.queuestarter.internal.control.jobs.run.PrefixPurge;
 import io.queuestarter.internal.engine.queue.Queue;
 
@@ -57,7 +57,7 @@ public final class Planner {
 		Unfinished earlier = this.unfinished.remove(key);
 		PlanCount count = (earlier != null) ? earlier.count() : null;
 		if (count == null || !this.browser.advance(source, count.pass())) {
-			count = new PlanCount(request, new LetterJudge(queue, request, this.rules, source));
+			count = new PlanCount(request, new LetterSelector(queue, request, this.rules, source));
 			this.browser.advance(source, count.pass());
 		}
 		Map<String, String> obstacles = new TreeMap<>();

@@ -16,8 +16,8 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.control.browse.LetterSource;
 import io.queuestarter.internal.control.browse.Resolved;
+import io.queuestarter.internal.control.jobs.lock.JobGuard;
 import io.queuestarter.internal.control.jobs.lock.JobLock;
-import io.queuestarter.internal.control.jobs.lock.Ownership;
 import io.queuestarter.internal.control.jobs.model.Job;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobFailedException;
@@ -105,7 +105,7 @@ public final class JobRun implements Runnable {
 	private void work() {
 		checkTarget();
 		Collection<String> topics = topics();
-		Ownership ownership = new Ownership(this.job, group(), topics, this.cluster);
+		JobGuard ownership = new JobGuard(this.job, group(), topics, this.cluster);
 		try (Consumer<byte[], byte[]> consumer = this.clients.consumer(this.cluster,
 				JobLock.settings(group(), this.job.id(), this.instance, this.job.created().toEpochMilli()))) {
 			consumer.subscribe(JobLock.subscription(this.cluster, group(), this.queue.topics().deadLetters()),
@@ -157,17 +157,17 @@ public final class JobRun implements Runnable {
 	/**
 	 * Returns the offsets below which a purge of all may delete.
 	 */
-	private Map<TopicPartition, Long> move(Ownership ownership, Consumer<byte[], byte[]> consumer,
+	private Map<TopicPartition, Long> move(JobGuard ownership, Consumer<byte[], byte[]> consumer,
 			Map<TopicPartition, Long> begins, ResolvedLog resolved) {
 		Map<TopicPartition, Long> ends = this.job.request().bounds(begins, consumer.endOffsets(begins.keySet()));
 		// Letters of other queues may lie below the watermark, too.
 		LetterFeed feed = new LetterFeed(consumer,
 				this.job.request().isPurgeOfAll() ? begins : starts(consumer, ends, resolved), ends,
 				this.job.request().action() != JobAction.PURGE || this.job.request().max() < Long.MAX_VALUE);
-		LetterJudge judge = new LetterJudge(this.queue, this.job.request(), this.rules, this.source);
+		LetterSelector selector = new LetterSelector(this.queue, this.job.request(), this.rules, this.source);
 		this.job.running(this.job.time().now(), feed.positions(), ends);
 		try (Mover mover = mover()) {
-			LetterLoop loop = new LetterLoop(this.job, batch(), ownership::check, feed, resolved, mover, judge);
+			LetterLoop loop = new LetterLoop(this.job, batch(), ownership::check, feed, resolved, mover, selector);
 			try {
 				loop.run();
 			}
@@ -177,7 +177,7 @@ public final class JobRun implements Runnable {
 			}
 			loop.finish();
 		}
-		return judge.deletable(feed.positions());
+		return selector.deletable(feed.positions());
 	}
 
 	/** Tries to commit the resolved offsets of a failed job. */

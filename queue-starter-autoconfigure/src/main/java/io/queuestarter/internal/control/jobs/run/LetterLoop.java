@@ -61,7 +61,7 @@ final class LetterLoop {
 
 	private final Mover mover;
 
-	private final LetterJudge judge;
+	private final LetterSelector selector;
 
 	private final @Nullable RateLimiter limiter;
 
@@ -87,10 +87,10 @@ final class LetterLoop {
 	 * @param feed supplies the dead letters
 	 * @param resolved stores which are resolved
 	 * @param mover moves them
-	 * @param judge decides which to skip
+	 * @param selector decides which to skip
 	 */
 	LetterLoop(Job job, int batch, Runnable lockCheck, LetterFeed feed, ResolvedLog resolved, Mover mover,
-			LetterJudge judge) {
+			LetterSelector selector) {
 		this.time = job.time();
 		this.nextCommit = this.time.nanoTime();
 		this.nextLog = this.time.nanoTime() + LOG_INTERVAL.toNanos();
@@ -100,7 +100,7 @@ final class LetterLoop {
 		this.feed = feed;
 		this.resolved = resolved;
 		this.mover = mover;
-		this.judge = judge;
+		this.selector = selector;
 		this.limiter = limiter(job.request().rate());
 	}
 
@@ -165,9 +165,9 @@ final class LetterLoop {
 	private boolean take(ConsumerRecord<byte[], byte[]> record) {
 		DeadLetter letter = DeadLetter.of(record);
 		TopicPartition partition = letter.partition();
-		boolean matches = !this.resolved.of(partition).contains(record.offset()) && this.judge.selects(letter);
-		SkipReason reason = matches ? this.judge.reasonToStay(letter) : null;
-		String refusal = (matches && reason == null) ? this.judge.refusal(letter) : null;
+		boolean matches = !this.resolved.of(partition).contains(record.offset()) && this.selector.selects(letter);
+		SkipReason reason = matches ? this.selector.reasonToStay(letter) : null;
+		String refusal = (matches && reason == null) ? this.selector.refusal(letter) : null;
 		boolean moves = matches && reason == null && refusal == null;
 		if (moves && !mayMove()) {
 			return false;
@@ -179,7 +179,7 @@ final class LetterLoop {
 		if (!matches && ResolvedNotes.isNote(letter)) {
 			this.resolved.of(partition).add(record.offset(), record.offset());
 		}
-		boolean isKept = this.judge.keeps(letter);
+		boolean isKept = this.selector.keeps(letter);
 		this.job.scanned(moves && isKept);
 		if (reason != null) {
 			this.job.skipped(letter, reason);
@@ -196,12 +196,12 @@ final class LetterLoop {
 	}
 
 	private void warnIfOld(DeadLetter letter) {
-		if (!this.warnedOld && this.judge.isOld(letter)) {
+		if (!this.warnedOld && this.selector.isOld(letter)) {
 			this.warnedOld = true;
 			LOGGER.warn(
 					"{} moves dead letters older than {}, for example {}@{}; services may have forgotten their "
 							+ "idempotency keys and charge again",
-					this.job, this.judge.warnAge(), letter.partition(), letter.offset());
+					this.job, this.selector.warnAge(), letter.partition(), letter.offset());
 		}
 	}
 

@@ -17,11 +17,11 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
-import io.queuestarter.internal.engine.consumer.topicid.TopicWatch;
+import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 
 /**
- * Sends the regular commits of one consumer, when {@link Commits} says so. <em>Consumer
- * thread only</em>, except {@link #renew()}.
+ * Sends the regular commits of one consumer, when {@link CommitSchedule} says so.
+ * <em>Consumer thread only</em>, except {@link #renew()}.
  */
 public final class Committer {
 
@@ -35,25 +35,26 @@ public final class Committer {
 
 	private final Intake intake;
 
-	private final TopicWatch topics;
+	private final RecreatedTopicDetector topics;
 
-	private final Commits commits;
+	private final CommitSchedule commits;
 
 	/** Set by any thread. */
 	private final AtomicBoolean isRenewalDue = new AtomicBoolean();
 
 	private boolean isRebalancing;
 
-	public Committer(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake, TopicWatch topics) {
+	public Committer(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake,
+			RecreatedTopicDetector topics) {
 		this.queue = queue;
 		this.consumer = consumer;
 		this.time = time;
 		this.intake = intake;
 		this.topics = topics;
-		this.commits = new Commits(queue.commitInterval().toNanos(), time.nanoTime());
+		this.commits = new CommitSchedule(queue.commitInterval().toNanos(), time.nanoTime());
 	}
 
-	public Commits commits() {
+	public CommitSchedule commits() {
 		return this.commits;
 	}
 
@@ -69,8 +70,8 @@ public final class Committer {
 
 	public boolean hasUncommitted() {
 		for (OwnedPartition partition : this.intake.partitions()) {
-			if (partition.stretches().isSplit() || partition.reading().ledger().tracked() > 0
-					|| partition.stretches().watermark() > partition.committedOffset() || partition.hasOldMark()) {
+			if (partition.ranges().isSplit() || partition.reading().ledger().tracked() > 0
+					|| partition.ranges().watermark() > partition.committedOffset() || partition.hasOldMark()) {
 				return true;
 			}
 		}
@@ -85,14 +86,14 @@ public final class Committer {
 			this.intake.partitions().forEach(OwnedPartition::renew);
 		}
 		this.topics.stamp(this.intake.partitions());
-		Map<OwnedPartition, OffsetAndMetadata> changes = Commits.changes(this.intake.partitions());
+		Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(this.intake.partitions());
 		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
 		this.commits.begin(now, changes);
 		if (changes.isEmpty()) {
 			return;
 		}
 		try {
-			this.consumer.commitAsync(Commits.toSend(changes), (offsets, error) -> {
+			this.consumer.commitAsync(CommitSchedule.toSend(changes), (offsets, error) -> {
 				if (error == null) {
 					this.isRebalancing = false;
 					this.commits.succeeded();

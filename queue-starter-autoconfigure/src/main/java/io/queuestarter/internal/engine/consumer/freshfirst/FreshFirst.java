@@ -20,10 +20,10 @@ import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
-import io.queuestarter.internal.engine.consumer.intake.Reading;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
-import io.queuestarter.internal.engine.delivery.range.Cut;
-import io.queuestarter.internal.engine.delivery.range.Stretches;
+import io.queuestarter.internal.engine.consumer.intake.RangeReader;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
+import io.queuestarter.internal.engine.delivery.range.RangeSplit;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
@@ -50,7 +50,7 @@ public final class FreshFirst {
 
 	private final TimeSource time;
 
-	private final Map<OwnedPartition, CatchUp> watched = new HashMap<>();
+	private final Map<OwnedPartition, BacklogTracker> watched = new HashMap<>();
 
 	/** Partitions whose next record was too old at the last look. */
 	private Set<OwnedPartition> late = Set.of();
@@ -76,7 +76,7 @@ public final class FreshFirst {
 		boolean isDue = nowNanos - this.lookedNanos >= INTERVAL_NANOS;
 		// The first records of a partition wait for a commit, and need not start at all.
 		if (isIdle || !this.queue.arePausesKnown()
-				|| !(isDue || this.intake.feed().busy().stream().anyMatch(Reading::isHeldBack))) {
+				|| !(isDue || this.intake.feed().busy().stream().anyMatch(RangeReader::isHeldBack))) {
 			return false;
 		}
 		this.lookedNanos = isDue ? nowNanos : this.lookedNanos;
@@ -84,7 +84,7 @@ public final class FreshFirst {
 		watch(after != null, now, nowNanos);
 		Set<OwnedPartition> before = this.late;
 		Set<OwnedPartition> current = new HashSet<>();
-		Map<TopicPartition, Cut> cuts = new LinkedHashMap<>();
+		Map<TopicPartition, RangeSplit> cuts = new LinkedHashMap<>();
 		this.watched.forEach((partition, catchUp) -> {
 			boolean isFreshFirst = after != null && !catchUp.isThreatened();
 			order(partition, isFreshFirst);
@@ -104,12 +104,12 @@ public final class FreshFirst {
 	private void watch(boolean isOn, Instant now, long nowNanos) {
 		this.watched.keySet()
 			.removeIf((partition) -> this.intake.partition(partition.id()) != partition
-					|| !(isOn || partition.stretches().isFreshFirst() || partition.stretches().isSplit()
+					|| !(isOn || partition.ranges().isFreshFirst() || partition.ranges().isSplit()
 							|| partition.reading().isHeld()));
 
 		for (OwnedPartition partition : isOn ? this.intake.partitions() : this.intake.split()) {
 			if (this.queue.mayHaveGaps(partition.id().topic())) {
-				this.watched.computeIfAbsent(partition, CatchUp::new);
+				this.watched.computeIfAbsent(partition, BacklogTracker::new);
 			}
 		}
 		this.watched
@@ -117,35 +117,34 @@ public final class FreshFirst {
 	}
 
 	private void order(OwnedPartition partition, boolean isFreshFirst) {
-		partition.stretches().freshFirst(isFreshFirst, false);
-		partition.reading().hold(!isFreshFirst && !partition.stretches().gaps().isEmpty());
-		partition.stretches()
+		partition.ranges().freshFirst(isFreshFirst, false);
+		partition.reading().hold(!isFreshFirst && !partition.ranges().gaps().isEmpty());
+		partition.ranges()
 			.all()
 			.stream()
-			.filter(Assignment::isBacklog)
+			.filter(PartitionRange::isBacklog)
 			.forEach((gap) -> gap.queues().yieldToOthers(isFreshFirst));
 	}
 
 	/** While no record can run, new ones would only grow old, too. */
 	private boolean mayJump(OwnedPartition partition, Set<TopicPartition> paused) {
-		Stretches stretches = partition.stretches();
-		return stretches.all().size() < MOST_STRETCHES && partition.reading().isPlaced()
-				&& !stretches.suspects().exist() && !stretches.last().queues().isPaused()
-				&& !paused.contains(partition.id()) && !this.queue.isHalted();
+		PartitionRanges ranges = partition.ranges();
+		return ranges.all().size() < MOST_STRETCHES && partition.reading().isPlaced() && !ranges.suspects().exist()
+				&& !ranges.last().queues().isPaused() && !paused.contains(partition.id()) && !this.queue.isHalted();
 	}
 
 	/** Fewer records may all start at once, so they get until the next look. */
-	private boolean isLong(Reading reading) {
+	private boolean isLong(RangeReader reading) {
 		return reading.pending().size() + this.positions.lag(reading.id()) > this.queue.slots();
 	}
 
-	private void prepare(OwnedPartition partition, CatchUp catchUp, Map<TopicPartition, Cut> cuts) {
-		Reading reading = partition.reading();
-		Cut cut = new Cut(reading.assignment());
+	private void prepare(OwnedPartition partition, BacklogTracker catchUp, Map<TopicPartition, RangeSplit> cuts) {
+		RangeReader reading = partition.reading();
+		RangeSplit cut = new RangeSplit(reading.range());
 		if (!cut.fits()) {
 			// It fits once the waiting records have run, unless further ones keep coming.
-			reading.hold(reading.assignment().queues().isMoving());
-			partition.stretches().freshFirst(true, reading.isHeld());
+			reading.hold(reading.range().queues().isMoving());
+			partition.ranges().freshFirst(true, reading.isHeld());
 		}
 		else if (catchUp.hasMovedOn(cut)
 				&& (reading.nextPending() != null || cut.from() < reading.ledger().next() - 1)) {
@@ -157,11 +156,11 @@ public final class FreshFirst {
 	 * The last record goes with the new ones: only a settled offset marks the end of a
 	 * gap in the commit metadata.
 	 */
-	private boolean jump(Map<TopicPartition, Cut> cuts) {
+	private boolean jump(Map<TopicPartition, RangeSplit> cuts) {
 		boolean hasJumped = false;
 		for (Map.Entry<TopicPartition, Long> end : this.reader.ends(cuts.keySet()).entrySet()) {
 			OwnedPartition partition = this.intake.present(end.getKey());
-			Cut cut = Objects.requireNonNull(cuts.get(end.getKey()));
+			RangeSplit cut = Objects.requireNonNull(cuts.get(end.getKey()));
 			long offset = end.getValue() - 1;
 			// A log that went back must be noticed by the next poll.
 			long position = this.positions.of(partition.id());
@@ -193,11 +192,11 @@ public final class FreshFirst {
 	 * @param waitsSince timestamp of its oldest waiting record
 	 */
 	public Backlog view(OwnedPartition partition, @Nullable Instant waitsSince) {
-		CatchUp catchUp = this.watched.get(partition);
-		if (catchUp == null && !partition.stretches().isSplit()) {
-			return new Backlog(0, OffsetRanges.EMPTY, 0, CatchUp.withParked(partition, waitsSince), null);
+		BacklogTracker catchUp = this.watched.get(partition);
+		if (catchUp == null && !partition.ranges().isSplit()) {
+			return new Backlog(0, OffsetRanges.EMPTY, 0, BacklogTracker.withParked(partition, waitsSince), null);
 		}
-		return ((catchUp != null) ? catchUp : new CatchUp(partition)).view();
+		return ((catchUp != null) ? catchUp : new BacklogTracker(partition)).view();
 	}
 
 }

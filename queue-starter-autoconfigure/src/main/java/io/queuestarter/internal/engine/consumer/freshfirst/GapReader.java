@@ -22,16 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.engine.consumer.client.Pauses;
+import io.queuestarter.internal.engine.consumer.client.FetchPauses;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
-import io.queuestarter.internal.engine.consumer.intake.Feed;
+import io.queuestarter.internal.engine.consumer.intake.FetchFlowControl;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
-import io.queuestarter.internal.engine.consumer.intake.Overflow;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
-import io.queuestarter.internal.engine.consumer.intake.Reading;
+import io.queuestarter.internal.engine.consumer.intake.PendingRecordEvictor;
+import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.consumer.intake.RetentionLoss;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.waiting.Readers;
 
 /**
@@ -65,7 +65,7 @@ public final class GapReader {
 
 	private final Intake intake;
 
-	private final Feed feed;
+	private final FetchFlowControl feed;
 
 	private final TimeSource time;
 
@@ -96,7 +96,7 @@ public final class GapReader {
 	 * an answer are left out.
 	 */
 	Map<TopicPartition, Long> ends(Collection<TopicPartition> partitions) {
-		if (isResting() || this.time.nanoTime() - this.askFromNanos < 0) {
+		if (isIdle() || this.time.nanoTime() - this.askFromNanos < 0) {
 			return Map.of();
 		}
 		try {
@@ -142,7 +142,7 @@ public final class GapReader {
 			return;
 		}
 		try {
-			if (!isResting()) {
+			if (!isIdle()) {
 				poll(connect(), paused);
 			}
 		}
@@ -156,24 +156,24 @@ public final class GapReader {
 	 * whether the log was truncated, and restored ranges take commit metadata.
 	 */
 	private void choose(OwnedPartition partition) {
-		Reading current = partition.gap();
+		RangeReader current = partition.gap();
 		if (current != null && current.isAtEnd() && !current.hasPending()) {
-			current.assignment().endHere();
+			current.range().endHere();
 		}
-		List<Assignment> gaps = partition.stretches().gaps();
-		Assignment next = Stream
-			.concat(gaps.stream().filter(Assignment::isUnconfirmed),
+		List<PartitionRange> gaps = partition.ranges().gaps();
+		PartitionRange next = Stream
+			.concat(gaps.stream().filter(PartitionRange::isUnconfirmed),
 					gaps.stream().filter((gap) -> gap.ledger().rangesAhead() > 0))
 			.findFirst()
 			.orElse(gaps.isEmpty() ? null : gaps.get(0));
-		if (next != ((current != null) ? current.assignment() : null)) {
+		if (next != ((current != null) ? current.range() : null)) {
 			this.intake.readGap(partition, next);
 		}
 	}
 
 	private void poll(Connection current, Set<TopicPartition> pausedByContainer) {
 		Consumer<byte[], byte[]> consumer = current.consumer();
-		Set<TopicPartition> wanted = this.feed.readings().stream().map(Reading::id).collect(Collectors.toSet());
+		Set<TopicPartition> wanted = this.feed.readings().stream().map(RangeReader::id).collect(Collectors.toSet());
 		if (!wanted.equals(consumer.assignment())) {
 			consumer.assign(wanted);
 		}
@@ -204,13 +204,13 @@ public final class GapReader {
 	 * since they were read.
 	 */
 	private void accept(OwnedPartition partition, List<ConsumerRecord<byte[], byte[]>> records) {
-		Reading reading = Objects.requireNonNull(partition.gap());
-		long end = reading.assignment().end();
-		int laterEpoch = partition.stretches()
+		RangeReader reading = Objects.requireNonNull(partition.gap());
+		long end = reading.range().end();
+		int laterEpoch = partition.ranges()
 			.all()
 			.stream()
-			.filter((stretch) -> stretch.end() > end && stretch.leaderEpoch() >= 0)
-			.mapToInt(Assignment::leaderEpoch)
+			.filter((range) -> range.end() > end && range.leaderEpoch() >= 0)
+			.mapToInt(PartitionRange::leaderEpoch)
 			.min()
 			.orElse(Integer.MAX_VALUE);
 		for (ConsumerRecord<byte[], byte[]> record : records) {
@@ -229,9 +229,9 @@ public final class GapReader {
 		if (this.connection == null) {
 			Consumer<byte[], byte[]> consumer = this.readers.open(Readers.Purpose.BACKLOG);
 			long now = this.time.nanoTime();
-			this.connection = new Connection(consumer, new Pauses(this.queue.id(), consumer),
-					new Overflow(consumer, this.feed, now), new RetentionLoss(this.queue.id(), (partition) -> consumer,
-							new Positions(consumer), this.feed, this.intake.counts(), now));
+			this.connection = new Connection(consumer, new FetchPauses(this.queue.id(), consumer),
+					new PendingRecordEvictor(consumer, this.feed, now), new RetentionLoss(this.queue.id(),
+							(partition) -> consumer, new Positions(consumer), this.feed, this.intake.counts(), now));
 		}
 		return this.connection;
 	}
@@ -243,7 +243,7 @@ public final class GapReader {
 		this.queue.gapsRead(error);
 	}
 
-	private boolean isResting() {
+	private boolean isIdle() {
 		return this.time.nanoTime() - this.restUntilNanos < 0;
 	}
 
@@ -266,10 +266,10 @@ public final class GapReader {
 			Readers.close(this.connection.consumer());
 			this.connection = null;
 		}
-		this.feed.readings().forEach(Reading::displace);
+		this.feed.readings().forEach(RangeReader::displace);
 	}
 
-	private record Connection(Consumer<byte[], byte[]> consumer, Pauses pauses, Overflow overflow,
+	private record Connection(Consumer<byte[], byte[]> consumer, FetchPauses pauses, PendingRecordEvictor overflow,
 			RetentionLoss losses) {
 	}
 

@@ -9,7 +9,7 @@ import java.util.function.ToIntFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.internal.engine.consumer.topicid.TopicLives;
+import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.crash.CrashHost;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
@@ -94,7 +94,7 @@ public interface ConsumerHost {
 	 * Tracks whether topics were deleted and recreated.
 	 * @return the topics
 	 */
-	TopicLives topicLives();
+	TopicIdTracker topicIds();
 
 	/**
 	 * Progress of partitions that were revoked from or lost by this instance.

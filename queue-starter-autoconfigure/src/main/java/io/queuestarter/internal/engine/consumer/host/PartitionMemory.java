@@ -25,7 +25,7 @@ public final class PartitionMemory {
 	/** Saves the progress. No record of the partition may be in flight. */
 	public void remember(OwnedPartition partition, boolean isLost) {
 		this.memories.put(partition.id(),
-				new Memory(partition.commits(), partition.stretches().progress(), partition.life(), isLost));
+				new Memory(partition.commits(), partition.ranges().progress(), partition.life(), isLost));
 	}
 
 	/**

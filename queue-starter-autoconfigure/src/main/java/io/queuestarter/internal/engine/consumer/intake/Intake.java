@@ -17,25 +17,25 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
-import io.queuestarter.internal.engine.delivery.range.Cut;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.delivery.range.Progress;
-import io.queuestarter.internal.engine.delivery.range.Stretches;
+import io.queuestarter.internal.engine.delivery.range.RangeSplit;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 
 /**
  * The partitions of one consumer, and the memory in which their records wait. One
- * {@link Feed} takes the records that the container has polled, the other those of the
- * gaps. <em>Consumer thread only.</em>
+ * {@link FetchFlowControl} takes the records that the container has polled, the other
+ * those of the gaps. <em>Consumer thread only.</em>
  */
 public final class Intake {
 
 	private final IntakeLimits limits;
 
-	private final Function<String, Stage> stages;
+	private final Function<String, TopicRole> stages;
 
 	private final LaneSorter lanes;
 
@@ -56,15 +56,15 @@ public final class Intake {
 
 	private final Map<TopicPartition, OwnedPartition> partitions = new LinkedHashMap<>();
 
-	/** Those of them that have several stretches. */
+	/** Those of them that have several ranges. */
 	private final Set<OwnedPartition> split = new LinkedHashSet<>();
 
 	private final Set<TopicPartition> displaced = new HashSet<>();
 
-	private final Feed feed;
+	private final FetchFlowControl feed;
 
 	/** Has a buffer of its own, as large as that of the queue. */
-	private final Feed gaps;
+	private final FetchFlowControl gaps;
 
 	/**
 	 * Creates the intake of one consumer.
@@ -77,14 +77,14 @@ public final class Intake {
 	 * @param roomListener called by any thread when a paused partition may have room
 	 * again; must be quick
 	 */
-	public Intake(IntakeLimits limits, Function<String, Stage> stages, LaneSorter lanes, ByteBudget common,
+	public Intake(IntakeLimits limits, Function<String, TopicRole> stages, LaneSorter lanes, ByteBudget common,
 			IntakeCounts counts, TimeSource time, Runnable roomListener) {
 		this.limits = limits;
 
 		this.stages = stages;
 		this.lanes = lanes;
-		this.feed = new Feed(limits, lanes, () -> lanes.fewest(Dispatcher::buffered), common, time);
-		this.gaps = new Feed(limits, lanes, () -> lanes.fewest(Dispatcher::backlog),
+		this.feed = new FetchFlowControl(limits, lanes, () -> lanes.fewest(Dispatcher::buffered), common, time);
+		this.gaps = new FetchFlowControl(limits, lanes, () -> lanes.fewest(Dispatcher::backlog),
 				common.beside(limits.bytes(), roomListener), time);
 		this.aside = common.beside(limits.bytes() / 2, roomListener);
 		this.scheduled = common.beside(limits.bytes() / 2, roomListener);
@@ -103,30 +103,30 @@ public final class Intake {
 	 */
 	public OwnedPartition begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed,
 			int life) {
-		Stretches stretches = new Stretches(this.codec, progress.mark());
-		open(partition, progress, stretches);
-		OwnedPartition owned = new OwnedPartition(stretches.last(), committed, life, this.counts);
+		PartitionRanges ranges = new PartitionRanges(this.codec, progress.mark());
+		open(partition, progress, ranges);
+		OwnedPartition owned = new OwnedPartition(ranges.last(), committed, life, this.counts);
 		this.partitions.put(partition, owned);
 		this.feed.put(owned.reading());
-		if (progress.watermark() != stretches.last().ledger().watermark()) {
+		if (progress.watermark() != ranges.last().ledger().watermark()) {
 			displace(owned);
 		}
-		if (stretches.isSplit()) {
+		if (ranges.isSplit()) {
 			this.split.add(owned);
 		}
 		return owned;
 	}
 
-	private void open(TopicPartition partition, Progress progress, Stretches stretches) {
-		Stage stage = this.stages.apply(partition.topic()).at(partition.partition());
-		ByteBudget budget = switch (stage.buffer()) {
+	private void open(TopicPartition partition, Progress progress, PartitionRanges ranges) {
+		TopicRole role = this.stages.apply(partition.topic()).at(partition.partition());
+		ByteBudget budget = switch (role.buffer()) {
 			case COMMON -> this.feed.bytes();
 			case ASIDE -> this.aside;
 			case NOT_DUE -> this.scheduled;
 		};
 		for (Progress.Part part : progress.parts()) {
-			new Assignment(partition, stage, part, this.limits.capacity(), stretches,
-					this.lanes.open(this.limits.partitionRecords() / 2, stage, part.isGap()),
+			new PartitionRange(partition, role, part, this.limits.capacity(), ranges,
+					this.lanes.open(this.limits.partitionRecords() / 2, role, part.isGap()),
 					part.isGap() ? this.gaps.bytes() : budget,
 					this.feed.bytes().beside(this.limits.partitionBytes(), this.roomListener), this.roomListener);
 		}
@@ -136,21 +136,21 @@ public final class Intake {
 	 * Continues a partition at a later offset, and leaves a gap. The consumer must seek
 	 * before its next poll.
 	 */
-	public void jump(OwnedPartition partition, Cut cut, long offset) {
-		Stretches stretches = partition.stretches();
-		boolean isPaused = stretches.last().queues().isPaused();
-		open(partition.id(), cut.make(offset), stretches);
-		stretches.all().forEach((stretch) -> stretch.queues().pause(isPaused));
-		partition.read(new Reading(stretches.last(), this.counts));
+	public void jump(OwnedPartition partition, RangeSplit cut, long offset) {
+		PartitionRanges ranges = partition.ranges();
+		boolean isPaused = ranges.last().queues().isPaused();
+		open(partition.id(), cut.make(offset), ranges);
+		ranges.all().forEach((range) -> range.queues().pause(isPaused));
+		partition.read(new RangeReader(ranges.last(), this.counts));
 		displace(partition);
 		this.feed.put(partition.reading());
 		this.split.add(partition);
-		stretches.advance();
+		ranges.advance();
 	}
 
 	/** Chooses the gap that is read. The reader must seek before its next poll. */
-	public void readGap(OwnedPartition partition, @Nullable Assignment gap) {
-		Reading reading = (gap != null) ? new Reading(gap, this.counts) : null;
+	public void readGap(OwnedPartition partition, @Nullable PartitionRange gap) {
+		RangeReader reading = (gap != null) ? new RangeReader(gap, this.counts) : null;
 		partition.readGap(reading);
 		if (reading != null) {
 			reading.displace();
@@ -174,7 +174,7 @@ public final class Intake {
 			this.displaced.remove(partition);
 			this.feed.remove(partition);
 			this.gaps.remove(partition);
-			owned.stretches().all().forEach(Assignment::close);
+			owned.ranges().all().forEach(PartitionRange::close);
 		}
 		return owned;
 	}
@@ -215,7 +215,7 @@ public final class Intake {
 	}
 
 	/**
-	 * The same for a partition with dropped records or several stretches, which is polled
+	 * The same for a partition with dropped records or several ranges, which is polled
 	 * again from its watermark.
 	 */
 	public void rewind(OwnedPartition old, long offset) {
@@ -225,10 +225,10 @@ public final class Intake {
 	}
 
 	private OwnedPartition beginBelow(OwnedPartition old, long offset) {
-		old.stretches().advance();
-		OwnedPartition owned = begin(old.id(), old.stretches().progress().below(offset), null, old.life());
-		boolean isPaused = old.stretches().last().queues().isPaused();
-		owned.stretches().all().forEach((stretch) -> stretch.queues().pause(isPaused));
+		old.ranges().advance();
+		OwnedPartition owned = begin(old.id(), old.ranges().progress().below(offset), null, old.life());
+		boolean isPaused = old.ranges().last().queues().isPaused();
+		owned.ranges().all().forEach((range) -> range.queues().pause(isPaused));
 		return owned;
 	}
 
@@ -241,11 +241,11 @@ public final class Intake {
 	public void proceed(boolean isHeld, int floor) {
 		this.feed.admit(isHeld, floor);
 		this.gaps.admit(isHeld, floor);
-		this.split.forEach((partition) -> partition.stretches().advance());
+		this.split.forEach((partition) -> partition.ranges().advance());
 		this.feed.proceed();
 		if (!this.split.isEmpty()) {
 			this.gaps.proceed();
-			this.split.removeIf((partition) -> !partition.stretches().isSplit() && partition.gap() == null);
+			this.split.removeIf((partition) -> !partition.ranges().isSplit() && partition.gap() == null);
 		}
 	}
 
@@ -259,15 +259,15 @@ public final class Intake {
 		this.displaced.add(partition.id());
 	}
 
-	public Feed feed() {
+	public FetchFlowControl feed() {
 		return this.feed;
 	}
 
-	public Feed gaps() {
+	public FetchFlowControl gaps() {
 		return this.gaps;
 	}
 
-	/** Partitions with several stretches. */
+	/** Partitions with several ranges. */
 	public Collection<OwnedPartition> split() {
 		return this.split;
 	}
@@ -281,11 +281,11 @@ public final class Intake {
 	}
 
 	/**
-	 * Stretches of these partitions.
+	 * Ranges of these partitions.
 	 * @return the assignments, a view
 	 */
-	public Iterable<Assignment> assignments() {
-		return () -> this.partitions.values().stream().flatMap((owned) -> owned.stretches().all().stream()).iterator();
+	public Iterable<PartitionRange> ranges() {
+		return () -> this.partitions.values().stream().flatMap((owned) -> owned.ranges().all().stream()).iterator();
 	}
 
 	public OwnedPartition present(TopicPartition partition) {

@@ -17,8 +17,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
@@ -72,11 +72,11 @@ public final class LaneSorter {
 	}
 
 	/** Moved records and gaps have buffers of their own, so they stop no new records. */
-	PartitionTasks open(int lowMark, Stage stage, boolean isGap) {
-		boolean isMoved = stage.buffer() != Stage.Buffer.COMMON;
+	PartitionTasks open(int lowMark, TopicRole role, boolean isGap) {
+		boolean isMoved = role.buffer() != TopicRole.Buffer.COMMON;
 		Function<Dispatcher<Delivery>, TaskQueue<Delivery>> own = (lane) -> isGap
-				? lane.openForBacklog(lowMark, stage.rank()) : lane.open(lowMark, stage.rank());
-		return new PartitionTasks(open(true, isMoved ? (lane) -> lane.openUnbuffered(stage.rank()) : own),
+				? lane.openForBacklog(lowMark, role.rank()) : lane.open(lowMark, role.rank());
+		return new PartitionTasks(open(true, isMoved ? (lane) -> lane.openUnbuffered(role.rank()) : own),
 				open(this.hasZones, (lane) -> lane.openAside(0)), open(isMoved, Dispatcher::openForRetries));
 	}
 
@@ -85,8 +85,8 @@ public final class LaneSorter {
 		return isNeeded ? this.dispatchers.stream().map(queue).toList() : List.of();
 	}
 
-	RecordContext contextOf(ConsumerRecord<?, ?> record, Stage stage) {
-		return stage.canRead(record) ? this.rules.of(record.headers()) : RecordContext.UNREADABLE;
+	RecordContext contextOf(ConsumerRecord<?, ?> record, TopicRole role) {
+		return role.canRead(record) ? this.rules.of(record.headers()) : RecordContext.UNREADABLE;
 	}
 
 	boolean admits(Delivery delivery) {
@@ -101,9 +101,9 @@ public final class LaneSorter {
 	 * Submits records. Throws if no worker could be started, but only after all records
 	 * were queued.
 	 */
-	void submit(Assignment assignment, List<Delivery> admitted) {
-		if (this.rules == ContextRules.NONE && assignment.queues().failed().isEmpty()) {
-			assignment.queues().own().get(0).submit(admitted);
+	void submit(PartitionRange range, List<Delivery> admitted) {
+		if (this.rules == ContextRules.NONE && range.queues().failed().isEmpty()) {
+			range.queues().own().get(0).submit(admitted);
 			return;
 		}
 		Map<TaskQueue<Delivery>, List<Delivery>> sorted = new LinkedHashMap<>();

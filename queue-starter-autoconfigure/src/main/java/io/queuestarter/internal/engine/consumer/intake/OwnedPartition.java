@@ -14,9 +14,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
-import io.queuestarter.internal.engine.delivery.range.Stretches;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
@@ -26,13 +26,13 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
  */
 public final class OwnedPartition {
 
-	private final Stretches stretches;
+	private final PartitionRanges ranges;
 
 	/** Where the member of the group reads. */
-	private Reading reading;
+	private RangeReader reading;
 
 	/** Where the backlog is read, or null. */
-	private @Nullable Reading gap;
+	private @Nullable RangeReader gap;
 
 	/** Last commit that the broker acknowledged. */
 	private @Nullable OffsetAndMetadata committed;
@@ -74,36 +74,36 @@ public final class OwnedPartition {
 	 * @param committed commit that the broker is known to hold, or {@code null} to commit
 	 * again
 	 */
-	public OwnedPartition(Assignment last, @Nullable OffsetAndMetadata committed, int life, IntakeCounts counts) {
-		this.stretches = last.stretches();
-		this.reading = new Reading(last, counts);
+	public OwnedPartition(PartitionRange last, @Nullable OffsetAndMetadata committed, int life, IntakeCounts counts) {
+		this.ranges = last.ranges();
+		this.reading = new RangeReader(last, counts);
 		this.committed = committed;
 		this.life = life;
 	}
 
-	public Stretches stretches() {
-		return this.stretches;
+	public PartitionRanges ranges() {
+		return this.ranges;
 	}
 
-	public Reading reading() {
+	public RangeReader reading() {
 		return this.reading;
 	}
 
-	public @Nullable Reading gap() {
+	public @Nullable RangeReader gap() {
 		return this.gap;
 	}
 
 	/** The one or two places at which it is read. */
-	public List<Reading> readings() {
+	public List<RangeReader> readings() {
 		return (this.gap != null) ? List.of(this.gap, this.reading) : List.of(this.reading);
 	}
 
-	void read(Reading next) {
+	void read(RangeReader next) {
 		this.reading = next;
 		next.allow(this.allowed);
 	}
 
-	void readGap(@Nullable Reading next) {
+	void readGap(@Nullable RangeReader next) {
 		this.gap = next;
 		if (next != null) {
 			next.allow(this.allowed);
@@ -114,13 +114,13 @@ public final class OwnedPartition {
 		return this.reading.id();
 	}
 
-	public Stage stage() {
-		return this.reading.assignment().stage();
+	public TopicRole role() {
+		return this.reading.range().role();
 	}
 
 	/** Grows with each record that enters a ledger. */
 	private long admitted() {
-		return this.stretches.sum((stretch) -> stretch.ledger().next());
+		return this.ranges.sum((range) -> range.ledger().next());
 	}
 
 	/**
@@ -130,7 +130,7 @@ public final class OwnedPartition {
 	 */
 	List<ConsumerRecord<byte[], byte[]>> letGo(long below) {
 		List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
-		this.stretches.forEachOutstanding((delivery) -> {
+		this.ranges.forEachOutstanding((delivery) -> {
 			ConsumerRecord<byte[], byte[]> record = delivery.record();
 			delivery.letGo();
 			if (record != null && delivery.state() == DeliveryState.LET_GO) {
@@ -145,18 +145,18 @@ public final class OwnedPartition {
 	/** Whether the content of an unsettled record is only in the log. */
 	public boolean hasDropped() {
 		AtomicBoolean found = new AtomicBoolean();
-		this.stretches.forEachOutstanding((delivery) -> found.compareAndSet(false, delivery.isDropped()));
+		this.ranges.forEachOutstanding((delivery) -> found.compareAndSet(false, delivery.isDropped()));
 		return found.get();
 	}
 
 	/** The offset to commit, or null if the broker is known to hold it. */
 	public @Nullable OffsetAndMetadata change() {
-		OffsetAndMetadata current = this.stretches.commit();
+		OffsetAndMetadata current = this.ranges.commit();
 		OffsetAndMetadata before = this.committed;
 		boolean isKnown = current != null && before != null && this.unanswered.isEmpty()
 				&& before.offset() == current.offset() && before.metadata().equals(current.metadata());
 		if (isKnown) {
-			this.storedMark = this.stretches.suspects().mark();
+			this.storedMark = this.ranges.suspects().mark();
 			this.storedNext = admitted();
 		}
 		return (isKnown && !this.isRenewalDue) ? null : current;
@@ -171,7 +171,7 @@ public final class OwnedPartition {
 	}
 
 	public boolean hasOldMark() {
-		return this.storedMark != null && !isStored(this.stretches.suspects().mark());
+		return this.storedMark != null && !isStored(this.ranges.suspects().mark());
 	}
 
 	/** Whether records have entered the ledger since the last acknowledged commit. */
@@ -186,7 +186,7 @@ public final class OwnedPartition {
 
 	public void sent(OffsetAndMetadata commit) {
 		this.unanswered.add(fingerprintOf(commit));
-		this.sentMark = this.stretches.suspects().mark();
+		this.sentMark = this.ranges.suspects().mark();
 		this.sentNext = admitted();
 		this.storedMark = isStored(this.sentMark) ? this.sentMark : null;
 	}
@@ -246,7 +246,7 @@ public final class OwnedPartition {
 	 * @param isBehind whether there are records to process
 	 */
 	public Instant standsSince(boolean isBehind, Instant now) {
-		long watermark = this.stretches.watermark();
+		long watermark = this.ranges.watermark();
 		Instant since = this.standsSince;
 		if (since == null || this.standsAt != watermark || !isBehind) {
 			since = now;

@@ -6,8 +6,8 @@ import java.util.function.Predicate;
 
 import org.apache.kafka.common.TopicPartition;
 
-import io.queuestarter.internal.engine.delivery.range.Assignment;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
  * Keeps fetching a full partition while others have no records, until it has enough for
@@ -40,7 +40,7 @@ final class ReadAhead {
 	}
 
 	/** Measures how fast the partitions are, and whether a fetch may wait. */
-	void lookIfDue(Collection<Reading> all, Predicate<TopicPartition> isAtEnd, long nowNanos) {
+	void lookIfDue(Collection<RangeReader> all, Predicate<TopicPartition> isAtEnd, long nowNanos) {
 		if (nowNanos - this.lookedNanos < WAIT_NANOS) {
 			return;
 		}
@@ -51,23 +51,23 @@ final class ReadAhead {
 	}
 
 	/** Decides which of the full partitions are fetched. */
-	void choose(Collection<Reading> busy, long pendingBytes) {
+	void choose(Collection<RangeReader> busy, long pendingBytes) {
 		long most = this.buffer.limit();
 		// Pending records are dropped at twice the buffer's size.
 		long room = most + most / 2 - pendingBytes;
 		long ahead = 0;
-		for (Reading partition : busy) {
+		for (RangeReader partition : busy) {
 			partition.readAhead(this.isNeeded && partition.pending().pollBytes() <= room && isShort(partition));
 			// A lower priority must not delay the fetch of a higher one.
-			ahead += (partition.readsAhead() && !Ranks.isLow(partition)) ? partition.pending().bytes() : 0;
+			ahead += (partition.readsAhead() && !PriorityGate.isLow(partition)) ? partition.pending().bytes() : 0;
 		}
 		this.isAtLimit = ahead > most;
 	}
 
-	private static boolean isShort(Reading partition) {
-		Assignment assignment = partition.assignment();
-		boolean isFlowing = !partition.isHeld() && !partition.isHeldBack() && !assignment.window().isFull()
-				&& !assignment.queues().isPaused();
+	private static boolean isShort(RangeReader partition) {
+		PartitionRange range = partition.range();
+		boolean isFlowing = !partition.isHeld() && !partition.isHeldBack() && !range.window().isFull()
+				&& !range.queues().isPaused();
 		return partition.isPaused() && partition.isBuffered() && isFlowing && !partition.isAtEnd()
 				&& partition.pending().bytes() < partition.pending().recentBytes();
 	}

@@ -43,14 +43,14 @@ public final class RetentionLoss {
 
 	private final Positions positions;
 
-	private final Feed feed;
+	private final FetchFlowControl feed;
 
 	private final IntakeCounts counts;
 
 	private long lookedNanos;
 
 	public RetentionLoss(String queue, Function<TopicPartition, Consumer<?, ?>> consumers, Positions positions,
-			Feed feed, IntakeCounts counts, long now) {
+			FetchFlowControl feed, IntakeCounts counts, long now) {
 		this.queue = queue;
 		this.consumers = consumers;
 		this.positions = positions;
@@ -65,7 +65,7 @@ public final class RetentionLoss {
 	public void polled(ConsumerRecords<byte[], byte[]> records) {
 		Map<TopicPartition, OffsetAndMetadata> positions = this.positions.after(records);
 		for (TopicPartition id : records.partitions()) {
-			Reading partition = this.feed.reading(id);
+			RangeReader partition = this.feed.reading(id);
 			long expected = (partition != null) ? partition.expected() : -1;
 			long first = records.records(id).get(0).offset();
 			OffsetAndMetadata position = positions.get(id);
@@ -81,7 +81,7 @@ public final class RetentionLoss {
 			return;
 		}
 		this.lookedNanos = now;
-		for (Reading partition : this.feed.readings()) {
+		for (RangeReader partition : this.feed.readings()) {
 			long expected = partition.expected();
 			long position = (expected >= 0 && partition.isPlaced()) ? this.positions.of(partition.id()) : -1;
 			if (position > expected) {
@@ -91,8 +91,8 @@ public final class RetentionLoss {
 		}
 	}
 
-	private void lost(Reading partition, long from, long position) {
-		long to = Math.min(position, partition.assignment().end());
+	private void lost(RangeReader partition, long from, long position) {
+		long to = Math.min(position, partition.range().end());
 		OffsetRanges settled = partition.ledger().settledAboveWatermark();
 		long lost = to - from - (settled.below(to).count() - settled.below(from).count());
 		if (lost > 0) {

@@ -6,7 +6,7 @@ import java.util.Set;
 
 import org.apache.kafka.common.TopicPartition;
 
-import io.queuestarter.internal.engine.consumer.client.Pauses;
+import io.queuestarter.internal.engine.consumer.client.FetchPauses;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 
@@ -18,29 +18,30 @@ public final class PausedPartitions {
 
 	private final ConsumerHost queue;
 
-	private final Pauses pauses;
+	private final FetchPauses pauses;
 
 	private final Intake intake;
 
-	private final Takeover takeover;
+	private final PartitionStarter starter;
 
 	private final SidePartitions side;
 
 	/** Partitions that another instance may own by now. */
 	private Set<TopicPartition> cutOff = Set.of();
 
-	public PausedPartitions(ConsumerHost queue, Pauses pauses, Intake intake, Takeover takeover, SidePartitions side) {
+	public PausedPartitions(ConsumerHost queue, FetchPauses pauses, Intake intake, PartitionStarter starter,
+			SidePartitions side) {
 		this.queue = queue;
 		this.pauses = pauses;
 		this.intake = intake;
-		this.takeover = takeover;
+		this.starter = starter;
 		this.side = side;
 	}
 
 	/** Partitions that must not be fetched now. */
 	public Set<TopicPartition> paused() {
 		Set<TopicPartition> paused = new HashSet<>(this.intake.feed().paused());
-		paused.addAll(this.takeover.waiting());
+		paused.addAll(this.starter.waiting());
 		paused.addAll(this.intake.displaced());
 		paused.addAll(this.side.pausedWith(this.pauses.byContainer()));
 		return paused;

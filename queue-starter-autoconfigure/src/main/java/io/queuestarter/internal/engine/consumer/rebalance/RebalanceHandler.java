@@ -32,22 +32,22 @@ public final class RebalanceHandler {
 
 	private final SidePartitions side;
 
-	private final Takeover takeover;
+	private final PartitionStarter starter;
 
-	private final Handover handover;
+	private final PartitionRevoker revoker;
 
 	private final PausedPartitions pauses;
 
 	private final Runnable snapshot;
 
 	public RebalanceHandler(ConsumerHost queue, Consumer<?, ?> consumer, Intake intake, SidePartitions side,
-			Takeover takeover, Handover handover, PausedPartitions pauses, Runnable snapshot) {
+			PartitionStarter starter, PartitionRevoker revoker, PausedPartitions pauses, Runnable snapshot) {
 		this.queue = queue;
 		this.consumer = consumer;
 		this.intake = intake;
 		this.side = side;
-		this.takeover = takeover;
-		this.handover = handover;
+		this.starter = starter;
+		this.revoker = revoker;
 		this.pauses = pauses;
 		this.snapshot = snapshot;
 	}
@@ -59,7 +59,7 @@ public final class RebalanceHandler {
 
 	/** Begins partitions whose committed offsets could not be read so far. */
 	public void askAgainIfDue() {
-		if (this.takeover.askAgainIfDue()) {
+		if (this.starter.askAgainIfDue()) {
 			regrouped();
 		}
 	}
@@ -75,8 +75,8 @@ public final class RebalanceHandler {
 	}
 
 	private void begin(Collection<TopicPartition> partitions) {
-		this.handover.received(partitions);
-		if (!partitions.isEmpty() && this.takeover.begin(partitions)) {
+		this.revoker.received(partitions);
+		if (!partitions.isEmpty() && this.starter.begin(partitions)) {
 			regrouped();
 		}
 	}
@@ -105,17 +105,17 @@ public final class RebalanceHandler {
 	public void restart(Collection<TopicPartition> partitions) {
 		List<TopicPartition> all = this.intake.partitions()
 			.stream()
-			.filter((partition) -> partition.stage().allowsSkipping())
+			.filter((partition) -> partition.role().allowsSkipping())
 			.map(OwnedPartition::id)
 			.toList();
-		(partitions.isEmpty() ? all : partitions).forEach(this.takeover::restart);
+		(partitions.isEmpty() ? all : partitions).forEach(this.starter::restart);
 	}
 
 	/** Hands over revoked partitions, and those that go with them. */
 	public void revoked(Collection<TopicPartition> revoked) {
 		List<TopicPartition> partitions = this.side.with(Set.copyOf(revoked));
 		try {
-			this.handover.revoked(close(partitions), partitions);
+			this.revoker.revoked(close(partitions), partitions);
 		}
 		finally {
 			ended(partitions);
@@ -125,7 +125,7 @@ public final class RebalanceHandler {
 	/** Drops partitions that another member may already own. */
 	public void lost(Collection<TopicPartition> lost) {
 		List<TopicPartition> partitions = this.side.with(Set.copyOf(lost));
-		this.handover.lost(close(partitions), partitions);
+		this.revoker.lost(close(partitions), partitions);
 		ended(partitions);
 	}
 
@@ -137,8 +137,8 @@ public final class RebalanceHandler {
 		boolean interrupted = Thread.interrupted();
 		try {
 			List<TopicPartition> all = this.intake.partitions().stream().map(OwnedPartition::id).toList();
-			this.takeover.waiting().clear();
-			this.handover.leave(close(all));
+			this.starter.waiting().clear();
+			this.revoker.leave(close(all));
 			this.snapshot.run();
 		}
 		catch (RuntimeException ex) {
@@ -160,7 +160,7 @@ public final class RebalanceHandler {
 
 	private void ended(Collection<TopicPartition> partitions) {
 		this.side.ended(partitions);
-		this.takeover.forget(partitions);
+		this.starter.forget(partitions);
 		this.pauses.forget(partitions);
 		regrouped();
 	}

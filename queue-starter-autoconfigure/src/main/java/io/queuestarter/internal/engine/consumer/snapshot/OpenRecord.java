@@ -74,7 +74,7 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 	}
 
 	private static ConsumerRecord<byte[], byte[]> outline(Delivery delivery) {
-		TopicPartition partition = delivery.assignment().partition();
+		TopicPartition partition = delivery.range().partition();
 		return new ConsumerRecord<>(partition.topic(), partition.partition(), delivery.offset(), delivery.timestamp(),
 				TimestampType.CREATE_TIME, -1, -1, null, null, new RecordHeaders(), Optional.empty());
 	}

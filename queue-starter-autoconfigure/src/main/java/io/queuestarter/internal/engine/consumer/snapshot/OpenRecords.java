@@ -15,8 +15,8 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
-import io.queuestarter.internal.engine.delivery.range.Stretches;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
@@ -27,19 +27,19 @@ public final class OpenRecords {
 
 	private static final int MOST_CELLS = 200;
 
-	private final Stretches stretches;
+	private final PartitionRanges ranges;
 
 	/** As of the snapshot. */
 	private final OffsetRanges unread;
 
-	private final Assignment last;
+	private final PartitionRange last;
 
 	private final TimeSource time;
 
-	OpenRecords(Stretches stretches, TimeSource time) {
-		this.stretches = stretches;
-		this.unread = stretches.unread();
-		this.last = stretches.last();
+	OpenRecords(PartitionRanges ranges, TimeSource time) {
+		this.ranges = ranges;
+		this.unread = ranges.unread();
+		this.last = ranges.last();
 		this.time = time;
 	}
 
@@ -56,7 +56,7 @@ public final class OpenRecords {
 	 * @return {@code true} during the search for a deadly record
 	 */
 	public boolean hasSuspects() {
-		return this.stretches.suspects().exist();
+		return this.ranges.suspects().exist();
 	}
 
 	/**
@@ -64,7 +64,7 @@ public final class OpenRecords {
 	 * @return {@code true} if unsettled records may have left the ledger
 	 */
 	public boolean hasJumped() {
-		return this.stretches.last() != this.last;
+		return this.ranges.last() != this.last;
 	}
 
 	/**
@@ -74,7 +74,7 @@ public final class OpenRecords {
 	 */
 	public @Nullable Delivery find(long offset) {
 		List<Delivery> found = new ArrayList<>(1);
-		this.stretches.forEachOutstanding((delivery) -> {
+		this.ranges.forEachOutstanding((delivery) -> {
 			if (delivery.offset() == offset && !delivery.isEnded()) {
 				found.add(delivery);
 			}
@@ -89,9 +89,9 @@ public final class OpenRecords {
 	 */
 	public List<OpenRecord> first(int most) {
 		List<Delivery> first = new ArrayList<>();
-		for (Assignment stretch : this.stretches.all()) {
+		for (PartitionRange range : this.ranges.all()) {
 			long limit = (long) first.size() + most;
-			stretch.ledger().forEachOutstanding((delivery) -> {
+			range.ledger().forEachOutstanding((delivery) -> {
 				if (first.size() < limit) {
 					first.add(delivery);
 				}
@@ -110,7 +110,7 @@ public final class OpenRecords {
 	 * @param counts numbers by reason, to which they are added
 	 */
 	public void countWaiting(Map<WaitReason, Integer> counts) {
-		this.stretches.forEachOutstanding((delivery) -> {
+		this.ranges.forEachOutstanding((delivery) -> {
 			WaitReason reason = delivery.waitsFor();
 			if (reason != null) {
 				counts.merge(reason, 1, Integer::sum);
@@ -121,10 +121,10 @@ public final class OpenRecords {
 	/**
 	 * Visits the records that are not settled, also those that a rebalance has taken
 	 * away.
-	 * @param visitor called for each; in each stretch, the lowest offset first
+	 * @param visitor called for each; in each range, the lowest offset first
 	 */
 	public void forEach(Consumer<Delivery> visitor) {
-		this.stretches.forEachOutstanding((delivery) -> {
+		this.ranges.forEachOutstanding((delivery) -> {
 			if (!delivery.isEnded() || delivery.state() == DeliveryState.LET_GO) {
 				visitor.accept(delivery);
 			}
@@ -146,7 +146,7 @@ public final class OpenRecords {
 			Arrays.fill(cells, (int) ((gaps.first(gap) - from) * number / (end - from)),
 					(int) ((gaps.last(gap) - from) * number / (end - from)) + 1, Cell.WAITING);
 		}
-		this.stretches.forEachOutstanding((delivery) -> {
+		this.ranges.forEachOutstanding((delivery) -> {
 			if (delivery.offset() >= from && delivery.offset() < end) {
 				int cell = (int) ((delivery.offset() - from) * number / (end - from));
 				Cell own = Cell.of(delivery);
@@ -161,7 +161,7 @@ public final class OpenRecords {
 	 * @param isPaused whether to start none
 	 */
 	public void pause(boolean isPaused) {
-		this.stretches.all().forEach((stretch) -> stretch.queues().pause(isPaused));
+		this.ranges.all().forEach((range) -> range.queues().pause(isPaused));
 	}
 
 	/**

@@ -21,18 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.delivery.TimeSource;
-import io.queuestarter.internal.engine.consumer.commit.Commits;
+import io.queuestarter.internal.engine.consumer.commit.CommitSchedule;
 import io.queuestarter.internal.engine.consumer.freshfirst.FreshFirst;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
-import io.queuestarter.internal.engine.consumer.intake.Reading;
+import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView.Commit;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
-import io.queuestarter.internal.engine.delivery.range.Stretches;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 
 /**
  * Takes snapshots of one consumer's partitions for operators. <em>Consumer thread
@@ -55,7 +55,7 @@ public final class PartitionViews {
 
 	private final Intake intake;
 
-	private final Commits commits;
+	private final CommitSchedule commits;
 
 	private final FreshFirst freshFirst;
 
@@ -75,7 +75,7 @@ public final class PartitionViews {
 	/** Consumer thread only; when each watermark last waited without a fault. */
 	private final Map<OwnedPartition, Instant> excused = new WeakHashMap<>();
 
-	public PartitionViews(Consumer<?, ?> consumer, Intake intake, Commits commits, FreshFirst freshFirst,
+	public PartitionViews(Consumer<?, ?> consumer, Intake intake, CommitSchedule commits, FreshFirst freshFirst,
 			ConsumerHost queue, TimeSource time) {
 		this.consumer = consumer;
 		this.intake = intake;
@@ -105,42 +105,42 @@ public final class PartitionViews {
 		this.takenNanos = this.time.nanoTime();
 		this.records = this.intake.partitions()
 			.stream()
-			.map((partition) -> new OpenRecords(partition.stretches(), this.time))
+			.map((partition) -> new OpenRecords(partition.ranges(), this.time))
 			.toList();
 		this.latest = this.intake.partitions().stream().sorted(ORDER).map(this::view).toList();
 	}
 
 	private PartitionView view(OwnedPartition partition) {
-		Stretches stretches = partition.stretches();
-		Reading reading = partition.reading();
+		PartitionRanges ranges = partition.ranges();
+		RangeReader reading = partition.reading();
 		LogBounds log = this.queue.log(partition.id()).reaching(fetchedEnd(partition.id()));
 		// Without a record so far, the ledger has no watermark.
-		long next = (stretches.watermark() >= 0) ? stretches.watermark() : position(partition.id());
+		long next = (ranges.watermark() >= 0) ? ranges.watermark() : position(partition.id());
 		long delay = reading.nanosUntilDue(this.time);
-		int tracked = (int) stretches.sum((stretch) -> stretch.ledger().tracked());
+		int tracked = (int) ranges.sum((range) -> range.ledger().tracked());
 		boolean isBehind = tracked > 0 || (log.end() > next && delay == 0);
-		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), stretches.isTruncated(),
+		Commit commit = new Commit(partition.committedOffset(), partition.metadataLength(), ranges.isTruncated(),
 				this.commits.failingSince());
-		OpenRecord head = headOf(stretches.first());
+		OpenRecord head = headOf(ranges.first());
 		boolean isPaused = isPaused(partition);
-		boolean isHeld = stretches.last().queues().isPaused();
-		boolean isNext = partition.gap() == null || partition.gap().assignment() == stretches.first();
+		boolean isHeld = ranges.last().queues().isPaused();
+		boolean isNext = partition.gap() == null || partition.gap().range() == ranges.first();
 		if (!StallReason.of(head, isPaused || !isNext, isHeld).isFault()) {
 			this.excused.put(partition, this.time.now());
 		}
 		Instant waitsSince = (isHeld || !reading.isBuffered()) ? null : waitsSince(partition, isBehind && delay == 0);
 		return new PartitionView(partition.id(), this.queue.sideTopics().keepsTime(partition.id().topic()),
-				(int) stretches.sum((stretch) -> stretch.scheduled().get()), isPaused, commit, stretches.watermark(),
+				(int) ranges.sum((range) -> range.scheduled().get()), isPaused, commit, ranges.watermark(),
 				partition.standsSince(isBehind, this.time.now()), reading.ledger().next(), log,
-				(int) Math.min(stretches.sum((stretch) -> stretch.window().size()), Integer.MAX_VALUE), tracked,
-				(int) stretches.sum((stretch) -> stretch.ledger().settled()),
-				(int) stretches.sum(Assignment::outstanding), outstandingByLane(stretches), head, waitsSince,
-				delayedUntil(reading, delay), isHeld, this.excused.getOrDefault(partition, Instant.EPOCH),
-				this.freshFirst.view(partition, waitsSince), reading.ledger().restoredAhead(log.start(), log.end()));
+				(int) Math.min(ranges.sum((range) -> range.window().size()), Integer.MAX_VALUE), tracked,
+				(int) ranges.sum((range) -> range.ledger().settled()), (int) ranges.sum(PartitionRange::outstanding),
+				outstandingByLane(ranges), head, waitsSince, delayedUntil(reading, delay), isHeld,
+				this.excused.getOrDefault(partition, Instant.EPOCH), this.freshFirst.view(partition, waitsSince),
+				reading.ledger().restoredAhead(log.start(), log.end()));
 	}
 
 	private boolean isPaused(OwnedPartition partition) {
-		Reading gap = partition.gap();
+		RangeReader gap = partition.gap();
 		return this.intake.feed().isPaused(partition.reading()) || (gap != null && this.intake.gaps().isPaused(gap));
 	}
 
@@ -148,7 +148,7 @@ public final class PartitionViews {
 	 * When the next record runs; a schedule topic waits in steps, which nobody needs to
 	 * see.
 	 */
-	private @Nullable Instant delayedUntil(Reading partition, long nanos) {
+	private @Nullable Instant delayedUntil(RangeReader partition, long nanos) {
 		ConsumerRecord<?, ?> next = partition.nextPending();
 		if (nanos == 0 || next == null) {
 			return null;
@@ -161,32 +161,32 @@ public final class PartitionViews {
 		Stream<Long> pending = partition.readings()
 			.stream()
 			.filter((reading) -> isBehind)
-			.map(Reading::nextPending)
+			.map(RangeReader::nextPending)
 			.filter(Objects::nonNull)
 			.map(ConsumerRecord::timestamp);
-		Stream<Long> queued = partition.stretches()
+		Stream<Long> queued = partition.ranges()
 			.all()
 			.stream()
-			.map((stretch) -> stretch.queues().first())
+			.map((range) -> range.queues().first())
 			.filter(Objects::nonNull)
 			.map(Delivery::timestamp);
 		Long oldest = Stream.concat(pending, queued).min(Comparator.naturalOrder()).orElse(null);
 		if (oldest != null && oldest > 0) {
-			return Instant.ofEpochMilli(oldest).plus(partition.stage().delay());
+			return Instant.ofEpochMilli(oldest).plus(partition.role().delay());
 		}
 		// Records without a timestamp, or not fetched yet.
-		boolean waits = oldest != null || (isBehind && partition.stretches().first().ledger().tracked() == 0);
+		boolean waits = oldest != null || (isBehind && partition.ranges().first().ledger().tracked() == 0);
 		return waits ? partition.standsSince(true, this.time.now()) : null;
 	}
 
-	private static List<Integer> outstandingByLane(Stretches stretches) {
-		return IntStream.range(0, stretches.last().queues().lanes())
-			.mapToObj((lane) -> (int) stretches.sum((stretch) -> stretch.outstanding(lane)))
+	private static List<Integer> outstandingByLane(PartitionRanges ranges) {
+		return IntStream.range(0, ranges.last().queues().lanes())
+			.mapToObj((lane) -> (int) ranges.sum((range) -> range.outstanding(lane)))
 			.toList();
 	}
 
-	private @Nullable OpenRecord headOf(Assignment assignment) {
-		Delivery head = assignment.ledger().head();
+	private @Nullable OpenRecord headOf(PartitionRange range) {
+		Delivery head = range.ledger().head();
 		return (head != null) ? OpenRecord.of(head, this.time) : null;
 	}
 

@@ -32,7 +32,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	private static final AtomicIntegerFieldUpdater<Attempt> FREED = AtomicIntegerFieldUpdater.newUpdater(Attempt.class,
 			"freed");
 
-	private final Answers answers;
+	private final AttemptResultListener answers;
 
 	private final int slot;
 
@@ -66,8 +66,8 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/** Volatile; set once the method and its result have ended. */
 	private volatile boolean unacknowledged;
 
-	public Attempt(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number, Answers answers, int slot,
-			TimeSource time, long timeoutNanos, Circuit circuit) {
+	public Attempt(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number, AttemptResultListener answers,
+			int slot, TimeSource time, long timeoutNanos, Circuit circuit) {
 		super(delivery, record, number, time, timeoutNanos);
 		this.answers = answers;
 		this.slot = slot;
@@ -229,7 +229,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	 * @param nowNanos current {@link TimeSource#nanoTime()}
 	 * @return {@code true} if the handler must be cancelled
 	 */
-	public boolean isOverstaying(long nowNanos) {
+	public boolean isOverdueAfterResult(long nowNanos) {
 		return nanosLeft(nowNanos) <= 0 && isDecided() && !isCancelled() && !hasLeft();
 	}
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.TypedHeaders;
 import io.queuestarter.internal.engine.delivery.Digests;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 
 /**
  * Derives the identity of a record. It stays the same in side topics, dead-letter topics
@@ -58,7 +58,7 @@ public record IdentityRule(String group, String part, String lane) {
 	 * @return a UUID
 	 */
 	public String of(AttemptContext attempt) {
-		return of(attempt.record(), attempt.delivery().assignment().stage());
+		return of(attempt.record(), attempt.delivery().range().role());
 	}
 
 	/**
@@ -73,14 +73,14 @@ public record IdentityRule(String group, String part, String lane) {
 	/**
 	 * Identity of a record.
 	 * @param record the record
-	 * @param stage role of its topic
+	 * @param role role of its topic
 	 * @return a UUID
 	 */
-	public String of(ConsumerRecord<byte[], byte[]> record, Stage stage) {
+	public String of(ConsumerRecord<byte[], byte[]> record, TopicRole role) {
 		byte[] named = named(record);
 		return (named != null)
-				? hash(this.part + "\n" + stage.source() + (this.lane.isEmpty() ? "" : "\n" + this.lane), named, null)
-				: hash(stage.origin(record).text(), record.key(), record.value());
+				? hash(this.part + "\n" + role.source() + (this.lane.isEmpty() ? "" : "\n" + this.lane), named, null)
+				: hash(role.origin(record).text(), record.key(), record.value());
 	}
 
 	private byte @Nullable [] named(ConsumerRecord<byte[], byte[]> record) {

@@ -28,7 +28,7 @@ public final class CopyFormat {
 	 * @return {@code false} if its version is later, or no number
 	 */
 	public static boolean isReadable(ConsumerRecord<?, ?> copy) {
-		int version = (copy.headers().lastHeader(HEADER) != null) ? History.number(copy, HEADER) : 1;
+		int version = (copy.headers().lastHeader(HEADER) != null) ? HeaderHistory.number(copy, HEADER) : 1;
 		return version >= 1 && version <= VERSION;
 	}
 

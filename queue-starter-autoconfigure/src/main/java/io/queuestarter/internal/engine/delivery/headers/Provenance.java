@@ -68,7 +68,7 @@ public record Provenance(Origin origin, int merges) {
 	 */
 	private static Provenance unsealed(ConsumerRecord<?, ?> record, Origin place, Origin claimed) {
 		if (claimed.topic().equals(place.topic())) {
-			int merges = History.number(record, History.MERGES);
+			int merges = HeaderHistory.number(record, HeaderHistory.MERGES);
 			return new Provenance(claimed, (merges <= MOST_UNSEALED) ? Math.min(merges, 1) : 0);
 		}
 		ByteBuffer forwarded = Origin.number(record, KafkaHeaders.ORIGINAL_TIMESTAMP, Long.BYTES);
@@ -89,7 +89,7 @@ public record Provenance(Origin origin, int merges) {
 			@Nullable Integer partition, Headers headers, Instant time) {
 		long now = time.toEpochMilli();
 		if (this.merges > 0) {
-			set(headers, History.MERGES, Integer.toString(this.merges));
+			set(headers, HeaderHistory.MERGES, Integer.toString(this.merges));
 		}
 		set(headers, Origin.HEADER, this.origin.text());
 		set(headers, SEAL, topic + "/" + now + "/" + this.merges);

@@ -49,7 +49,7 @@ public record RetryState(int faults, int outages, int retries, long sinceMillis,
 		}
 		Matcher text = TEXT.matcher(Origin.text(copy, HEADER));
 		return text.matches() ? new RetryState(Integer.parseInt(text.group(1)), Integer.parseInt(text.group(2)),
-				History.number(copy, RETRIES), Long.parseLong(text.group(3)), 0) : null;
+				HeaderHistory.number(copy, RETRIES), Long.parseLong(text.group(3)), 0) : null;
 	}
 
 	/**

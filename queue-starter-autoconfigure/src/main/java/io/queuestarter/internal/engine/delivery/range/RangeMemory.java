@@ -21,9 +21,9 @@ public final class RangeMemory {
 
 	private final ByteBudget own;
 
-	private final Assignment range;
+	private final PartitionRange range;
 
-	RangeMemory(Assignment range, ByteBudget common, ByteBudget own) {
+	RangeMemory(PartitionRange range, ByteBudget common, ByteBudget own) {
 		this.range = range;
 		this.common = common;
 		this.own = own;

@@ -6,14 +6,14 @@ package io.queuestarter.internal.engine.delivery.range;
  *
  * @param range the range
  */
-public record RangeWindow(Assignment range) {
+public record RangeWindow(PartitionRange range) {
 
 	static final double NEARLY = 0.9;
 
 	private static final double TIGHT = 0.75;
 
 	/** Unsettled records that may each need a range in the commit metadata. */
-	static int open(Assignment range) {
+	static int open(PartitionRange range) {
 		return Math.max(0, range.outstanding() - range.dropped().saved());
 	}
 
@@ -22,28 +22,28 @@ public record RangeWindow(Assignment range) {
 	 * the commit metadata might not have room for more settled offsets.
 	 */
 	public boolean isFull() {
-		return this.range.ledger().isFull() || !this.range.stretches().hasRoom(this.range, open(this.range));
+		return this.range.ledger().isFull() || !this.range.ranges().hasRoom(this.range, open(this.range));
 	}
 
 	/**
 	 * Whether the unsettled records may need more than half of the commit metadata.
 	 */
 	public boolean isCrowded() {
-		return this.range.stretches().load(this.range, RangeWindow::open) > 0.5;
+		return this.range.ranges().load(this.range, RangeWindow::open) > 0.5;
 	}
 
 	/**
 	 * Whether the commit metadata is so full that {@link #mayFetch} is about to refuse.
 	 */
 	public boolean isFragmented() {
-		return this.range.stretches().load(this.range, (each) -> open(each) / 3 * 4) > NEARLY;
+		return this.range.ranges().load(this.range, (each) -> open(each) / 3 * 4) > NEARLY;
 	}
 
 	/**
 	 * Whether the offsets above the watermark need more than half of a bitmap.
 	 */
 	public boolean isWide() {
-		return this.range.stretches().load(this.range, (each) -> Integer.MAX_VALUE) > 0.5;
+		return this.range.ranges().load(this.range, (each) -> Integer.MAX_VALUE) > 0.5;
 	}
 
 	/**
@@ -51,7 +51,7 @@ public record RangeWindow(Assignment range) {
 	 * for their first attempt are settled soon.
 	 */
 	public int size() {
-		double load = this.range.stretches()
+		double load = this.range.ranges()
 			.load(this.range,
 					(each) -> Math.max(0, Math.min(open(each), each.outstanding() - each.queues().waiting())));
 		return (int) Math.min(this.range.ledger().capacity(),
@@ -69,7 +69,7 @@ public record RangeWindow(Assignment range) {
 	 * Whether window or memory will soon be full.
 	 */
 	public boolean isTight() {
-		return this.range.memory().isSpent(TIGHT) || isCrowded() || this.range.stretches().awaitsCut()
+		return this.range.memory().isSpent(TIGHT) || isCrowded() || this.range.ranges().awaitsCut()
 				|| this.range.ledger().tracked() >= TIGHT * this.range.ledger().capacity();
 	}
 
@@ -82,7 +82,7 @@ public record RangeWindow(Assignment range) {
 	 */
 	public boolean mayFetch(long offset, boolean isAlone) {
 		// Until the span outgrows a bitmap, any order fits.
-		return this.range.stretches().hasRoom(this.range, open(this.range) / 3 * 4)
+		return this.range.ranges().hasRoom(this.range, open(this.range) / 3 * 4)
 				|| (isAlone && !this.range.dropped().splits(offset));
 	}
 

@@ -52,7 +52,7 @@ public final class RecordDecoder {
 
 	/** The record of an attempt, at the place to which it was sent. */
 	public static ConsumerRecord<byte[], byte[]> asSent(Attempt attempt) {
-		return attempt.delivery().assignment().stage().original(attempt.record());
+		return attempt.delivery().range().role().original(attempt.record());
 	}
 
 }

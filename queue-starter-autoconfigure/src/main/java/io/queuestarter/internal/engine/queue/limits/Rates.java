@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
-import io.queuestarter.internal.engine.dispatch.Throttle;
+import io.queuestarter.internal.engine.dispatch.RateLimiter;
 import io.queuestarter.setting.QueueProperties.Rate;
 import io.queuestarter.setting.QueueProperties.Scope;
 
@@ -58,7 +58,7 @@ public final class Rates {
 
 	private Limit limitOf(Limits lane) {
 		Rate rate = lane.rate();
-		Throttle.Rate most = new Throttle.Rate((rate.records() != null) ? rate.records() : Double.MAX_VALUE,
+		RateLimiter.Rate most = new RateLimiter.Rate((rate.records() != null) ? rate.records() : Double.MAX_VALUE,
 				(rate.size() != null) ? rate.size().toBytes() : Double.MAX_VALUE);
 		List<Limit> owned = this.limits.values()
 			.stream()
@@ -70,7 +70,7 @@ public final class Rates {
 			.filter((limit) -> limit.rate().equals(rate))
 			.findAny()
 			.orElseGet(() -> new Limit(rate, lane.rateOwner(),
-					new Throttle<>(most, Delivery::size, this.time.nanoTime()), loans));
+					new RateLimiter<>(most, Delivery::size, this.time.nanoTime()), loans));
 	}
 
 	private void refill(Limit limit) {
@@ -117,7 +117,7 @@ public final class Rates {
 		shared().forEach((limit) -> limit.loans().reported(this.time.nanoTime()));
 	}
 
-	private record Limit(Rate rate, String lane, Throttle<Delivery> throttle, RateShare loans) {
+	private record Limit(Rate rate, String lane, RateLimiter<Delivery> throttle, RateShare loans) {
 
 		boolean isShared() {
 			return this.rate.scope() == Scope.GROUP;

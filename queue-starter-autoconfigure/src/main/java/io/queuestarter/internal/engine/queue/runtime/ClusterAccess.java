@@ -6,8 +6,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.CopyProducers;
-import io.queuestarter.internal.base.cluster.TopicSightings;
-import io.queuestarter.internal.engine.deadletter.DeadLetterTopics;
+import io.queuestarter.internal.base.cluster.PendingDescriptions;
+import io.queuestarter.internal.engine.deadletter.CopyTopics;
 
 /**
  * All that the engine asks of its cluster, beside its consumers.
@@ -16,6 +16,6 @@ import io.queuestarter.internal.engine.deadletter.DeadLetterTopics;
  * @param targets checks and creates the topics of copies
  * @param sightings asks for topic ids, or {@code null} if topics have none
  */
-public record ClusterAccess(CopyProducers producers, DeadLetterTopics targets,
-		@Nullable Function<Collection<String>, TopicSightings> sightings) {
+public record ClusterAccess(CopyProducers producers, CopyTopics targets,
+		@Nullable Function<Collection<String>, PendingDescriptions> sightings) {
 }

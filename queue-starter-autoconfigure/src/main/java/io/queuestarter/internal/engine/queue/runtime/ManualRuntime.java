@@ -15,7 +15,7 @@ import io.queuestarter.internal.base.cluster.Clusters;
 import io.queuestarter.internal.base.cluster.CopyProducers;
 import io.queuestarter.internal.base.thread.BackgroundScheduler;
 import io.queuestarter.internal.base.thread.QueueThreads;
-import io.queuestarter.internal.engine.deadletter.DeadLetterTopics;
+import io.queuestarter.internal.engine.deadletter.CopyTopics;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 /**
@@ -38,8 +38,8 @@ public class ManualRuntime extends QueueRuntime {
 		return new ManualRuntime(new ClientFactory(QueueThreads.SHARED, time), timer, workers) {
 
 			@Override
-			public ClusterAccess accessTo(ClusterLink cluster, DeadLetterTopics targets) {
-				return new ClusterAccess(producers, DeadLetterTopics.NONE, null);
+			public ClusterAccess accessTo(ClusterLink cluster, CopyTopics targets) {
+				return new ClusterAccess(producers, CopyTopics.NONE, null);
 			}
 
 		};
@@ -57,7 +57,7 @@ public class ManualRuntime extends QueueRuntime {
 	}
 
 	@Override
-	public @Nullable Turnstile turnstile(QueueSettings settings) {
+	public @Nullable CpuLimiter cpuLimiter(QueueSettings settings) {
 		return null;
 	}
 

@@ -17,10 +17,10 @@ import io.queuestarter.internal.base.cluster.ClusterLink;
 import io.queuestarter.internal.base.cluster.Clusters;
 import io.queuestarter.internal.base.thread.BackgroundScheduler;
 import io.queuestarter.internal.base.thread.QueueThreads;
-import io.queuestarter.internal.engine.crash.Solo;
-import io.queuestarter.internal.engine.deadletter.DeadLetterPublisher;
-import io.queuestarter.internal.engine.deadletter.DeadLetterSettings;
-import io.queuestarter.internal.engine.deadletter.DeadLetterTopics;
+import io.queuestarter.internal.engine.crash.SuspectLock;
+import io.queuestarter.internal.engine.deadletter.CopyPublisher;
+import io.queuestarter.internal.engine.deadletter.CopySettings;
+import io.queuestarter.internal.engine.deadletter.CopyTopics;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.outage.Circuits;
@@ -46,9 +46,9 @@ public class QueueRuntime implements AutoCloseable {
 
 	private final Clusters clusters;
 
-	private final Solo solo = new Solo();
+	private final SuspectLock suspectLock = new SuspectLock();
 
-	private final Turnstile turnstile;
+	private final CpuLimiter cpuLimiter;
 
 	private final HeapShares shares = new HeapShares(Runtime.getRuntime().maxMemory());
 
@@ -78,7 +78,7 @@ public class QueueRuntime implements AutoCloseable {
 		this.breakers = breakers;
 		this.circuitKey = circuitKey;
 		this.clusters = clusters;
-		this.turnstile = new Turnstile(Runtime.getRuntime().availableProcessors(), this.time::nanoTime);
+		this.cpuLimiter = new CpuLimiter(Runtime.getRuntime().availableProcessors(), this.time::nanoTime);
 	}
 
 	private static ScheduledExecutorService newTimer(QueueThreads threads) {
@@ -108,12 +108,12 @@ public class QueueRuntime implements AutoCloseable {
 	}
 
 	/** Null for a queue whose handler may block. */
-	public @Nullable Turnstile turnstile(QueueSettings settings) {
-		return this.shares.includes(settings) ? this.turnstile : null;
+	public @Nullable CpuLimiter cpuLimiter(QueueSettings settings) {
+		return this.shares.includes(settings) ? this.cpuLimiter : null;
 	}
 
-	public Solo solo() {
-		return this.solo;
+	public SuspectLock suspectLock() {
+		return this.suspectLock;
 	}
 
 	/**
@@ -126,7 +126,7 @@ public class QueueRuntime implements AutoCloseable {
 
 	/**
 	 * Placement of the queues that deliver to an endpoint.
-	 * @return their seats
+	 * @return their memberships
 	 */
 	public Spread spread() {
 		return this.spread;
@@ -144,7 +144,7 @@ public class QueueRuntime implements AutoCloseable {
 		return new BackgroundScheduler(this.timer, this.threads);
 	}
 
-	public ClusterAccess accessTo(ClusterLink cluster, DeadLetterTopics targets) {
+	public ClusterAccess accessTo(ClusterLink cluster, CopyTopics targets) {
 		return new ClusterAccess(cluster, targets, (names) -> cluster.get().topics().sight(names));
 	}
 
@@ -163,11 +163,11 @@ public class QueueRuntime implements AutoCloseable {
 		return WorkerThreads.of(settings, !this.shares.includes(settings), this.threads);
 	}
 
-	public DeadLetterPublisher deadLetters(QueueSettings settings, String group,
+	public CopyPublisher deadLetters(QueueSettings settings, String group,
 			Function<Delivery, @Nullable Destination> fallback, Consumer<String> written, ClusterAccess cluster) {
-		return new DeadLetterPublisher(
-				new DeadLetterSettings(settings.id(), group, fallback, written,
-						settings.properties().dlq().onTooLarge(), FIRST_PAUSE, MAX_PAUSE),
+		return new CopyPublisher(
+				new CopySettings(settings.id(), group, fallback, written, settings.properties().dlq().onTooLarge(),
+						FIRST_PAUSE, MAX_PAUSE),
 				cluster.producers(), cluster.targets(), this.time, this.threads, sharedWriter());
 	}
 

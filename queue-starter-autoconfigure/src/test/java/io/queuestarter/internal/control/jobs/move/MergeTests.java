@@ -42,7 +42,7 @@ import io.queuestarter.internal.control.jobs.model.JobStatus;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.headers.History;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Provenance;
 import io.queuestarter.testkit.Broker;
@@ -201,7 +201,7 @@ class MergeTests {
 			assertThat(copy.value()).isEqualTo(bytes("order"));
 		});
 		assertThat(records.get(1).headers()).extracting(Header::key)
-			.containsExactly("tenant", History.MERGES, Origin.HEADER, Provenance.SEAL);
+			.containsExactly("tenant", HeaderHistory.MERGES, Origin.HEADER, Provenance.SEAL);
 	}
 
 	@Test
@@ -462,7 +462,7 @@ class MergeTests {
 	}
 
 	private static int merges(ConsumerRecord<?, ?> record) {
-		return History.number(record, History.MERGES);
+		return HeaderHistory.number(record, HeaderHistory.MERGES);
 	}
 
 	private static byte[] bytes(String text) {

@@ -22,9 +22,9 @@ import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionTasks;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -67,7 +67,7 @@ class CommitsModelTests {
 
 		private final long interval;
 
-		private final Commits commits;
+		private final CommitSchedule commits;
 
 		private final Dispatcher<Delivery> dispatcher = new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true,
 				() -> {
@@ -97,7 +97,7 @@ class CommitsModelTests {
 		Model(SplittableRandom random) {
 			this.random = random;
 			this.interval = Duration.ofMillis(1 + random.nextInt(400)).toNanos();
-			this.commits = new Commits(this.interval, 0);
+			this.commits = new CommitSchedule(this.interval, 0);
 		}
 
 		void step() {
@@ -114,7 +114,7 @@ class CommitsModelTests {
 				}
 				case 1, 2, 3, 4 -> {
 					if (owned != null) {
-						progress(partition, owned.reading().assignment());
+						progress(partition, owned.reading().range());
 					}
 				}
 				case 5, 6 -> commit();
@@ -129,11 +129,11 @@ class CommitsModelTests {
 					? new OffsetAndMetadata(this.random.nextInt(100), this.random.nextBoolean() ? "" : "hello") : null;
 			ByteBudget budget = new ByteBudget(1 << 20, () -> {
 			});
-			Assignment assignment = new Assignment(partition, Stage.source(partition.topic()),
+			PartitionRange range = new PartitionRange(partition, TopicRole.source(partition.topic()),
 					new Progress((committed != null) ? committed.offset() : -1, AckedSet.EMPTY, -1), 20,
 					new AckedSetCodec(), PartitionTasks.of(this.dispatcher.open(0)), budget, budget, () -> {
 					});
-			this.owned.put(partition, new OwnedPartition(assignment, committed, 0, new IntakeCounts()));
+			this.owned.put(partition, new OwnedPartition(range, committed, 0, new IntakeCounts()));
 			this.open.put(partition, new ArrayList<>());
 			if (committed != null) {
 				this.known.put(partition, committed);
@@ -146,12 +146,12 @@ class CommitsModelTests {
 			this.unsure.remove(partition);
 		}
 
-		private void progress(TopicPartition partition, Assignment assignment) {
-			PartitionLedger<Delivery> ledger = assignment.ledger();
+		private void progress(TopicPartition partition, PartitionRange range) {
+			PartitionLedger<Delivery> ledger = range.ledger();
 			List<Delivery> deliveries = Objects.requireNonNull(this.open.get(partition));
 			if (!ledger.isFull() && this.random.nextBoolean()) {
 				long offset = Math.max(0, ledger.next()) + this.random.nextInt(2);
-				deliveries.add(assignment.admit(Records.record(partition, offset, 1), RecordContext.DEFAULT, 0));
+				deliveries.add(range.admit(Records.record(partition, offset, 1), RecordContext.DEFAULT, 0));
 			}
 			else if (!deliveries.isEmpty()) {
 				deliveries.remove(this.random.nextInt(deliveries.size())).settle(DeliveryState.QUEUED);
@@ -163,7 +163,7 @@ class CommitsModelTests {
 			if (this.inFlight == null) {
 				Map<OwnedPartition, OffsetAndMetadata> changes = changes();
 				this.commits.begin(this.now, changes);
-				this.unsure.addAll(Commits.toSend(changes).keySet());
+				this.unsure.addAll(CommitSchedule.toSend(changes).keySet());
 				this.last = this.now;
 				this.repeat = false;
 				this.inFlight = changes.isEmpty() ? null : changes;
@@ -219,7 +219,7 @@ class CommitsModelTests {
 		}
 
 		private Map<OwnedPartition, OffsetAndMetadata> changes() {
-			return Commits.changes(this.owned.values());
+			return CommitSchedule.changes(this.owned.values());
 		}
 
 	}

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSet;
@@ -123,7 +123,7 @@ class IntakeTests {
 		Intake intake = fixture.intake();
 		begin(intake, P0, 0, AckedSet.EMPTY, -1);
 		begin(intake, P1, 0, AckedSet.EMPTY, -1);
-		assignment(intake, P0).queues().pause(true);
+		range(intake, P0).queues().pause(true);
 		poll(intake, Records.range(P0, 0, 30));
 
 		poll(intake, Records.range(P1, 0, 30));
@@ -157,7 +157,9 @@ class IntakeTests {
 		poll(intake, Records.range(P0, 0, 30));
 
 		assertThat(fixture.common.held()).isEqualTo(100);
-		assertThat(intake.feed().readings()).filteredOn(Reading::isPaused).extracting(Reading::id).containsExactly(P0);
+		assertThat(intake.feed().readings()).filteredOn(RangeReader::isPaused)
+			.extracting(RangeReader::id)
+			.containsExactly(P0);
 		fixture.handle(5);
 		intake.proceed(false, Integer.MIN_VALUE);
 		assertThat(fixture.common.held()).isEqualTo(100);
@@ -304,10 +306,10 @@ class IntakeTests {
 
 		poll(intake, Records.range(P0, 5, 15));
 
-		assertThat(assignment(intake, P0).progress().above().begun()).isEqualTo(11);
+		assertThat(range(intake, P0).progress().above().begun()).isEqualTo(11);
 		assertThat(fixture.handleAll(intake)).containsExactly(5L, 9L, 10L, 11L, 12L, 13L, 14L);
 		assertThat(fixture.counts.redelivered()).isEqualTo(3);
-		assertThat(assignment(intake, P0).progress().above().begun()).isEqualTo(15);
+		assertThat(range(intake, P0).progress().above().begun()).isEqualTo(15);
 	}
 
 	@Test
@@ -320,7 +322,7 @@ class IntakeTests {
 		poll(intake, Records.range(P0, 8, 12, 4));
 
 		assertThat(fixture.handleAll(intake)).containsExactly(5L, 8L, 9L, 10L, 11L);
-		assertThat(assignment(intake, P0).progress().leaderEpoch()).isEqualTo(4);
+		assertThat(range(intake, P0).progress().leaderEpoch()).isEqualTo(4);
 	}
 
 	@Test
@@ -500,14 +502,14 @@ class IntakeTests {
 		Intake intake = fixture.intake();
 		begin(intake, P0, 100, settled(101, 103), -1);
 		poll(intake, Records.range(P0, 100, 110));
-		Assignment old = assignment(intake, P0);
+		PartitionRange old = range(intake, P0);
 		Delivery inFlight = fixture.take();
 
 		poll(intake, Records.range(P0, 0, 5));
 
 		assertThat(inFlight.state()).isEqualTo(DeliveryState.LET_GO);
 		assertThat(old.outstanding()).isZero();
-		assertThat(assignment(intake, P0)).isNotSameAs(old);
+		assertThat(range(intake, P0)).isNotSameAs(old);
 		assertThat(ledger(intake, P0).settledAboveWatermark()).isEqualTo(OffsetRanges.EMPTY);
 		assertThat(fixture.handleAll(intake)).containsExactlyElementsOf(offsets(0, 5));
 		assertThat(ledger(intake, P0).watermark()).isEqualTo(5);
@@ -631,11 +633,11 @@ class IntakeTests {
 	}
 
 	private static PartitionLedger<Delivery> ledger(Intake intake, TopicPartition partition) {
-		return assignment(intake, partition).ledger();
+		return range(intake, partition).ledger();
 	}
 
-	private static Assignment assignment(Intake intake, TopicPartition partition) {
-		return intake.present(partition).reading().assignment();
+	private static PartitionRange range(Intake intake, TopicPartition partition) {
+		return intake.present(partition).reading().range();
 	}
 
 	private static List<Long> offsets(long from, long to) {
@@ -715,7 +717,7 @@ class IntakeTests {
 		Intake intake() {
 			return new Intake(
 					new IntakeLimits(this.window, this.records, this.bytes, this.partitionRecords, this.partitionBytes),
-					(topic) -> Stage.source(topic).with(Duration.ZERO, this.rank), new LaneSorter(this.dispatcher),
+					(topic) -> TopicRole.source(topic).with(Duration.ZERO, this.rank), new LaneSorter(this.dispatcher),
 					this.common, this.counts, this.clock, this::tell);
 		}
 
@@ -844,7 +846,7 @@ class IntakeTests {
 				if (delivery == null) {
 					return;
 				}
-				add(this.handled, delivery.assignment().partition(), delivery.offset());
+				add(this.handled, delivery.range().partition(), delivery.offset());
 				this.fixture.settle(delivery);
 			}
 		}
@@ -857,10 +859,9 @@ class IntakeTests {
 			assertThat(this.fixture.dispatcher.waiting()).isLessThanOrEqualTo(this.fixture.records);
 			assertThat(this.fixture.common.held())
 				.isLessThan(this.fixture.bytes + 40 * this.intake.partitions().size());
-			for (Assignment assignment : this.intake.assignments()) {
-				assertThat(assignment.queues().own().get(0).waiting())
-					.isLessThanOrEqualTo(this.fixture.partitionRecords);
-				assertThat(assignment.memory().bytes().held()).isLessThan(this.fixture.partitionBytes + 40);
+			for (PartitionRange range : this.intake.ranges()) {
+				assertThat(range.queues().own().get(0).waiting()).isLessThanOrEqualTo(this.fixture.partitionRecords);
+				assertThat(range.memory().bytes().held()).isLessThan(this.fixture.partitionBytes + 40);
 			}
 		}
 

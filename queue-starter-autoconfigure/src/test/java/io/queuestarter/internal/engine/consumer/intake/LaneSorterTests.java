@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.base.context.HeaderNames;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
@@ -41,21 +41,21 @@ class LaneSorterTests {
 				"prod", List.of("prod", "test"), null, null);
 		LaneSorter lanes = new LaneSorter(rules, List.of(prod, test), false, (delivery) -> true, (delivery) -> {
 		});
-		Assignment assignment = new Assignment(Records.partition(0), Stage.source("orders"), Progress.UNKNOWN, 10,
-				new AckedSetCodec(), lanes.open(0, Stage.source("orders"), false), new ByteBudget(1 << 20, NOBODY),
-				new ByteBudget(1 << 20, NOBODY), NOBODY);
-		List<Delivery> admitted = List.of(admit(assignment, rules, 0, "prod"), admit(assignment, rules, 1, "test"));
+		PartitionRange range = new PartitionRange(Records.partition(0), TopicRole.source("orders"), Progress.UNKNOWN,
+				10, new AckedSetCodec(), lanes.open(0, TopicRole.source("orders"), false),
+				new ByteBudget(1 << 20, NOBODY), new ByteBudget(1 << 20, NOBODY), NOBODY);
+		List<Delivery> admitted = List.of(admit(range, rules, 0, "prod"), admit(range, rules, 1, "test"));
 
-		assertThatThrownBy(() -> lanes.submit(assignment, admitted)).hasMessage("No thread");
+		assertThatThrownBy(() -> lanes.submit(range, admitted)).hasMessage("No thread");
 
 		assertThat(prod.waiting()).isOne();
 		assertThat(test.waiting()).isOne();
 	}
 
-	private static Delivery admit(Assignment assignment, ContextRules rules, long offset, String lane) {
+	private static Delivery admit(PartitionRange range, ContextRules rules, long offset, String lane) {
 		ConsumerRecord<byte[], byte[]> record = Records.record(Records.partition(0), offset, 10);
 		record.headers().add("tenancy", lane.getBytes(StandardCharsets.UTF_8));
-		return assignment.admit(record, rules.of(record.headers()), 0);
+		return range.admit(record, rules.of(record.headers()), 0);
 	}
 
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.delivery.range.Progress;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -56,12 +56,12 @@ class ReadAheadTests {
 	private int rank;
 
 	private final Intake intake = new Intake(new IntakeLimits(100_000, 1000, BUFFER, 500, BUFFER / 2),
-			(topic) -> Stage.source(topic).with(Duration.ZERO, this.rank), new LaneSorter(this.dispatcher),
+			(topic) -> TopicRole.source(topic).with(Duration.ZERO, this.rank), new LaneSorter(this.dispatcher),
 			new ByteBudget(BUFFER, () -> {
 			}), new IntakeCounts(), this.clock, () -> {
 			});
 
-	private final Feed feed = this.intake.feed();
+	private final FetchFlowControl feed = this.intake.feed();
 
 	private long otherLag;
 
@@ -141,7 +141,7 @@ class ReadAheadTests {
 		begin(40);
 		run(4000);
 
-		this.intake.present(HOT).reading().assignment().queues().pause(true);
+		this.intake.present(HOT).reading().range().queues().pause(true);
 		run(1);
 
 		assertThat(this.feed.paused()).containsExactly(HOT);

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.range.Assignment;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.NoAnswers;
@@ -34,8 +34,8 @@ class AttemptTests {
 
 	private final NoAnswers answers = new NoAnswers();
 
-	private final Assignment assignment = Records
-		.assignment(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
+	private final PartitionRange range = Records
+		.range(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
 		}));
 
 	private long offset;
@@ -133,13 +133,13 @@ class AttemptTests {
 		Attempt attempt = start();
 		attempt.enter();
 		this.clock.advance(Duration.ofSeconds(30));
-		assertThat(attempt.isOverstaying(this.clock.nanoTime())).as("overdue").isFalse();
+		assertThat(attempt.isOverdueAfterResult(this.clock.nanoTime())).as("overdue").isFalse();
 
 		attempt.claim();
-		assertThat(attempt.isOverstaying(this.clock.nanoTime() - 1)).isFalse();
-		assertThat(attempt.isOverstaying(this.clock.nanoTime())).isTrue();
+		assertThat(attempt.isOverdueAfterResult(this.clock.nanoTime() - 1)).isFalse();
+		assertThat(attempt.isOverdueAfterResult(this.clock.nanoTime())).isTrue();
 		attempt.leave();
-		assertThat(attempt.isOverstaying(this.clock.nanoTime())).isFalse();
+		assertThat(attempt.isOverdueAfterResult(this.clock.nanoTime())).isFalse();
 	}
 
 	@Test
@@ -260,7 +260,7 @@ class AttemptTests {
 				hits.addAndGet(Thread.currentThread().isInterrupted() ? 1 : 0);
 				attempt.leave();
 				Records.settle(attempt.delivery());
-				this.assignment.ledger().advance();
+				this.range.ledger().advance();
 			}
 			current.set(null);
 		});
@@ -283,7 +283,7 @@ class AttemptTests {
 	}
 
 	private Delivery admit() {
-		return this.assignment.admit(Records.record(Records.partition(0), this.offset++, 10), RecordContext.DEFAULT,
+		return this.range.admit(Records.record(Records.partition(0), this.offset++, 10), RecordContext.DEFAULT,
 				this.clock.nanoTime());
 	}
 

@@ -16,7 +16,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Provenance;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.testkit.Broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,7 +25,7 @@ class IdentityRuleTests {
 
 	private static final IdentityRule BILLING = new IdentityRule("billing", IdentityRule.RECORD);
 
-	private static final Stage SOURCE = Stage.source("trips");
+	private static final TopicRole SOURCE = TopicRole.source("trips");
 
 	@Test
 	void copyInTheSourceTopicHasTheIdentityOfItsOriginal() {
@@ -100,7 +100,7 @@ class IdentityRuleTests {
 		assertThat(byKey.of(record(1, 5, "charge-7", "first", null), SOURCE))
 			.isEqualTo(byKey.of(record(2, 6, "charge-7", "again", null), SOURCE))
 			.isNotEqualTo(byKey.of(record(2, 6, "charge-8", "again", null), SOURCE))
-			.isNotEqualTo(byKey.of(record(1, 5, "charge-7", "first", null), Stage.source("refunds")));
+			.isNotEqualTo(byKey.of(record(1, 5, "charge-7", "first", null), TopicRole.source("refunds")));
 		assertThat(byHeader.of(record(1, 5, null, "first", "charge-7"), SOURCE))
 			.isEqualTo(byHeader.of(record(2, 6, null, "again", "charge-7"), SOURCE));
 		assertThat(Stream

@@ -50,21 +50,22 @@ class HeaderFormatsTests {
 
 	@Test
 	void damagedHeadersFailNothingAndCountNothingBelowZero() {
-		Map<String, String> whole = new TreeMap<>(
-				Map.of(Origin.HEADER, "trips/0/7/1000", Provenance.SEAL, "trips/1000/1", RetryState.HEADER, "1/2/1000",
-						History.ATTEMPTS, "3", History.MERGES, "1", KafkaHeaders.DLT_ORIGINAL_PARTITION, "abcd",
-						KafkaHeaders.DLT_ORIGINAL_OFFSET, "abcdefgh", KafkaHeaders.DLT_ORIGINAL_TIMESTAMP, "abcdefgh"));
+		Map<String, String> whole = new TreeMap<>(Map.of(Origin.HEADER, "trips/0/7/1000", Provenance.SEAL,
+				"trips/1000/1", RetryState.HEADER, "1/2/1000", HeaderHistory.ATTEMPTS, "3", HeaderHistory.MERGES, "1",
+				KafkaHeaders.DLT_ORIGINAL_PARTITION, "abcd", KafkaHeaders.DLT_ORIGINAL_OFFSET, "abcdefgh",
+				KafkaHeaders.DLT_ORIGINAL_TIMESTAMP, "abcdefgh"));
 		Fuzz.check("damaged headers", (fuzz) -> {
 			Headers headers = new RecordHeaders();
 			whole.forEach((name, value) -> headers.add(name, Broker.bytes(fuzz.oneOf(Arrays.asList(value, value, value,
 					fuzz.damage(value), "ü" + value.substring(Math.min(2, value.length())), null)))));
 			ConsumerRecord<byte[], byte[]> record = record(1000, headers);
 
-			for (Stage stage : List.of(Stage.source("trips"), Stage.side("trips"), Stage.merge("trips"))) {
-				History history = stage.history(record);
-				RetryState state = stage.retryState(record);
-				assertThat(LongStream.of(history.attempts(), history.mergesOf(record), stage.origin(record).offset(),
-						stage.original(record).partition(), (state != null) ? state.faults() : 0))
+			for (TopicRole role : List.of(TopicRole.source("trips"), TopicRole.side("trips"),
+					TopicRole.merge("trips"))) {
+				HeaderHistory history = role.history(record);
+				RetryState state = role.retryState(record);
+				assertThat(LongStream.of(history.attempts(), history.mergesOf(record), role.origin(record).offset(),
+						role.original(record).partition(), (state != null) ? state.faults() : 0))
 					.allMatch((number) -> number >= 0);
 			}
 		});

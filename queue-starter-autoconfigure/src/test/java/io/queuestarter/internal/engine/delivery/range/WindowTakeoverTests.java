@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.headers.Stage;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
@@ -25,10 +25,10 @@ class WindowTakeoverTests {
 	}, (delivery, slot) -> true, () -> {
 	});
 
-	private Assignment begin(Progress progress, AckedSetCodec codec) {
+	private PartitionRange begin(Progress progress, AckedSetCodec codec) {
 		ByteBudget bytes = new ByteBudget(1L << 40, () -> {
 		});
-		return new Assignment(Records.partition(0), Stage.source("orders"), progress, Integer.MAX_VALUE, codec,
+		return new PartitionRange(Records.partition(0), TopicRole.source("orders"), progress, Integer.MAX_VALUE, codec,
 				PartitionTasks.of(this.dispatcher.open(0)), bytes, bytes, () -> {
 				});
 	}
@@ -36,7 +36,7 @@ class WindowTakeoverTests {
 	/** Every twentieth record waits for its next attempt, all others are done. */
 	@Test
 	void nextOwnerOfAFullWindowGoesOn() {
-		Assignment first = begin(new Progress(0, AckedSet.EMPTY, -1), new AckedSetCodec());
+		PartitionRange first = begin(new Progress(0, AckedSet.EMPTY, -1), new AckedSetCodec());
 		long offset = 0;
 		while (!first.window().isFull()) {
 			Delivery delivery = first.admit(Records.record(Records.partition(0), offset, 1), RecordContext.DEFAULT, 0);
@@ -46,9 +46,9 @@ class WindowTakeoverTests {
 			offset++;
 		}
 		first.ledger().advance();
-		OffsetAndMetadata commit = Objects.requireNonNull(first.stretches().commit());
+		OffsetAndMetadata commit = Objects.requireNonNull(first.ranges().commit());
 
-		Assignment next = begin(new Progress(commit.offset(),
+		PartitionRange next = begin(new Progress(commit.offset(),
 				AckedSetCodec.decode(commit.offset(), commit.metadata()).orElseThrow(), -1), new AckedSetCodec());
 
 		assertThat(next.outstanding()).isZero();
@@ -63,13 +63,13 @@ class WindowTakeoverTests {
 			}
 			again++;
 		}
-		assertThat(Objects.requireNonNull(next.stretches().commit()).metadata()).isEqualTo(commit.metadata());
+		assertThat(Objects.requireNonNull(next.ranges().commit()).metadata()).isEqualTo(commit.metadata());
 	}
 
 	/** The window of one that has a hole at its end: an aborted transaction, say. */
 	@Test
 	void nextOwnerOfAWindowWithAHoleGoesOn() {
-		Assignment first = begin(new Progress(0, AckedSet.EMPTY, -1), new AckedSetCodec());
+		PartitionRange first = begin(new Progress(0, AckedSet.EMPTY, -1), new AckedSetCodec());
 		for (long offset = 0; offset < 20_000; offset++) {
 			Delivery delivery = first.admit(Records.record(Records.partition(0), offset, 1), RecordContext.DEFAULT, 0);
 			if (offset % 20 != 0) {
@@ -78,9 +78,9 @@ class WindowTakeoverTests {
 		}
 		assertThat(first.window().isFull()).isFalse();
 		first.admit(Records.record(Records.partition(0), 30_000, 1), RecordContext.DEFAULT, 0);
-		OffsetAndMetadata commit = Objects.requireNonNull(first.stretches().commit());
+		OffsetAndMetadata commit = Objects.requireNonNull(first.ranges().commit());
 
-		Assignment next = begin(new Progress(commit.offset(),
+		PartitionRange next = begin(new Progress(commit.offset(),
 				AckedSetCodec.decode(commit.offset(), commit.metadata()).orElseThrow(), -1), new AckedSetCodec());
 
 		assertThat(next.outstanding()).isZero();
@@ -90,7 +90,7 @@ class WindowTakeoverTests {
 	/** A broker that allows less metadata refuses a commit when nothing is open. */
 	@Test
 	void shorterCommitsStopNobody() {
-		Assignment first = begin(new Progress(0, AckedSet.EMPTY, -1), new AckedSetCodec());
+		PartitionRange first = begin(new Progress(0, AckedSet.EMPTY, -1), new AckedSetCodec());
 		long offset = 0;
 		while (!first.window().isFull()) {
 			Delivery delivery = first.admit(Records.record(Records.partition(0), offset, 1), RecordContext.DEFAULT, 0);
@@ -102,7 +102,7 @@ class WindowTakeoverTests {
 		Progress progress = first.progress();
 		AckedSetCodec shorter = new AckedSetCodec();
 		shorter.shorten();
-		Assignment next = begin(progress, shorter);
+		PartitionRange next = begin(progress, shorter);
 
 		assertThat(next.outstanding()).isZero();
 		assertThat(next.window().isFull()).isFalse();

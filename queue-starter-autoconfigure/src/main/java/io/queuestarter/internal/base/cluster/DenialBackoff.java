@@ -1,0 +1,89 @@
+package io.queuestarter.internal.base.cluster;
+
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a background check repeats a denied request. <em>Thread-safe.</em>
+ */
+/*
+ * Each denied request adds a line to the brokers' audit log, so the pauses between them
+ * grow. But lists of topics and groups leave out what is denied without logging it. A
+ * resource that holds state exists, so it appears there as soon as it is granted.
+ */
+final class DenialBackoff {
+
+	private static final long LIST_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+	private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+	private final LongSupplier nanoTime;
+
+	private final Map<String, Denial> denials = new ConcurrentHashMap<>();
+
+	/** Volatile; two threads may both list. */
+	private volatile @Nullable Listing listing;
+
+	DenialBackoff(LongSupplier nanoTime) {
+		this.nanoTime = nanoTime;
+	}
+
+	/**
+	 * The last denial for a resource, or null if it is time to ask.
+	 * @param visible lists the resources that may be described
+	 */
+	@Nullable ClusterException standing(String name, Supplier<Set<String>> visible) {
+		Denial denial = this.denials.get(name);
+		if (denial == null) {
+			return null;
+		}
+		long now = this.nanoTime.getAsLong();
+		long pause = Math.min(LONGEST_NANOS, 2 * LIST_NANOS + denial.lastNanos() - denial.firstNanos());
+		long waited = now - denial.lastNanos();
+		boolean isDue = waited >= pause || (waited >= LIST_NANOS && listed(visible, now).contains(name));
+		return isDue ? null : denial.error();
+	}
+
+	private Set<String> listed(Supplier<Set<String>> visible, long now) {
+		Listing last = this.listing;
+		if (last == null || now - last.nanos() >= LIST_NANOS) {
+			// If the list fails, it is not requested again at once.
+			this.listing = new Listing(Set.of(), now);
+			last = new Listing(visible.get().stream().filter(this.denials::containsKey).collect(Collectors.toSet()),
+					now);
+			this.listing = last;
+		}
+		return last.names();
+	}
+
+	/** Sends a request, and notes whether it was denied or refused. */
+	<T> T note(String name, Supplier<T> request) {
+		try {
+			T answer = request.get();
+			this.denials.remove(name);
+			return answer;
+		}
+		catch (ClusterException ex) {
+			if (ex.isDenied() || ex.isRefused()) {
+				long now = this.nanoTime.getAsLong();
+				this.denials.merge(name, new Denial(ex, now, now),
+						(first, next) -> new Denial(ex, first.firstNanos(), now));
+			}
+			throw ex;
+		}
+	}
+
+	private record Denial(ClusterException error, long firstNanos, long lastNanos) {
+	}
+
+	private record Listing(Set<String> names, long nanos) {
+	}
+
+}

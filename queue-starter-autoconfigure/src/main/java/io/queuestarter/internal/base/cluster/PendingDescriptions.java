@@ -1,0 +1,15 @@
+package io.queuestarter.internal.base.cluster;
+
+import java.util.Map;
+
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.KafkaFuture;
+
+/**
+ * Answers to come about topics. They complete on the thread of the admin client.
+ *
+ * @param cluster id of the cluster
+ * @param topics descriptions by name
+ */
+public record PendingDescriptions(KafkaFuture<String> cluster, Map<String, KafkaFuture<TopicDescription>> topics) {
+}

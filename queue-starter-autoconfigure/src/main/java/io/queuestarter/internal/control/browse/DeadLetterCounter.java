@@ -1,0 +1,145 @@
+package io.queuestarter.internal.control.browse;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+
+/**
+ * Counts the unresolved dead letters of the queues on one cluster. Callers take turns,
+ * and each continues where the last one stopped. <em>Thread-safe.</em>
+ */
+final class DeadLetterCounter {
+
+	private static final Duration TURN = Duration.ofSeconds(2);
+
+	private final KafkaCluster cluster;
+
+	private final Scanners scanners;
+
+	private final Semaphore turn = new Semaphore(1, true);
+
+	/**
+	 * By queue id. Only for the caller whose turn it is.
+	 */
+	private final Map<String, Map<TopicPartition, PartitionCount>> counts = new HashMap<>();
+
+	DeadLetterCounter(KafkaCluster cluster, Scanners scanners) {
+		this.cluster = cluster;
+		this.scanners = scanners;
+	}
+
+	/**
+	 * Counts until all sources are complete or the time of a request is over.
+	 */
+	Map<LetterSource, SourceOverview> count(List<LetterSource> sources, boolean isQuiet) {
+		Map<LetterSource, SourceOverview> found = new HashMap<>();
+		List<LetterSource> open = new ArrayList<>(sources);
+		Deadline deadline = this.scanners.deadline();
+		try {
+			boolean hasAdvanced = false;
+			do {
+				hasAdvanced |= takeTurn(open, found, isQuiet);
+				open.removeIf((source) -> !Objects.requireNonNull(found.get(source)).isCounting());
+			}
+			while (!open.isEmpty() && !deadline.isOver());
+			if (!open.isEmpty() && !hasAdvanced) {
+				throw new BrowseException("No dead letter could be read within kafka-queue.dlq.search.timeout", null);
+			}
+		}
+		catch (QueueException ex) {
+			open.forEach((source) -> found.put(source, new SourceOverview(List.of(), ex)));
+		}
+		return found;
+	}
+
+	/**
+	 * Returns whether any offset was read.
+	 */
+	private boolean takeTurn(List<LetterSource> sources, Map<LetterSource, SourceOverview> found, boolean isQuiet) {
+		if (!this.scanners.acquire(this.turn)) {
+			throw new BrowseException(
+					"Another count of the dead letters took longer than kafka-queue.dlq.search.timeout", null);
+		}
+		try {
+			return this.scanners.lend(this.cluster, (scanner) -> {
+				LetterLogs logs = new LetterLogs(this.cluster, sources, this.scanners.deadline().remaining(), isQuiet);
+				Map<LetterSource, Map<TopicPartition, PartitionCount>> current = new HashMap<>();
+				for (LetterSource source : sources) {
+					try {
+						current.put(source, renew(source, logs.of(source, scanner)));
+					}
+					catch (QueueException ex) {
+						found.put(source, new SourceOverview(List.of(), ex));
+					}
+				}
+				boolean hasAdvanced = scan(current.values(), scanner);
+				current.forEach((source, partitions) -> found.put(source, overview(source, partitions)));
+				return hasAdvanced;
+			});
+		}
+		finally {
+			this.turn.release();
+		}
+	}
+
+	private Map<TopicPartition, PartitionCount> renew(LetterSource source, Map<TopicPartition, LetterLog> logs) {
+		Map<TopicPartition, PartitionCount> earlier = this.counts.getOrDefault(source.queue(), Map.of());
+		Map<TopicPartition, PartitionCount> current = new HashMap<>();
+		LetterStatistics.Names names = new LetterStatistics.Names();
+		logs.forEach((partition, log) -> current.put(partition,
+				new PartitionCount(source, log, earlier.get(partition), names)));
+		this.counts.put(source.queue(), current);
+		return current;
+	}
+
+	/**
+	 * One scan serves all queues, also those that share a topic.
+	 */
+	private boolean scan(Collection<Map<TopicPartition, PartitionCount>> queues, Supplier<LetterScanner> scanner) {
+		Map<TopicPartition, List<PartitionCount>> readers = new HashMap<>();
+		Map<TopicPartition, Long> starts = new HashMap<>();
+		Map<TopicPartition, Long> ends = new HashMap<>();
+		queues.forEach((partitions) -> partitions.forEach((partition, count) -> {
+			if (count.wanted().size() > 0) {
+				readers.computeIfAbsent(partition, (key) -> new ArrayList<>()).add(count);
+				starts.merge(partition, count.wanted().start(), Math::min);
+				ends.merge(partition, count.wanted().end(), Math::max);
+			}
+		}));
+		if (readers.isEmpty()) {
+			return false;
+		}
+		Scan scan = scanner.get()
+			.scan(starts, ends, Long.MAX_VALUE, this.scanners.deadline().within(TURN).remaining(), (letter) -> {
+				readers.getOrDefault(letter.partition(), List.of()).forEach((count) -> count.add(letter));
+				return ScanDecision.NEXT;
+			});
+		scan.next()
+			.forEach((partition, next) -> readers.getOrDefault(partition, List.of())
+				.forEach((count) -> count.reached(next)));
+		return !scan.next().equals(starts);
+	}
+
+	private static SourceOverview overview(LetterSource source, Map<TopicPartition, PartitionCount> partitions) {
+		Map<String, List<PartitionCount>> byTopic = new HashMap<>();
+		partitions.forEach((partition,
+				count) -> byTopic.computeIfAbsent(partition.topic(), (topic) -> new ArrayList<>()).add(count));
+		return new SourceOverview(source.topics()
+			.stream()
+			.sorted()
+			.map((topic) -> PartitionCount.overview(topic, byTopic.getOrDefault(topic, List.of())))
+			.toList(), null);
+	}
+
+}

@@ -1,0 +1,70 @@
+package io.queuestarter.internal.control.browse;
+
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/**
+ * Causes and times of some dead letters. <em>Not thread-safe.</em>
+ */
+final class LetterStatistics {
+
+	private final Map<String, Long> byException = new HashMap<>();
+
+	private final Map<String, Long> byReason = new HashMap<>();
+
+	private final LongSummaryStatistics times = new LongSummaryStatistics();
+
+	private long others;
+
+	void add(DeadLetter letter, LetterSource source, Names names) {
+		if (source.owns(letter)) {
+			this.byException.merge(names.exceptions().of(letter.kind()), 1L, Long::sum);
+			this.byReason.merge(names.reasons().of(Objects.requireNonNullElse(letter.reason(), DeadLetter.UNKNOWN)), 1L,
+					Long::sum);
+			this.times.accept(letter.record().timestamp());
+		}
+		else if (!ResolvedNotes.isNote(letter)) {
+			this.others++;
+		}
+	}
+
+	/** Enters the names of this tally for the next count. */
+	void keepIn(Names names) {
+		this.byException.keySet().forEach(names.exceptions()::of);
+		this.byReason.keySet().forEach(names.reasons()::of);
+	}
+
+	void add(LetterStatistics more) {
+		more.byException.forEach((exception, count) -> this.byException.merge(exception, count, Long::sum));
+		more.byReason.forEach((reason, count) -> this.byReason.merge(reason, count, Long::sum));
+		this.times.combine(more.times);
+		this.others += more.others;
+	}
+
+	TopicOverview overview(String topic, int partitions, long scanned, long toScan) {
+		long depth = this.times.getCount();
+		return new TopicOverview(topic, partitions, depth,
+				(depth > 0) ? Instant.ofEpochMilli(this.times.getMin()) : null,
+				(depth > 0) ? Instant.ofEpochMilli(this.times.getMax()) : null, new TreeMap<>(this.byException),
+				new TreeMap<>(this.byReason), depth, this.others, scanned == toScan, scanned, toScan);
+	}
+
+	/**
+	 * The names in all tallies of a queue.
+	 *
+	 * @param exceptions those of exceptions
+	 * @param reasons those of reasons
+	 */
+	record Names(CountedNames exceptions, CountedNames reasons) {
+
+		Names() {
+			this(new CountedNames(), new CountedNames());
+		}
+
+	}
+
+}

@@ -1,0 +1,303 @@
+package io.queuestarter.internal.control.commands;
+
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The commands that one commit stores, and their format.
+ *
+ * @param queue id of the queue that wrote the commit, or {@code null} in format version 2
+ * @param source the source topic that the commands are for, or {@code null} before format
+ * version 11
+ * @param writers for each instance that changed the commit lately, the revision of its
+ * last change
+ * @param commands the commands, also those that are over
+ * @param unreadable other lines, which are written again as they are
+ */
+/*
+ * Each line has six URL-encoded fields: action, target, start, end, author and reason.
+ * The first line is a heading, with the format version as its target, the queue as its
+ * author and the writers as its reason. It has the shape of a command that ended in 1970,
+ * so readers of version 2 skip it and follow the others. The second line has the same
+ * shape, with the source topic as its author and that topic's identity as its reason.
+ *
+ * Version 2 erases lines with an action that it does not know. So a later action has the
+ * shape of a RETRY of no record, with action, value and target in the second field.
+ */
+record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<String, Long> writers,
+		List<Command> commands, List<String> unreadable) {
+
+	static final CommandMetadata EMPTY = new CommandMetadata(null, null, Map.of(), List.of(), List.of());
+
+	private static final String SOURCE = "source";
+
+	private static final String VERSION = "qc3";
+
+	private static final Pattern HEADING = Pattern.compile("PAUSE qc[0-9]+ 1970-");
+
+	private static final Pattern WRITER = Pattern.compile("([0-9a-z]+)-([0-9a-z]{1,12})");
+
+	private static final int FIELDS = 6;
+
+	/** Bounds the heading. */
+	private static final int MOST_WRITERS = 12;
+
+	/** Length of a writer in the heading. */
+	private static final int WRITER_LENGTH = 17;
+
+	/** Length of a pause of the whole queue, with the shortest texts. */
+	private static final int PAUSE_LENGTH = 140;
+
+	private static final String CUT = "...";
+
+	/** A sheet with only a heading, which is older than any other. */
+	static CommandMetadata emptyOf(String queue) {
+		return new CommandMetadata(queue, null, Map.of(), List.of(), List.of());
+	}
+
+	static CommandMetadata of(@Nullable OffsetAndMetadata commit) {
+		List<String> lines = (commit != null) ? commit.metadata().lines().filter((line) -> !line.isBlank()).toList()
+				: List.of();
+		String queue = null;
+		Source source = null;
+		Map<String, Long> writers = new HashMap<>();
+		List<Command> commands = new ArrayList<>();
+		List<String> unreadable = new ArrayList<>();
+		for (String line : lines) {
+			Command command = read(line);
+			if (HEADING.matcher(line).lookingAt()) {
+				if (command == null || !command.target().equals(VERSION)) {
+					return new CommandMetadata(null, null, Map.of(), List.of(), lines);
+				}
+				queue = command.by();
+				WRITER.matcher(command.reason())
+					.results()
+					.forEach((writer) -> writers.put(writer.group(1),
+							Long.parseLong(writer.group(2), Character.MAX_RADIX)));
+			}
+			else if (command != null && command.target().equals(SOURCE) && Instant.EPOCH.equals(command.until())) {
+				source = new Source(command.by(), command.reason().stripTrailing());
+			}
+			else if (command != null) {
+				commands.add(command);
+			}
+			else {
+				unreadable.add(line);
+			}
+		}
+		return new CommandMetadata(queue, source, writers, commands, unreadable);
+	}
+
+	/** Returns null if the line is no command. */
+	private static @Nullable Command read(String line) {
+		try {
+			List<String> fields = Stream.of(line.split(" ", -1))
+				.map((field) -> URLDecoder.decode(field, StandardCharsets.UTF_8))
+				.toList();
+			if (fields.size() != FIELDS) {
+				return null;
+			}
+			Command command = new Command(Command.Action.valueOf(fields.get(0)), fields.get(1),
+					Instant.parse(fields.get(2)), fields.get(3).isEmpty() ? null : Instant.parse(fields.get(3)),
+					fields.get(4), fields.get(5));
+			boolean isPlain = command.action() == Command.Action.PAUSE
+					|| (command.action().isForRecord() && command.target().matches("[^ ]+@[0-9]{1,18}"));
+			return isPlain ? command : unwrap(command);
+		}
+		catch (DateTimeException | IllegalArgumentException ex) {
+			return null;
+		}
+	}
+
+	private static @Nullable Command unwrap(Command line) {
+		String[] parts = line.target().split(" ", 3);
+		if (line.action() != Command.Action.RETRY || parts.length != 3) {
+			return null;
+		}
+		Command.Action action = (parts[0].equals(Command.Action.CANCEL_JOB.name()) && parts[2].equals(Command.SEARCH))
+				? Command.Action.END_SEARCH : Command.Action.valueOf(parts[0]);
+		Command command = new Command(action, parts[2], line.since(), line.until(), line.by(), line.reason(),
+				parts[1].isEmpty() ? null : parts[1]);
+		return (isWrapped(command) && (command.action() != Command.Action.LIMIT || LiveSetting.isValid(command)))
+				? command : null;
+	}
+
+	private static boolean isWrapped(Command command) {
+		return command.action() != Command.Action.PAUSE && !command.action().isForRecord();
+	}
+
+	/**
+	 * Writes the sheet.
+	 * @param reservesPause whether to pad it, so that a broker that accepts this text
+	 * also accepts it with a pause of the whole queue
+	 */
+	String text(boolean reservesPause) {
+		String changes = this.writers.entrySet()
+			.stream()
+			.map((writer) -> writer.getKey() + "-" + Long.toString(writer.getValue(), Character.MAX_RADIX))
+			.collect(Collectors.joining("."));
+		int padding = reservesPause ? PAUSE_LENGTH + WRITER_LENGTH * Math.max(0, MOST_WRITERS - this.writers.size())
+				: 0;
+		List<Command> lines = new ArrayList<>();
+		lines.add(ended(VERSION, Objects.requireNonNull(this.queue), changes));
+		if (this.source != null) {
+			lines.add(ended(SOURCE, this.source.topic(), this.source.identity() + " ".repeat(padding)));
+		}
+		lines.addAll(this.commands);
+		return Stream.concat(lines.stream().map(CommandMetadata::write), this.unreadable.stream())
+			.collect(Collectors.joining("\n"));
+	}
+
+	private static Command ended(String target, String author, String reason) {
+		return new Command(Command.Action.PAUSE, target, Instant.EPOCH, Instant.EPOCH, author, reason);
+	}
+
+	private static String write(Command command) {
+		if (isWrapped(command)) {
+			// Version 9 reports an unknown action, but ignores a command for an unknown
+			// job.
+			Command.Action action = (command.action() != Command.Action.END_SEARCH) ? command.action()
+					: Command.Action.CANCEL_JOB;
+			String target = action + " " + Objects.toString(command.value(), "") + " " + command.target();
+			return write(new Command(Command.Action.RETRY, target, command.since(), command.until(), command.by(),
+					command.reason()));
+		}
+		return Stream
+			.of(command.action().name(), command.target(), command.since().toString(),
+					Objects.toString(command.until(), ""), command.by(), command.reason())
+			.map(CommandMetadata::encode)
+			.collect(Collectors.joining(" "));
+	}
+
+	private static String encode(String field) {
+		return URLEncoder.encode(field, StandardCharsets.UTF_8);
+	}
+
+	/** Cuts each author and reason to a number of stored characters. */
+	CommandMetadata shortened(int length) {
+		return with(this.commands.stream()
+			.map((command) -> new Command(command.action(), command.target(), command.since(), command.until(),
+					cut(command.by(), length), cut(command.reason(), length), command.value()))
+			.toList());
+	}
+
+	private static String cut(String text, int length) {
+		if (encode(text).length() <= length) {
+			return text;
+		}
+		StringBuilder kept = new StringBuilder();
+		int room = length - CUT.length();
+		for (int point : text.codePoints().limit(length).toArray()) {
+			room -= encode(Character.toString(point)).length();
+			if (room >= 0) {
+				kept.appendCodePoint(point);
+			}
+		}
+		return kept + CUT;
+	}
+
+	List<Command> inForce(Instant now) {
+		return this.commands.stream().filter((command) -> !command.isOver(now)).toList();
+	}
+
+	/** Whether a command for a target is in force. */
+	boolean has(String target, Instant now) {
+		return inForce(now).stream().anyMatch((command) -> command.target().equals(target));
+	}
+
+	boolean isEmpty(Instant now) {
+		return inForce(now).isEmpty() && this.unreadable.isEmpty();
+	}
+
+	/**
+	 * Whether an unreadable line may be a pause. The heading of a later version is such a
+	 * line.
+	 */
+	boolean mayHidePause() {
+		return this.unreadable.stream()
+			.anyMatch((line) -> line.toUpperCase(Locale.ROOT).contains(Command.Action.PAUSE.name()));
+	}
+
+	/** Replaces the commands for a target, and drops those that are over. */
+	CommandMetadata with(String target, List<Command> added, Instant now) {
+		Stream<Command> others = inForce(now).stream().filter((other) -> !other.target().equals(target));
+		return with(Stream.concat(others, added.stream()).toList());
+	}
+
+	/** Replaces all commands. */
+	CommandMetadata with(List<Command> all) {
+		return new CommandMetadata(this.queue, this.source, this.writers, all, this.unreadable);
+	}
+
+	/**
+	 * Sets the source. If that was created again, its offsets name other records, so the
+	 * commands for them are dropped.
+	 */
+	CommandMetadata forSource(Source current) {
+		boolean isSame = this.source == null || this.source.equals(current);
+		return new CommandMetadata(this.queue, current, this.writers,
+				this.commands.stream().filter((command) -> isSame || !isForSourceRecord(command)).toList(),
+				this.unreadable);
+	}
+
+	boolean isForSourceRecord(Command command) {
+		TopicPartition partition = command.action().isForRecord() ? Command.partitionOf(command.target()) : null;
+		return partition != null && this.source != null && partition.topic().equals(this.source.topic());
+	}
+
+	/** That of the last change, or 0 in format version 2. */
+	long revision() {
+		return this.writers.values().stream().max(Comparator.naturalOrder()).orElse(0L);
+	}
+
+	/** Sets the queue, and notes a change. */
+	CommandMetadata signed(String owner, String writer, long revision) {
+		Map<String, Long> all = new HashMap<>(this.writers);
+		all.put(writer, revision);
+		while (all.size() > MOST_WRITERS) {
+			all.values().remove(Collections.min(all.values()));
+		}
+		return new CommandMetadata(owner, this.source, all, this.commands, this.unreadable);
+	}
+
+	/** Whether the commit was written with knowledge of a change. */
+	boolean follows(String writer, long revision) {
+		Long last = this.writers.get(writer);
+		return (last != null) ? last >= revision
+				: this.writers.size() >= MOST_WRITERS && revision <= Collections.min(this.writers.values());
+	}
+
+	/** Whether another commit has nothing that this one does not know. */
+	boolean covers(CommandMetadata other) {
+		return this.unreadable.containsAll(other.unreadable)
+				&& other.writers.entrySet().stream().allMatch((writer) -> follows(writer.getKey(), writer.getValue()));
+	}
+
+	/**
+	 * A source topic.
+	 *
+	 * @param topic its name
+	 * @param identity what tells it from an earlier topic with that name
+	 */
+	record Source(String topic, String identity) {
+	}
+
+}

@@ -1,0 +1,123 @@
+package io.queuestarter.internal.control.commands;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.settle.Interventions;
+
+/**
+ * Carries out the commands that apply once, and keeps what came of them.
+ * <em>Thread-safe.</em>
+ */
+public final class OneTimeCommands {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(OneTimeCommands.class);
+
+	private final Queue queue;
+
+	/** Results of the commands in force, by id. Written by one thread at a time. */
+	private final Map<String, Integer> results = new ConcurrentHashMap<>();
+
+	/** Volatile; set before the queue starts. */
+	private volatile Function<Command, @Nullable Integer> jobs = (command) -> null;
+
+	OneTimeCommands(Queue queue) {
+		this.queue = queue;
+	}
+
+	/**
+	 * Sets who carries out commands for jobs.
+	 * @param handler returns 1 if it did, 0 if the job refused, or {@code null} if this
+	 * instance does not have the job
+	 */
+	public void jobs(Function<Command, @Nullable Integer> handler) {
+		this.jobs = handler;
+	}
+
+	/**
+	 * What this instance has done.
+	 * @return the number of records or jobs that were affected, by {@link Command#id()}
+	 */
+	public Map<String, Integer> results() {
+		return Map.copyOf(this.results);
+	}
+
+	void follow(List<Command> commands) {
+		this.results.keySet().retainAll(commands.stream().map(Command::id).toList());
+		for (Command command : commands) {
+			Integer result = this.results.containsKey(command.id()) ? null : carryOut(command);
+			if (result != null) {
+				this.results.put(command.id(), result);
+				if (result > 0 && (command.action().isForRecord() || command.action() == Command.Action.GIVE_UP
+						|| command.action() == Command.Action.END_SEARCH)) {
+					LOGGER.warn("Queue '{}': {}", this.queue.id(), command);
+				}
+			}
+		}
+	}
+
+	/** Returns null if this instance cannot carry it out now. */
+	private @Nullable Integer carryOut(Command command) {
+		return switch (command.action()) {
+			case RETRY, DEAD_LETTER, SKIP -> onRecord(command);
+			case GIVE_UP -> this.queue.giveUpPaused(false);
+			case PAUSE_JOB, RESUME_JOB, CANCEL_JOB -> this.jobs.apply(command);
+			case END_SEARCH -> this.queue.endCrashSearches();
+			case PAUSE, LIMIT -> null;
+		};
+	}
+
+	/**
+	 * A new owner may not have polled the record yet, and a record that is being written
+	 * cannot be taken.
+	 */
+	private @Nullable Integer onRecord(Command command) {
+		TopicPartition partition = Command.partitionOf(command.target());
+		List<OpenRecords> ledgers = this.queue.records()
+			.stream()
+			.filter((records) -> records.partition().equals(partition))
+			.toList();
+		boolean isPolled = this.queue.partitions()
+			.stream()
+			.anyMatch((view) -> view.partition().equals(partition) && view.isPolled(command.offset()));
+		List<Delivery> found = new ArrayList<>();
+		ledgers.forEach((records) -> records.forEach((delivery) -> {
+			if (delivery.offset() == command.offset()) {
+				found.add(delivery);
+			}
+		}));
+		if (found.isEmpty()) {
+			return (isPolled && !ledgers.isEmpty()) ? 0 : null;
+		}
+		return actOn(command, found.get(0)) ? 1 : null;
+	}
+
+	/**
+	 * Does with a record what an operator wants. Returns false if the record was settled
+	 * meanwhile, or cannot be dead-lettered.
+	 */
+	private boolean actOn(Command command, Delivery delivery) {
+		Interventions interventions = this.queue.interventionsFor(delivery);
+		String why = command.toString();
+		Destination letters = this.queue.admission().deadLetterOf(delivery);
+		return switch (command.action()) {
+			case RETRY -> interventions.retry(delivery, why);
+			case DEAD_LETTER -> letters != null && interventions.deadLetter(delivery, letters, why);
+			case SKIP -> interventions.skip(delivery, why);
+			default -> throw new IllegalArgumentException("Not for a record: " + command);
+		};
+	}
+
+}

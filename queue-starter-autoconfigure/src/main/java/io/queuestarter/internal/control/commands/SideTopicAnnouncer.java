@@ -1,0 +1,72 @@
+package io.queuestarter.internal.control.commands;
+
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.engine.queue.QueueTopics;
+import io.queuestarter.internal.engine.waiting.SideTopics;
+
+/**
+ * Tells the other instances that a side or schedule topic is in use, by a commit of its
+ * end beside the commands. They read those every two seconds anyway. Without it, they
+ * would find the first scheduled records only with their next survey. <em>Not
+ * thread-safe.</em>
+ */
+final class SideTopicAnnouncer {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(SideTopicAnnouncer.class);
+
+	private final QueueTopics topics;
+
+	private final CommandPlaces places;
+
+	/** Each is tried once, because the survey makes up for a failure. */
+	private final Set<String> announced = new HashSet<>();
+
+	SideTopicAnnouncer(QueueTopics topics, CommandPlaces places) {
+		this.places = places;
+		this.topics = topics;
+	}
+
+	/** Call it after the store was read. Waits for the broker. */
+	void exchange(CommandStore store) {
+		SideTopics side = this.topics.sideTopics();
+		for (String topic : this.topics.sources().stream().flatMap(side::allFor).toList()) {
+			if (store.commits().showsRecords(topic)) {
+				side.read(topic);
+			}
+			else if (side.isRead(topic) && side.toRead().contains(topic) && this.announced.add(topic)) {
+				mark(store, topic);
+			}
+		}
+	}
+
+	private void mark(CommandStore store, String topic) {
+		try {
+			Map<TopicPartition, Long> ends = store.commits()
+				.ends(this.places.cluster().get().topics().quietly().state(topic).partitions());
+			Optional<TopicPartition> used = ends.keySet()
+				.stream()
+				.filter((partition) -> ends.getOrDefault(partition, 0L) > 0)
+				.min(Comparator.comparingInt(TopicPartition::partition));
+			if (used.isPresent()) {
+				CommandMetadata.Source source = this.places.source(topic);
+				store.read();
+				store.commits().advance(ends);
+				store.touch(used.get(), source);
+			}
+		}
+		catch (QueueException ex) {
+			LOGGER.debug("'{}' was not announced; other instances find it within 30 seconds", topic, ex);
+		}
+	}
+
+}

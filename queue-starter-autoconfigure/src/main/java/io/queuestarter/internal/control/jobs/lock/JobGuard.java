@@ -1,0 +1,117 @@
+package io.queuestarter.internal.control.jobs.lock;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.control.jobs.model.Job;
+import io.queuestarter.internal.control.jobs.model.JobFailedException;
+import io.queuestarter.internal.control.jobs.model.PlanEnds;
+
+/**
+ * Checks that a job may move its dead letters: no other job works on them, and their
+ * topics were not deleted or created again since the job or its plan began. <em>Job
+ * thread only.</em>
+ */
+public final class JobGuard {
+
+	private static final Duration POLL = Duration.ofMillis(50);
+
+	private static final Duration LIMIT = Duration.ofSeconds(60);
+
+	private final Job job;
+
+	private final String group;
+
+	private final KafkaCluster cluster;
+
+	private final JobLock lock;
+
+	private final TopicIds ids;
+
+	private final List<TopicPartition> partitions;
+
+	/**
+	 * Reads the topics from the broker.
+	 * @throws JobFailedException if none of them exists
+	 */
+	public JobGuard(Job job, String group, Collection<String> topics, KafkaCluster cluster) {
+		this.job = job;
+		this.group = group;
+		this.cluster = cluster;
+		this.lock = new JobLock(topics);
+		PlanEnds planned = job.request().ends();
+		this.ids = new TopicIds(cluster, topics, (planned != null) ? planned.topics() : Map.of());
+		this.partitions = cluster.topics().partitions(topics);
+		if (this.partitions.isEmpty()) {
+			throw new JobFailedException("No dead-letter topic found for queue '" + job.queue() + "'", null);
+		}
+	}
+
+	/** Rebalance listener for the job's consumer. */
+	public JobLock lock() {
+		return this.lock;
+	}
+
+	/** Partitions of all topics. */
+	public List<TopicPartition> partitions() {
+		return this.partitions;
+	}
+
+	/**
+	 * Waits until all partitions are assigned to this job. Fails if another job owns
+	 * them.
+	 * @return {@code false} if the job was cancelled
+	 */
+	public boolean await(Consumer<byte[], byte[]> consumer) {
+		long limit = this.job.time().nanoTime() + LIMIT.toNanos();
+		while (!this.lock.owns(this.partitions)) {
+			if (this.job.isCancelled()) {
+				return false;
+			}
+			if (this.lock.isDecided()) {
+				JobLock.Owner owner = owner();
+				if (owner != null) {
+					throw lost(owner);
+				}
+			}
+			if (this.job.time().nanoTime() - limit > 0) {
+				throw new JobFailedException(
+						"Group '" + this.group + "' did not assign the dead-letter topics within " + LIMIT, null);
+			}
+			consumer.poll(POLL);
+			consumer.pause(consumer.assignment());
+		}
+		return true;
+	}
+
+	/** Throws if partitions were revoked. Does not ask the broker. */
+	public void check() {
+		if (!this.lock.owns(this.partitions)) {
+			throw lost(owner());
+		}
+	}
+
+	/** Also asks the broker whether a topic was deleted or created again. */
+	public void checkAll() {
+		check();
+		this.ids.check();
+	}
+
+	private JobLock.@Nullable Owner owner() {
+		return JobLock.owner(this.cluster, this.group, this.job.id());
+	}
+
+	private static JobFailedException lost(JobLock.@Nullable Owner owner) {
+		return new JobFailedException("The dead-letter topics are assigned to another job"
+				+ ((owner != null) ? ": " + owner.job() + " on " + owner.instance() + ", host " + owner.host() : ""),
+				null);
+	}
+
+}

@@ -1,0 +1,164 @@
+package io.queuestarter.internal.control.jobs.run;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.jobs.model.Edit;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobRequest;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.control.jobs.model.MergeRules;
+import io.queuestarter.internal.control.jobs.model.SkipReason;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Decides what a job does with each dead letter. A plan asks it, too, so that both agree.
+ * <em>Not thread-safe.</em>
+ */
+public final class LetterSelector {
+
+	private final Queue queue;
+
+	private final JobRequest request;
+
+	private final MergeRules rules;
+
+	private final boolean deletes;
+
+	private final LetterSource source;
+
+	private final Set<String> shared;
+
+	/**
+	 * For a purge of all, the first record of each partition that another queue may need.
+	 */
+	private final Map<TopicPartition, Long> firstKept = new HashMap<>();
+
+	private final Map<String, Boolean> existing = new HashMap<>();
+
+	public LetterSelector(Queue queue, JobRequest request, MergeRules rules, LetterSource source) {
+		this.queue = queue;
+		this.request = request;
+		this.rules = rules;
+		this.deletes = request.isPurgeOfAll();
+		this.source = source;
+		this.shared = QueueControl.of(queue).sharedDeadLetterTopics();
+	}
+
+	/**
+	 * Whether a record is a letter of the queue that the filter matches.
+	 */
+	public boolean selects(DeadLetter letter) {
+		return this.source.owns(letter) && this.request.filter().matches(letter);
+	}
+
+	/**
+	 * Whether a purge of all must leave a record in its topic. Kafka can only delete the
+	 * start of a partition. Call it for each record, in order.
+	 */
+	public boolean keeps(DeadLetter letter) {
+		if (this.deletes && (!this.source.mayDelete(letter)
+				|| (letter.group() == null && this.shared.contains(letter.record().topic())))) {
+			this.firstKept.putIfAbsent(letter.partition(), letter.offset());
+		}
+		return this.firstKept.containsKey(letter.partition());
+	}
+
+	/**
+	 * The offsets below which a purge of all may delete, after it has read up to some
+	 * ends.
+	 */
+	Map<TopicPartition, Long> deletable(Map<TopicPartition, Long> ends) {
+		Map<TopicPartition, Long> limits = new HashMap<>(ends);
+		limits.putAll(this.firstKept);
+		return limits;
+	}
+
+	/**
+	 * Why a letter must not reach the handler of this instance, or null.
+	 */
+	public @Nullable String refusal(DeadLetter letter) {
+		if (this.request.action() == JobAction.PURGE || this.request.target().kind() != JobTarget.Kind.HANDLER) {
+			return null;
+		}
+		Edit edit = this.request.edit();
+		ConsumerRecord<byte[], byte[]> record = (edit != null) ? edit.apply(letter.record()) : letter.record();
+		RecordContext context = this.queue.settings().lanes().rules().of(record.headers());
+		if (!context.isServed()) {
+			return "lane '" + context.lane() + "' is not served here";
+		}
+		long millis = Schedule.millisUntilDue(record, this.queue.time());
+		Instant planned = (this.request.ends() != null) ? this.request.ends().made() : null;
+		boolean wasEarly = millis < 0 && planned != null && this.queue.time().now().plusMillis(millis).isAfter(planned);
+		return (millis > 0) ? "it is scheduled for later" : wasEarly ? "it was not due when the plan was made" : null;
+	}
+
+	/**
+	 * Checks a dead letter.
+	 * @param letter the dead letter
+	 * @return why it must be skipped, or {@code null}
+	 */
+	public @Nullable SkipReason reasonToStay(DeadLetter letter) {
+		if (!CopyFormat.isReadable(letter.record()) && !this.deletes) {
+			return SkipReason.UNREADABLE;
+		}
+		if (this.request.action() == JobAction.PURGE) {
+			return null;
+		}
+		if (letter.merges() >= this.rules.maxMerges()) {
+			return SkipReason.MAX_MERGES;
+		}
+		boolean edited = this.request.edit() != null && this.request.edit().value() != null;
+		if (!edited && DeadLetterHeaders.isStub(letter.record())) {
+			return SkipReason.NO_VALUE;
+		}
+		return (this.request.target().kind() == JobTarget.Kind.TOPIC) ? null : skipsOrigin(letter.originTopic());
+	}
+
+	/**
+	 * Whether services may have forgotten the idempotency key of a dead letter. After a
+	 * merge, only the original record tells when it was first used.
+	 */
+	public boolean isOld(DeadLetter letter) {
+		if (this.request.action() == JobAction.PURGE) {
+			return false;
+		}
+		Instant used = (letter.merges() > 0) ? Instant.ofEpochMilli(Origin.of(letter.record(), true).timestamp())
+				: letter.timestamp();
+		return used.plus(warnAge()).isBefore(this.queue.time().now());
+	}
+
+	Duration warnAge() {
+		return this.rules.warnAge();
+	}
+
+	private @Nullable SkipReason skipsOrigin(@Nullable String origin) {
+		if (origin == null) {
+			return SkipReason.NO_ORIGIN;
+		}
+		if (!this.queue.topics().isSource(origin) && !this.queue.topics().consumes(origin)) {
+			return SkipReason.FOREIGN_ORIGIN;
+		}
+		if (this.request.target().kind() == JobTarget.Kind.SOURCE && !this.existing.computeIfAbsent(origin,
+				(topic) -> this.source.cluster().topics().state(topic).exists())) {
+			return SkipReason.VANISHED_ORIGIN;
+		}
+		return null;
+	}
+
+}

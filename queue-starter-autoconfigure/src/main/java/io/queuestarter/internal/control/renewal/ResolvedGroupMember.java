@@ -1,0 +1,195 @@
+package io.queuestarter.internal.control.renewal;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.TopicAdmin;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.browse.Resolved;
+import io.queuestarter.internal.control.browse.UnreadableCommits;
+import io.queuestarter.internal.control.jobs.lock.JobLock;
+import io.queuestarter.internal.control.jobs.lock.OldestJobAssignor;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * A member of the group that stores a queue's resolved dead letters. It reads nothing,
+ * and yields its partitions to every job. <em>Thread-safe.</em>
+ * <p>
+ * Committing again would not keep these offsets. Once a job has joined the group, Kafka
+ * counts their retention from when its last member left. While a member subscribes to
+ * their topics, they do not expire.
+ */
+public final class ResolvedGroupMember {
+
+	private static final Duration POLL = Duration.ofMillis(200);
+
+	private static final Duration LEAVE = Duration.ofSeconds(5);
+
+	private final Queue queue;
+
+	private final String instance;
+
+	@GuardedBy("this")
+	private @Nullable Member member;
+
+	@GuardedBy("this")
+	private boolean isClosed;
+
+	/** For the thread that keeps. */
+	private boolean hadNoCommits;
+
+	ResolvedGroupMember(Queue queue, String instance) {
+		this.queue = queue;
+		this.instance = instance;
+	}
+
+	/**
+	 * Joins the group if it has offsets and no member. Waits for the broker.
+	 * @throws KafkaException if the last member has failed; the next call starts another
+	 */
+	void keep() {
+		if (this.hadNoCommits && QueueControl.of(this.queue).idle().skips("keeper")) {
+			return;
+		}
+		KafkaCluster cluster = this.queue.cluster();
+		String group = Resolved.group(this.queue.group());
+		Map<TopicPartition, OffsetAndMetadata> commits = cluster.groups().quietly().commits(group);
+		this.hadNoCommits = commits.isEmpty();
+		Set<String> topics = (commits.isEmpty() || mustStayOut(cluster, commits)) ? Set.of()
+				: JobLock.subscription(cluster, group, Set.of());
+		if (!isMember(cluster, topics) && !topics.isEmpty() && cluster.groups().members(group).isEmpty()) {
+			join(new Member(cluster, group, topics));
+		}
+	}
+
+	/**
+	 * With a member in the group, old offsets of a topic that it lacks expire at once,
+	 * and operators cannot delete damaged ones.
+	 */
+	private boolean mustStayOut(KafkaCluster cluster, Map<TopicPartition, OffsetAndMetadata> commits) {
+		TopicAdmin admin = cluster.topics().quietly();
+		// A member subscribes to the topics of the group's other queues, too.
+		Collection<TopicState> committed = admin.states(commits.keySet().stream().map(TopicPartition::topic).toList())
+			.values();
+		return admin.states(this.queue.topics().deadLetters())
+			.values()
+			.stream()
+			.anyMatch((topic) -> topic.isDenied() || (topic.exists() && !topic.allows(AclOperation.READ)))
+				|| !UnreadableCommits.find(committed, commits).stream().allMatch(UnreadableCommits::isNewer);
+	}
+
+	/** Ends a member that has failed or is out of date. */
+	private synchronized boolean isMember(KafkaCluster cluster, Set<String> topics) {
+		Member current = this.member;
+		if (current == null) {
+			return false;
+		}
+		if (current.thread.isAlive() && current.cluster.equals(cluster) && current.topics.equals(topics)) {
+			return true;
+		}
+		this.member = null;
+		current.isWanted = false;
+		current.awaitEnd();
+		if (current.failure != null) {
+			throw current.failure;
+		}
+		return false;
+	}
+
+	private synchronized void join(Member next) {
+		if (!this.isClosed) {
+			this.member = next;
+			next.thread.start();
+		}
+	}
+
+	/** Leaves the group for good, without waiting. */
+	synchronized void close() {
+		this.isClosed = true;
+		if (this.member != null) {
+			this.member.isWanted = false;
+		}
+	}
+
+	/** Waits until the group is left, so that no job waits for a session timeout. */
+	synchronized void awaitClosed() {
+		if (this.member != null) {
+			this.member.awaitEnd();
+		}
+	}
+
+	private record Idle(Consumer<?, ?> consumer) implements ConsumerRebalanceListener {
+
+		@Override
+		public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+			this.consumer.pause(partitions);
+		}
+
+		@Override
+		public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+			// Nothing was read.
+		}
+
+	}
+
+	private final class Member {
+
+		private final KafkaCluster cluster;
+
+		private final Set<String> topics;
+
+		private final Thread thread;
+
+		/** Volatile; cleared once. */
+		private volatile boolean isWanted = true;
+
+		/** Volatile; set once by the member's thread. */
+		private volatile @Nullable KafkaException failure;
+
+		Member(KafkaCluster cluster, String group, Set<String> topics) {
+			this.cluster = cluster;
+			this.topics = topics;
+			this.thread = cluster.threads().create("queue-keeper-" + group, () -> stay(group));
+		}
+
+		private void stay(String group) {
+			// The queue makes the client id unique.
+			Map<String, Object> settings = JobLock.settings(group, JobLock.KEEPER,
+					ResolvedGroupMember.this.instance + "/" + ResolvedGroupMember.this.queue.id(), 0);
+			settings.put(OldestJobAssignor.JOB, OldestJobAssignor.NO_JOB);
+			try (Consumer<byte[], byte[]> consumer = this.cluster.newConsumer(settings)) {
+				consumer.subscribe(this.topics, new Idle(consumer));
+				while (this.isWanted) {
+					consumer.poll(POLL);
+				}
+			}
+			catch (KafkaException ex) {
+				this.failure = ex;
+			}
+		}
+
+		private void awaitEnd() {
+			try {
+				this.thread.join(LEAVE.toMillis());
+			}
+			catch (InterruptedException ex) {
+				Thread.currentThread().interrupt();
+			}
+		}
+
+	}
+
+}

@@ -1,0 +1,128 @@
+package io.queuestarter.internal.control.topics;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.TopicConfig;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.cluster.TopicAdmin;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.engine.consumer.host.LogBounds;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Asks the broker for the start offset, end offset and retention of each assigned
+ * partition. A consumer knows the offsets only of partitions it fetches, not of paused
+ * ones. <em>Thread-safe.</em>
+ */
+public final class LogBoundsReader {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(LogBoundsReader.class);
+
+	private LogBoundsReader() {
+	}
+
+	/**
+	 * Updates the log bounds of all partitions assigned to this instance. Values that the
+	 * broker does not return stay unknown until the next call.
+	 * @param queues the queues
+	 */
+	public static void look(Collection<Queue> queues) {
+		queues.stream().collect(Collectors.groupingBy(Queue::cluster)).forEach(LogBoundsReader::look);
+	}
+
+	/**
+	 * Reads the ends of the partitions that are not fetched, so that their lag still
+	 * grows. Waits for the broker.
+	 * @param cluster the cluster
+	 * @param queues queues that read from it
+	 */
+	public static void lookAtPaused(KafkaCluster cluster, Collection<Queue> queues) {
+		List<TopicPartition> paused = queues.stream()
+			.flatMap((queue) -> queue.partitions().stream())
+			.filter((view) -> view.paused() || view.held() || view.delayedUntil() != null)
+			.map(PartitionView::partition)
+			.distinct()
+			.toList();
+		Map<TopicPartition, Long> ends = paused.isEmpty() ? Map.of()
+				: cluster.topics()
+					.within(Duration.ofSeconds(2))
+					.knownOffsets(paused, OffsetSpec.latest(), cluster.isolation());
+		queues.forEach((queue) -> queue.ends(ends));
+	}
+
+	private static void look(KafkaCluster cluster, List<Queue> queues) {
+		Set<TopicPartition> partitions = new HashSet<>();
+		queues.forEach((queue) -> queue.partitions().forEach((view) -> partitions.add(view.partition())));
+		if (partitions.isEmpty()) {
+			return;
+		}
+		try {
+			Map<TopicPartition, LogBounds> bounds = ask(cluster.topics().quietly(), partitions);
+			queues.forEach((queue) -> queue.logs(bounds));
+		}
+		catch (ClusterException ex) {
+			LOGGER.debug("Could not read offsets or retention from the broker", ex);
+			queues.forEach((queue) -> queue.logs(Map.of()));
+		}
+	}
+
+	private static Map<TopicPartition, LogBounds> ask(TopicAdmin topics, Set<TopicPartition> assigned) {
+		Collection<TopicState> states = topics.states(assigned.stream().map(TopicPartition::topic).toList()).values();
+		Map<String, Config> configs = topics.configs(states);
+		List<TopicPartition> partitions = states.stream()
+			.filter((topic) -> !topic.isDenied())
+			.flatMap((topic) -> topic.partitions().stream())
+			.filter(assigned::contains)
+			.toList();
+		Map<TopicPartition, Long> starts = topics.knownOffsets(partitions, OffsetSpec.earliest(),
+				IsolationLevel.READ_UNCOMMITTED);
+		Map<TopicPartition, Long> ends = topics.knownOffsets(starts.keySet(), OffsetSpec.latest(),
+				IsolationLevel.READ_UNCOMMITTED);
+		// Asked after the ends are known: below them means that a transaction is open.
+		Map<TopicPartition, Long> readable = topics.knownOffsets(ends.keySet(), OffsetSpec.latest(),
+				IsolationLevel.READ_COMMITTED);
+		Map<TopicPartition, LogBounds> bounds = new HashMap<>();
+		for (TopicPartition partition : partitions) {
+			long end = ends.getOrDefault(partition, -1L);
+			long visible = readable.getOrDefault(partition, -1L);
+			Config config = configs.get(partition.topic());
+			long millis = retention(config, TopicConfig.RETENTION_MS_CONFIG);
+			bounds.put(partition, new LogBounds(starts.getOrDefault(partition, -1L), end,
+					(visible >= 0 && visible < end) ? visible : -1, (millis >= 0) ? Duration.ofMillis(millis) : null,
+					retention(config, TopicConfig.RETENTION_BYTES_CONFIG)));
+		}
+		return Map.copyOf(bounds);
+	}
+
+	/** Returns -1 if there is no limit, or if it is unknown. */
+	private static long retention(@Nullable Config config, String name) {
+		String policy = value(config, TopicConfig.CLEANUP_POLICY_CONFIG);
+		String limit = value(config, name);
+		return (policy != null && limit != null && policy.contains(TopicConfig.CLEANUP_POLICY_DELETE))
+				? Long.parseLong(limit) : -1;
+	}
+
+	private static @Nullable String value(@Nullable Config config, String name) {
+		ConfigEntry entry = (config != null) ? config.get(name) : null;
+		return (entry != null) ? entry.value() : null;
+	}
+
+}

@@ -1,0 +1,92 @@
+package io.queuestarter.internal.engine.consumer.client;
+
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Pauses and resumes partitions of one consumer. The container's pauses, such as an
+ * operator's, are kept apart from those of the queue. The container sees only its own. A
+ * partition is fetched when neither side pauses it. <em>Consumer thread only.</em>
+ */
+public final class FetchPauses {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(FetchPauses.class);
+
+	private final String queue;
+
+	private final Consumer<?, ?> consumer;
+
+	private final Set<TopicPartition> byContainer = new HashSet<>();
+
+	private Set<TopicPartition> told = Set.of();
+
+	public FetchPauses(String queue, Consumer<?, ?> consumer) {
+		this.queue = queue;
+		this.consumer = consumer;
+	}
+
+	public void add(Collection<TopicPartition> partitions) {
+		this.byContainer.addAll(partitions);
+	}
+
+	public void remove(Collection<TopicPartition> partitions) {
+		partitions.forEach(this.byContainer::remove);
+	}
+
+	public Set<TopicPartition> byContainer() {
+		return Set.copyOf(this.byContainer);
+	}
+
+	/**
+	 * Passes on the container's pauses with their side partitions, if they have changed.
+	 */
+	public void ifChanged(Function<Set<TopicPartition>, List<TopicPartition>> sidePartitions,
+			java.util.function.Consumer<Set<TopicPartition>> listener) {
+		if (this.byContainer.isEmpty() && this.told.isEmpty()) {
+			return;
+		}
+		Set<TopicPartition> all = new HashSet<>(this.byContainer);
+		if (!all.isEmpty()) {
+			all.addAll(sidePartitions.apply(this.byContainer));
+		}
+		if (!all.equals(this.told)) {
+			this.told = all;
+			listener.accept(all);
+		}
+	}
+
+	/**
+	 * Compares with what the consumer has paused, so a failed call is made up for next
+	 * time. With the consumer protocol, Kafka's client may remove a partition on its own
+	 * thread between the check of the assignment and the call.
+	 */
+	public void apply(Set<TopicPartition> byQueue) {
+		Set<TopicPartition> paused = this.consumer.paused();
+		Set<TopicPartition> wanted = new HashSet<>(byQueue);
+		wanted.addAll(this.byContainer);
+		if (wanted.isEmpty() && paused.isEmpty()) {
+			return;
+		}
+		wanted.retainAll(this.consumer.assignment());
+		Set<TopicPartition> resume = new HashSet<>(paused);
+		resume.removeAll(wanted);
+		wanted.removeAll(paused);
+		try {
+			this.consumer.pause(wanted);
+			this.consumer.resume(resume);
+		}
+		catch (IllegalStateException ex) {
+			LOGGER.debug("Queue '{}' could not pause or resume partitions; next attempt before the next poll",
+					this.queue, ex);
+		}
+	}
+
+}

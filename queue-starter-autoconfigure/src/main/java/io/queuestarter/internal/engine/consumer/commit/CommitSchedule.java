@@ -1,0 +1,122 @@
+package io.queuestarter.internal.engine.consumer.commit;
+
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+
+/**
+ * Schedules the commits of one consumer. <em>Consumer thread only.</em>
+ * <p>
+ * At most one commit is in flight. If it fails or its outcome is unknown, the next one
+ * follows after the commit interval or 100 milliseconds, whichever is shorter.
+ */
+public final class CommitSchedule {
+
+	/** Minimum time between a failed commit and the next. */
+	private static final long REPEAT_NANOS = 100_000_000;
+
+	private final long intervalNanos;
+
+	private Map<OwnedPartition, OffsetAndMetadata> inFlight = Map.of();
+
+	private boolean repeat;
+
+	private long hurriedNanos = Long.MAX_VALUE;
+
+	private long lastNanos;
+
+	private int failures;
+
+	private @Nullable Instant failingSince;
+
+	CommitSchedule(long intervalNanos, long nowNanos) {
+		this.intervalNanos = intervalNanos;
+		this.lastNanos = nowNanos;
+	}
+
+	/** Offsets that the broker is not known to hold. */
+	public static Map<OwnedPartition, OffsetAndMetadata> changes(Collection<OwnedPartition> partitions) {
+		Map<OwnedPartition, OffsetAndMetadata> changes = new HashMap<>();
+		for (OwnedPartition partition : partitions) {
+			OffsetAndMetadata change = partition.change();
+			if (change != null) {
+				changes.put(partition, change);
+			}
+		}
+		return changes;
+	}
+
+	/**
+	 * Converts to the type of Kafka's consumer, and marks each partition's commit as
+	 * sent.
+	 */
+	public static Map<TopicPartition, OffsetAndMetadata> toSend(Map<OwnedPartition, OffsetAndMetadata> changes) {
+		Map<TopicPartition, OffsetAndMetadata> commit = new HashMap<>();
+		changes.forEach((partition, offset) -> {
+			partition.sent(offset);
+			commit.put(partition.id(), offset);
+		});
+		return commit;
+	}
+
+	/**
+	 * Time until the next commit.
+	 * @param nowNanos current time
+	 * @return the nanoseconds, zero or less if it is due; {@link Long#MAX_VALUE} while a
+	 * commit is in flight
+	 */
+	public long nanosUntilDue(long nowNanos) {
+		if (!this.inFlight.isEmpty()) {
+			return Long.MAX_VALUE;
+		}
+		long pause = Math.min(this.intervalNanos, this.repeat ? REPEAT_NANOS : this.hurriedNanos);
+		return this.lastNanos + pause - nowNanos;
+	}
+
+	/** Shortens the interval, except after a failure. */
+	public void hurry(long nanos) {
+		this.hurriedNanos = nanos;
+	}
+
+	/** A commit starts. Without changes, nothing is sent. */
+	void begin(long nowNanos, Map<OwnedPartition, OffsetAndMetadata> changes) {
+		this.lastNanos = nowNanos;
+		this.repeat = false;
+		this.inFlight = changes;
+	}
+
+	void succeeded() {
+		this.inFlight.forEach(OwnedPartition::acknowledged);
+		this.inFlight = Map.of();
+		this.failures = 0;
+		this.failingSince = null;
+	}
+
+	/** The commit failed or its outcome is unknown. */
+	void failed(Instant now) {
+		if (this.failures == 0) {
+			this.failingSince = now;
+		}
+		this.inFlight = Map.of();
+		this.repeat = true;
+		this.failures++;
+	}
+
+	/** Commits that failed since the last success. */
+	int failures() {
+		return this.failures;
+	}
+
+	/** Time of the first failure since the last success, or null. */
+	public @Nullable Instant failingSince() {
+		return this.failingSince;
+	}
+
+}

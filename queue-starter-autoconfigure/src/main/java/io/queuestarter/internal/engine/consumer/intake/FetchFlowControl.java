@@ -1,0 +1,339 @@
+package io.queuestarter.internal.engine.consumer.intake;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntSupplier;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.consumer.client.Positions;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.range.ByteBudget;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+
+/**
+ * Moves the records that one Kafka consumer has polled to ledger and dispatcher, within
+ * the limits, and decides which partitions are paused. <em>Consumer thread only.</em>
+ * <p>
+ * Polled records beyond the limits stay pending. A partition with pending records is
+ * paused unless it {@linkplain ReadAhead reads ahead}, and all are paused while these
+ * records take too much memory. Partitions with pending records share free capacity
+ * evenly.
+ */
+public final class FetchFlowControl {
+
+	private final IntakeLimits limits;
+
+	private final LaneSorter lanes;
+
+	private final IntSupplier buffered;
+
+	private final ByteBudget bytes;
+
+	private final TimeSource time;
+
+	private final Map<TopicPartition, RangeReader> readings = new LinkedHashMap<>();
+
+	/** Partitions with records, or paused by their own limits. */
+	private final Set<RangeReader> busy = new LinkedHashSet<>();
+
+	private int turn;
+
+	private final PriorityGate ranks;
+
+	private final ReadAhead ahead;
+
+	/** Whether all polled records stay pending. */
+	private boolean isHeld;
+
+	/**
+	 * Whether all source partitions are paused because too many records are buffered.
+	 * Ends at half the limit.
+	 */
+	private boolean full;
+
+	/** Bytes of the pending records of all partitions. */
+	private long pendingBytes;
+
+	/**
+	 * Creates a feed without partitions.
+	 * @param buffered number of records in its buffer
+	 * @param bytes size of its unsettled records
+	 */
+	FetchFlowControl(IntakeLimits limits, LaneSorter lanes, IntSupplier buffered, ByteBudget bytes, TimeSource time) {
+		this.limits = limits;
+		this.ranks = new PriorityGate(limits.records());
+		this.ahead = new ReadAhead(bytes, time.nanoTime());
+		this.lanes = lanes;
+		this.buffered = buffered;
+		this.bytes = bytes;
+		this.time = time;
+	}
+
+	/** Begins to read a partition, or another range of it. */
+	void put(RangeReader reading) {
+		this.busy.remove(this.readings.put(reading.id(), reading));
+	}
+
+	void remove(TopicPartition partition) {
+		this.busy.remove(this.readings.remove(partition));
+	}
+
+	public Collection<RangeReader> readings() {
+		return this.readings.values();
+	}
+
+	@Nullable RangeReader reading(TopicPartition partition) {
+		return this.readings.get(partition);
+	}
+
+	/** Partitions that have records. */
+	public Collection<RangeReader> busy() {
+		return this.busy;
+	}
+
+	ByteBudget bytes() {
+		return this.bytes;
+	}
+
+	public void add(RangeReader reading, List<ConsumerRecord<byte[], byte[]>> records) {
+		reading.add(records, this.time);
+		this.busy.add(reading);
+	}
+
+	/**
+	 * Updates the positions after a poll. Must not be called for a poll whose records
+	 * were not accepted.
+	 * @param positions next offset to fetch by partition
+	 */
+	public void reached(Map<TopicPartition, OffsetAndMetadata> positions) {
+		positions.forEach((partition, position) -> {
+			RangeReader owned = this.readings.get(partition);
+			if (owned != null) {
+				reached(owned, position.offset());
+			}
+		});
+	}
+
+	public void reached(RangeReader partition, long position) {
+		partition.reached(position);
+		this.busy.add(partition);
+	}
+
+	/**
+	 * Advances the watermarks, dispatches pending records within the limits, and decides
+	 * which partitions are paused.
+	 */
+	void proceed() {
+		for (RangeReader partition : this.busy) {
+			partition.advance();
+		}
+		if (!this.isHeld) {
+			admit();
+		}
+		int waiting = this.buffered.getAsInt();
+		this.full = this.full ? waiting > this.limits.records() / 2 : waiting >= this.limits.records();
+		this.pendingBytes = 0;
+		for (RangeReader partition : this.busy) {
+			this.pendingBytes += partition.pending().bytes();
+			partition.setPaused(partition.isPaused() ? !hasRoom(partition) : isFull(partition));
+		}
+		this.ahead.choose(this.busy, this.pendingBytes);
+		this.busy.removeIf(RangeReader::isIdle);
+	}
+
+	/** Lets full partitions be fetched while others are at their end. */
+	public void readAhead(Positions positions, long nowNanos) {
+		this.ahead.lookIfDue(readings(), positions::isAtEnd, nowNanos);
+	}
+
+	private void admit() {
+		List<RangeReader> waiting = new ArrayList<>();
+		for (RangeReader partition : this.busy) {
+			if (partition.hasPending()) {
+				waiting.add(partition);
+			}
+		}
+		Collections.rotate(waiting, this.turn++);
+		this.ranks.count(this.busy);
+		boolean progress = true;
+		while (progress && !waiting.isEmpty()) {
+			progress = false;
+			int share = Math.max(1, (this.limits.records() - this.buffered.getAsInt()) / waiting.size());
+			for (RangeReader partition : waiting) {
+				progress |= admit(partition, share);
+			}
+			waiting.removeIf((partition) -> !partition.hasPending());
+		}
+	}
+
+	/** Whether records of a lower priority are buffered or wait for room. */
+	public boolean hasLower() {
+		for (RangeReader partition : this.busy) {
+			if (PriorityGate.isLow(partition)) {
+				return true;
+			}
+		}
+		return false;
+	}
+
+	/** Sets which records may enter the ledger from now on. */
+	void admit(boolean held, int floor) {
+		this.isHeld = held;
+		this.ranks.floor(floor);
+	}
+
+	private boolean admit(RangeReader partition, int share) {
+		int room = partition.isBuffered() ? Math.min(Math.min(share, this.ranks.room(partition)), Math
+			.min(this.limits.records() - this.buffered.getAsInt(), this.limits.partitionRecords() - waiting(partition)))
+				: Integer.MAX_VALUE;
+		if (room <= 0) {
+			return false;
+		}
+		long before = partition.ledger().next();
+		List<Delivery> admitted = partition.admit(room, this.lanes, this.time);
+		this.ranks.buffered(partition, admitted.size());
+		this.lanes.submit(partition.range(), admitted);
+		return partition.ledger().next() != before;
+	}
+
+	/** Records that count towards the partition's limit. */
+	private static int waiting(RangeReader partition) {
+		return partition.isBuffered() ? partition.range().queues().buffered() : 0;
+	}
+
+	private boolean isFull(RangeReader partition) {
+		PartitionRange range = partition.range();
+		return isWaiting(partition) || range.window().isFull() || partition.isOverBytes()
+				|| waiting(partition) >= this.limits.partitionRecords();
+	}
+
+	private boolean hasRoom(RangeReader partition) {
+		PartitionRange range = partition.range();
+		return !isWaiting(partition) && !range.window().isFull() && !partition.isOverBytes()
+				&& waiting(partition) <= this.limits.partitionRecords() / 2;
+	}
+
+	/** Records that were dropped are not polled again before they can be dispatched. */
+	private boolean isWaiting(RangeReader partition) {
+		return partition.hasPending() || partition.isAtEnd() || (partition.nextPending() != null
+				&& (partition.isHeld() || partition.nanosUntilDue(this.time) > 0 || this.ranks.room(partition) <= 0));
+	}
+
+	/** Whether no source partition must be fetched now. */
+	private boolean isClosed() {
+		return this.full || this.ahead.isAtLimit() || isOverPending();
+	}
+
+	private boolean isOverPending() {
+		return this.pendingBytes > this.limits.pendingBytes();
+	}
+
+	/** Whether a partition waits only because of the pending records of others. */
+	public boolean isOverflowing() {
+		return isOverPending() && !this.full && !this.isHeld && !readings().stream().allMatch(RangeReader::isPaused);
+	}
+
+	/** Whether unsettled records leave a good part of the buffer free. */
+	boolean hasSpareBytes() {
+		return this.bytes.held() < this.limits.bytes() / 4 * 3;
+	}
+
+	IntakeLimits limits() {
+		return this.limits;
+	}
+
+	long pendingBytes() {
+		return this.pendingBytes;
+	}
+
+	/**
+	 * Partitions that must not be fetched now.
+	 * @return the partitions
+	 */
+	public List<TopicPartition> paused() {
+		if (isClosed()) {
+			return readings().stream().filter(this::isPaused).map(RangeReader::id).toList();
+		}
+		List<TopicPartition> paused = new ArrayList<>();
+		for (RangeReader partition : this.busy) {
+			if (!partition.wantsRecords()) {
+				paused.add(partition.id());
+			}
+		}
+		return paused;
+	}
+
+	/**
+	 * Whether a partition must not be fetched now.
+	 * @param partition the partition
+	 * @return {@code true} if it is paused by a limit
+	 */
+	public boolean isPaused(RangeReader partition) {
+		return (partition.isBuffered() ? isClosed() : isOverPending()) || !partition.wantsRecords();
+	}
+
+	/**
+	 * Whether a paused partition may resume as soon as records are settled.
+	 * @return {@code true} if there is one
+	 */
+	public boolean isShortOfRoom() {
+		if (isClosed() && this.busy.size() < this.readings.size()) {
+			return true;
+		}
+		for (RangeReader partition : this.busy) {
+			if (isClosed() || (partition.isPaused() && partition.nanosUntilDue(this.time) == 0)) {
+				return true;
+			}
+		}
+		return false;
+	}
+
+	/**
+	 * Time until the next record of a delayed topic may run.
+	 * @return the time, or {@link Long#MAX_VALUE} if no record waits for its time
+	 */
+	public long nanosUntilDue() {
+		long least = Long.MAX_VALUE;
+		for (RangeReader partition : this.busy) {
+			long left = partition.nanosUntilDue(this.time);
+			least = (left > 0) ? Math.min(least, left) : least;
+		}
+		return least;
+	}
+
+	/**
+	 * Whether a partition is paused because its commit metadata has no room for more
+	 * records. No single record in flight makes room, so no signal follows.
+	 */
+	public boolean isCrowded() {
+		for (RangeReader partition : this.busy) {
+			if (partition.isPaused() && !partition.ledger().isFull() && partition.range().window().isFull()) {
+				return true;
+			}
+		}
+		return false;
+	}
+
+	/**
+	 * Whether all assigned partitions are paused, and there is at least one.
+	 * @return {@code true} if a fetch would return nothing
+	 */
+	public boolean isAllPaused() {
+		if (this.readings.isEmpty() || isClosed()) {
+			return !this.readings.isEmpty() && readings().stream().allMatch(this::isPaused);
+		}
+		return this.busy.size() == this.readings.size() && this.busy.stream().noneMatch(RangeReader::wantsRecords);
+	}
+
+}

@@ -1,0 +1,110 @@
+package io.queuestarter.internal.engine.consumer.intake;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.internal.engine.consumer.client.Positions;
+
+/**
+ * Drops pending records that keep other partitions from being fetched. The consumer is
+ * set back, and polls them again when their partition has room. <em>Consumer thread
+ * only.</em>
+ */
+/*
+ * A poll is limited in records, not in bytes, and returns them decompressed. So the feed
+ * stops polling while its pending records exceed a limit. Those of a slow, delayed or
+ * paused partition would then stop all others. Fetching twice has a price, so while the
+ * handlers have enough to do, they first get some time to make room.
+ */
+public final class PendingRecordEvictor {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(PendingRecordEvictor.class);
+
+	private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+	/** Time without a dispatched record after which the patience ends early. */
+	private static final long STANDSTILL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+	private final Consumer<?, ?> consumer;
+
+	private final FetchFlowControl feed;
+
+	/** Last time at which no partition waited for the pending records of others. */
+	private long clearNanos;
+
+	private long bytes;
+
+	/** Last time at which the pending bytes changed. */
+	private long changedNanos;
+
+	public PendingRecordEvictor(Consumer<?, ?> consumer, FetchFlowControl feed, long nowNanos) {
+		this.consumer = consumer;
+		this.feed = feed;
+		this.clearNanos = nowNanos;
+	}
+
+	/** Call it between polls, after the feed has accepted the last one. */
+	public void look(long nowNanos) {
+		if (this.bytes != this.feed.pendingBytes()) {
+			this.bytes = this.feed.pendingBytes();
+			this.changedNanos = nowNanos;
+		}
+		if (!this.feed.isOverflowing()) {
+			this.clearNanos = nowNanos;
+		}
+		else if (this.feed.hasSpareBytes() || this.feed.hasLower() || nowNanos - this.clearNanos >= PATIENCE_NANOS
+				|| nowNanos - this.changedNanos >= STANDSTILL_NANOS) {
+			drop();
+			this.clearNanos = nowNanos;
+			this.feed.proceed();
+		}
+	}
+
+	/**
+	 * Cuts the largest down to an even share, until three quarters of the limit are left.
+	 */
+	private void drop() {
+		List<RangeReader> holders = this.feed.readings()
+			.stream()
+			.filter(RangeReader::hasPending)
+			.sorted(Comparator.comparingLong((partition) -> -partition.pending().bytes()))
+			.toList();
+		long allowed = this.feed.limits().pendingBytes() / 4 * 3;
+		long excess = this.bytes - allowed;
+		for (RangeReader partition : holders) {
+			long before = partition.pending().bytes();
+			ConsumerRecord<byte[], byte[]> first = (excess > 0)
+					? partition.pending().firstBeyond(allowed / holders.size()) : null;
+			if (first != null && !wentBack(partition)) {
+				setBack(partition, first);
+				excess -= before - partition.pending().bytes();
+			}
+		}
+	}
+
+	/** The log was truncated. A seek would hide that, and could skip its new records. */
+	private boolean wentBack(RangeReader partition) {
+		long position = new Positions(this.consumer).of(partition.id());
+		return position >= 0 && position < partition.next();
+	}
+
+	/** Seeks first: if that fails, the records must stay. */
+	private void setBack(RangeReader partition, ConsumerRecord<byte[], byte[]> first) {
+		try {
+			this.consumer.seek(partition.id(), new OffsetAndMetadata(first.offset(), first.leaderEpoch(), ""));
+		}
+		catch (IllegalStateException ex) {
+			LOGGER.debug("Could not seek in '{}', which is being revoked", partition.id(), ex);
+			return;
+		}
+		partition.setBack(first);
+	}
+
+}

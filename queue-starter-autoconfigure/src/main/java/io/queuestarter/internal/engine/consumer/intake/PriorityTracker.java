@@ -1,0 +1,80 @@
+package io.queuestarter.internal.engine.consumer.intake;
+
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+
+/**
+ * Finds the highest priority whose records are still to be read. <em>Consumer thread
+ * only.</em>
+ */
+public final class PriorityTracker {
+
+	/** For this long after an assignment, an unknown lag counts as a backlog. */
+	private static final long UNKNOWN_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+	private final Consumer<?, ?> consumer;
+
+	private final Intake intake;
+
+	private final TimeSource time;
+
+	private long assignedNanos;
+
+	public PriorityTracker(Consumer<?, ?> consumer, Intake intake, TimeSource time) {
+		this.consumer = consumer;
+		this.intake = intake;
+		this.time = time;
+	}
+
+	public void assigned() {
+		this.assignedNanos = this.time.nanoTime();
+	}
+
+	/**
+	 * The rank that lower ones wait for.
+	 * @param paused partitions that the container has paused
+	 */
+	public int floor(Set<TopicPartition> paused) {
+		return Math.max(floor(this.intake.feed(), paused), floor(this.intake.gaps(), paused));
+	}
+
+	private int floor(FetchFlowControl feed, Set<TopicPartition> paused) {
+		int floor = Integer.MIN_VALUE;
+		for (RangeReader partition : feed.readings()) {
+			TopicRole role = partition.range().role();
+			if (role.rank() > floor && partition.isBuffered() && !paused.contains(partition.id())
+					&& !isBlocked(partition)
+					&& (partition.hasPending() || partition.range().isBacklog() || hasMore(partition.id()))) {
+				floor = role.rank();
+			}
+		}
+		return floor;
+	}
+
+	/** Whether its further records could not run, even if slots were free. */
+	private boolean isBlocked(RangeReader partition) {
+		PartitionRange range = partition.range();
+		return partition.isHeld() || range.queues().isPaused() || range.window().isFull() || partition.isOverBytes()
+				|| partition.nanosUntilDue(this.time) > 0;
+	}
+
+	private boolean hasMore(TopicPartition partition) {
+		try {
+			long unknown = (this.time.nanoTime() - this.assignedNanos < UNKNOWN_NANOS) ? 1 : 0;
+			return this.consumer.currentLag(partition).orElse(unknown) > 0;
+		}
+		catch (IllegalStateException ex) {
+			// Kafka's client may have removed the partition; the rebalance callback
+			// follows.
+			return false;
+		}
+	}
+
+}

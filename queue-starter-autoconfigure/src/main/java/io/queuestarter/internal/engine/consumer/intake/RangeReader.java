@@ -1,0 +1,251 @@
+package io.queuestarter.internal.engine.consumer.intake;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.ledger.PartitionLedger;
+
+/**
+ * The place at which a consumer reads one range of a partition, and the polled records
+ * that wait there. <em>Consumer thread only.</em>
+ */
+public final class RangeReader {
+
+	private final PartitionRange range;
+
+	private final IntakeCounts counts;
+
+	private final PendingRecords pending = new PendingRecords();
+
+	/** Offset after the last polled record, including offsets without records. */
+	private long reached = -1;
+
+	private boolean paused;
+
+	/** Whether it is fetched although a limit has paused it. */
+	private boolean readsAhead;
+
+	/** Whether the consumer's position belongs to this range. */
+	private boolean isPlaced = true;
+
+	/** Whether older records of the partition go first. */
+	private boolean isHeld;
+
+	/** Number of records that may still enter the ledger. */
+	private long allowed = Long.MAX_VALUE;
+
+	RangeReader(PartitionRange range, IntakeCounts counts) {
+		this.range = range;
+		this.counts = counts;
+	}
+
+	public PartitionRange range() {
+		return this.range;
+	}
+
+	public TopicPartition id() {
+		return this.range.partition();
+	}
+
+	/**
+	 * Whether its records count towards the limits and priorities of the queue's buffer.
+	 */
+	public boolean isBuffered() {
+		return this.range.role().buffer() == TopicRole.Buffer.COMMON;
+	}
+
+	public PartitionLedger<Delivery> ledger() {
+		return this.range.ledger();
+	}
+
+	public boolean isPlaced() {
+		return this.isPlaced;
+	}
+
+	/** The consumer is elsewhere, so nothing may be fetched before {@link #place}. */
+	public void displace() {
+		this.isPlaced = false;
+	}
+
+	/**
+	 * Moves a consumer to the next record. With the leader epoch, it notices if the log
+	 * was truncated below.
+	 */
+	public void place(Consumer<?, ?> consumer) {
+		ConsumerRecord<byte[], byte[]> last = this.pending.last();
+		int epoch = Math.max(this.range.leaderEpoch(), (last != null) ? last.leaderEpoch().orElse(-1) : -1);
+		consumer.seek(id(), new OffsetAndMetadata(next(), (epoch >= 0) ? Optional.of(epoch) : Optional.empty(), ""));
+		this.reached = -1;
+		this.isPlaced = true;
+	}
+
+	/** Records beyond the end of the range belong to another one. */
+	void add(List<ConsumerRecord<byte[], byte[]>> records, TimeSource time) {
+		if (ledger().next() < 0 && !records.isEmpty()) {
+			// Commits the position, even if the records must wait for a long time.
+			ledger().follow(records.get(0).offset());
+		}
+		long end = this.range.end();
+		boolean isInside = records.isEmpty() || records.get(records.size() - 1).offset() < end;
+		this.pending.add(isInside ? records : records.stream().filter((record) -> record.offset() < end).toList(),
+				time);
+	}
+
+	/** Next record that has no place in the ledger yet, or null. */
+	public @Nullable ConsumerRecord<byte[], byte[]> nextPending() {
+		return this.pending.next();
+	}
+
+	/** Time until the next record of a delayed topic may run, or 0. */
+	public long nanosUntilDue(TimeSource time) {
+		return this.pending.nanosUntilDue(this.range.role().delay(), time);
+	}
+
+	public PendingRecords pending() {
+		return this.pending;
+	}
+
+	/** Whether the next record has to wait for memory. */
+	boolean isOverBytes() {
+		ConsumerRecord<byte[], byte[]> next = this.pending.next();
+		return this.range.memory().isOverBytes() || (next != null && this.range.memory().isOverReserve(next));
+	}
+
+	/** The consumer was set back to a pending record, and polls it again. */
+	void setBack(ConsumerRecord<byte[], byte[]> record) {
+		this.pending.dropFrom(record);
+		this.reached = record.offset();
+	}
+
+	/** Lowest offset of the next poll, unless the log went back. */
+	public long next() {
+		ConsumerRecord<byte[], byte[]> last = this.pending.last();
+		return (last != null) ? last.offset() + 1 : ledger().next();
+	}
+
+	/** Expected position of the next poll, or -1 if unknown. */
+	public long expected() {
+		return Math.max(next(), this.reached);
+	}
+
+	/** Whether all records of a gap were polled. */
+	public boolean isAtEnd() {
+		return expected() >= this.range.end();
+	}
+
+	void reached(long position) {
+		if (this.isPlaced) {
+			this.reached = Math.min(position, this.range.end());
+			this.pending.reached(position);
+		}
+	}
+
+	public boolean hasPending() {
+		return !this.pending.isEmpty();
+	}
+
+	/** Whether nothing changes before the next poll. */
+	boolean isIdle() {
+		return !this.paused && this.pending.isEmpty() && ledger().tracked() == 0;
+	}
+
+	boolean isPaused() {
+		return this.paused;
+	}
+
+	void setPaused(boolean paused) {
+		this.paused = paused;
+	}
+
+	boolean readsAhead() {
+		return this.readsAhead;
+	}
+
+	void readAhead(boolean isAhead) {
+		this.readsAhead = isAhead;
+	}
+
+	/** Whether its own limits let it be fetched. */
+	boolean wantsRecords() {
+		return !this.paused || this.readsAhead;
+	}
+
+	public boolean isHeld() {
+		return this.isHeld;
+	}
+
+	public void hold(boolean held) {
+		this.isHeld = held;
+	}
+
+	void allow(long records) {
+		this.allowed = records;
+	}
+
+	/** Whether the search for a deadly record keeps its records out of the ledger. */
+	public boolean isHeldBack() {
+		return this.allowed <= 0;
+	}
+
+	/** Advances the watermark over settled records and offsets without records. */
+	void advance() {
+		ledger().advance();
+		if (this.pending.isEmpty()) {
+			ledger().follow(this.reached);
+		}
+	}
+
+	/**
+	 * Moves pending records to the ledger.
+	 * @param most maximum number of records
+	 * @param lanes determines the lane of a record
+	 * @param time clock
+	 * @return the records to dispatch, without those that wait, move or are settled
+	 */
+	List<Delivery> admit(int most, LaneSorter lanes, TimeSource time) {
+		long nowNanos = time.nanoTime();
+		PartitionLedger<Delivery> ledger = ledger();
+		int redelivered = 0;
+		int otherZone = 0;
+		List<Delivery> admitted = new ArrayList<>(Math.min(most, this.pending.size()));
+		while (admitted.size() < Math.min(most, this.allowed) && !this.isHeld && !this.pending.isEmpty()
+				&& !this.range.window().isFull() && !isOverBytes() && nanosUntilDue(time) == 0) {
+			ConsumerRecord<byte[], byte[]> record = this.pending.first();
+			if (this.range.isSettledBefore(record)) {
+				ledger.appendSettled(record.offset());
+			}
+			else {
+				RecordContext context = lanes.contextOf(record, this.range.role());
+				Delivery delivery = this.range.admit(record, context, nowNanos);
+				if (lanes.admits(delivery)) {
+					admitted.add(delivery);
+				}
+				if (delivery.state() != DeliveryState.SETTLED) {
+					redelivered += this.range.isBegunBefore(record.offset()) ? 1 : 0;
+					otherZone += context.remote() ? 1 : 0;
+				}
+			}
+			this.pending.removeFirst();
+		}
+		this.allowed -= admitted.size();
+		this.counts.admitted(redelivered, otherZone);
+		// Skips restored records, so that the first unsettled record is the head and its
+		// settlement is signalled.
+		ledger.advance();
+		return admitted;
+	}
+
+}

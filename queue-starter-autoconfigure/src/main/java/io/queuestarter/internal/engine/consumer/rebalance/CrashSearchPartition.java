@@ -1,0 +1,61 @@
+package io.queuestarter.internal.engine.consumer.rebalance;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.consumer.client.Positions;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.crash.SearchedPartition;
+import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
+import io.queuestarter.internal.engine.ledger.CrashMark;
+
+/**
+ * What the search for a deadly record knows of a partition. <em>Consumer thread
+ * only.</em>
+ *
+ * @param partition the partition
+ * @param intake reads it
+ * @param positions knows the end of its log
+ * @param time the clock
+ */
+record CrashSearchPartition(OwnedPartition partition, Intake intake, Positions positions,
+		TimeSource time) implements SearchedPartition {
+
+	@Override
+	public PartitionRanges ranges() {
+		return this.partition.ranges();
+	}
+
+	@Override
+	public boolean isClosed() {
+		return this.intake.partition(this.partition.id()) != this.partition;
+	}
+
+	@Override
+	public boolean hasArrivals() {
+		return this.partition.readings()
+			.stream()
+			.anyMatch((reading) -> reading.hasPending() && !reading.isHeld() && reading.nanosUntilDue(this.time) == 0);
+	}
+
+	@Override
+	public boolean isCaughtUp() {
+		return !ranges().isSplit() && ranges().last().outstanding() == 0
+				&& this.partition.reading().nextPending() == null && this.positions.isAtEnd(this.partition.id());
+	}
+
+	@Override
+	public boolean isStored(CrashMark mark) {
+		return this.partition.isStored(mark);
+	}
+
+	@Override
+	public boolean isAheadOfCommit() {
+		return this.partition.isAheadOfCommit();
+	}
+
+	@Override
+	public void admit(long records) {
+		this.partition.allow(records);
+	}
+
+}

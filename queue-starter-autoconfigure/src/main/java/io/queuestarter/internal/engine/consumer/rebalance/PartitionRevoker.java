@@ -1,0 +1,155 @@
+package io.queuestarter.internal.engine.consumer.rebalance;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.consumer.client.Positions;
+import io.queuestarter.internal.engine.consumer.commit.CommitSchedule;
+import io.queuestarter.internal.engine.consumer.commit.LastCommit;
+import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
+import io.queuestarter.internal.engine.crash.CrashSearch;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+
+/**
+ * Hands over revoked partitions: drains them, commits, and remembers their progress in
+ * case they are assigned again. <em>Consumer thread only.</em>
+ */
+public final class PartitionRevoker {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(PartitionRevoker.class);
+
+	/** Time between two checks while draining. */
+	private static final long DRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+	private final ConsumerHost queue;
+
+	private final TimeSource time;
+
+	private final ConsumerSignal signal;
+
+	private final RecreatedTopicDetector topics;
+
+	private final CrashSearch crashes;
+
+	private final LastCommit lastCommit;
+
+	/** Revoked or lost, and not assigned since. */
+	private final Set<TopicPartition> givenUp = new HashSet<>();
+
+	public PartitionRevoker(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, ConsumerSignal signal,
+			RecreatedTopicDetector topics, CrashSearch crashes) {
+		this.queue = queue;
+		this.time = time;
+		this.signal = signal;
+		this.topics = topics;
+		this.crashes = crashes;
+		this.lastCommit = new LastCommit(queue.id(), consumer, time);
+	}
+
+	void received(Collection<TopicPartition> partitions) {
+		partitions.forEach(this.givenUp::remove);
+	}
+
+	/**
+	 * Removes records of lost partitions from a poll. With the consumer protocol, Kafka's
+	 * client reports a loss before it stops returning records of the partition. The next
+	 * owner fetches these records again.
+	 */
+	public ConsumerRecords<byte[], byte[]> owned(ConsumerRecords<byte[], byte[]> records) {
+		return Collections.disjoint(records.partitions(), this.givenUp) ? records
+				: Positions.without(this.givenUp, records);
+	}
+
+	/** Drains and commits all partitions before the consumer leaves its group. */
+	void leave(List<OwnedPartition> partitions) {
+		this.lastCommit.beforeLeaving(drain(partitions));
+	}
+
+	/** Drains and commits partitions that move to another member. */
+	void revoked(List<OwnedPartition> partitions, Collection<TopicPartition> all) {
+		this.lastCommit.beforeRevocation(drain(partitions));
+		this.lastCommit.revoked(all);
+		this.givenUp.addAll(all);
+	}
+
+	/** Drops partitions that another member may already own. */
+	void lost(List<OwnedPartition> partitions, Collection<TopicPartition> all) {
+		partitions.forEach((partition) -> this.crashes.end(partition.ranges()));
+		partitions.forEach((partition) -> partition.ranges().forEachOutstanding(Delivery::letGo));
+		partitions.forEach((partition) -> partition.ranges().advance());
+		partitions.forEach((partition) -> this.queue.memory().remember(partition, true));
+		this.lastCommit.lost(all);
+		this.givenUp.addAll(all);
+		if (!partitions.isEmpty()) {
+			LOGGER.warn("Queue '{}' lost {}; their records in flight run again", this.queue.id(), all);
+		}
+	}
+
+	/**
+	 * Releases waiting records and waits for those in flight. Returns the offsets to
+	 * commit.
+	 */
+	private Map<TopicPartition, OffsetAndMetadata> drain(List<OwnedPartition> partitions) {
+		if (partitions.isEmpty()) {
+			return Map.of();
+		}
+		long start = this.time.nanoTime();
+		Duration limit = this.queue.drainTimeout();
+		int running = letGoIdle(partitions);
+		if (running > 0) {
+			LOGGER.info("Draining {} of queue '{}': {} records in flight, timeout {}",
+					partitions.stream().map(OwnedPartition::id).toList(), this.queue.id(), running, limit);
+		}
+		while (running > 0 && this.time.nanoTime() - start < limit.toNanos()) {
+			this.signal.await(DRAIN_NANOS);
+			running = letGoIdle(partitions);
+		}
+		partitions.forEach((partition) -> this.crashes.end(partition.ranges()));
+		if (running > 0) {
+			LOGGER.warn("{} records of queue '{}' did not finish within {}; they are cancelled and run again", running,
+					this.queue.id(), limit);
+			partitions.forEach((partition) -> partition.ranges().forEachOutstanding(Delivery::letGo));
+		}
+		partitions.forEach((partition) -> partition.ranges().advance());
+		this.topics.confirm(partitions, CommitSchedule.changes(partitions).keySet());
+		this.topics.stamp(partitions);
+		Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(partitions);
+		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
+		Map<TopicPartition, OffsetAndMetadata> commit = CommitSchedule.toSend(changes);
+		// Before the commit, since some partitions may be assigned again meanwhile.
+		partitions.forEach((partition) -> this.queue.memory().remember(partition, false));
+		return commit;
+	}
+
+	/**
+	 * Releases waiting records and returns the number in flight. A processed record
+	 * counts until the ledger has it, since the final commit is built from the ledger.
+	 */
+	private static int letGoIdle(List<OwnedPartition> partitions) {
+		int running = 0;
+		for (OwnedPartition partition : partitions) {
+			partition.ranges().forEachOutstanding(Delivery::letGoIfIdle);
+			running += (int) partition.ranges().sum(PartitionRange::outstanding);
+		}
+		return running;
+	}
+
+}

@@ -1,0 +1,370 @@
+package io.queuestarter.internal.engine.consumer.rebalance;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.WakeupException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.consumer.client.Positions;
+import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
+import io.queuestarter.internal.engine.consumer.intake.Intake;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
+import io.queuestarter.internal.engine.crash.CrashSearch;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.range.Progress;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetText;
+import io.queuestarter.internal.engine.ledger.CrashMark;
+
+/**
+ * Starts assigned partitions: reads their committed offsets, then their records.
+ * <em>Consumer thread only.</em>
+ * <p>
+ * Partitions stay paused until their committed offset is known. Without it, the queue
+ * would rerun settled records and overwrite its saved progress.
+ */
+public final class PartitionStarter {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(PartitionStarter.class);
+
+	/** Maximum wait for a response, inside one poll. */
+	private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+	/** The same if no answer is expected. */
+	private static final Duration BRIEF = Duration.ofMillis(20);
+
+	/** Time between two requests. */
+	public static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	private final ConsumerHost queue;
+
+	private final Consumer<?, ?> consumer;
+
+	private final TimeSource time;
+
+	private final Intake intake;
+
+	private final RecreatedTopicDetector topics;
+
+	private final CrashSearch crashes;
+
+	/** Whether partitions without a committed offset are read from their end. */
+	private final boolean latest;
+
+	private final Set<TopicPartition> waiting = new HashSet<>();
+
+	/** Partitions whose first position must be committed, even without a record. */
+	private final Set<TopicPartition> unplaced = new HashSet<>();
+
+	private long askedNanos;
+
+	public PartitionStarter(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, Intake intake,
+			RecreatedTopicDetector topics, CrashSearch crashes, boolean latest) {
+		this.queue = queue;
+		this.consumer = consumer;
+		this.time = time;
+		this.intake = intake;
+		this.topics = topics;
+		this.crashes = crashes;
+		this.latest = latest;
+	}
+
+	/** Partitions paused until their committed offset is known. */
+	public Set<TopicPartition> waiting() {
+		return this.waiting;
+	}
+
+	/**
+	 * Requests the committed offsets of paused partitions again, if due.
+	 * @return whether any partition was started
+	 */
+	boolean askAgainIfDue() {
+		if (this.waiting.isEmpty() || this.time.nanoTime() - this.askedNanos < ASK_AGAIN_NANOS) {
+			return false;
+		}
+		List<TopicPartition> leaderless = this.waiting.stream().filter(this::hasNoLeader).toList();
+		List<TopicPartition> others = this.waiting.stream()
+			.filter((partition) -> !leaderless.contains(partition))
+			.toList();
+		boolean hasBegun = !others.isEmpty() && begin(others);
+		// The question also makes the client look for a leader.
+		return (!leaderless.isEmpty() && begin(leaderless, BRIEF)) || hasBegun;
+	}
+
+	private boolean hasNoLeader(TopicPartition partition) {
+		try {
+			return this.consumer.partitionsFor(partition.topic(), BRIEF)
+				.stream()
+				.anyMatch((info) -> info.partition() == partition.partition()
+						&& (info.leader() == null || info.leader().isEmpty()));
+		}
+		catch (TimeoutException | AuthorizationException ex) {
+			LOGGER.debug("The leader of '{}' is unknown", partition, ex);
+			return false;
+		}
+	}
+
+	/**
+	 * Starts partitions from their committed progress.
+	 * @return {@code false} if it is not known yet
+	 */
+	boolean begin(Collection<TopicPartition> partitions) {
+		return begin(partitions, TIMEOUT);
+	}
+
+	private boolean begin(Collection<TopicPartition> partitions, Duration leaderTimeout) {
+		Map<TopicPartition, OffsetAndMetadata> committed = ask(partitions);
+		Map<TopicPartition, Progress> progress = (committed != null) ? read(committed, leaderTimeout) : null;
+		if (committed == null || progress == null) {
+			return false;
+		}
+		forget(partitions);
+		Set<TopicPartition> fromBeginning = this.topics.assigned(partitions, committed);
+		long restored = 0;
+		for (TopicPartition partition : partitions) {
+			Progress before = progress.getOrDefault(partition, Progress.UNKNOWN);
+			restored += before.above().settled().count();
+			OffsetAndMetadata commit = committed.get(partition);
+			boolean isOwn = !begin(partition, before, commit).role().allowsSkipping();
+			if (commit != null && isOwn) {
+				// Its reader is no member, and starts nowhere by itself.
+				this.consumer.seek(partition, commit);
+			}
+			else if (commit == null) {
+				// Regardless of auto.offset.reset, no record may be skipped in new
+				// partitions or in topics that only the queue writes.
+				boolean isOwed = fromBeginning.contains(partition) || isOwn;
+				if (isOwed || this.latest) {
+					seek(partition, isOwed);
+				}
+				if (this.latest) {
+					this.unplaced.add(partition);
+				}
+			}
+		}
+		LOGGER.info("Queue '{}' was assigned {}; {} records above the watermark are already settled", this.queue.id(),
+				partitions, restored);
+		return true;
+	}
+
+	/** Reads partitions of a recreated topic from their beginning. */
+	public void beginAnew(Collection<TopicPartition> partitions) {
+		for (TopicPartition partition : partitions) {
+			restart(partition);
+			seek(partition, true);
+			this.unplaced.add(partition);
+		}
+	}
+
+	/**
+	 * Notes the first positions as soon as they are known. Without a commit, the next
+	 * owner would start at the end again, and skip the records sent in between.
+	 */
+	public void notePositions(Positions positions) {
+		this.unplaced.removeIf((id) -> {
+			OwnedPartition partition = this.intake.partition(id);
+			if (partition == null || partition.reading().expected() >= 0) {
+				return true;
+			}
+			long position = positions.of(id);
+			if (position >= 0) {
+				this.intake.feed().reached(partition.reading(), position);
+			}
+			return position >= 0;
+		});
+	}
+
+	/** Moves the consumer to the last range of partitions that continue elsewhere. */
+	public void place() {
+		this.intake.displaced().removeIf((partition) -> {
+			try {
+				this.intake.present(partition).reading().place(this.consumer);
+				return true;
+			}
+			catch (IllegalStateException ex) {
+				LOGGER.debug("Queue '{}' could not seek in '{}', which is being revoked", this.queue.id(), partition,
+						ex);
+				return false;
+			}
+		});
+	}
+
+	/** Restarts a partition after its position was set. */
+	void restart(TopicPartition partition) {
+		OwnedPartition old = this.intake.close(partition);
+		if (old != null) {
+			old.ranges().forEachOutstanding(Delivery::letGo);
+			begin(partition, Progress.UNKNOWN, null);
+		}
+	}
+
+	/** An operator may have paused the partition before it was assigned. */
+	private OwnedPartition begin(TopicPartition partition, Progress progress, @Nullable OffsetAndMetadata committed) {
+		boolean mayHaveGaps = this.queue.mayHaveGaps(partition.topic());
+		OwnedPartition owned = this.intake.begin(partition,
+				mayHaveGaps ? progress.withLongGaps() : progress.withGaps(List.of()), committed,
+				this.topics.lifeOf(partition));
+		this.crashes.begin(new CrashSearchPartition(owned, this.intake, new Positions(this.consumer), this.time),
+				this.time.nanoTime());
+		owned.ranges().all().forEach((range) -> range.queues().pause(this.queue.isPaused(partition)));
+		if (!owned.reading().isPlaced()) {
+			pause(partition);
+		}
+		return owned;
+	}
+
+	/** The seek follows later: the application may still seek relative to the commit. */
+	private void pause(TopicPartition partition) {
+		try {
+			this.consumer.pause(List.of(partition));
+		}
+		catch (IllegalStateException ex) {
+			LOGGER.debug("Queue '{}' could not pause '{}', which is being revoked", this.queue.id(), partition, ex);
+		}
+	}
+
+	/**
+	 * With the consumer protocol, Kafka's client may remove a partition at any time on
+	 * its own thread. The rebalance callback follows.
+	 */
+	private void seek(TopicPartition partition, boolean toBeginning) {
+		try {
+			if (toBeginning) {
+				this.consumer.seekToBeginning(List.of(partition));
+			}
+			else {
+				this.consumer.seekToEnd(List.of(partition));
+			}
+		}
+		catch (IllegalStateException ex) {
+			LOGGER.debug("Queue '{}' could not seek in '{}', which is being revoked", this.queue.id(), partition, ex);
+		}
+	}
+
+	/**
+	 * Reads the committed offsets. Without a response, the partitions are paused.
+	 * @return committed offsets, null for partitions without one; or null without a
+	 * response
+	 */
+	private @Nullable Map<TopicPartition, OffsetAndMetadata> ask(Collection<TopicPartition> partitions) {
+		return answer(partitions, () -> this.consumer.committed(new HashSet<>(partitions), TIMEOUT));
+	}
+
+	/**
+	 * Determines the progress of partitions. If the broker still holds the last commit of
+	 * this instance, the progress comes from its memory, otherwise from the commit
+	 * metadata. Settled offsets beyond the end of the log are ignored, since new records
+	 * will get these offsets.
+	 * @return progress by partition, or null without a response
+	 */
+	private @Nullable Map<TopicPartition, Progress> read(Map<TopicPartition, OffsetAndMetadata> committed,
+			Duration leaderTimeout) {
+		Set<TopicPartition> copied = answer(committed.keySet(), () -> this.topics.copied(committed));
+		if (copied == null) {
+			return null;
+		}
+		Map<TopicPartition, Progress> progress = new HashMap<>();
+		Set<TopicPartition> ahead = new HashSet<>();
+		committed.forEach((partition, offset) -> {
+			Progress told = (offset != null) ? read(partition, offset, copied.contains(partition)) : Progress.UNKNOWN;
+			progress.put(partition, told);
+			if (!told.above().settled().isEmpty()) {
+				ahead.add(partition);
+			}
+		});
+		Map<TopicPartition, Long> ends = ahead.isEmpty() ? Map.of()
+				: answer(committed.keySet(), () -> this.consumer.endOffsets(ahead, leaderTimeout));
+		if (ends == null) {
+			return null;
+		}
+		ends.forEach((partition, end) -> progress.computeIfPresent(partition, (key, told) -> {
+			AckedSet known = told.above().below(Math.max(end, told.watermark()));
+			if (!known.settled().equals(told.above().settled())) {
+				LOGGER.warn(
+						"Commit metadata of '{}' lists offsets beyond the log end {}; their records will be processed",
+						partition, end);
+			}
+			return new Progress(told.watermark(), known, told.leaderEpoch(), told.mark());
+		}));
+		return progress;
+	}
+
+	private Progress read(TopicPartition partition, OffsetAndMetadata committed, boolean isCopied) {
+		if (isCopied) {
+			LOGGER.warn("Commit metadata of '{}' was copied from another topic, as MirrorMaker does, and is ignored; "
+					+ "all records from offset {} on are processed", partition, committed.offset());
+			return new Progress(committed.offset(), AckedSet.EMPTY, -1);
+		}
+		Progress known = this.queue.memory()
+			.recall(partition, committed, this.queue.topicIds().life(partition.topic()));
+		if (known != null) {
+			return known;
+		}
+		Optional<AckedSetText> text = AckedSetText.read(committed.offset(), committed.metadata());
+		if (text.isEmpty()) {
+			LOGGER.warn("Commit metadata of '{}' at {} ({} characters) was not written by a queue of this version and "
+					+ "is ignored", partition, committed.offset(), committed.metadata().length());
+		}
+		return new Progress(committed.offset(), text.map(AckedSetText::set).orElse(AckedSet.EMPTY),
+				committed.leaderEpoch().orElse(-1), text.map(AckedSetText::mark).orElse(CrashMark.NONE));
+	}
+
+	/** The partitions were started, or handed over. */
+	void forget(Collection<TopicPartition> partitions) {
+		partitions.forEach(this.waiting::remove);
+		partitions.forEach(this.unplaced::remove);
+	}
+
+	/**
+	 * Catches wakeups until there is a response, then raises one again for the enclosing
+	 * poll.
+	 */
+	private <T> @Nullable T answer(Collection<TopicPartition> partitions, Supplier<T> question) {
+		boolean woken = false;
+		try {
+			while (true) {
+				try {
+					return question.get();
+				}
+				catch (WakeupException ex) {
+					woken = true;
+				}
+			}
+		}
+		catch (KafkaException ex) {
+			LOGGER.atLevel(this.waiting.containsAll(partitions) ? Level.DEBUG : Level.WARN)
+				.log("Offsets of {} could not be read; queue '{}' pauses these partitions and retries: {}", partitions,
+						this.queue.id(), ex.toString());
+			this.askedNanos = this.time.nanoTime();
+			this.waiting.addAll(partitions);
+			this.consumer.pause(partitions);
+			return null;
+		}
+		finally {
+			if (woken) {
+				this.consumer.wakeup();
+			}
+		}
+	}
+
+}

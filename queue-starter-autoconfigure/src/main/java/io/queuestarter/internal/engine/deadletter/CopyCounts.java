@@ -1,0 +1,108 @@
+package io.queuestarter.internal.engine.deadletter;
+
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Counts the records that one queue writes to other topics. <em>Thread-safe.</em>
+ */
+public abstract class CopyCounts {
+
+	private final Map<DeadLetterReason, LongAdder> published = new EnumMap<>(DeadLetterReason.class);
+
+	private final Map<Destination.Kind, LongAdder> redirected = new EnumMap<>(Destination.Kind.class);
+
+	private final LongAdder failures = new LongAdder();
+
+	private final AtomicInteger waiting = new AtomicInteger();
+
+	private final AtomicInteger moving = new AtomicInteger();
+
+	CopyCounts() {
+		for (DeadLetterReason reason : DeadLetterReason.values()) {
+			this.published.put(reason, new LongAdder());
+		}
+		for (Destination.Kind kind : Destination.Kind.values()) {
+			this.redirected.put(kind, new LongAdder());
+		}
+	}
+
+	/**
+	 * Counts a new letter.
+	 * @return to run once, when the letter was written or its record released
+	 */
+	Runnable comes(PendingCopy letter) {
+		AtomicInteger counter = letter.isHealthy() ? this.moving : this.waiting;
+		counter.incrementAndGet();
+		return counter::decrementAndGet;
+	}
+
+	/** The broker acknowledged a letter. */
+	void arrived(PendingCopy letter) {
+		Objects.requireNonNull(this.redirected.get(letter.destination().kind())).increment();
+		if (letter.isDead()) {
+			Objects.requireNonNull(this.published.get(letter.failure().reason())).increment();
+		}
+	}
+
+	/** A write failed. */
+	void failed() {
+		this.failures.increment();
+	}
+
+	/**
+	 * Failed and foreign records that wait to be written or for the broker's
+	 * acknowledgement.
+	 * @return the number
+	 */
+	public int waiting() {
+		return this.waiting.get();
+	}
+
+	/**
+	 * The same for records that have not failed, and only move to a side or schedule
+	 * topic.
+	 * @return the number
+	 */
+	public int moving() {
+		return this.moving.get();
+	}
+
+	/**
+	 * Dead letters written for one reason.
+	 * @param reason why they were dead-lettered
+	 * @return the number
+	 */
+	public long published(DeadLetterReason reason) {
+		return Objects.requireNonNull(this.published.get(reason)).sum();
+	}
+
+	/**
+	 * Dead letters written, for all reasons.
+	 * @return the number
+	 */
+	public long published() {
+		return this.published.values().stream().mapToLong(LongAdder::sum).sum();
+	}
+
+	/**
+	 * Records written to topics of one type.
+	 * @param kind type of the topic
+	 * @return the number
+	 */
+	public long redirected(Destination.Kind kind) {
+		return Objects.requireNonNull(this.redirected.get(kind)).sum();
+	}
+
+	/**
+	 * Number of failed writes. Every failed write is repeated.
+	 * @return the number
+	 */
+	public long failures() {
+		return this.failures.sum();
+	}
+
+}

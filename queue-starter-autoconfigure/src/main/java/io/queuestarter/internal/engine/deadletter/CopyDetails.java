@@ -1,0 +1,16 @@
+package io.queuestarter.internal.engine.deadletter;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+
+/**
+ * Data for the headers of a record that is moved to another topic.
+ *
+ * @param record the record
+ * @param isFromOwnTopic whether the record was read from a topic that the queue itself
+ * writes
+ * @param failure why it is moved
+ * @param merges number of merges from a dead-letter topic
+ */
+record CopyDetails(ConsumerRecord<byte[], byte[]> record, boolean isFromOwnTopic, Failure failure, int merges) {
+
+}

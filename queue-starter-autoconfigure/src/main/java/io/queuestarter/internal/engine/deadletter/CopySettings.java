@@ -1,0 +1,34 @@
+package io.queuestarter.internal.engine.deadletter;
+
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.setting.TooLarge;
+
+/**
+ * Settings for the dead letters of one queue.
+ *
+ * @param listener id of the queue
+ * @param group its consumer group
+ * @param fallback destination of a record that a side topic or another lane refuses, also
+ * as too large; {@code null} if there is none
+ * @param written called with the name of a side or schedule topic after a record was
+ * written to it; must be quick
+ * @param onTooLarge action for a record that is too large for the dead-letter topic
+ * @param firstPause retry delay after the first failed write; doubles with each further
+ * failure
+ * @param maxPause maximum retry delay
+ */
+public record CopySettings(String listener, String group, Function<Delivery, @Nullable Destination> fallback,
+		Consumer<String> written, TooLarge onTooLarge, Duration firstPause, Duration maxPause) {
+
+	Duration pauseAfter(int failures) {
+		Duration pause = this.firstPause.multipliedBy(1L << Math.min(failures - 1, 20));
+		return (pause.compareTo(this.maxPause) < 0) ? pause : this.maxPause;
+	}
+
+}

@@ -1,0 +1,57 @@
+package io.queuestarter.internal.engine.delivery.headers;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+
+/**
+ * Earlier attempts and merges of a record, read from its headers in a topic that the
+ * queue itself writes.
+ *
+ * @param attempts number of attempts made
+ * @param merges how often the record was merged back from a dead-letter topic
+ */
+public record HeaderHistory(int attempts, int merges) {
+
+	/**
+	 * Header with the number of attempts made; decimal text.
+	 */
+	public static final String ATTEMPTS = "kafka_queue-attempts";
+
+	/**
+	 * Header with the number of merges from a dead-letter topic; decimal text.
+	 */
+	public static final String MERGES = "kafka_queue-merges";
+
+	static final HeaderHistory NONE = new HeaderHistory(0, 0);
+
+	/**
+	 * How often a record was merged. Read on demand, because most handlers never ask.
+	 * @param record the record with this history
+	 * @return the count
+	 */
+	public int mergesOf(ConsumerRecord<?, ?> record) {
+		return (this == NONE) ? Provenance.of(record, false).merges() : this.merges;
+	}
+
+	/**
+	 * Reads a count from a header.
+	 * @param record the record
+	 * @param name name of the header
+	 * @return the count; 0 if the header is missing or not a number
+	 */
+	public static int number(ConsumerRecord<?, ?> record, String name) {
+		Header header = record.headers().lastHeader(name);
+		if (header == null || header.value() == null || header.value().length > 9) {
+			return 0;
+		}
+		int number = 0;
+		for (byte digit : header.value()) {
+			if (digit < '0' || digit > '9') {
+				return 0;
+			}
+			number = 10 * number + digit - '0';
+		}
+		return number;
+	}
+
+}

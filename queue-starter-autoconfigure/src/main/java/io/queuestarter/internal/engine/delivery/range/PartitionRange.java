@@ -1,0 +1,372 @@
+package io.queuestarter.internal.engine.delivery.range;
+
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.PartitionLedger;
+
+/**
+ * A partition during one assignment to a consumer, or one of its {@link PartitionRanges}:
+ * its ledger, waiting records and memory budget. Each assignment has its own object, so
+ * late results of an earlier assignment cannot change the current one.
+ * <em>Thread-safe</em>, except where a method says otherwise.
+ */
+public final class PartitionRange {
+
+	private final TopicPartition partition;
+
+	private final TopicRole role;
+
+	private final PartitionLedger<Delivery> ledger;
+
+	private final PartitionRanges ranges;
+
+	private final boolean isBacklog;
+
+	private final long start;
+
+	/** Consumer thread only; offset after the range. */
+	private long end;
+
+	private final PartitionTasks queues;
+
+	/** Consumer thread only. */
+	private long begunBefore;
+
+	/** Consumer thread only; highest leader epoch of all records polled so far. */
+	private int leaderEpoch;
+
+	private final ScheduledMoves scheduledMoves = new ScheduledMoves();
+
+	private final RangeMemory memory;
+
+	private final RangeWindow window = new RangeWindow(this);
+
+	private final Runnable headListener;
+
+	/**
+	 * Records in the queue by lane index. The last element counts records of lanes that
+	 * this instance does not serve.
+	 */
+	private final AtomicIntegerArray outstanding;
+
+	private final java.util.Queue<Delivery> wanted = new ConcurrentLinkedQueue<>();
+
+	private final AtomicInteger scheduled = new AtomicInteger();
+
+	private final DroppedOffsets dropped = new DroppedOffsets();
+
+	/**
+	 * Creates an assignment.
+	 * @param partition the partition
+	 * @param role the role of its topic
+	 * @param progress saved progress of the partition
+	 * @param capacity maximum number of tracked records
+	 * @param codec encodes settled offsets for commits
+	 * @param queues its records that wait for a slot
+	 * @param common bytes held by the whole listener
+	 * @param own bytes held by this partition
+	 * @param headListener called when the record at the watermark is settled while the
+	 * ledger is full or a byte limit is reached; runs on the settling thread and must not
+	 * block
+	 */
+	public PartitionRange(TopicPartition partition, TopicRole role, Progress progress, int capacity,
+			AckedSetCodec codec, PartitionTasks queues, ByteBudget common, ByteBudget own, Runnable headListener) {
+		this(partition, role, new Progress.Part(progress, Long.MAX_VALUE), capacity,
+				new PartitionRanges(codec, progress.mark()), queues, common, own, headListener);
+	}
+
+	/**
+	 * Creates a range, and adds it to those of its partition. Consumer thread only.
+	 * @param partition the partition
+	 * @param role the role of its topic
+	 * @param part saved progress and end of the range
+	 * @param capacity maximum number of tracked records
+	 * @param ranges the other ranges
+	 * @param queues its records that wait for a slot
+	 * @param common bytes held by the whole listener, or by its backlog
+	 * @param own bytes held by this range
+	 * @param headListener as above
+	 */
+	public PartitionRange(TopicPartition partition, TopicRole role, Progress.Part part, int capacity,
+			PartitionRanges ranges, PartitionTasks queues, ByteBudget common, ByteBudget own, Runnable headListener) {
+		Progress progress = part.progress();
+		this.partition = partition;
+		this.role = role;
+		this.ledger = new PartitionLedger<>(capacity, progress.watermark(), progress.above().settled());
+		this.begunBefore = progress.above().begun();
+		this.leaderEpoch = progress.leaderEpoch();
+		this.ranges = ranges;
+		this.start = progress.watermark();
+		this.end = part.end();
+		this.isBacklog = part.isGap();
+		this.queues = queues;
+		this.memory = new RangeMemory(this, common, own);
+		this.headListener = headListener;
+		this.outstanding = new AtomicIntegerArray(queues.lanes() + 1);
+		ranges.add(this);
+	}
+
+	/**
+	 * Whether a polled record was settled before this assignment. Consumer thread only;
+	 * call it for every record, in offset order.
+	 * <p>
+	 * A higher leader epoch may mean that the log was truncated and the offset now holds
+	 * another record. Saved progress from that offset on is then discarded.
+	 * @param record the record
+	 * @return {@code true} if the record must not run again
+	 */
+	public boolean isSettledBefore(ConsumerRecord<?, ?> record) {
+		int epoch = record.leaderEpoch().orElse(-1);
+		if (epoch > this.leaderEpoch) {
+			if (this.leaderEpoch >= 0) {
+				this.ledger.forgetRestored(record.offset());
+				this.begunBefore = Math.min(this.begunBefore, record.offset());
+			}
+			this.leaderEpoch = epoch;
+		}
+		return this.ledger.isRestored(record.offset());
+	}
+
+	/**
+	 * Adds a record to the ledger. Consumer thread only.
+	 * @param record the record
+	 * @param context its lane and zone
+	 * @param nowNanos current {@link TimeSource#nanoTime()}
+	 * @return its delivery, ready to be dispatched
+	 */
+	public Delivery admit(ConsumerRecord<byte[], byte[]> record, RecordContext context, long nowNanos) {
+		int size = RangeMemory.sizeOf(record);
+		Delivery delivery = new Delivery(this, record, context, size, nowNanos);
+		delivery.sequence = this.ledger.append(record.offset(), delivery);
+		this.memory.take(size);
+		this.outstanding.incrementAndGet(counterOf(delivery));
+		return delivery;
+	}
+
+	/**
+	 * Progress of this range alone. Consumer thread only.
+	 * @return the progress at the last advance of the watermark
+	 */
+	public Progress progress() {
+		return new Progress(this.ledger.watermark(), new AckedSet(this.ledger.settledAboveWatermark(), begun()),
+				this.leaderEpoch, suspects().mark());
+	}
+
+	/**
+	 * All ranges of the partition, which are committed together.
+	 * @return this one and the others
+	 */
+	public PartitionRanges ranges() {
+		return this.ranges;
+	}
+
+	/**
+	 * Whether the range began as a gap.
+	 * @return {@code true} if later records of the partition are read at the same time
+	 */
+	public boolean isBacklog() {
+		return this.isBacklog;
+	}
+
+	/**
+	 * Whether the range is a gap whose first fetch may still reveal a truncated log.
+	 * Consumer thread only.
+	 * @return {@code false} once it has moved on, or without a leader epoch
+	 */
+	public boolean isUnconfirmed() {
+		return this.isBacklog && this.leaderEpoch >= 0 && this.ledger.next() == this.start;
+	}
+
+	/**
+	 * End of the range. Consumer thread only.
+	 * @return the offset after it, or {@link Long#MAX_VALUE}
+	 */
+	public long end() {
+		return this.end;
+	}
+
+	/** No further record belongs to the range. Consumer thread only. */
+	public void endHere() {
+		this.end = this.ledger.next();
+	}
+
+	/**
+	 * Highest leader epoch of the records so far. Consumer thread only.
+	 * @return the epoch, or -1 if unknown
+	 */
+	public int leaderEpoch() {
+		return this.leaderEpoch;
+	}
+
+	/**
+	 * Dropped records that count as runs.
+	 * @return the offsets
+	 */
+	public DroppedOffsets dropped() {
+		return this.dropped;
+	}
+
+	/**
+	 * Records that may have crashed the last owner.
+	 * @return the suspects
+	 */
+	public Suspects suspects() {
+		return this.ranges.suspects();
+	}
+
+	public void settled(Delivery delivery) {
+		this.ledger.settle(delivery.sequence);
+		released(delivery);
+		if (this.ledger.isHead(delivery.sequence) && (this.ledger.isFull() || this.memory.isSpent())) {
+			this.headListener.run();
+		}
+	}
+
+	/**
+	 * Marks a released record as settled in a ledger that is never committed.
+	 * @param delivery its delivery; ignored unless it was released
+	 */
+	public void forget(Delivery delivery) {
+		if (delivery.state() == DeliveryState.LET_GO) {
+			this.ledger.settle(delivery.sequence);
+		}
+	}
+
+	public void released(Delivery delivery) {
+		this.outstanding.decrementAndGet(counterOf(delivery));
+		delivery.clear();
+	}
+
+	/**
+	 * Dropped records that are needed now.
+	 * @return a queue that any thread fills and the consumer thread empties
+	 */
+	public java.util.Queue<Delivery> wanted() {
+		return this.wanted;
+	}
+
+	/**
+	 * Records that wait in memory for their scheduled time.
+	 * @return the counter
+	 */
+	public AtomicInteger scheduled() {
+		return this.scheduled;
+	}
+
+	/**
+	 * Scheduled records that have left for the schedule topic.
+	 * @return what is known of them
+	 */
+	public ScheduledMoves scheduledMoves() {
+		return this.scheduledMoves;
+	}
+
+	/**
+	 * The partition.
+	 * @return topic and number
+	 */
+	public TopicPartition partition() {
+		return this.partition;
+	}
+
+	/**
+	 * Role of the partition's topic.
+	 * @return the stage
+	 */
+	public TopicRole role() {
+		return this.role;
+	}
+
+	/**
+	 * The partition's ledger.
+	 * @return the ledger
+	 */
+	public PartitionLedger<Delivery> ledger() {
+		return this.ledger;
+	}
+
+	/**
+	 * Records of the partition that wait for a slot.
+	 * @return the queues
+	 */
+	public PartitionTasks queues() {
+		return this.queues;
+	}
+
+	public RangeMemory memory() {
+		return this.memory;
+	}
+
+	public RangeWindow window() {
+		return this.window;
+	}
+
+	/**
+	 * Number of records that are neither settled nor released. The ledger is updated
+	 * before this number decreases.
+	 * @return the number
+	 */
+	public int outstanding() {
+		int sum = 0;
+		for (int lane = 0; lane < this.outstanding.length(); lane++) {
+			sum += this.outstanding.get(lane);
+		}
+		return sum;
+	}
+
+	/**
+	 * Number of records of one lane that are neither settled nor released.
+	 * @param lane index of the lane
+	 * @return the number
+	 */
+	public int outstanding(int lane) {
+		return this.outstanding.get(lane);
+	}
+
+	private int counterOf(Delivery delivery) {
+		int lane = delivery.context().index();
+		return (lane >= 0) ? lane : this.outstanding.length() - 1;
+	}
+
+	/**
+	 * Whether a handler may have been called with a record before this assignment.
+	 * Consumer thread only.
+	 * @param offset offset of the record
+	 * @return {@code true} if the record may run a second time
+	 */
+	public boolean isBegunBefore(long offset) {
+		return offset < this.begunBefore;
+	}
+
+	long begunBefore() {
+		return this.begunBefore;
+	}
+
+	/**
+	 * Offset after the highest record that a handler was called with, in this or an
+	 * earlier assignment.
+	 */
+	long begun() {
+		return Math.max(this.begunBefore, this.ledger.endOf(Delivery::isBegun));
+	}
+
+	/**
+	 * Drops the records that wait for a slot.
+	 */
+	public void close() {
+		this.queues.close();
+	}
+
+}

@@ -1,0 +1,300 @@
+package io.queuestarter.internal.engine.delivery.range;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.CrashMark;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
+
+/**
+ * The parts of a partition that have a ledger of their own, and their common commit.
+ * Usually there is one. A {@link RangeSplit} adds a gap and a new last range.
+ * <em>Consumer thread only</em>, except {@link #all()} and {@link #suspects()}.
+ */
+/*
+ * Each range answers for the offsets from its watermark to its end. An offset is settled
+ * if no range has it unsettled. So ranges may overlap, and one that is finished is simply
+ * removed.
+ *
+ * A bitmap cannot span a gap. The ranges then share the room for run lengths, and the
+ * last one and the others each leave a quarter of it to the other side.
+ */
+public final class PartitionRanges {
+
+	private static final double MOST_OF_ROOM = 0.75;
+
+	private final AckedSetCodec codec;
+
+	private final Suspects suspects;
+
+	/** Volatile; in the order of their ends. */
+	private volatile List<PartitionRange> all = List.of();
+
+	private PartitionStamp stamp = PartitionStamp.NONE;
+
+	private boolean isTruncated;
+
+	private boolean isFreshFirst;
+
+	private boolean awaitsCut;
+
+	/**
+	 * Begins a partition.
+	 * @param codec encodes settled offsets for commits
+	 * @param mark what the last owner was doing
+	 */
+	public PartitionRanges(AckedSetCodec codec, CrashMark mark) {
+		this.codec = codec;
+		this.suspects = new Suspects(mark);
+	}
+
+	void add(PartitionRange range) {
+		this.all = Stream.concat(this.all.stream(), Stream.of(range)).toList();
+	}
+
+	/**
+	 * The ranges. Thread-safe.
+	 * @return a snapshot, the oldest first
+	 */
+	public List<PartitionRange> all() {
+		return this.all;
+	}
+
+	/**
+	 * The range without an end.
+	 * @return the one that gets new records
+	 */
+	public PartitionRange last() {
+		List<PartitionRange> current = this.all;
+		return current.get(current.size() - 1);
+	}
+
+	/**
+	 * Whether there are several ranges.
+	 * @return {@code false} for an ordinary partition
+	 */
+	public boolean isSplit() {
+		return this.all.size() > 1;
+	}
+
+	/**
+	 * Records that may have crashed the last owner. Thread-safe.
+	 * @return the suspects
+	 */
+	public Suspects suspects() {
+		return this.suspects;
+	}
+
+	/** Advances the watermarks, and removes the ranges that are finished. */
+	public void advance() {
+		this.all.forEach((range) -> range.ledger().advance());
+		if (this.all.stream().anyMatch(PartitionRanges::isFinished)) {
+			this.all.stream().filter(PartitionRanges::isFinished).forEach(PartitionRange::close);
+			this.all = this.all.stream().filter((range) -> !isFinished(range)).toList();
+		}
+	}
+
+	private static boolean isFinished(PartitionRange range) {
+		return range.ledger().watermark() >= range.end();
+	}
+
+	/**
+	 * The range that holds the committed offset.
+	 * @return the one with the lowest watermark
+	 */
+	public PartitionRange first() {
+		return isSplit() ? Collections.min(this.all, Comparator.comparingLong((range) -> range.ledger().watermark()))
+				: last();
+	}
+
+	/**
+	 * Lowest unsettled offset.
+	 * @return the offset as of the last advance, or -1 if unknown
+	 */
+	public long watermark() {
+		return first().ledger().watermark();
+	}
+
+	/**
+	 * Whether a watermark has passed an offset.
+	 * @param offset the offset
+	 * @return {@code false} if the record may be unsettled
+	 */
+	public boolean isPassed(long offset) {
+		return this.all.stream().noneMatch((range) -> range.ledger().watermark() <= offset && offset < range.end());
+	}
+
+	/**
+	 * Ranges with an end that is not reached yet.
+	 * @return the gaps, the oldest first
+	 */
+	public List<PartitionRange> gaps() {
+		return this.all.stream().filter((range) -> range.isBacklog() && range.ledger().next() < range.end()).toList();
+	}
+
+	/**
+	 * Offsets that are not read yet, although later ones are.
+	 * @return the offsets of the gaps, without the settled ones
+	 */
+	public OffsetRanges unread() {
+		return OffsetRanges.union(gaps().stream().map((gap) -> gap.ledger().unread(gap.end())).toList());
+	}
+
+	/**
+	 * Adds up a number.
+	 * @param number of one range
+	 * @return the sum over all
+	 */
+	public long sum(ToLongFunction<PartitionRange> number) {
+		long sum = 0;
+		for (PartitionRange range : this.all) {
+			sum += number.applyAsLong(range);
+		}
+		return sum;
+	}
+
+	/**
+	 * Visits the unsettled records of all ranges. Thread-safe.
+	 * @param visitor called for each
+	 */
+	public void forEachOutstanding(Consumer<Delivery> visitor) {
+		this.all.forEach((range) -> range.ledger().forEachOutstanding(visitor));
+	}
+
+	/**
+	 * Progress of the partition.
+	 * @return the progress at the last advance
+	 */
+	public Progress progress() {
+		if (!isSplit()) {
+			return last().progress();
+		}
+		long reach = last().ledger().reach();
+		List<OffsetRanges> unsettled = this.all.stream()
+			.map((range) -> range.ledger()
+				.settledAboveWatermark()
+				.missing(range.ledger().watermark(), Math.min(range.end(), reach)))
+			.toList();
+		List<Long> gapEnds = gaps().stream().map(PartitionRange::end).toList();
+		long begun = this.all.stream()
+			.filter((range) -> gapEnds.isEmpty() || range.ledger().watermark() < gapEnds.get(0))
+			.mapToLong(PartitionRange::begun)
+			.max()
+			.orElse(0);
+		return new Progress(watermark(),
+				new AckedSet(OffsetRanges.union(unsettled).missing(watermark(), reach), begun, gapEnds), leaderEpoch(),
+				this.suspects.mark());
+	}
+
+	/** A later epoch would hide a truncation from the next owner. */
+	private int leaderEpoch() {
+		if (!isSplit()) {
+			return last().leaderEpoch();
+		}
+		return this.all.stream()
+			.filter(PartitionRange::isUnconfirmed)
+			.mapToInt(PartitionRange::leaderEpoch)
+			.min()
+			.orElseGet(() -> this.all.stream().mapToInt(PartitionRange::leaderEpoch).max().orElse(-1));
+	}
+
+	/**
+	 * The offset and metadata to commit.
+	 * @return the watermark, the leader epoch and the settled offsets above the
+	 * watermark; or {@code null} if no offset is known. The leader epoch lets clients
+	 * detect a truncated log.
+	 */
+	public @Nullable OffsetAndMetadata commit() {
+		long watermark = watermark();
+		if (watermark < 0) {
+			return null;
+		}
+		AckedSetCodec.Encoded metadata = isSplit()
+				? this.codec.encode(watermark, progress().above(), this.stamp, this.suspects.mark())
+				: this.codec.encode(last().ledger(), last().begun(), this.stamp, this.suspects.mark());
+		this.isTruncated = metadata.truncated();
+		int epoch = leaderEpoch();
+		return new OffsetAndMetadata(watermark, (epoch >= 0) ? Optional.of(epoch) : Optional.empty(), metadata.text());
+	}
+
+	/**
+	 * Notes the state of {@code fresh-first}.
+	 * @param isOn whether new records go first
+	 * @param isWaiting whether nothing is read, because waiting records keep a
+	 * {@link RangeSplit} from fitting into the commit metadata
+	 */
+	public void freshFirst(boolean isOn, boolean isWaiting) {
+		this.isFreshFirst = isOn;
+		this.awaitsCut = isWaiting;
+	}
+
+	/**
+	 * Whether new records go first.
+	 * @return {@code true} if they must not follow older ones to the side topic
+	 */
+	public boolean isFreshFirst() {
+		return this.isFreshFirst;
+	}
+
+	boolean awaitsCut() {
+		return this.awaitsCut;
+	}
+
+	/**
+	 * Sets the stamp of later commits.
+	 * @param current the stamp of the partition
+	 */
+	public void stamp(PartitionStamp current) {
+		this.stamp = current;
+	}
+
+	/**
+	 * Whether the last commit had no room for all settled offsets.
+	 * @return {@code true} if so
+	 */
+	public boolean isTruncated() {
+		return this.isTruncated;
+	}
+
+	/** Whether the commit metadata has room for a further record of a range. */
+	boolean hasRoom(PartitionRange range, int open) {
+		if (!isSplit()) {
+			return this.codec.hasRoomFor(range.ledger(), open);
+		}
+		// Restored ranges take less room only after the records between them have run.
+		return load(range, RangeWindow::open) <= 1
+				|| (open == 0 && (range.ledger().rangesAhead() > 0 || range == first()));
+	}
+
+	/** Used share of the room that a range has in the commit metadata. */
+	double load(PartitionRange range, ToIntFunction<PartitionRange> open) {
+		if (!isSplit()) {
+			return this.codec.load(range.ledger(), open.applyAsInt(range));
+		}
+		PartitionRange last = last();
+		double own = 0;
+		double total = 0;
+		long lowest = Long.MAX_VALUE;
+		for (PartitionRange each : this.all) {
+			double load = this.codec.runsLoad(each.ledger(), open.applyAsInt(each));
+			own += ((each == last) == (range == last)) ? load : 0;
+			total += load;
+			lowest = Math.min(lowest, each.ledger().watermark());
+		}
+		return Math.min(this.codec.bitmapLoad(last.ledger().reach() - lowest), Math.max(own / MOST_OF_ROOM, total));
+	}
+
+}

@@ -1,0 +1,88 @@
+package io.queuestarter.internal.engine.delivery.range;
+
+import java.util.ArrayList;
+import java.util.List;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionLedger;
+
+/**
+ * Ends the last range of a partition. Records that have started stay in it. The others
+ * are released, so that they hold no memory that new records need, and are read again
+ * with the gap. <em>Consumer thread only.</em>
+ */
+public final class RangeSplit {
+
+	/** Each range of released records takes commit metadata until the gap is read. */
+	private static final int MOST_RANGES = 256;
+
+	private final PartitionRange range;
+
+	private final List<Delivery> returnable = new ArrayList<>();
+
+	/**
+	 * Prepares a cut, which changes nothing yet.
+	 * @param range the last range; it must have a watermark
+	 */
+	public RangeSplit(PartitionRange range) {
+		this.range = range;
+		range.ledger().forEachOutstanding((delivery) -> {
+			if (delivery.isReturnable()) {
+				this.returnable.add(delivery);
+			}
+		});
+	}
+
+	/**
+	 * Start of the gap.
+	 * @return the lowest offset that would be read later
+	 */
+	public long from() {
+		return this.returnable.isEmpty() ? this.range.ledger().next() : this.returnable.get(0).offset();
+	}
+
+	/**
+	 * Whether the commit metadata has room for the cut.
+	 * @return {@code false} if waiting and other records alternate too often
+	 */
+	public boolean fits() {
+		int ranges = this.range.ledger().rangesAhead();
+		long next = -1;
+		for (Delivery delivery : this.returnable) {
+			ranges += (delivery.sequence != next) ? 1 : 0;
+			next = delivery.sequence + 1;
+		}
+		return ranges <= MOST_RANGES;
+	}
+
+	/**
+	 * Carries out the cut.
+	 * @param gapEnd offset at which the new last range begins
+	 * @return what is left to read
+	 */
+	public Progress make(long gapEnd) {
+		PartitionLedger<Delivery> ledger = this.range.ledger();
+		OffsetRanges.Builder released = new OffsetRanges.Builder();
+		Delivery before = null;
+		for (Delivery delivery : this.returnable) {
+			if (delivery.letGoIfReturnable()) {
+				// Offsets without records between two of them would split the range.
+				boolean isNext = before != null && before.sequence + 1 == delivery.sequence;
+				released.add((before != null && isNext) ? before.offset() + 1 : delivery.offset(), delivery.offset());
+				this.range.forget(delivery);
+				before = delivery;
+			}
+		}
+		this.range.queues().dropEnded();
+		long reach = ledger.reach();
+		OffsetRanges left = OffsetRanges.union(List.of(released.build(), ledger.unread(reach)));
+		long watermark = left.isEmpty() ? reach : left.first(0);
+		this.range.endHere();
+		return new Progress(watermark,
+				new AckedSet(left.missing(watermark, reach), this.range.begunBefore(), List.of(gapEnd)),
+				this.range.leaderEpoch());
+	}
+
+}

@@ -1,0 +1,204 @@
+package io.queuestarter.internal.engine.dispatch;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.locks.Condition;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Workers of a {@link Dispatcher} that run tasks in batches. Retries run alone. The
+ * dispatcher's lock guards all state.
+ *
+ * @param <T> type of the tasks
+ */
+/*
+ * A worker takes the waiting tasks, up to the batch size, and then lingers for more.
+ * Tasks that arrive meanwhile should join its batch. Therefore no other worker starts for
+ * them or takes them while the batch has room.
+ *
+ * Each task occupies its own slot. Slots of tasks that finish with their worker are
+ * released together. If they were released one by one, the next batches would have one
+ * task each.
+ */
+final class BatchWorkers<T> {
+
+	private final SlotAllocator<T> allocator;
+
+	private final int size;
+
+	private final long lingerNanos;
+
+	private final BatchRunner<T> runner;
+
+	/** Signalled when tasks arrive or slots become free. */
+	private final Condition more;
+
+	/** Number of tasks that lingering workers can still add to their batches. */
+	private int open;
+
+	BatchWorkers(SlotAllocator<T> allocator, Batching<T> batching, Condition more) {
+		if (batching.size() < 1) {
+			throw new IllegalArgumentException("'size' must be at least 1: " + batching.size());
+		}
+		this.allocator = allocator;
+		this.size = batching.size();
+		this.lingerNanos = batching.lingerNanos();
+		this.runner = batching.runner();
+		this.more = more;
+	}
+
+	/**
+	 * Number of workers needed for the waiting tasks that do not fit into lingering
+	 * batches.
+	 */
+	int workers(int alone, int together, int free) {
+		int left = Math.min(free, Math.max(0, together - this.open));
+		return Math.min(free, alone + (left + this.size - 1) / this.size);
+	}
+
+	/** Wakes lingering workers. */
+	void signal() {
+		if (this.open > 0) {
+			this.more.signalAll();
+		}
+	}
+
+	int size() {
+		return this.size;
+	}
+
+	/** Main loop of a worker. Called without the lock. */
+	void work() {
+		List<TaskInSlot<T>> batch = next(List.of(), 1);
+		while (!batch.isEmpty()) {
+			batch = next(run(batch), 0);
+		}
+	}
+
+	private Collection<TaskInSlot<T>> run(List<TaskInSlot<T>> batch) {
+		try {
+			return this.runner.run(batch);
+		}
+		catch (Throwable ex) {
+			batch.forEach((taken) -> this.allocator.release(taken.slot()));
+			throw ex;
+		}
+	}
+
+	/** Releases the slots of finished tasks and takes the next batch. */
+	private List<TaskInSlot<T>> next(Collection<TaskInSlot<T>> ended, int reservations) {
+		List<TaskInSlot<T>> batch = new ArrayList<>();
+		boolean room = false;
+		boolean lingers = false;
+		int start;
+		this.allocator.lock.lock();
+		try {
+			this.allocator.ended(ended, reservations);
+			TaskQueue<T> queue = this.allocator.mayTake() ? this.allocator.queues.nextBeside(this.open) : null;
+			if (queue != null) {
+				room = take(queue, batch);
+				room |= queue.counted && fill(batch);
+				while (queue.batched && hasPlace(batch) && this.allocator.queues.again(queue)) {
+					take(queue, batch);
+				}
+				lingers = queue.counted && waits(batch, this.lingerNanos);
+				this.open += lingers ? this.size - batch.size() : 0;
+			}
+			start = this.allocator.reserve();
+		}
+		finally {
+			this.allocator.lock.unlock();
+		}
+		this.allocator.tell(room, start);
+		if (lingers) {
+			linger(batch);
+		}
+		return batch;
+	}
+
+	/** Waits for more tasks until the batch is full or the linger time is over. */
+	private void linger(List<TaskInSlot<T>> batch) {
+		long left = this.lingerNanos;
+		boolean waits = true;
+		while (waits) {
+			boolean room;
+			int start;
+			this.allocator.lock.lock();
+			try {
+				int before = batch.size();
+				room = fill(batch);
+				if (batch.size() == before && waits(batch, left)) {
+					left = await(left);
+					room |= fill(batch);
+				}
+				waits = waits(batch, left);
+				this.open -= (waits ? batch.size() : this.size) - before;
+				start = this.allocator.reserve();
+			}
+			finally {
+				this.allocator.lock.unlock();
+			}
+			this.allocator.tell(room, start);
+		}
+	}
+
+	private boolean waits(List<TaskInSlot<T>> batch, long nanos) {
+		return nanos > 0 && batch.size() < this.size && !this.allocator.isStopped()
+				&& !this.allocator.isWithheldFrom(batch.get(0).task());
+	}
+
+	/** Returns the remaining time; zero or less if the wait is over. */
+	private long await(long nanos) {
+		try {
+			return this.more.awaitNanos(nanos);
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			return 0;
+		}
+	}
+
+	/** Adds tasks with the same keys first, then tasks of all queues in turn. */
+	private boolean fill(List<TaskInSlot<T>> batch) {
+		boolean room = false;
+		for (int member = 0; member < batch.size(); member++) {
+			follow(batch, batch.get(member).task());
+		}
+		TaskQueue<T> queue = hasPlace(batch) ? this.allocator.queues.next(true) : null;
+		while (queue != null) {
+			room |= take(queue, batch);
+			follow(batch, batch.get(batch.size() - 1).task());
+			queue = hasPlace(batch) ? this.allocator.queues.next(true) : null;
+		}
+		return room;
+	}
+
+	private boolean hasPlace(List<TaskInSlot<T>> batch) {
+		return batch.size() < this.size && this.allocator.mayTake();
+	}
+
+	private boolean take(TaskQueue<T> queue, List<TaskInSlot<T>> batch) {
+		batch.add(taken(this.allocator.take(queue)));
+		return this.allocator.queues.isRoom(queue);
+	}
+
+	private void follow(List<TaskInSlot<T>> batch, T task) {
+		TaskInSlot<T> next = hasPlace(batch) ? follower(task) : null;
+		while (next != null) {
+			batch.add(next);
+			next = hasPlace(batch) ? follower(task) : null;
+		}
+	}
+
+	private @Nullable TaskInSlot<T> follower(T task) {
+		int slot = this.allocator.takeBehind(task);
+		return (slot != Slots.NONE) ? taken(slot) : null;
+	}
+
+	private TaskInSlot<T> taken(int slot) {
+		return new TaskInSlot<>(this.allocator.slots.task(slot), slot);
+	}
+
+}

@@ -1,0 +1,353 @@
+package io.queuestarter.internal.engine.dispatch;
+
+import java.util.Collection;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import java.util.function.ObjIntConsumer;
+import java.util.function.ToIntFunction;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.lock.BriefLock;
+
+/**
+ * Gives the slots of a {@link Dispatcher} to its waiting tasks, and starts workers for
+ * them. Unless a method takes the lock or says otherwise, the caller must hold it.
+ *
+ * @param <T> type of the tasks
+ */
+/*
+ * A slot is the right to run one task. A worker runs one task after the other and ends
+ * when no task waits. New workers start when tasks wait and slots are free, so no idle
+ * thread waits for work.
+ *
+ * Submitting a task, taking the next one and releasing a slot happen under one lock, so
+ * no task is missed. The lock is held for a few instructions only. It is never held while
+ * a task runs, a thread starts or a listener is called.
+ */
+final class SlotAllocator<T> {
+
+	final ReentrantLock lock = new BriefLock();
+
+	final WaitingTasks<T> queues;
+
+	/** The same object if tasks have tenants, otherwise null. */
+	private final @Nullable TenantsInTurn<T> tenants;
+
+	final Slots<T> slots;
+
+	final Workers workers;
+
+	/** Guarded by the lock. */
+	private boolean stopped;
+
+	/** Guarded by the lock. */
+	private boolean paused;
+
+	private final Runnable roomListener;
+
+	/** Guarded by the lock; null if tasks are not ordered. */
+	private final @Nullable KeyOrdering<T> turns;
+
+	/** Null if every task runs alone. */
+	private final @Nullable BatchWorkers<T> batches;
+
+	SlotAllocator(int maxInFlight, int lowMark, Executor workers, TaskRunner<T> runner, Runnable roomListener,
+			@Nullable TaskOrder<T> order, @Nullable Batching<T> batching, @Nullable Tenancy<T> tenancy) {
+		BacklogShare backlog = new BacklogShare();
+		this.slots = new Slots<>(maxInFlight, backlog);
+		this.tenants = (tenancy != null) ? new TenantsInTurn<>(lowMark, backlog, this.slots, tenancy) : null;
+		this.queues = (this.tenants != null) ? this.tenants : new QueuesInTurn<>(lowMark, backlog);
+		this.roomListener = roomListener;
+		this.turns = (order != null) ? new KeyOrdering<>(order, this.queues) : null;
+		this.batches = (batching != null) ? new BatchWorkers<>(this, batching, this.lock.newCondition()) : null;
+		this.workers = new Workers(this.lock, workers,
+				(this.batches != null) ? this.batches::work : new SingleTaskWorkers<>(this, runner));
+	}
+
+	void stop(boolean isStopped) {
+		this.stopped = isStopped;
+		signalLingering();
+	}
+
+	void pause(boolean isPaused) {
+		this.paused = isPaused;
+		signalLingering();
+	}
+
+	boolean isPaused() {
+		return this.paused;
+	}
+
+	/** Needs no lock. */
+	int batchSize() {
+		return (this.batches != null) ? this.batches.size() : 1;
+	}
+
+	private void signalLingering() {
+		if (this.batches != null) {
+			this.batches.signal();
+		}
+	}
+
+	/** Releases a slot. Takes the lock. */
+	void release(int slot) {
+		int start;
+		this.lock.lock();
+		try {
+			free(slot);
+			signalFollowers();
+			start = reserve();
+		}
+		finally {
+			this.lock.unlock();
+		}
+		this.workers.tryStart(start);
+	}
+
+	/**
+	 * Reads a number of the keys' turns, or 0 if tasks are not ordered. Takes the lock.
+	 */
+	int ofTurns(ToIntFunction<KeyOrdering<T>> number) {
+		KeyOrdering<T> order = this.turns;
+		return (order != null) ? locked(() -> number.applyAsInt(order)) : 0;
+	}
+
+	boolean isOrdered() {
+		return this.turns != null;
+	}
+
+	/** Takes the lock. */
+	void forEachNext(ObjIntConsumer<? super T> visitor) {
+		this.lock.lock();
+		try {
+			if (!isStopped()) {
+				this.queues.forEachNext(visitor);
+			}
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** Drops the waiting tasks of a queue; running tasks continue. Takes the lock. */
+	void close(TaskQueue<T> queue) {
+		boolean room;
+		int start;
+		this.lock.lock();
+		try {
+			if (this.turns != null) {
+				this.turns.closed(queue);
+			}
+			queue.closed = true;
+			room = this.queues.clear(queue);
+			// Its rank may have kept others out of the reserve.
+			start = (this.tenants != null) ? reserve() : 0;
+		}
+		finally {
+			this.lock.unlock();
+		}
+		tell(room, start);
+	}
+
+	/** Adds tasks. */
+	void add(TaskQueue<T> queue, Collection<? extends T> tasks) {
+		if (this.turns == null) {
+			this.queues.add(queue, tasks);
+		}
+		else {
+			this.turns.enter(queue, tasks);
+			signalFollowers();
+		}
+	}
+
+	/**
+	 * Wakes lingering workers, which may now find a task with the same key or a free
+	 * slot.
+	 */
+	private void signalFollowers() {
+		if (this.turns != null) {
+			signalLingering();
+		}
+	}
+
+	/** Lets the next task with the same key run. Takes the lock. */
+	void ended(T task) {
+		KeyOrdering<T> order = this.turns;
+		if (order != null) {
+			change(() -> order.ended(task));
+		}
+	}
+
+	/** What a task of a running queue waits for. */
+	Obstacle obstacle(T task) {
+		if (this.paused) {
+			return Obstacle.PAUSE;
+		}
+		if (this.turns != null && this.turns.isFollower(task)) {
+			return Obstacle.KEY;
+		}
+		if (this.tenants != null && this.tenants.isAtLimit(this.tenants.tenantOf(task))) {
+			return Obstacle.TENANT;
+		}
+		return (this.slots.isThrottled() && mayStart(task)) ? Obstacle.RATE : Obstacle.SLOT;
+	}
+
+	private boolean mayStart(T task) {
+		return this.tenants == null || this.tenants.mayStart(task);
+	}
+
+	/** Whether a slot is free, but not for the tenant of a task. */
+	boolean isWithheldFrom(T task) {
+		return this.slots.unused() > 0 && !mayStart(task);
+	}
+
+	/** Asks the tenants, if there are any. Takes the lock. */
+	<R> R ofTenants(Function<TenantsInTurn<T>, R> question, R otherwise) {
+		if (this.tenants == null) {
+			return otherwise;
+		}
+		this.lock.lock();
+		try {
+			return question.apply(this.tenants);
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** A task has a slot, but does not start after all. Takes the lock. */
+	void refund(T task) {
+		this.slots.refund(task);
+		TenantsInTurn<T> all = this.tenants;
+		if (all != null) {
+			locked(() -> all.used().change(all.tenantOf(task), 0, -1));
+		}
+	}
+
+	/** Updates what depends on time, and reserves workers. */
+	int look() {
+		if (this.tenants != null) {
+			this.tenants.used().look();
+		}
+		return reserve();
+	}
+
+	/** Reads a number under the lock. */
+	int locked(IntSupplier number) {
+		this.lock.lock();
+		try {
+			return number.getAsInt();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** Changes state under the lock, then starts workers for tasks that may run now. */
+	void change(Runnable change) {
+		int start;
+		this.lock.lock();
+		try {
+			change.run();
+			start = reserve();
+		}
+		finally {
+			this.lock.unlock();
+		}
+		this.workers.tryStart(start);
+	}
+
+	/** Whether it takes no tasks. */
+	boolean isStopped() {
+		return this.stopped || this.paused;
+	}
+
+	boolean mayTake() {
+		return !isStopped() && this.slots.available() > 0;
+	}
+
+	/** Releases the slot of a finished task, if any. Its worker is new or continues. */
+	void ended(int slot, int reservations) {
+		this.workers.arrived(reservations);
+		if (slot != Slots.NONE) {
+			free(slot);
+		}
+	}
+
+	/** Releases the slots of several finished tasks. */
+	void ended(Collection<TaskInSlot<T>> runs, int reservations) {
+		this.workers.arrived(reservations);
+		runs.forEach((run) -> free(run.slot()));
+	}
+
+	/**
+	 * Calls the listener and starts workers, as decided under the lock. Called without
+	 * it.
+	 */
+	void tell(boolean room, int start) {
+		if (room) {
+			this.roomListener.run();
+		}
+		this.workers.tryStart(start);
+	}
+
+	/**
+	 * Takes the next task with the same key, if it may join the batch of the given task.
+	 */
+	int takeBehind(T task) {
+		KeyOrdering.Follower<T> next = (this.turns != null) ? this.turns.join(task, this::mayStart) : null;
+		return (next != null) ? occupy(next.queue(), next.task()) : Slots.NONE;
+	}
+
+	/** Takes the next task of a queue and occupies a slot. */
+	int take(TaskQueue<T> queue) {
+		return occupy(queue, this.queues.take(queue));
+	}
+
+	private int occupy(TaskQueue<T> queue, T task) {
+		int slot = this.slots.occupy(queue, task);
+		if (this.tenants != null) {
+			this.tenants.occupied(task, 1);
+		}
+		if (this.turns != null) {
+			this.turns.taken(task);
+		}
+		return slot;
+	}
+
+	private void free(int slot) {
+		T task = this.slots.free(slot);
+		if (this.tenants != null) {
+			this.tenants.occupied(task, -1);
+		}
+		if (this.turns != null) {
+			this.turns.freed(task);
+		}
+	}
+
+	/** Reserves workers for waiting tasks, as far as slots are free. */
+	int reserve() {
+		return isStopped() ? 0 : this.workers.reserve(workersWanted());
+	}
+
+	private int workersWanted() {
+		int free = this.slots.available();
+		if (free == 0) {
+			return 0;
+		}
+		int counted = this.queues.startable(true);
+		int uncounted = this.queues.startable(false);
+		BatchWorkers<T> together = this.batches;
+		if (together == null) {
+			return Math.min(counted + uncounted, free);
+		}
+		if (counted > 0) {
+			together.signal();
+		}
+		return together.workers(uncounted, counted, free);
+	}
+
+}

@@ -1,0 +1,346 @@
+package io.queuestarter.internal.engine.dispatch.limit;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.lock.BriefLock;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+
+/**
+ * Limits the number of tasks in flight, to the lower of two limits. One follows timeouts,
+ * by the {@link OverloadLimit}. The other falls while a service refuses tasks, and rises
+ * again one by one, or as {@link AdaptiveLimit} finds best. <em>Thread-safe.</em>
+ */
+public final class ConcurrencyLimit {
+
+	private static final double FACTOR = 0.7;
+
+	/** The number is lowered once in this time, since many refusals arrive together. */
+	private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	/** One refusal on an idle queue must not stop all but one task. */
+	private static final int LEAST_USED = 10;
+
+	/** Time for which successes are ignored after one that could not raise the limit. */
+	private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+	private final ReentrantLock lock = new BriefLock();
+
+	private final Dispatcher<?> dispatcher;
+
+	@GuardedBy("lock")
+	private int most;
+
+	private final Successes successes = new Successes();
+
+	@GuardedBy("lock")
+	private final OverloadLimit overloadLimit;
+
+	/** Null unless the limit is adaptive. */
+	@GuardedBy("lock")
+	private final @Nullable AdaptiveLimit search;
+
+	/** The limit without the overload limit. */
+	@GuardedBy("lock")
+	private int wanted;
+
+	@GuardedBy("lock")
+	private LimitReason reason = LimitReason.THROUGHPUT;
+
+	/** Volatile, so that a success of a queue at full pace needs no lock. */
+	private volatile boolean isFull;
+
+	/** Volatile, for the same reason. */
+	private volatile long idleUntilNanos;
+
+	@GuardedBy("lock")
+	private int limit;
+
+	@GuardedBy("lock")
+	private int succeeded;
+
+	@GuardedBy("lock")
+	private long loweredNanos;
+
+	/**
+	 * Starts at full pace, or with a low limit if it is adaptive.
+	 * @param dispatcher runs the tasks
+	 * @param isAdaptive whether to search for the best limit
+	 * @param nowNanos current time
+	 */
+	public ConcurrencyLimit(Dispatcher<?> dispatcher, boolean isAdaptive, long nowNanos) {
+		this.dispatcher = dispatcher;
+		this.most = dispatcher.size();
+		this.overloadLimit = new OverloadLimit(this.successes, this.most, dispatcher.batchSize(), nowNanos);
+		this.search = isAdaptive ? new AdaptiveLimit(this.most) : null;
+		this.wanted = (this.search != null) ? this.search.limit() : this.most;
+		this.limit = this.wanted;
+		this.isFull = !isAdaptive;
+		this.idleUntilNanos = nowNanos;
+		this.loweredNanos = nowNanos - WINDOW_NANOS;
+		dispatcher.limit(this.limit);
+	}
+
+	/**
+	 * A service was too busy for a task.
+	 * @param nowNanos current time
+	 */
+	public void busy(long nowNanos) {
+		this.lock.lock();
+		try {
+			if (nowNanos - this.loweredNanos >= WINDOW_NANOS) {
+				this.loweredNanos = nowNanos;
+				// Most slots may be free.
+				int used = Math.max(LEAST_USED, this.dispatcher.inFlight());
+				want(Math.max(1, (int) (Math.min(this.limit, used) * FACTOR)), LimitReason.REFUSALS);
+				if (this.search != null) {
+					this.search.lower(this.wanted);
+				}
+			}
+			apply();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
+	 * A bounded resource of this process has refused a task, which takes its slot with
+	 * it. Such a refusal takes no time, so one slot too many would try the whole backlog.
+	 * @return {@code false} if the limit was at its lowest already
+	 */
+	public boolean refused() {
+		this.lock.lock();
+		try {
+			int before = this.limit;
+			want(Math.max(1, before - 1), LimitReason.REFUSALS);
+			if (this.search != null) {
+				this.search.lower(this.wanted);
+			}
+			apply();
+			return before > 1;
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
+	 * A task has timed out. Call it before its slot is released.
+	 * @param startedNanos its start
+	 * @param nowNanos current time
+	 * @return whether its service is overloaded, so that the task is not at fault
+	 */
+	public boolean timedOut(long startedNanos, long nowNanos) {
+		this.lock.lock();
+		try {
+			boolean isOverloaded = this.overloadLimit.timedOut(startedNanos, nowNanos, this.dispatcher.inFlight(),
+					this.wanted);
+			if (this.search != null && this.overloadLimit.reason() == LimitReason.TIMEOUTS) {
+				this.search.braked(this.overloadLimit.limit(), startedNanos, nowNanos);
+			}
+			apply();
+			return isOverloaded;
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
+	 * Whether a task hangs by itself, because a later one has succeeded in less time.
+	 * @param startedNanos its start
+	 * @param nowNanos current time
+	 * @return {@code false} if its service may hang
+	 */
+	public boolean isOvertaken(long startedNanos, long nowNanos) {
+		return this.successes.hasOvertaken(startedNanos, nowNanos);
+	}
+
+	/**
+	 * Whether a task failed so late that it has probably timed out, whatever it says.
+	 * @param startedNanos its start
+	 * @param nowNanos current time
+	 * @return {@code true} if successes became slower and slower before it
+	 */
+	public boolean isLate(long startedNanos, long nowNanos) {
+		return this.successes.isLate(startedNanos, nowNanos) && !isOvertaken(startedNanos, nowNanos);
+	}
+
+	/** A task was cancelled. Call it before its slot is released. */
+	public void cancelled() {
+		this.lock.lock();
+		try {
+			this.overloadLimit.cancelled();
+			apply();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
+	 * A task was done. Call it before its slot is released.
+	 * @param startedNanos its start
+	 * @param nowNanos current time
+	 */
+	public void succeeded(long startedNanos, long nowNanos) {
+		if (!this.isFull && nowNanos - this.idleUntilNanos >= 0) {
+			raise(startedNanos, nowNanos);
+		}
+		this.successes.add(startedNanos, nowNanos);
+	}
+
+	private void raise(long startedNanos, long nowNanos) {
+		this.lock.lock();
+		try {
+			int tasks = this.dispatcher.inFlight() + this.dispatcher.waiting();
+			this.overloadLimit.succeeded(startedNanos, nowNanos, tasks);
+			if (this.search == null && this.wanted == this.most && !this.overloadLimit.isUsed(tasks)) {
+				this.idleUntilNanos = nowNanos + IDLE_NANOS;
+			}
+			if (this.search != null) {
+				this.search.succeeded(startedNanos, nowNanos);
+			}
+			else if (this.wanted < this.most && ++this.succeeded >= this.wanted) {
+				want(this.wanted + 1, this.reason);
+			}
+			apply();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
+	 * A pause starts or ends, so that the next tasks start slowly.
+	 * @param nowNanos current time
+	 */
+	public void restart(long nowNanos) {
+		this.lock.lock();
+		try {
+			this.overloadLimit.restart(this.dispatcher.inFlight(), nowNanos);
+			apply();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
+	 * Changes the highest limit. Running tasks continue.
+	 * @param newMost at least 1
+	 */
+	public void resize(int newMost) {
+		this.lock.lock();
+		try {
+			this.dispatcher.grow(newMost);
+			this.overloadLimit.resize(newMost);
+			if (this.search != null) {
+				this.search.resize(newMost);
+				want(this.search.limit(), this.reason);
+			}
+			else {
+				want((this.wanted == this.most) ? newMost : Math.min(this.wanted, newMost), this.reason);
+			}
+			this.most = newMost;
+			apply();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
+	 * The partitions of this instance have changed.
+	 * @param share its part of the group's partitions, above 0 and at most 1
+	 * @param nowNanos current time
+	 */
+	public void share(double share, long nowNanos) {
+		this.lock.lock();
+		try {
+			this.overloadLimit.share(share, nowNanos);
+			if (this.search != null) {
+				this.overloadLimit.release();
+				this.search.share(share);
+				want(this.search.limit(), this.reason);
+			}
+			apply();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
+	 * Adapts the limit. Call it several times a second.
+	 * @param clockMillis time of day
+	 * @param nowNanos current time
+	 */
+	public void look(long clockMillis, long nowNanos) {
+		this.lock.lock();
+		try {
+			this.overloadLimit.look(nowNanos, this.dispatcher.inFlight());
+			if (this.search != null) {
+				boolean hasBacklog = this.dispatcher.waiting() > 0 && !this.dispatcher.isPaused();
+				int found = this.search.look(clockMillis, nowNanos, hasBacklog, this.overloadLimit.limit());
+				if (found != this.wanted) {
+					want(found, LimitReason.THROUGHPUT);
+				}
+			}
+			apply();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/**
+	 * The limit for operators. An overload limit that is far from being reached is left
+	 * out, because it would rise at once.
+	 * @return the maximum number of tasks in flight, and why it is not higher
+	 */
+	public Limit limit() {
+		this.lock.lock();
+		try {
+			if (this.limit < this.wanted && this.overloadLimit.isUsed(this.dispatcher.inFlight())) {
+				return new Limit(this.limit, this.overloadLimit.reason());
+			}
+			return new Limit(this.wanted, (this.wanted == this.most) ? LimitReason.MAX_IN_FLIGHT : this.reason);
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	@GuardedBy("lock")
+	private void want(int newLimit, LimitReason newReason) {
+		this.succeeded = 0;
+		this.reason = newReason;
+		this.wanted = newLimit;
+	}
+
+	@GuardedBy("lock")
+	private void apply() {
+		int lower = Math.min(this.wanted, this.overloadLimit.limit());
+		if (lower != this.limit) {
+			this.limit = lower;
+			this.dispatcher.limit(lower);
+		}
+		this.isFull = lower == this.most && this.search == null;
+	}
+
+	/**
+	 * A limit and its reason.
+	 *
+	 * @param tasks maximum number of tasks in flight
+	 * @param reason why it is not higher
+	 */
+	public record Limit(int tasks, LimitReason reason) {
+
+	}
+
+}

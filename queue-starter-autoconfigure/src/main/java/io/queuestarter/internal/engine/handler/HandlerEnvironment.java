@@ -1,0 +1,160 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.context.CurrentContext;
+import io.queuestarter.internal.base.log.LogContext;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+
+/**
+ * Sets up worker threads for the handlers of one queue: MDC, observation and the headers
+ * to propagate. <em>Thread-safe.</em>
+ */
+public final class HandlerEnvironment {
+
+	/**
+	 * Propagates headers only, without MDC and observation.
+	 */
+	public static final HandlerEnvironment NONE = new HandlerEnvironment("", new IdentityRule("", IdentityRule.RECORD),
+			false, null);
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(HandlerEnvironment.class);
+
+	private final String queue;
+
+	private final IdentityRule identities;
+
+	private final boolean mdc;
+
+	private final @Nullable AttemptObserver observer;
+
+	private final LogLimit problems = new LogLimit(TimeSource.SYSTEM::nanoTime);
+
+	/**
+	 * Creates an environment.
+	 * @param queue id of the queue
+	 * @param identities its consumer group, and how it identifies records
+	 * @param mdc whether to describe the record in the MDC
+	 * @param observer observes attempts, or {@code null}
+	 */
+	public HandlerEnvironment(String queue, IdentityRule identities, boolean mdc, @Nullable AttemptObserver observer) {
+		this.queue = queue;
+		this.identities = identities;
+		this.mdc = mdc;
+		this.observer = observer;
+	}
+
+	/**
+	 * Prepares the calling thread for an attempt.
+	 * @return the scope; the same thread must close it after reporting the result
+	 */
+	HandlerScope begin(Attempt attempt) {
+		HandlerScope scope = new HandlerScope(this, attempt, observe(attempt));
+		attempt.carry(scope);
+		try {
+			scope.open();
+		}
+		catch (Throwable ex) {
+			scope.close();
+			throw ex;
+		}
+		return scope;
+	}
+
+	/**
+	 * Prepares the calling thread for a batch. All its records belong to one lane.
+	 * Records that the handler sends get the headers of the first record.
+	 * @return restores the thread; the same thread must run it after reporting the result
+	 */
+	Runnable begin(List<Attempt> attempts) {
+		if (attempts.isEmpty()) {
+			return () -> {
+			};
+		}
+		Attempt first = attempts.get(0);
+		LogContext before = LogContext.current();
+		Runnable end = () -> {
+			CurrentContext.set(null);
+			before.set();
+		};
+		try {
+			fill(first);
+			if (first.delivery().context().isTold()) {
+				CurrentContext.set(first);
+			}
+			return end;
+		}
+		catch (Throwable ex) {
+			end.run();
+			throw ex;
+		}
+	}
+
+	private void fill(Attempt first) {
+		if (!this.mdc) {
+			return;
+		}
+		try {
+			MDC.put("queue", this.queue);
+			MDC.put("lane", first.lane());
+		}
+		catch (Throwable ex) {
+			incomplete(first, ex);
+		}
+	}
+
+	/**
+	 * Logs that the MDC is incomplete. The record is still processed, unless memory ran
+	 * out.
+	 */
+	void incomplete(Attempt attempt, Throwable error) {
+		if (Failures.isOutOfMemory(error)) {
+			throw new QueueException("Out of memory while setting the MDC", error);
+		}
+		this.problems.warn(LOGGER, "MDC of {} is incomplete; the record is processed anyway", attempt, error);
+	}
+
+	/** Observation conventions, predicates and handlers are user code and may throw. */
+	private @Nullable ObservedAttempt observe(Attempt attempt) {
+		if (this.observer == null) {
+			return null;
+		}
+		try {
+			AttemptObserver.Observed observed = this.observer.begin(this.queue, this.identities.group(), attempt);
+			return (observed != null) ? new ObservedAttempt(observed, (error) -> failed(attempt, error)) : null;
+		}
+		catch (Throwable ex) {
+			if (Failures.isOutOfMemory(ex)) {
+				throw ex;
+			}
+			failed(attempt, ex);
+			return null;
+		}
+	}
+
+	private void failed(Attempt attempt, Throwable error) {
+		this.problems.warn(LOGGER, "Observation of {} failed; the record is processed anyway", attempt, error);
+	}
+
+	IdentityRule identities() {
+		return this.identities;
+	}
+
+	String queue() {
+		return this.queue;
+	}
+
+	boolean hasMdc() {
+		return this.mdc;
+	}
+
+}

@@ -1,0 +1,181 @@
+package io.queuestarter.internal.engine.handler;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
+import org.springframework.kafka.support.converter.ConversionException;
+import org.springframework.util.ClassUtils;
+
+import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
+import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+
+/**
+ * Passes decoded records through the application's interceptors and filter. A record that
+ * they drop is settled without a call of the handler. They cannot drop its retries: one
+ * that drops what it has seen before would lose every record that fails once.
+ * <em>Thread-safe.</em>
+ *
+ * @param interceptors the interceptors, or {@code null}
+ * @param filter the filter, or {@code null}
+ * @param readBefore the headers that interceptors must not set, besides lane and zone
+ */
+public record RecordFiltering(@Nullable Interception interceptors,
+		@Nullable RecordFilterStrategy<Object, Object> filter, List<String> readBefore) {
+
+	private static final boolean HAS_NEXT_OFFSETS = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
+
+	/**
+	 * Guards a handler of single records.
+	 * @param handler the handler
+	 * @return a handler that screens first
+	 */
+	public AcknowledgingConsumerAwareMessageListener<Object, Object> guard(
+			AcknowledgingConsumerAwareMessageListener<Object, Object> handler) {
+		return isEmpty() ? handler : (record, acknowledgment, consumer) -> {
+			Attempt attempt = (Attempt) Objects.requireNonNull(acknowledgment);
+			ConsumerRecord<Object, Object> kept = intercept(record, attempt);
+			if (kept == null || (this.filter != null && !attempt.delivery().isWanted() && this.filter.filter(kept))) {
+				attempt.filtered();
+			}
+			else {
+				attempt.delivery().wanted();
+				handler.onMessage(kept, acknowledgment, consumer);
+			}
+		};
+	}
+
+	/**
+	 * Guards a handler of batches.
+	 * @param handler the handler
+	 * @return a handler that screens first
+	 */
+	public BatchAcknowledgingConsumerAwareMessageListener<Object, Object> guard(
+			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> handler) {
+		return isEmpty() ? handler : (records, acknowledgment, consumer) -> {
+			List<ConsumerRecord<Object, Object>> kept = screen(records,
+					(HandlerCall) Objects.requireNonNull(acknowledgment));
+			if (!kept.isEmpty()) {
+				handler.onMessage(kept, acknowledgment, consumer);
+			}
+		};
+	}
+
+	private boolean isEmpty() {
+		return this.interceptors == null && this.filter == null;
+	}
+
+	/** The indexes of the result are those of the call's remaining attempts. */
+	private List<ConsumerRecord<Object, Object>> screen(List<ConsumerRecord<Object, Object>> records,
+			HandlerCall call) {
+		List<Attempt> attempts = call.attempts();
+		Map<Attempt, ConsumerRecord<Object, Object>> left = new LinkedHashMap<>();
+		for (int index = 0; index < records.size(); index++) {
+			ConsumerRecord<Object, Object> record = intercept(records.get(index), attempts.get(index));
+			if (record != null) {
+				left.put(attempts.get(index), record);
+			}
+		}
+		if (this.filter != null) {
+			filter(left, this.filter);
+		}
+		for (Attempt attempt : attempts) {
+			if (left.containsKey(attempt)) {
+				attempt.delivery().wanted();
+			}
+			else {
+				call.omit(attempt);
+				attempt.filtered();
+			}
+		}
+		return new ArrayList<>(left.values());
+	}
+
+	private static void filter(Map<Attempt, ConsumerRecord<Object, Object>> records,
+			RecordFilterStrategy<Object, Object> filter) {
+		Map<Attempt, ConsumerRecord<Object, Object>> fresh = new LinkedHashMap<>(records);
+		fresh.keySet().removeIf((attempt) -> attempt.delivery().isWanted());
+		List<ConsumerRecord<Object, Object>> passed = fresh.isEmpty() ? List.of()
+				: filter.filterBatch(new ArrayList<>(fresh.values()));
+		// A filter may replace records. A merged one has the place of its original.
+		Map<String, ConsumerRecord<Object, Object>> replacements = new HashMap<>();
+		passed.stream()
+			.filter((record) -> !fresh.containsValue(record))
+			.forEach((record) -> replacements.put(placeOf(record), record));
+		fresh.forEach((attempt, record) -> records.compute(attempt,
+				(same, own) -> passed.contains(record) ? record : replacements.get(placeOf(record))));
+	}
+
+	private static String placeOf(ConsumerRecord<?, ?> record) {
+		return record.topic() + "-" + record.partition() + "@" + record.offset();
+	}
+
+	private @Nullable ConsumerRecord<Object, Object> intercept(ConsumerRecord<Object, Object> record, Attempt attempt) {
+		if (this.interceptors == null) {
+			return record;
+		}
+		List<ConsumerRecord<Object, Object>> result = new ArrayList<>();
+		this.interceptors.apply(polled(record), !attempt.delivery().isWanted()).forEach(result::add);
+		if (result.size() > 1) {
+			throw new ConversionException("An interceptor changed one record into several. A queue settles each alone",
+					null);
+		}
+		result.forEach((changed) -> refuseOtherRoute(changed, attempt));
+		// One may also have emptied the list that it was given.
+		return !result.isEmpty() ? result.get(0) : attempt.delivery().isWanted() ? record : null;
+	}
+
+	/** Interceptors may change the lists. Kafka 3 knows no next offsets. */
+	@SuppressWarnings({ "deprecation", "removal" })
+	private static ConsumerRecords<Object, Object> polled(ConsumerRecord<Object, Object> record) {
+		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
+		Map<TopicPartition, List<ConsumerRecord<Object, Object>>> one = new HashMap<>(
+				Map.of(partition, new ArrayList<>(List.of(record))));
+		return HAS_NEXT_OFFSETS
+				? new ConsumerRecords<>(one, Map.of(partition, new OffsetAndMetadata(record.offset() + 1)))
+				: new ConsumerRecords<>(one);
+	}
+
+	/** Otherwise a record that it marks as a test would run in production's lane. */
+	private void refuseOtherRoute(ConsumerRecord<?, ?> changed, Attempt attempt) {
+		Stream.concat(attempt.delivery().context().headers().stream(), this.readBefore.stream()).forEach((name) -> {
+			String value = TypedHeaders.text(changed.headers(), name);
+			if (value != null && !value.equals(TypedHeaders.text(RecordDecoder.asSent(attempt).headers(), name))) {
+				throw new ConversionException(
+						"An interceptor changed the header '" + name + "' after the queue had read it. "
+								+ "Declare it as ConsumerInterceptor<byte[], byte[]>, which runs before",
+						null);
+			}
+		});
+	}
+
+	/**
+	 * The application's interceptors.
+	 */
+	public interface Interception {
+
+		/**
+		 * Passes a record through all of them.
+		 * @param records one record
+		 * @param mayDrop whether an empty result counts, or is ignored
+		 * @return what they have made of it
+		 */
+		ConsumerRecords<Object, Object> apply(ConsumerRecords<Object, Object> records, boolean mayDrop);
+
+	}
+
+}

@@ -1,0 +1,381 @@
+package io.queuestarter.internal.engine.queue;
+
+import java.time.Instant;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.kafka.support.KafkaUtils;
+
+import io.queuestarter.internal.engine.admission.FreezeDetector;
+import io.queuestarter.internal.engine.admission.Lane;
+import io.queuestarter.internal.engine.admission.StartGate;
+import io.queuestarter.internal.engine.admission.Tenants;
+import io.queuestarter.internal.engine.deadletter.CopyPublisher;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryOrder;
+import io.queuestarter.internal.engine.dispatch.Batching;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.Tenancy;
+import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
+import io.queuestarter.internal.engine.handler.AttemptOpener;
+import io.queuestarter.internal.engine.handler.Runners;
+import io.queuestarter.internal.engine.outage.Circuits;
+import io.queuestarter.internal.engine.queue.limits.Limits;
+import io.queuestarter.internal.engine.queue.limits.Rates;
+import io.queuestarter.internal.engine.queue.runtime.CpuLimiter;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.engine.queue.runtime.WorkerThreads;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.settle.Outcomes;
+import io.queuestarter.internal.engine.settle.Settler;
+import io.queuestarter.internal.engine.settle.StuckHandlers;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
+import io.queuestarter.internal.engine.waiting.Routes;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * Dispatches, settles and retries the records of one lane. All consumers of the queue
+ * share it. <em>Thread-safe.</em>
+ */
+public final class LaneEngine {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(LaneEngine.class);
+
+	private static final long SHORTEST_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+	private static final long LONGEST_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+	private static final long REFILL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+	private static final long ADAPTIVE_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+	private final String lane;
+
+	private final QueueSettings settings;
+
+	private final QueueRuntime runtime;
+
+	private final WorkerThreads workers;
+
+	private final FreezeDetector freezeDetector;
+
+	private final @Nullable CpuLimiter cpuLimiter;
+
+	private final Dispatcher<Delivery> dispatcher;
+
+	private final Rates rates;
+
+	/** Volatile; lets more records start; null if they may start at any rate. */
+	private volatile @Nullable Runnable refill;
+
+	/** Volatile; written under this object's lock. */
+	private volatile Limits limits;
+
+	private final Lane parts;
+
+	private final StartGate gate;
+
+	private final ConcurrencyLimit pace;
+
+	private final Outcomes outcomes = new Outcomes();
+
+	private final ParkedRecords room;
+
+	private final Circuits circuits;
+
+	private final StuckHandlers stuckHandlers;
+
+	private final Settler settler;
+
+	private final Runners runners = new Runners();
+
+	/** Start of the last pause by an operator. */
+	private long pausedNanos;
+
+	/** Replaced at each start. */
+	private volatile @Nullable ScheduledFuture<?> timeouts;
+
+	/**
+	 * Creates an engine.
+	 * @param lane name of the lane
+	 * @param settings settings of the lane
+	 * @param routes side and dead-letter topics of the lane
+	 * @param deadLetters writes records to these topics
+	 * @param roomListener called when a full buffer has room again
+	 * @param rates limits per second of the queue
+	 * @param fatal called with an error after which the queue must stop
+	 */
+	LaneEngine(String lane, QueueSettings settings, String group, Routes routes, CopyPublisher deadLetters,
+			QueueRuntime runtime, Runnable roomListener, Rates rates, Consumer<Throwable> fatal) {
+		this.lane = lane;
+		this.settings = settings;
+		this.runtime = runtime;
+		this.workers = runtime.workers(settings);
+		this.freezeDetector = new FreezeDetector(runtime.time());
+		DeliveryOrder order = DeliveryOrder.of(settings.properties().ordering());
+		this.cpuLimiter = runtime.cpuLimiter(settings);
+		this.dispatcher = new Dispatcher<>(settings.properties().dispatch().maxInFlight(),
+				settings.limits().records() / 2, (worker) -> this.workers.execute(() -> runIn(group, worker)),
+				this::run, roomListener, order, batching(), tenancy());
+		this.rates = rates;
+		this.limits = Limits.of(settings, runtime.shares());
+		this.refill = rates.limit(this.dispatcher, this.limits);
+		this.pace = new ConcurrencyLimit(this.dispatcher, settings.properties().dispatch().adaptive().enabled(),
+				runtime.time().nanoTime());
+		this.room = new ParkedRecords(runtime.timer(), this.dispatcher, runtime.time());
+		this.circuits = runtime.circuits(settings);
+		this.circuits.onChange(() -> this.pace.restart(runtime.time().nanoTime()));
+		QueueSettings.Retry retry = settings.retry();
+		this.stuckHandlers = new StuckHandlers(this.dispatcher, settings.properties().dispatch().grace(),
+				settings.properties().dispatch().maxLeaked(), runtime.time());
+		this.settler = new Settler(settings.id(), retry.rule(), retry.backoff(), routes, deadLetters, this.dispatcher,
+				this.pace, this.room, this.stuckHandlers, this.outcomes, runtime.time(), fatal);
+		this.parts = new Lane(this.dispatcher, this.circuits, this.room, routes, this.settler,
+				settings.properties().timeout(), settings.properties().sharingHeader(),
+				Tenants.of(settings.properties(), this.dispatcher, runtime.time()));
+		this.gate = new StartGate(this.dispatcher, this.circuits, this.room, order, this.freezeDetector);
+		if (this.limits.maxInFlight() < this.dispatcher.size()) {
+			resize(this.limits.maxInFlight());
+		}
+	}
+
+	private @Nullable Tenancy<Delivery> tenancy() {
+		return (this.settings.properties().sharingHeader() != null) ? new Tenancy<>(Delivery::tenant,
+				Tenants.limitOf(this.settings.properties()), this.runtime.time()::nanoTime) : null;
+	}
+
+	private @Nullable Batching<Delivery> batching() {
+		QueueProperties.Batch batch = this.settings.properties().batch();
+		return (batch != null) ? new Batching<>(batch.size(), batch.linger().toNanos(), this.runners) : null;
+	}
+
+	/**
+	 * Sets the group id that Spring Kafka adds as a header. Done once per worker, because
+	 * doing it per record would slow down quick handlers.
+	 */
+	private void runIn(String group, Runnable worker) {
+		KafkaUtils.setConsumerGroupId(group);
+		try {
+			worker.run();
+		}
+		finally {
+			KafkaUtils.clearConsumerGroupId();
+			if (this.cpuLimiter != null) {
+				this.cpuLimiter.leave();
+			}
+		}
+	}
+
+	private boolean run(Delivery delivery, int slot) {
+		if (this.cpuLimiter != null) {
+			this.cpuLimiter.enter();
+		}
+		return this.runners.run(delivery, slot);
+	}
+
+	/**
+	 * Name of the lane.
+	 * @return the name
+	 */
+	public String lane() {
+		return this.lane;
+	}
+
+	/**
+	 * Takes the handler of the lane.
+	 * @return the runners
+	 */
+	public Runners runners() {
+		return this.runners;
+	}
+
+	/**
+	 * Settings of the lane.
+	 * @return the settings
+	 */
+	public QueueSettings settings() {
+		return this.settings;
+	}
+
+	/**
+	 * Since when slow records hold most slots, while quick ones wait.
+	 * @return the time, or {@code null} if they do not
+	 */
+	public @Nullable Instant slowRecordsSince() {
+		return this.settler.slowRecords().since();
+	}
+
+	/**
+	 * Whether {@code tenant-header} tells records apart.
+	 * @return {@code false} if it is not set, or if no recent record had that header
+	 */
+	public boolean hasTenants() {
+		return this.parts.tenants() != null
+				&& this.dispatcher.tenants().stream().anyMatch((tenant) -> !tenant.name().isEmpty());
+	}
+
+	StuckHandlers stuckHandlers() {
+		return this.stuckHandlers;
+	}
+
+	Circuits circuits() {
+		return this.circuits;
+	}
+
+	Lane parts() {
+		return this.parts;
+	}
+
+	/** Starts or restarts the dispatcher and the timeout checks. */
+	void start() {
+		this.freezeDetector.restart();
+		startTimeouts();
+		this.dispatcher.start();
+	}
+
+	private synchronized void startTimeouts() {
+		stopTimeouts();
+		long longest = (this.refill != null) ? REFILL_NANOS
+				: this.settings.properties().dispatch().adaptive().enabled() ? ADAPTIVE_LOOK_NANOS : LONGEST_LOOK_NANOS;
+		long period = Math.max(SHORTEST_LOOK_NANOS, Math.min(this.limits.timeout().toNanos() / 10, longest));
+		this.timeouts = this.workers.look(this::look, period);
+	}
+
+	/**
+	 * Limits in force.
+	 * @return the configured ones, with the changes by operators
+	 */
+	public Limits limits() {
+		return this.limits;
+	}
+
+	/**
+	 * The limits without changes by operators.
+	 * @return the limits
+	 */
+	public Limits ownLimits() {
+		return Limits.of(this.settings, this.runtime.shares());
+	}
+
+	/** Changes the limits. Running attempts continue, and keep their deadline. */
+	synchronized void limit(Limits next) {
+		Limits before = this.limits;
+		if (next.equals(before)) {
+			return;
+		}
+		this.limits = next;
+		this.refill = this.rates.limit(this.dispatcher, next);
+		if (next.maxInFlight() != before.maxInFlight()) {
+			resize(next.maxInFlight());
+		}
+		ScheduledFuture<?> current = this.timeouts;
+		if (current != null && !current.isCancelled()) {
+			startTimeouts();
+		}
+	}
+
+	private void resize(int slots) {
+		this.stuckHandlers.grow(slots);
+		this.stuckHandlers.allow(this.settings.maxLeaked(slots));
+		this.pace.resize(slots);
+		Tenants tenants = this.parts.tenants();
+		if (tenants != null) {
+			tenants.resize(slots);
+		}
+	}
+
+	private void look() {
+		this.freezeDetector.tick();
+		try {
+			Runnable more = this.refill;
+			if (more != null) {
+				more.run();
+			}
+			if (this.cpuLimiter != null) {
+				this.cpuLimiter.look();
+			}
+			this.settler.look();
+			this.pace.look(this.runtime.time().now().toEpochMilli(), this.runtime.time().nanoTime());
+			this.dispatcher.catchUp();
+		}
+		catch (Throwable ex) {
+			// An exception would cancel the scheduled task.
+			LOGGER.error("Queue '{}' could not check all timeouts or start all workers; next check follows",
+					this.settings.id(), ex);
+		}
+	}
+
+	/** Starts no further records; records in flight continue. */
+	void stop() {
+		this.dispatcher.stop();
+	}
+
+	/**
+	 * Pauses or continues for an operator. Time spent paused does not count as time in
+	 * which records fail. Must not be called concurrently.
+	 */
+	void pause(boolean isPaused) {
+		if (isPaused == this.dispatcher.isPaused()) {
+			return;
+		}
+		if (isPaused) {
+			this.pausedNanos = this.runtime.time().nanoTime();
+		}
+		else {
+			this.circuits.skip(this.runtime.time().nanoTime() - this.pausedNanos);
+			this.pace.restart(this.runtime.time().nanoTime());
+		}
+		this.dispatcher.pause(isPaused);
+	}
+
+	/** Closes the components that do not stop with the container. */
+	void close() {
+		stopTimeouts();
+		this.workers.close();
+	}
+
+	synchronized void stopTimeouts() {
+		ScheduledFuture<?> current = this.timeouts;
+		if (current != null) {
+			current.cancel(false);
+		}
+	}
+
+	/**
+	 * Dispatcher of the lane.
+	 * @return the dispatcher
+	 */
+	public Dispatcher<Delivery> dispatcher() {
+		return this.dispatcher;
+	}
+
+	ConcurrencyLimit pace() {
+		return this.pace;
+	}
+
+	/**
+	 * Creates an opener for the attempts of this lane.
+	 * @return the opener
+	 */
+	public AttemptOpener opener() {
+		return new AttemptOpener(this.settler, this.runtime.time(), () -> this.limits.timeout(),
+				this.settings.properties().maxTimeout(), this.gate);
+	}
+
+	Outcomes outcomes() {
+		return this.outcomes;
+	}
+
+	ParkedRecords room() {
+		return this.room;
+	}
+
+	Settler settler() {
+		return this.settler;
+	}
+
+}

@@ -1,0 +1,111 @@
+package io.queuestarter.internal.engine.queue;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.setting.QueueProperties.Priority;
+
+/**
+ * Suspends the priorities of topics while records of a lower priority wait too long.
+ * <em>Thread-safe.</em>
+ */
+final class StarvationGuard {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(StarvationGuard.class);
+
+	private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+	private static final BinaryOperator<Instant> EARLIER = BinaryOperator.minBy(Comparator.naturalOrder());
+
+	private final String queue;
+
+	private final Priority priorities;
+
+	private final Function<String, TopicRole> stages;
+
+	private final List<LaneEngine> engines;
+
+	@GuardedBy("this")
+	private long lookedNanos;
+
+	private volatile boolean suspended;
+
+	StarvationGuard(String queue, Priority priorities, Function<String, TopicRole> stages, List<LaneEngine> engines) {
+		this.queue = queue;
+		this.priorities = priorities;
+		this.stages = stages;
+		this.engines = engines;
+		rank(this.priorities.applies());
+	}
+
+	private void rank(boolean isRanked) {
+		this.engines.forEach((engine) -> engine.dispatcher().rank(isRanked));
+	}
+
+	/** Whether records of all topics take turns, because some have waited too long. */
+	boolean isSuspended() {
+		return this.suspended;
+	}
+
+	void lookIfDue(Instant now, long nowNanos, Supplier<List<PartitionView>> partitions) {
+		if (this.priorities.applies() && isDue(nowNanos)) {
+			look(now, nowNanos, partitions.get());
+		}
+	}
+
+	private synchronized boolean isDue(long nowNanos) {
+		if (nowNanos - this.lookedNanos < INTERVAL_NANOS) {
+			return false;
+		}
+		this.lookedNanos = nowNanos;
+		return true;
+	}
+
+	private void look(Instant now, long nowNanos, List<PartitionView> partitions) {
+		NavigableMap<Integer, Instant> oldest = new TreeMap<>();
+		for (PartitionView view : partitions) {
+			TopicRole role = this.stages.apply(view.partition().topic());
+			if (view.waitsSince() != null) {
+				oldest.merge(role.rank(), view.waitsSince(), EARLIER);
+			}
+		}
+		// Moved and merged records wait from the time at which they came back.
+		this.engines.forEach((engine) -> engine.dispatcher().forEachNext((delivery, rank) -> {
+			if (rank < 0) {
+				oldest.merge(rank, now.minusNanos(nowNanos - delivery.readyNanos()), EARLIER);
+			}
+		}));
+		// Each priority is compared with those above it.
+		Duration delta = Duration.ZERO;
+		Instant higher = now;
+		for (Map.Entry<Integer, Instant> rank : oldest.descendingMap().entrySet()) {
+			Duration behind = Duration.between(rank.getValue(), higher);
+			delta = (rank.getKey() < 0 && behind.compareTo(delta) > 0) ? behind : delta;
+			higher = rank.getValue().isBefore(higher) ? rank.getValue() : higher;
+		}
+		Duration most = this.suspended ? this.priorities.maxDelta().dividedBy(2) : this.priorities.maxDelta();
+		boolean suspends = delta.compareTo(most) > 0;
+		if (suspends != this.suspended) {
+			this.suspended = suspends;
+			rank(!suspends);
+			LOGGER.info("Queue '{}' {} topic priorities: records of a lower priority wait {} longer than others",
+					this.queue, suspends ? "suspended its" : "resumed its", delta);
+		}
+	}
+
+}

@@ -1,0 +1,210 @@
+package io.queuestarter.internal.engine.settle;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+
+/**
+ * Tracks stuck handlers: those that ignore the interrupt of their cancelled attempt, and
+ * those that settled their record but do not return. The latter are cancelled at their
+ * deadline, and their record stays settled. After a grace period the slot of a cancelled
+ * handler is released, up to a maximum number of extra threads. <em>Thread-safe.</em>
+ */
+/*
+ * A settled record no longer references its attempt, so running handlers are tracked by
+ * slot. A slot gets a new handler only after the previous one has returned, or is
+ * cancelled and in the list.
+ */
+public final class StuckHandlers {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(FailureLog.SETTLE);
+
+	private final Dispatcher<?> dispatcher;
+
+	private final long graceNanos;
+
+	/** Volatile; written by the thread that changes the limits. */
+	private volatile int allowed;
+
+	/** Running handlers by slot. Volatile; a longer list keeps the elements. */
+	private volatile List<AtomicReference<@Nullable Attempt>> handlers = List.of();
+
+	private final ConcurrentLinkedQueue<Cancelled> cancelled = new ConcurrentLinkedQueue<>();
+
+	private final AtomicInteger leaked = new AtomicInteger();
+
+	/** Volatile; written by {@link #look}. */
+	private volatile @Nullable Blockage blockage;
+
+	private final LogLimit answered;
+
+	private final LogLimit leaks;
+
+	private final TimeSource time;
+
+	/**
+	 * Creates an empty tracker.
+	 * @param dispatcher dispatcher that owns the slots
+	 * @param grace time for a cancelled handler to return
+	 * @param allowed maximum number of threads beyond the dispatcher's slots
+	 * @param time clock
+	 */
+	public StuckHandlers(Dispatcher<?> dispatcher, Duration grace, int allowed, TimeSource time) {
+		this.time = time;
+		this.dispatcher = dispatcher;
+		this.graceNanos = grace.toNanos();
+		this.allowed = allowed;
+
+		this.answered = new LogLimit(time::nanoTime);
+		this.leaks = new LogLimit(time::nanoTime);
+		grow(dispatcher.size());
+	}
+
+	/**
+	 * Prepares for more slots. Call it before the dispatcher gets them.
+	 * @param slots their number
+	 */
+	public synchronized void grow(int slots) {
+		List<AtomicReference<@Nullable Attempt>> more = new ArrayList<>(this.handlers);
+		while (more.size() < slots) {
+			more.add(new AtomicReference<>());
+		}
+		this.handlers = more;
+	}
+
+	/**
+	 * Changes the maximum number of extra threads. Released slots are not taken back.
+	 * @param threads the maximum
+	 */
+	public void allow(int threads) {
+		this.allowed = threads;
+	}
+
+	/** Called on the worker thread before the handler. */
+	void entered(Attempt attempt) {
+		this.handlers.get(attempt.slot()).lazySet(attempt);
+	}
+
+	/** Called on the worker thread after the handler. */
+	void left(Attempt attempt) {
+		this.handlers.get(attempt.slot()).compareAndSet(attempt, null);
+	}
+
+	/** An attempt was cancelled while its handler ran. May be called more than once. */
+	void add(Attempt attempt, long nowNanos) {
+		this.cancelled.add(new Cancelled(attempt, nowNanos));
+	}
+
+	/**
+	 * Cancels settled handlers that passed their deadline, and releases slots. Must not
+	 * be called concurrently.
+	 */
+	void look(long nowNanos) {
+		for (AtomicReference<@Nullable Attempt> slot : this.handlers) {
+			Attempt attempt = slot.get();
+			if (attempt != null && attempt.isOverdueAfterResult(nowNanos)) {
+				attempt.cancel();
+				add(attempt, nowNanos);
+				this.answered.warn(LOGGER,
+						"Handler of {} settled its record but did not return before its deadline; it was cancelled",
+						attempt);
+			}
+		}
+		this.cancelled.removeIf((handler) -> isOver(handler, nowNanos));
+		this.blockage = blockageAt(nowNanos);
+	}
+
+	private @Nullable Blockage blockageAt(long nowNanos) {
+		if (this.cancelled.isEmpty()) {
+			return null;
+		}
+		long stuck = this.cancelled.stream()
+			.filter((handler) -> nowNanos - handler.sinceNanos >= this.graceNanos)
+			.map((handler) -> handler.attempt)
+			.distinct()
+			.count();
+		int released = this.leaked.get();
+		if (released < this.allowed || stuck <= released) {
+			return null;
+		}
+		Blockage before = this.blockage;
+		return new Blockage((int) stuck - released, (before != null) ? before.since : this.time.now());
+	}
+
+	private boolean isOver(Cancelled handler, long nowNanos) {
+		Attempt attempt = handler.attempt;
+		if (attempt.hasLeft()) {
+			if (handler.leaked) {
+				this.leaked.decrementAndGet();
+			}
+			return true;
+		}
+		if (!handler.leaked && nowNanos - handler.sinceNanos >= this.graceNanos && this.leaked.get() < this.allowed
+				&& attempt.takeSlot()) {
+			handler.leaked = true;
+			int lost = this.leaked.incrementAndGet();
+			this.dispatcher.release(attempt.slot());
+			this.leaks.warn(LOGGER, "Handler of {} ignored cancellation; its slot was released ({} of {} allowed)",
+					attempt, lost, this.allowed);
+		}
+		return false;
+	}
+
+	/**
+	 * Stuck handlers whose slots were released.
+	 * @return the number
+	 */
+	public int leaked() {
+		return this.leaked.get();
+	}
+
+	/**
+	 * Slots that stuck handlers keep, because no more may be released.
+	 * @return them, or {@code null} if there are none
+	 */
+	public @Nullable Blockage blockage() {
+		// Nothing looks while the queue is stopped, but its handlers may still return.
+		return this.cancelled.stream().allMatch((handler) -> handler.attempt.hasLeft()) ? null : this.blockage;
+	}
+
+	/**
+	 * Slots that stuck handlers keep.
+	 *
+	 * @param slots their number
+	 * @param since since when there are any
+	 */
+	public record Blockage(int slots, Instant since) {
+
+	}
+
+	/** Changed only by the thread that calls {@code look}. */
+	private static final class Cancelled {
+
+		private final Attempt attempt;
+
+		private final long sinceNanos;
+
+		/** Whether this entry released the slot. */
+		private boolean leaked;
+
+		Cancelled(Attempt attempt, long sinceNanos) {
+			this.attempt = attempt;
+			this.sinceNanos = sinceNanos;
+		}
+
+	}
+
+}

@@ -1,0 +1,131 @@
+package io.queuestarter.internal.engine.spread;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Assignment;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
+import org.apache.kafka.common.Cluster;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * The members of a group that run the same queue. Several queues may share a group.
+ *
+ * @param queue id of the queue
+ * @param topics its topics
+ * @param members its members
+ * @param owners number of members of the whole group that still own a partition
+ */
+record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<TopicPartition, Long> owners) {
+
+	/** Returns none if the members do not fall into queues with topics of their own. */
+	static List<QueueMembers> of(Map<String, Subscription> group) {
+		Map<TopicPartition, Long> owners = group.values()
+			.stream()
+			.flatMap((member) -> member.ownedPartitions().stream().distinct())
+			.collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
+		Map<Set<String>, List<Member>> byTopics = new HashMap<>();
+		for (Map.Entry<String, Subscription> member : new TreeMap<>(group).entrySet()) {
+			SubscriptionData claim = SubscriptionData.of(member.getValue().userData());
+			if (claim == null) {
+				return List.of();
+			}
+			byTopics.computeIfAbsent(Set.copyOf(member.getValue().topics()), (topics) -> new ArrayList<>())
+				.add(new Member(member.getKey(), claim, Set.copyOf(member.getValue().ownedPartitions())));
+		}
+		List<String> topics = byTopics.keySet().stream().flatMap(Set::stream).toList();
+		return (Set.copyOf(topics).size() < topics.size()) ? List.of()
+				: byTopics.entrySet()
+					.stream()
+					.map((same) -> new QueueMembers(same.getValue().get(0).claim().queue(), same.getKey(),
+							same.getValue(), owners))
+					.toList();
+	}
+
+	/** Returns the assignment of each member, by its id. */
+	Map<String, Assignment> assign(Cluster cluster, Spread spread) {
+
+		Set<TopicPartition> free = this.topics.stream()
+			.flatMap((topic) -> cluster.partitionsForTopic(topic).stream())
+			.map((info) -> new TopicPartition(info.topic(), info.partition()))
+			.collect(Collectors.toCollection(() -> new TreeSet<>(
+					Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition))));
+		int count = free.size();
+		List<Member> ranking = ranking(home(spread, count));
+		IntUnaryOperator quota = (rank) -> count / ranking.size() + ((rank < count % ranking.size()) ? 1 : 0);
+		List<List<TopicPartition>> parts = new ArrayList<>();
+		for (int rank = 0; rank < ranking.size(); rank++) {
+			List<TopicPartition> kept = free.stream()
+				.filter(ranking.get(rank).owned()::contains)
+				.limit(quota.applyAsInt(rank))
+				.toList();
+			kept.forEach(free::remove);
+			parts.add(new ArrayList<>(kept));
+		}
+		// In turns, so that each topic is divided, too.
+		int turn = 0;
+		for (TopicPartition partition : free) {
+			while (parts.get(turn % parts.size()).size() >= quota.applyAsInt(turn % parts.size())) {
+				turn++;
+			}
+			parts.get(turn++ % parts.size()).add(partition);
+		}
+		List<String> answer = Stream
+			.concat(Stream.of(Integer.toString(count)),
+					ranking.stream().map((member) -> member.claim().instance()).distinct())
+			.toList();
+		Map<String, Assignment> assignments = new HashMap<>();
+		for (int rank = 0; rank < ranking.size(); rank++) {
+			Member member = ranking.get(rank);
+			assignments.put(member.id(),
+					new Assignment(
+							parts.get(rank).stream().filter((partition) -> isFreeFor(member, partition)).toList(),
+							SubscriptionData.encode(answer)));
+		}
+		return assignments;
+	}
+
+	/**
+	 * Any other owner must first hand a partition over. It then starts a second
+	 * rebalance.
+	 */
+	private boolean isFreeFor(Member member, TopicPartition partition) {
+		return this.owners.getOrDefault(partition, 0L) == (member.owned().contains(partition) ? 1 : 0);
+	}
+
+	/**
+	 * A queue moves only to an instance that has just joined, or if its home asks for it.
+	 */
+	private String home(Spread spread, int partitions) {
+		Set<String> instances = this.members.stream()
+			.map((member) -> member.claim().instance())
+			.collect(Collectors.toSet());
+		String planned = spread.homeOf(this.queue, partitions, instances);
+		List<SubscriptionData> claims = this.members.stream().map(Member::claim).toList();
+		if (claims.stream().anyMatch((claim) -> claim.isNew() && claim.instance().equals(planned))) {
+			return planned;
+		}
+		return claims.stream().map(SubscriptionData::home).filter(instances::contains).findFirst().orElse(planned);
+	}
+
+	private List<Member> ranking(String home) {
+		return this.members.stream()
+			.sorted(Comparator.comparing((Member member) -> !member.claim().instance().equals(home))
+				.thenComparingLong((member) -> QueuePlacement.score(this.queue, member.claim().instance())))
+			.toList();
+	}
+
+	record Member(String id, SubscriptionData claim, Set<TopicPartition> owned) {
+	}
+
+}

@@ -1,0 +1,172 @@
+package io.queuestarter.internal.engine.waiting;
+
+import java.util.Comparator;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+
+/**
+ * Wakes records at a time of day: by their due time, then by their source offset.
+ * <em>Thread-safe.</em>
+ */
+/*
+ * One timer task serves all records. With one for each, the records of one due time would
+ * be woken in the order of rounding errors.
+ *
+ * Records are woken under this object's lock, which is taken before the dispatcher's.
+ */
+final class DueTimeQueue {
+
+	private static final Comparator<Entry> ORDER = Comparator.comparingLong(Entry::dueMillis)
+		.thenComparingLong(Entry::sourceOffset)
+		.thenComparingLong(Entry::number);
+
+	/** A late record waits this long for others that go before it. */
+	private static final long GATHER_MILLIS = 200;
+
+	private static final long MOST_GATHER_MILLIS = 1_000;
+
+	private final ScheduledExecutorService timer;
+
+	private final TimeSource time;
+
+	private final Consumer<Delivery> wake;
+
+	@GuardedBy("this")
+	private final NavigableSet<Entry> entries = new TreeSet<>(ORDER);
+
+	@GuardedBy("this")
+	private long number;
+
+	@GuardedBy("this")
+	private int unscheduled;
+
+	/** No record is woken before this time. */
+	@GuardedBy("this")
+	private long gatherUntil;
+
+	/** Arrival of the first late record that is not woken yet, or 0. */
+	@GuardedBy("this")
+	private long gatherSince;
+
+	@GuardedBy("this")
+	private @Nullable Future<?> alarm;
+
+	DueTimeQueue(ScheduledExecutorService timer, TimeSource time, Consumer<Delivery> wake) {
+		this.timer = timer;
+		this.time = time;
+		this.wake = wake;
+	}
+
+	synchronized void add(Delivery delivery, WaitReason reason, long dueMillis) {
+		ConsumerRecord<?, ?> record = delivery.record();
+		long now = this.time.now().toEpochMilli();
+		long left = dueMillis - now;
+		if (record == null || !delivery.park(DeliveryState.QUEUED, reason,
+				this.time.nanoTime() + TimeUnit.MILLISECONDS.toNanos(left))) {
+			return;
+		}
+		long offset = delivery.range().role().original(record).offset();
+		Entry entry = new Entry(dueMillis, offset, this.number++, delivery, reason == WaitReason.SCHEDULE);
+		if (left <= 0) {
+			this.gatherSince = (this.gatherSince > 0) ? this.gatherSince : now;
+			this.gatherUntil = Math.min(now + GATHER_MILLIS, this.gatherSince + MOST_GATHER_MILLIS);
+		}
+		this.entries.add(entry);
+		count(entry, 1);
+		delivery.onLetGo(() -> remove(entry));
+		if (!this.entries.isEmpty() && this.entries.first().equals(entry)) {
+			setAlarm();
+		}
+	}
+
+	private synchronized void remove(Entry entry) {
+		if (this.entries.remove(entry)) {
+			count(entry, -1);
+		}
+	}
+
+	@GuardedBy("this")
+	private void count(Entry entry, int change) {
+		if (entry.isScheduled()) {
+			entry.delivery().range().scheduled().addAndGet(change);
+		}
+		else {
+			this.unscheduled += change;
+		}
+	}
+
+	synchronized void wakeDue() {
+		if (wakeAll()) {
+			setAlarm();
+		}
+	}
+
+	@GuardedBy("this")
+	private boolean wakeAll() {
+		int before = this.entries.size();
+		long now = this.time.now().toEpochMilli();
+		if (isGathering(now)) {
+			return false;
+		}
+		this.gatherSince = 0;
+		while (!this.entries.isEmpty() && this.entries.first().dueMillis() <= now) {
+			Entry first = this.entries.first();
+			remove(first);
+			this.wake.accept(first.delivery());
+		}
+		return this.entries.size() < before;
+	}
+
+	/** It also ends if the time of day was set back. */
+	@GuardedBy("this")
+	private boolean isGathering(long now) {
+		return this.gatherSince > 0 && now >= this.gatherSince && now < this.gatherUntil;
+	}
+
+	/** The alarm is set again if the time of day was set back. */
+	private synchronized void ring() {
+		wakeAll();
+		setAlarm();
+	}
+
+	@GuardedBy("this")
+	private void setAlarm() {
+		if (this.alarm != null) {
+			this.alarm.cancel(false);
+		}
+		long now = this.time.now().toEpochMilli();
+		try {
+			this.alarm = this.entries.isEmpty() ? null
+					: this.timer.schedule(this::ring,
+							(isGathering(now) ? this.gatherUntil : this.entries.first().dueMillis()) - now,
+							TimeUnit.MILLISECONDS);
+		}
+		catch (RejectedExecutionException ex) {
+			// The application is closing, and releases the records unsettled.
+			this.alarm = null;
+		}
+	}
+
+	/** Number of records that wait for something other than their schedule. */
+	synchronized int unscheduled() {
+		return this.unscheduled;
+	}
+
+	private record Entry(long dueMillis, long sourceOffset, long number, Delivery delivery, boolean isScheduled) {
+	}
+
+}

@@ -1,0 +1,292 @@
+package io.queuestarter.internal.engine.waiting;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
+import io.queuestarter.internal.engine.outage.Circuit;
+
+/**
+ * Parks the records of one lane in memory, and wakes them. A parked record uses neither a
+ * thread nor a slot. Retried records share the dispatcher with the partitions as if they
+ * were one more partition. <em>Thread-safe.</em>
+ */
+public final class ParkedRecords {
+
+	private final ScheduledExecutorService timer;
+
+	private final TaskQueue<Delivery> due;
+
+	private final AtomicInteger waiting = new AtomicInteger();
+
+	private final DueTimeQueue dueTimes;
+
+	private final RetrySlots retrySlots;
+
+	/**
+	 * Records by paused dependency: failed records first, then those not yet attempted.
+	 */
+	private final Map<Circuit, Deque<Delivery>> paused = new ConcurrentHashMap<>();
+
+	/** Records that an operator's pause of their source partition has stopped. */
+	private final Map<TopicPartition, Deque<Delivery>> stopped = new ConcurrentHashMap<>();
+
+	/** Volatile; names of the partitions that operators have paused. */
+	private volatile Set<String> pausedPartitions = Set.of();
+
+	/**
+	 * Creates an empty room.
+	 * @param timer shared timer of the application
+	 * @param dispatcher dispatcher that runs the records
+	 * @param time clock
+	 */
+	public ParkedRecords(ScheduledExecutorService timer, Dispatcher<Delivery> dispatcher, TimeSource time) {
+		this.timer = timer;
+		this.due = dispatcher.openForRetries();
+		this.dueTimes = new DueTimeQueue(timer, time, this::dispatch);
+		this.retrySlots = new RetrySlots(dispatcher::limit, this::dispatch);
+	}
+
+	/**
+	 * Where retries wait during a partial outage.
+	 * @return their slots
+	 */
+	public RetrySlots retrySlots() {
+		return this.retrySlots;
+	}
+
+	/**
+	 * Parks a queued record until a time of day. If that is over, it waits a moment for
+	 * other late records.
+	 * @param delivery the record, on its consumer's thread
+	 * @param reason what it waits for
+	 * @param dueMillis the time
+	 */
+	public void parkUntil(Delivery delivery, WaitReason reason, long dueMillis) {
+		this.dueTimes.add(delivery, reason, dueMillis);
+	}
+
+	/** Wakes the records whose time has come, so that no later one passes them. */
+	public void wakeDue() {
+		this.dueTimes.wakeDue();
+	}
+
+	/**
+	 * Sets the partitions that operators have paused.
+	 * @param names their names, such as {@code trips-0}
+	 */
+	public void pause(Set<String> names) {
+		this.pausedPartitions = names;
+	}
+
+	/**
+	 * Whether an operator has paused a partition.
+	 * @param partition the partition
+	 * @return {@code true} if none of its records may start, wherever it waits
+	 */
+	public boolean isPaused(TopicPartition partition) {
+		Set<String> names = this.pausedPartitions;
+		return !names.isEmpty() && names.contains(partition.toString());
+	}
+
+	/**
+	 * Parks a queued record while a partition is paused.
+	 * @param delivery the record
+	 * @param partition the partition
+	 */
+	public void parkWhilePaused(Delivery delivery, TopicPartition partition) {
+		if (delivery.park(DeliveryState.QUEUED, WaitReason.PAUSE, Delivery.NOT_KNOWN)) {
+			this.stopped.computeIfAbsent(partition, (key) -> new ConcurrentLinkedDeque<>()).add(delivery);
+		}
+	}
+
+	/**
+	 * Dispatches a record after a delay, unless it is released or moved before.
+	 * @param delivery record in state {@code BACKOFF}
+	 * @param delay retry delay
+	 */
+	public void schedule(Delivery delivery, Duration delay) {
+		Wait wait = new Wait(delivery);
+		// Must precede the timer, which may start the next retry delay.
+		delivery.onLetGo(wait::cancel);
+		try {
+			wait.timer = this.timer.schedule(wait, TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS);
+		}
+		catch (RejectedExecutionException ex) {
+			// The application is closing, so the record runs again after the restart.
+			delivery.letGo();
+		}
+		// The record may have left its retry delay before the timer was set.
+		if (delivery.state() != DeliveryState.BACKOFF) {
+			wait.cancel();
+		}
+	}
+
+	/**
+	 * Holds a record until its dependency is no longer paused.
+	 * @param delivery record in state {@code BACKOFF}
+	 * @param circuit dependency of the record
+	 */
+	public void hold(Delivery delivery, Circuit circuit) {
+		Deque<Delivery> others = this.paused.computeIfAbsent(circuit, (key) -> new ConcurrentLinkedDeque<>());
+		if (delivery.hasFailed()) {
+			others.addFirst(delivery);
+		}
+		else {
+			others.addLast(delivery);
+		}
+	}
+
+	/**
+	 * Dispatches one record per pause as a trial, and all records whose pause has ended.
+	 * Must not be called concurrently.
+	 */
+	public void look() {
+		this.dueTimes.wakeDue();
+		this.retrySlots.look();
+		this.stopped.forEach((partition, records) -> {
+			records.removeIf((delivery) -> delivery.state() != DeliveryState.BACKOFF);
+			while (!isPaused(partition) && !records.isEmpty()) {
+				dispatch(records.remove());
+			}
+		});
+		this.paused.forEach((circuit, records) -> {
+			records.removeIf((delivery) -> delivery.state() != DeliveryState.BACKOFF);
+			wake(records, !circuit.isPaused());
+		});
+	}
+
+	private void wake(Deque<Delivery> records, boolean all) {
+		boolean more = true;
+		while (more) {
+			Delivery next = all ? records.pollFirst() : pollTrial(records);
+			more = next != null && (!dispatch(next) || all);
+		}
+	}
+
+	/**
+	 * Usually the newest record. But if the commit metadata is full, only the oldest of
+	 * the dropped records is sure to be fetched.
+	 */
+	private static @Nullable Delivery pollTrial(Deque<Delivery> records) {
+		Delivery newest = records.peekLast();
+		Delivery oldest = (newest != null && newest.isDropped()) ? records.stream()
+			.filter(Delivery::isDropped)
+			.min(Comparator.comparingLong(Delivery::offset))
+			.orElse(null) : null;
+		return (oldest != null && records.remove(oldest)) ? oldest : records.pollLast();
+	}
+
+	/**
+	 * Dispatches another trial, because the last one did not reach the service.
+	 * @param circuit its circuit breaker; nothing happens unless that is paused
+	 */
+	public void tryNext(Circuit circuit) {
+		Deque<Delivery> records = this.paused.get(circuit);
+		if (records != null && circuit.isPaused()) {
+			circuit.repeatTrial();
+			wake(records, false);
+		}
+	}
+
+	/**
+	 * Queues a parked record. A record without an attempt goes back to the queue of its
+	 * partition.
+	 * @param delivery the record; nothing happens if it is no longer parked
+	 * @return {@code false} if its partition is paused
+	 */
+	public boolean dispatch(Delivery delivery) {
+		TaskQueue<Delivery> own = delivery.queue();
+		boolean isFirst = delivery.attempt() == null;
+		boolean isPaused = own != null && own.isPaused();
+		if (delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED)) {
+			// In its own queue a retry would join a batch, so the start gate parks it
+			// instead.
+			boolean isOwn = isFirst || (isPaused && !isPaused(delivery.source()));
+			((own != null && isOwn) ? own : this.due).giveBack(delivery);
+		}
+		return !isPaused && !isPaused(delivery.source());
+	}
+
+	/**
+	 * Records that wait for the end of an outage.
+	 * @return a snapshot
+	 */
+	public List<Delivery> paused() {
+		return this.paused.entrySet()
+			.stream()
+			.filter((pause) -> pause.getKey().isPaused())
+			.flatMap((pause) -> pause.getValue().stream())
+			.toList();
+	}
+
+	/**
+	 * Number of parked records, without those that wait for their scheduled time.
+	 * @return the number
+	 */
+	public int waiting() {
+		return this.waiting.get() + this.dueTimes.unscheduled() + this.retrySlots.waiting()
+				+ Stream.concat(this.paused.values().stream(), this.stopped.values().stream())
+					.mapToInt(Deque::size)
+					.sum();
+	}
+
+	/** One retry delay. Ends once, by the timer or by a cancellation. */
+	private final class Wait implements Runnable {
+
+		private final Delivery delivery;
+
+		private final AtomicBoolean over = new AtomicBoolean();
+
+		/** Volatile; written by the scheduling thread. */
+		private volatile @Nullable Future<?> timer;
+
+		Wait(Delivery delivery) {
+			this.delivery = delivery;
+			ParkedRecords.this.waiting.incrementAndGet();
+		}
+
+		private void end() {
+			if (!this.over.getAndSet(true)) {
+				ParkedRecords.this.waiting.decrementAndGet();
+			}
+		}
+
+		void cancel() {
+			end();
+			Future<?> current = this.timer;
+			if (current != null) {
+				current.cancel(false);
+			}
+		}
+
+		@Override
+		public void run() {
+			end();
+			dispatch(this.delivery);
+		}
+
+	}
+
+}

@@ -1,0 +1,206 @@
+package io.queuestarter.internal.engine.waiting;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+
+/**
+ * Lets records wait in their log. It drops their content, so that the records behind them
+ * can be read, and fetches it again when they are about to run. They stay unsettled, and
+ * keep their place in every line. <em>Consumer thread only.</em>
+ */
+public final class Refetcher {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(Refetcher.class);
+
+	/** Heap that a dropped record still takes. */
+	private static final int RECORD_BYTES = 256;
+
+	/** A line takes as much heap as this many records. Each record may have its own. */
+	private static final long LINE_RECORDS = 3;
+
+	/** Dropped records may take this many times the size of the buffer. */
+	private static final int BUFFERS = 4;
+
+	/** Commit metadata describes about 760 unsettled records, wherever they are. */
+	private static final int RECORDS = 256;
+
+	private static final long TIDY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	private static final long IDLE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+	private static final long BUSY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+	private final long capacity;
+
+	/** For the fetched records of all lines together. */
+	private final MemoryAllowance room;
+
+	private final LongConsumer lost;
+
+	private final RefetchReader reader;
+
+	/** The line whose turn is next comes first. */
+	private final Map<Key, RefetchQueue> lines = new LinkedHashMap<>();
+
+	private int size;
+
+	private long tidiedNanos;
+
+	/**
+	 * Creates an empty refetcher.
+	 * @param readers creates the consumer that fetches records again
+	 * @param bufferBytes size of the queue's buffer
+	 * @param partitionBytes part of it that one partition may use
+	 * @param lost counts records that the log no longer holds
+	 * @param time clock
+	 */
+	public Refetcher(Readers readers, long bufferBytes, long partitionBytes, LongConsumer lost, TimeSource time) {
+		this.reader = new RefetchReader(readers, time);
+		this.capacity = (readers != Readers.NONE) ? Math.max(10_000, bufferBytes / RECORD_BYTES * BUFFERS) : 0;
+		this.room = new MemoryAllowance(Math.min(partitionBytes, bufferBytes / 2) / 4, RECORDS);
+		this.lost = lost;
+	}
+
+	/**
+	 * Creates a refetcher that takes no record.
+	 * @param time the clock
+	 * @return the refetcher
+	 */
+	public static Refetcher none(TimeSource time) {
+		return new Refetcher(Readers.NONE, 0, 0, (count) -> {
+		}, time);
+	}
+
+	/**
+	 * Drops the content of a record.
+	 * @param delivery a record of a lane that is served
+	 * @param widensWindow whether the records of its partition can run from the lowest
+	 * offset on. Only then may more be read than a bitmap describes.
+	 * @return {@code false} if its content is needed, or the refetcher is full
+	 */
+	public boolean put(Delivery delivery, boolean widensWindow) {
+		if (this.size + LINE_RECORDS * this.lines.size() >= this.capacity || !delivery.drop()) {
+			return false;
+		}
+		this.lines.computeIfAbsent(Key.of(delivery), (key) -> new RefetchQueue(key.range())).add(delivery);
+		if (widensWindow) {
+			delivery.range().dropped().add(delivery.offset());
+		}
+		this.size++;
+		return true;
+	}
+
+	/**
+	 * Runnable records that a partition keeps in memory while it drops others.
+	 * @return the room, for all its tenants together
+	 */
+	public MemoryAllowance kept() {
+		return this.room;
+	}
+
+	/**
+	 * Whether records of the same partition, lane and tenant are dropped.
+	 * @param delivery a record
+	 * @return {@code true} if its turn is far away
+	 */
+	public boolean isBehindDropped(Delivery delivery) {
+		RefetchQueue line = this.lines.isEmpty() ? null : this.lines.get(Key.of(delivery));
+		return line != null && line.size() > 0;
+	}
+
+	/**
+	 * Fetches records that are wanted. Never waits for the broker.
+	 * @param ranges partitions of the consumer
+	 * @param nowNanos current time
+	 */
+	public void look(Iterable<PartitionRange> ranges, long nowNanos) {
+		ranges.forEach(this::noteWanted);
+		if (this.lines.isEmpty()) {
+			return;
+		}
+		MemoryAllowance share = this.room
+			.divide(this.lines.values().stream().filter((line) -> line.firstWanted() != null).count());
+		RefetchQueue line = (this.reader.line() != null) ? this.reader.line() : next(share);
+		if (line != null) {
+			report(this.reader.fetch(line, share), line);
+		}
+		if (nowNanos - this.tidiedNanos >= TIDY_NANOS) {
+			this.tidiedNanos = nowNanos;
+			this.lines.values().forEach(RefetchQueue::tidy);
+			this.lines.values().removeIf(RefetchQueue::isEmpty);
+		}
+		this.size = this.lines.values().stream().mapToInt(RefetchQueue::size).sum();
+		if (this.lines.isEmpty()) {
+			close();
+		}
+	}
+
+	private void noteWanted(PartitionRange range) {
+		for (Delivery next = range.wanted().poll(); next != null; next = range.wanted().poll()) {
+			RefetchQueue line = next.isDropped() ? this.lines.get(Key.of(next)) : null;
+			if (line != null) {
+				line.want(next);
+			}
+			else {
+				RefetchQueue.wake(next);
+			}
+		}
+	}
+
+	/** A line gets its turn when half of its share has started. */
+	private @Nullable RefetchQueue next(MemoryAllowance share) {
+		for (Map.Entry<Key, RefetchQueue> entry : this.lines.entrySet()) {
+			RefetchQueue line = entry.getValue();
+			if (line.firstWanted() != null && line.hasRoom(share.divide(2))) {
+				Key key = entry.getKey();
+				this.lines.remove(key);
+				this.lines.put(key, line);
+				return line;
+			}
+		}
+		return null;
+	}
+
+	private void report(int count, RefetchQueue line) {
+		if (count > 0) {
+			this.lost.accept(count);
+			LOGGER.warn("{} records of '{}' were lost to retention or compaction while they waited", count,
+					line.range().partition());
+		}
+	}
+
+	/**
+	 * Time after which {@link #look} should be called again.
+	 * @return the nanoseconds, or {@link Long#MAX_VALUE} if the refetcher is empty
+	 */
+	public long nanosUntilLook() {
+		if (this.lines.isEmpty()) {
+			return Long.MAX_VALUE;
+		}
+		return (this.reader.line() != null) ? BUSY_POLL_NANOS : IDLE_POLL_NANOS;
+	}
+
+	/** Closes the connection. The next fetch opens a new one. */
+	public void close() {
+		this.reader.close();
+	}
+
+	private record Key(PartitionRange range, int lane, String tenant) {
+
+		static Key of(Delivery delivery) {
+			return new Key(delivery.range(), delivery.context().index(), delivery.waitingTenant());
+		}
+
+	}
+
+}

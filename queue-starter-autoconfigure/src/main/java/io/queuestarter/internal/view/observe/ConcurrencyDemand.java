@@ -1,0 +1,120 @@
+package io.queuestarter.internal.view.observe;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Estimates how many records a queue should process at a time, so that its backlog is
+ * gone within a minute. <em>Thread-safe.</em>
+ */
+/*
+ * Little's law: the number in flight is the rate times the time that each record takes.
+ * That time follows from how many were in flight, and how many attempts ended.
+ *
+ * More slots help only while records wait for one. An outage, a pause, a rate limit,
+ * ordering and an overloaded service all leave slots free.
+ *
+ * Nothing is remembered for long: after a scale-out, the old estimate of one instance
+ * would be added to the new ones of the others.
+ */
+final class ConcurrencyDemand {
+
+	private static final double TARGET_SECONDS = 60;
+
+	private double inFlight;
+
+	private int samples;
+
+	/** Samples in which records waited because all slots were in use. */
+	private int fullSamples;
+
+	/**
+	 * Time that records have spent in flight since the last look at which attempts had
+	 * ended.
+	 */
+	private double busySeconds;
+
+	/** Records per second that arrived before the last look. */
+	private double arrived;
+
+	private Counts last;
+
+	private long lookedNanos;
+
+	/** Written by the checking thread. */
+	private volatile double wanted;
+
+	/** Starts to watch a queue. */
+	ConcurrencyDemand(Counts counts, long nowNanos) {
+		this.last = counts;
+		this.lookedNanos = nowNanos;
+	}
+
+	/** Notes how many records are in flight. Call it several times between two looks. */
+	synchronized void sample(int number, boolean isShortOfSlots) {
+		this.inFlight += number;
+		this.samples++;
+		this.fullSamples += isShortOfSlots ? 1 : 0;
+	}
+
+	/** Estimates again. */
+	synchronized void look(Counts counts, long nowNanos) {
+		double seconds = (double) (nowNanos - this.lookedNanos) / TimeUnit.SECONDS.toNanos(1);
+		if (this.samples == 0 || seconds <= 0) {
+			return;
+		}
+		double used = this.inFlight / this.samples;
+		long ended = counts.attempts() - this.last.attempts();
+		this.busySeconds += used * seconds;
+		// If none has ended, each takes at least as long as it has run.
+		double secondsPerRecord = this.busySeconds / ((ended > 0) ? ended : Math.max(1, used));
+		double arriving = Math.max(0,
+				counts.finished() - this.last.finished() + counts.unfinished() - this.last.unfinished()) / seconds;
+		// A burst is part of the backlog. Only traffic that lasts is expected to go on.
+		double needed = secondsPerRecord * (Math.min(arriving, this.arrived) + counts.runnable() / TARGET_SECONDS);
+		this.wanted = (2 * this.fullSamples > this.samples) ? Math.min(needed, (double) counts.runnable()) : used;
+		this.busySeconds = (ended > 0 || used == 0) ? 0 : this.busySeconds;
+		this.arrived = arriving;
+		this.inFlight = 0;
+		this.samples = 0;
+		this.fullSamples = 0;
+		this.last = counts;
+		this.lookedNanos = nowNanos;
+	}
+
+	/** Number of records that should be in flight. Thread-safe. */
+	double wanted() {
+		return this.wanted;
+	}
+
+	/**
+	 * Records of a queue on this instance.
+	 *
+	 * @param finished records settled since the start
+	 * @param attempts attempts ended since the start
+	 * @param unfinished records that are due and not settled
+	 * @param runnable how many of them run, or would with more slots
+	 */
+	record Counts(long finished, long attempts, long unfinished, long runnable) {
+
+		static Counts of(Queue queue) {
+			long finished = queue.outcomes().acknowledgedCount() + queue.deadLetters().published();
+			List<PartitionView> views = queue.partitions().stream().filter((view) -> !view.scheduled()).toList();
+			long unread = views.stream()
+				.filter((view) -> !view.held() && view.delayedUntil() == null)
+				.mapToLong((view) -> view.unfinished() - view.outstanding())
+				.sum();
+			Map<WaitReason, Integer> waiting = queue.waiting();
+			return new Counts(finished, finished + queue.outcomes().retriedCount(),
+					views.stream().mapToLong((view) -> view.unfinished() - view.notDue()).sum(),
+					unread + queue.inFlight() + waiting.getOrDefault(WaitReason.SLOT, 0));
+		}
+
+	}
+
+}

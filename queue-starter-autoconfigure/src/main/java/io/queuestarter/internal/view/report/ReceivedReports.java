@@ -1,0 +1,140 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.control.jobs.model.JobView;
+
+/**
+ * What this instance knows of one queue, from its own reports and from those of the
+ * others. <em>Thread-safe.</em>
+ */
+final class ReceivedReports {
+
+	/** By then the group has given the partitions of a dead instance to others. */
+	private static final Duration FORGET = Duration.ofMinutes(1);
+
+	/** Time in which all instances write a sample. */
+	private static final Duration LATE = Duration.ofSeconds(5);
+
+	private static final int MOST_JOBS = 200;
+
+	private static final int MOST_INSTANCES = 1_000;
+
+	/** An hour of 250 instances. With more, the history is shorter. */
+	private static final int MOST_SAMPLES = 90_000;
+
+	/** By how much the clock of another instance may be ahead. */
+	private static final Duration EARLY = Duration.ofMinutes(5);
+
+	@GuardedBy("this")
+	private int sampleCount;
+
+	/** By run. */
+	@GuardedBy("this")
+	private final LatestReports<Dated<Status>> statuses = new LatestReports<>(MOST_INSTANCES);
+
+	/** By time and run. */
+	@GuardedBy("this")
+	private final NavigableMap<Instant, Map<String, Sample>> samples = new TreeMap<>();
+
+	/** By id. */
+	@GuardedBy("this")
+	private final LatestReports<Dated<JobView>> jobs = new LatestReports<>(MOST_JOBS);
+
+	private final TimeSource time;
+
+	ReceivedReports(TimeSource time) {
+		this.time = time;
+	}
+
+	/**
+	 * Notes a record of the report topic.
+	 * @param timestamp when it was written, by the clock of this instance
+	 * @throws IllegalArgumentException if it cannot be read
+	 */
+	synchronized void add(ReportKey key, byte @Nullable [] value, Instant timestamp) {
+		// Otherwise it would never age.
+		Instant written = Collections.min(List.of(timestamp, this.time.now()));
+		if (value == null) {
+			this.statuses.remove(key.run());
+			return;
+		}
+		switch (key.kind()) {
+			case STATUS ->
+				this.statuses.put(key.run(), new Dated<>(ReportText.read(value, Status.class), written), value.length);
+			case SAMPLE -> add(key.run(), ReportText.read(value, Sample.class));
+			case JOB -> {
+				JobView job = ReportText.read(value, JobView.class);
+				this.jobs.put(job.id(), new Dated<>(job, written), value.length);
+			}
+		}
+	}
+
+	synchronized void add(String run, Sample sample) {
+		Instant now = this.time.now();
+		Instant first = now.minus(Sample.HISTORY);
+		if (!sample.isAtStep() || sample.time().isAfter(now.plus(EARLY))) {
+			return;
+		}
+		Map<String, Sample> byRun = this.samples.computeIfAbsent(sample.time(), (time) -> new HashMap<>());
+		if (byRun.size() < MOST_INSTANCES && byRun.put(run, sample) == null) {
+			this.sampleCount++;
+		}
+		while (this.sampleCount > MOST_SAMPLES || !this.samples.headMap(first).isEmpty()) {
+			this.sampleCount -= this.samples.pollFirstEntry().getValue().size();
+		}
+	}
+
+	/** The last reports of the other instances. */
+	synchronized List<Report> reports() {
+		Instant now = this.time.now();
+		this.statuses.all().forEach((run, status) -> {
+			if (status.age(now).compareTo(FORGET) > 0) {
+				this.statuses.remove(run);
+			}
+		});
+		return this.statuses.all()
+			.entrySet()
+			.stream()
+			.map((last) -> new Report(last.getKey(), last.getValue().age(now), last.getValue().value()))
+			.toList();
+	}
+
+	/**
+	 * The samples of all instances together, the oldest first.
+	 * @param isAlone whether no other instance may still add one
+	 */
+	synchronized List<Sample> history(boolean isAlone) {
+		return this.samples.headMap(this.time.now().minus(isAlone ? Duration.ZERO : LATE))
+			.values()
+			.stream()
+			.flatMap((byRun) -> byRun.values().stream().reduce(Sample::plus).stream())
+			.toList();
+	}
+
+	synchronized List<Dated<JobView>> jobs() {
+		return List.copyOf(this.jobs.all().values());
+	}
+
+	record Dated<T>(T value, Instant written) {
+
+		Duration age(Instant now) {
+			return now.isAfter(this.written) ? Duration.between(this.written, now).truncatedTo(ChronoUnit.MILLIS)
+					: Duration.ZERO;
+		}
+
+	}
+
+}

@@ -1,0 +1,111 @@
+package io.queuestarter.internal.view.search;
+
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.RetryState;
+import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.report.Group;
+import io.queuestarter.internal.view.report.PartitionStatus;
+import io.queuestarter.internal.view.report.RecordDetail;
+import io.queuestarter.internal.view.search.RecordStatus.State;
+
+/**
+ * Tells the fate of records in source, side and schedule topics, from the reports and
+ * commits of one moment. <em>Not thread-safe.</em>
+ */
+final class RecordStatusResolver {
+
+	private final Queue queue;
+
+	private final Group group;
+
+	private final Map<String, Group.Owned> owned;
+
+	private final Map<TopicPartition, OffsetAndMetadata> commits;
+
+	/** Settled offsets above each commit; decoded when they are needed. */
+	private final Map<TopicPartition, OffsetRanges> settled = new HashMap<>();
+
+	RecordStatusResolver(Queue queue, Group group, Map<TopicPartition, OffsetAndMetadata> commits) {
+		this.queue = queue;
+		this.group = group;
+		this.owned = group.partitions();
+		this.commits = commits;
+		this.owned.values().removeIf((each) -> !each.report().isFresh());
+	}
+
+	/** The committed offset, or 0. */
+	long committed(TopicPartition partition) {
+		OffsetAndMetadata commit = this.commits.get(partition);
+		return (commit != null) ? commit.offset() : 0;
+	}
+
+	/** Returns null if the record is settled. */
+	@Nullable RecordStatus of(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
+		long offset = record.offset();
+		if (isCommitted(partition, offset)) {
+			return null;
+		}
+		Group.Owned owner = this.owned.get(partition.toString());
+		if (owner == null) {
+			return unpolled(record, State.UNFINISHED, null);
+		}
+		PartitionStatus status = owner.status();
+		String instance = this.group.nameOf(owner.report());
+		for (PartitionStatus.Span span : status.spans()) {
+			if (span.first() <= offset && offset <= span.last()) {
+				String error = status.records()
+					.stream()
+					.filter((each) -> each.offset() == offset)
+					.findAny()
+					.map(RecordDetail::error)
+					.orElse(null);
+				boolean isScheduled = span.waitsFor() == WaitReason.SCHEDULE;
+				return new RecordStatus((span.waitsFor() != null) ? State.WAITING : State.RUNNING, span.waitsFor(),
+						isScheduled ? due(record) : span.until(), instance, error);
+			}
+		}
+		return (offset < status.listedTo()) ? null
+				: unpolled(record, status.isPolled(offset) ? State.UNFINISHED : State.NOT_READ, instance);
+	}
+
+	private boolean isCommitted(TopicPartition partition, long offset) {
+		OffsetAndMetadata commit = this.commits.get(partition);
+		return commit != null && (offset < commit.offset() || this.settled
+			.computeIfAbsent(partition,
+					(key) -> AckedSetCodec.decode(commit.offset(), commit.metadata()).orElse(AckedSet.EMPTY).settled())
+			.contains(offset));
+	}
+
+	/** Without its owner's word, the record itself may tell why it waits. */
+	private RecordStatus unpolled(ConsumerRecord<byte[], byte[]> record, State otherwise, @Nullable String instance) {
+		Instant due = due(record);
+		if (due == null) {
+			return new RecordStatus(otherwise, null, null, instance, null);
+		}
+		boolean hasFailed = !this.queue.topics().consumes(record.topic()) && RetryState.of(record) != null;
+		return new RecordStatus(State.WAITING, hasFailed ? WaitReason.RETRY_AFTER : WaitReason.SCHEDULE, due, instance,
+				null);
+	}
+
+	/** Returns null if the record is due. */
+	private @Nullable Instant due(ConsumerRecord<byte[], byte[]> record) {
+		long delayed = this.queue.topics().consumes(record.topic())
+				? record.timestamp() + this.queue.settings().properties().delay().toMillis() : 0;
+		Instant due = Instant.ofEpochMilli(Math.max(delayed, Schedule.dueMillis(record, this.queue.time())));
+		return due.isAfter(this.queue.time().now()) ? due : null;
+	}
+
+}

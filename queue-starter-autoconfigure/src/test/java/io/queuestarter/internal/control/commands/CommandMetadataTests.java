@@ -1,0 +1,65 @@
+package io.queuestarter.internal.control.commands;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.junit.jupiter.api.Test;
+
+import io.queuestarter.testkit.Fuzz;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Properties of the format of {@link CommandMetadata}.
+ */
+class CommandMetadataTests {
+
+	@Test
+	void anySheetIsReadAsItWasWritten() {
+		Fuzz.check("sheets", (fuzz) -> {
+			CommandMetadata sheet = sheet(fuzz).shortened(fuzz.random().nextInt(5, 100));
+
+			assertThat(read(sheet.text(fuzz.random().nextBoolean()))).isEqualTo(sheet);
+		});
+	}
+
+	@Test
+	void damagedLineIsKeptOrIsACommandThatCanBeCarriedOut() {
+		Fuzz.check("damaged sheets", (fuzz) -> {
+			String text = fuzz.damage(sheet(fuzz).text(false));
+
+			CommandMetadata sheet = read(text);
+
+			long headings = Stream.of(sheet.queue(), sheet.source()).filter(Objects::nonNull).count();
+			assertThat(headings + sheet.commands().size() + sheet.unreadable().size()).as(text)
+				.isEqualTo(text.lines().filter((line) -> !line.isBlank()).count());
+			assertThat(sheet.commands())
+				.allMatch((command) -> !command.action().isForRecord() || command.offset() >= 0);
+		});
+	}
+
+	private static CommandMetadata sheet(Fuzz fuzz) {
+		List<Command> commands = Stream.generate(() -> command(fuzz)).limit(fuzz.random().nextInt(4)).toList();
+		return CommandMetadata.EMPTY.forSource(new CommandMetadata.Source("trips", "id"))
+			.with(commands)
+			.signed(fuzz.text(), "writer", fuzz.number());
+	}
+
+	private static Command command(Fuzz fuzz) {
+		Command.Action action = fuzz.oneOf(List.of(Command.Action.values()));
+		boolean isLimit = action == Command.Action.LIMIT;
+		String target = action.isForRecord() ? "trips-0@" + fuzz.number()
+				: isLimit ? "/rate" : (action != Command.Action.END_SEARCH) ? fuzz.text() : Command.SEARCH;
+		Instant since = Instant.parse("2026-01-01T00:00:00Z").plusMillis(fuzz.number());
+		return new Command(action, target, since, fuzz.random().nextBoolean() ? since.plusNanos(1) : null, fuzz.text(),
+				fuzz.text(), isLimit ? "5" : null);
+	}
+
+	private static CommandMetadata read(String text) {
+		return CommandMetadata.of(new OffsetAndMetadata(0, text));
+	}
+
+}

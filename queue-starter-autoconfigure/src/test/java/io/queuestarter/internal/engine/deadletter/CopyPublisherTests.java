@@ -1,0 +1,93 @@
+package io.queuestarter.internal.engine.deadletter;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+import org.apache.kafka.clients.producer.Callback;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.common.KafkaException;
+import org.junit.jupiter.api.Test;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.setting.TooLarge;
+import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Records;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.BDDMockito.given;
+import static org.mockito.Mockito.mock;
+
+/**
+ * A producer that throws although it has taken the record, and calls back as well, as
+ * Kafka's does when it is refused its id between the two. The letter must neither be
+ * written twice because it failed twice, nor be counted twice.
+ */
+class CopyPublisherTests {
+
+	private final List<Callback> callbacks = new CopyOnWriteArrayList<>();
+
+	private final Delivery delivery = Records.range(new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
+	})).admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT, 0);
+
+	@Test
+	void letterThatFailsTwiceIsSentOnceMore() {
+		try (CopyPublisher publisher = publisher()) {
+			publish(publisher);
+			this.callbacks.get(0).onCompletion(null, new KafkaException("aborted"));
+			QueueApp.eventually().until(() -> this.callbacks.size() >= 2);
+			this.callbacks.get(1).onCompletion(null, null);
+
+			assertSettledOnce(publisher);
+			assertThat(this.callbacks).hasSize(2);
+			assertThat(publisher.failures()).isOne();
+		}
+	}
+
+	@Test
+	void letterThatIsWrittenAfterAllIsCountedOnce() {
+		try (CopyPublisher publisher = publisher()) {
+			publish(publisher);
+			QueueApp.eventually().until(() -> this.callbacks.size() >= 2);
+			this.callbacks.get(0).onCompletion(null, null);
+			this.callbacks.get(1).onCompletion(null, null);
+
+			assertSettledOnce(publisher);
+		}
+	}
+
+	private void publish(CopyPublisher publisher) {
+		this.delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING);
+		publisher.publish(this.delivery,
+				new Failure(DeadLetterReason.NACK, 1, new IllegalStateException("of the handler")),
+				new Destination(Destination.Kind.DEAD_LETTER, "orders-dlq"));
+		QueueApp.eventually().until(() -> publisher.failures() > 0);
+	}
+
+	private void assertSettledOnce(CopyPublisher publisher) {
+		assertThat(this.delivery.state()).isEqualTo(DeliveryState.REDIRECTED);
+		assertThat(publisher.waiting()).isZero();
+		assertThat(publisher.published(DeadLetterReason.NACK)).isOne();
+	}
+
+	private CopyPublisher publisher() {
+		Producer<byte[], byte[]> producer = mock();
+		given(producer.send(any(), any())).willAnswer((call) -> {
+			this.callbacks.add(call.getArgument(1));
+			if (this.callbacks.size() == 1) {
+				throw new KafkaException("refused");
+			}
+			return null;
+		});
+		CopySettings settings = new CopySettings("orders", "group", (delivery) -> null, (topic) -> {
+		}, TooLarge.HOLD, Duration.ofMillis(10), Duration.ofMillis(20));
+		return new CopyPublisher(settings, (name, compression) -> producer, (source, topic, kind) -> {
+		}, TimeSource.SYSTEM);
+	}
+
+}

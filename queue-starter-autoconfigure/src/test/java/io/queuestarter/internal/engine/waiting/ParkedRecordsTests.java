@@ -1,0 +1,150 @@
+package io.queuestarter.internal.engine.waiting;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.outage.Circuits;
+import io.queuestarter.internal.engine.outage.OutageSettings;
+import io.queuestarter.test.ManualClock;
+import io.queuestarter.testkit.Records;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * What happens to a record at the very moment it begins to wait.
+ */
+class ParkedRecordsTests {
+
+	private final List<Runnable> tasks = new ArrayList<>();
+
+	private final List<ScheduledFuture<?>> scheduled = new ArrayList<>();
+
+	private final Dispatcher<Delivery> dispatcher = new Dispatcher<>(1, 0, Runnable::run, (task, slot) -> true, () -> {
+	});
+
+	private final Delivery delivery = Records.range(this.dispatcher)
+		.admit(Records.record(Records.partition(0), 0, 10), RecordContext.DEFAULT, 0);
+
+	/** Done when the timer has taken a task, before anybody knows of it. */
+	private Runnable meanwhile = () -> {
+	};
+
+	private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1) {
+
+		@Override
+		public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+			ScheduledFuture<?> future = super.schedule(task, delay, unit);
+			ParkedRecordsTests.this.tasks.add(task);
+			ParkedRecordsTests.this.scheduled.add(future);
+			ParkedRecordsTests.this.meanwhile.run();
+			return future;
+		}
+
+	};
+
+	private final ParkedRecords room = new ParkedRecords(this.timer, this.dispatcher, TimeSource.SYSTEM);
+
+	@AfterEach
+	void endTimer() {
+		this.timer.shutdownNow();
+	}
+
+	@Test
+	void recordLetGoWhileItIsScheduledDoesNotWait() {
+		this.delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
+		this.meanwhile = this.delivery::letGo;
+
+		this.room.schedule(this.delivery, Duration.ofDays(1));
+
+		assertNothingWaits();
+	}
+
+	@Test
+	void recordMovedAsideWhileItIsScheduledDoesNotWait() {
+		this.delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
+		this.meanwhile = () -> {
+			this.delivery.move(DeliveryState.BACKOFF, DeliveryState.DEAD_LETTERING);
+			this.delivery.cancelBackoff();
+		};
+
+		this.room.schedule(this.delivery, Duration.ofDays(1));
+
+		assertNothingWaits();
+	}
+
+	@Test
+	void recordMovedAsideBeforeItIsScheduledDoesNotWait() {
+		this.delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING);
+		this.delivery.cancelBackoff();
+
+		this.room.schedule(this.delivery, Duration.ofDays(1));
+
+		assertNothingWaits();
+	}
+
+	/*
+	 * The timer is so quick that the next attempt has failed, and its back-off begun,
+	 * before the first call has returned.
+	 */
+	@Test
+	void recordLetGoInItsSecondBackOffDoesNotWait() {
+		this.delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
+		this.meanwhile = () -> {
+			this.meanwhile = () -> {
+			};
+			this.tasks.get(0).run();
+			this.delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
+			this.room.schedule(this.delivery, Duration.ofDays(1));
+		};
+		this.room.schedule(this.delivery, Duration.ofDays(1));
+
+		this.delivery.letGo();
+
+		assertThat(this.scheduled).hasSize(2);
+		assertThat(this.scheduled.get(1).isCancelled()).isTrue();
+		assertThat(this.room.waiting()).isZero();
+	}
+
+	@Test
+	void trialDuringAnOutageIsOfAPartitionThatIsNotPaused() {
+		CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
+		breakers.circuitBreaker("down").transitionToOpenState();
+		Circuit circuit = new Circuits(new OutageSettings("down", null), breakers, null, new ManualClock()).of(null);
+		PartitionRange paused = Records.range(this.dispatcher);
+		paused.queues().pause(true);
+		hold(this.delivery, circuit);
+		for (int offset = 0; offset < 3; offset++) {
+			hold(paused.admit(Records.record(Records.partition(1), offset, 10), RecordContext.DEFAULT, 0), circuit);
+		}
+
+		this.room.look();
+
+		assertThat(this.delivery.state()).isEqualTo(DeliveryState.QUEUED);
+	}
+
+	private void hold(Delivery held, Circuit circuit) {
+		held.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
+		this.room.hold(held, circuit);
+	}
+
+	private void assertNothingWaits() {
+		assertThat(this.scheduled).hasSize(1).allMatch(ScheduledFuture::isCancelled);
+		assertThat(this.room.waiting()).isZero();
+	}
+
+}
