@@ -34,7 +34,7 @@ final class Accounts {
 	/**
 	 * Time in which the other instances learn that a side or schedule topic is in use.
 	 */
-	private static final long DISCOVERY_MILLIS = 2_000;
+	private static final long DISCOVERY_MILLIS = Operator.LEARN_MILLIS;
 
 	private final World world;
 
