@@ -20,7 +20,6 @@ import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.report.Group;
 import io.queuestarter.internal.view.report.GroupDetail;
-import io.queuestarter.internal.view.report.LastHour;
 import io.queuestarter.internal.view.report.Reports;
 
 /**
@@ -103,7 +102,7 @@ public class QueuesEndpoint {
 	 * @param partition name of the partition, such as {@code trips-0}; or
 	 * {@code tenants}, or {@code history}
 	 * @param securityContext the user
-	 * @return the {@link PartitionRecords} or the {@link LastHour}; {@code null} if no
+	 * @return the {@link PartitionRecords} or the {@code LastHour}; {@code null} if no
 	 * instance reports on the partition
 	 */
 	@ReadOperation

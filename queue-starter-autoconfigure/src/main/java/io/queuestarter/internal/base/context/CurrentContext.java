@@ -3,10 +3,9 @@ package io.queuestarter.internal.base.context;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueContext;
-import io.queuestarter.context.ContextInterceptor;
 
 /**
- * The current attempt of the calling thread. {@link ContextInterceptor} reads it when the
+ * The current attempt of the calling thread. {@code ContextInterceptor} reads it when the
  * handler sends records.
  */
 public final class CurrentContext {

@@ -16,7 +16,6 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.KafkaCluster;
-import io.queuestarter.internal.control.renewal.ResolvedGroupMember;
 
 /**
  * Ensures that only one job at a time works on a dead-letter topic, across all instances.
@@ -29,7 +28,7 @@ public final class JobLock implements ConsumerRebalanceListener {
 	/** Time until the group removes a crashed instance. */
 	static final Duration SESSION = Duration.ofSeconds(10);
 
-	/** Job id of the member that {@link ResolvedGroupMember} creates; it is no job. */
+	/** Job id of the member that {@code ResolvedGroupMember} creates; it is no job. */
 	public static final String KEEPER = "keeper";
 
 	private static final String CLIENT_ID_PREFIX = "queue-job-";
