@@ -117,6 +117,25 @@ class ArchitectureTests {
 		.dependOnClassesThat()
 		.resideInAPackage(INTERNAL + ".");
 
+	/** Every part may use them. Only the interceptor and the observer need a part. */
+	@ArchTest
+	static final ArchRule keptTypesUseNothingInternal = noClasses().that()
+		.resideInAnyPackage(Stream.of("delivery", "handler", "outage", "push", "setting")
+			.map((name) -> ROOT + "." + name)
+			.toArray(String[]::new))
+		.should()
+		.dependOnClassesThat()
+		.resideInAPackage(INTERNAL + ".");
+
+	@ArchTest
+	static final ArchRule controlAndViewWaitByTheirClockAndSetNoTimer = noClasses().that()
+		.resideInAnyPackage("..control..", "..view..", "..actuate..", "..cluster..")
+		.should()
+		.accessTargetWhere(DescribedPredicate.describe("it waits for real time",
+				(JavaAccess<?> access) -> access.getTarget()
+					.getFullName()
+					.matches(".*(LockSupport.park|TimeUnit.sleep|ScheduledExecutorService.schedule).*")));
+
 	/**
 	 * A delivery, its range and its attempts share one state, so they know each other.
 	 */
@@ -136,7 +155,7 @@ class ArchitectureTests {
 				.getPackageName()
 				.contains("engine.delivery")
 					&& (access.getTargetOwner().getSimpleName() + "." + access.getName()).matches(
-							"Delivery.(<init>|claim|clear|sequence)|Attempt.<init>|PartitionRange.(settled|released)")));
+							"(Delivery|DeliveryHistory|PolledRecord).(<init>|claim|clear|sequence)|Attempt.<init>|PartitionRange.(settled|released)")));
 
 	@ArchTest
 	static final ArchRule onlyTimeSourceReadsTheSystemClockOrSleeps = noClasses().that()

@@ -211,7 +211,7 @@ class FreshFirstBrokerTests {
 
 			assertThat(deliveries.violations()).isEmpty();
 			assertThat(deliveries.takeovers()).hasSizeGreaterThanOrEqualTo(2 * kills + 4)
-				.allSatisfy((starter) -> assertThat(starter.beyond()).as(starter.toString()).isEmpty());
+				.allSatisfy((takeover) -> assertThat(takeover.beyond()).as(takeover.toString()).isEmpty());
 		}
 	}
 

@@ -202,7 +202,6 @@ public final class KafkaQueueAutoConfiguration {
 	}
 
 	@Bean(initMethod = "start")
-	@Lazy(false)
 	@ConditionalOnMissingBean
 	Reports queueStarterReports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
 			QueueRuntime runtime) {

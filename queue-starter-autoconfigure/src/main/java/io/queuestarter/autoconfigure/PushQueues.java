@@ -88,7 +88,7 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 	 * @throws QueueException if a queue could not start; the next call tries it again
 	 */
 	public synchronized Changes replace(ConfigurableEnvironment environment, Runnable checked) {
-		Rereading reading = new Rereading(environment);
+		ConfigurationReload reading = new ConfigurationReload(environment);
 		PushConfiguration next = reading.configuration();
 		Map<String, QueueDefinition> wanted = next.definitions();
 		Map<String, QueueSettings> changed = changed(reading, wanted);
@@ -124,7 +124,7 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 
 	/** Settings of the queues that are new or differ. */
 	@GuardedBy("this")
-	private Map<String, QueueSettings> changed(Rereading reading, Map<String, QueueDefinition> wanted) {
+	private Map<String, QueueSettings> changed(ConfigurationReload reading, Map<String, QueueDefinition> wanted) {
 		Set<String> ids = new HashSet<>(this.definitions.ids());
 		ids.removeAll(this.running.keySet());
 		ids.stream()

@@ -72,30 +72,30 @@ public final class Deliveries {
 	}
 
 	private void start(DiskJournal.Line line) {
-		Takeover starter = starter(line);
-		if (starter == null) {
+		Takeover takeover = takeover(line);
+		if (takeover == null) {
 			this.violations.add("Started without an assignment: " + line);
 		}
-		else if (this.owners.get(line.partition()) != starter) {
+		else if (this.owners.get(line.partition()) != takeover) {
 			this.stale.add(line);
 		}
 		else if (!offsets(this.started, line.partition()).add(line.offset())) {
-			starter.redelivered.add(line.offset());
-			starter.toldRedelivered += starter.told.remove(line.offset()) ? 1 : 0;
-			if (!starter.inFlight.remove(line.offset()) && !starter.uncommitted.remove(line.offset())) {
-				starter.beyond.add(line.offset());
+			takeover.redelivered.add(line.offset());
+			takeover.toldRedelivered += takeover.told.remove(line.offset()) ? 1 : 0;
+			if (!takeover.inFlight.remove(line.offset()) && !takeover.uncommitted.remove(line.offset())) {
+				takeover.beyond.add(line.offset());
 			}
 		}
 	}
 
 	private void commit(DiskJournal.Line line) {
-		Takeover starter = starter(line);
+		Takeover takeover = takeover(line);
 		Takeover owner = this.owners.get(line.partition());
-		if (starter == null || owner == null) {
+		if (takeover == null || owner == null) {
 			this.violations.add("Committed without an assignment: " + line);
 			return;
 		}
-		if (owner != starter) {
+		if (owner != takeover) {
 			// The answer may come late, if the process was frozen.
 			long sent = this.committing.getOrDefault(List.of(line.process(), line.partition()), Long.MAX_VALUE);
 			if (sent > owner.micros) {
@@ -116,25 +116,25 @@ public final class Deliveries {
 	}
 
 	private void assign(DiskJournal.Line line) {
-		Takeover starter = new Takeover(line.process(), line.partition(), line.micros());
+		Takeover takeover = new Takeover(line.process(), line.partition(), line.micros());
 		DiskJournal.Line commit = this.committed.get(line.partition());
 		OffsetRanges above = (commit != null) ? commit.settledAbove() : OffsetRanges.EMPTY;
 		Set<Long> over = offsets(this.ended, line.partition());
 		for (long offset : offsets(this.started, line.partition())) {
 			if (commit == null || (offset >= commit.offset() && !above.contains(offset))) {
-				(over.contains(offset) ? starter.uncommitted : starter.inFlight).add(offset);
+				(over.contains(offset) ? takeover.uncommitted : takeover.inFlight).add(offset);
 			}
 		}
 		if (commit != null) {
 			long begun = AckedSetCodec.decode(commit.offset(), commit.text()).orElse(AckedSet.EMPTY).begun();
-			starter.told.addAll(starter.uncommitted);
-			starter.told.addAll(starter.inFlight);
-			starter.told.removeIf((offset) -> offset >= begun);
+			takeover.told.addAll(takeover.uncommitted);
+			takeover.told.addAll(takeover.inFlight);
+			takeover.told.removeIf((offset) -> offset >= begun);
 		}
-		starter.bound = starter.uncommitted.size() + starter.inFlight.size();
-		this.current.computeIfAbsent(line.process(), (key) -> new HashMap<>()).put(line.partition(), starter);
-		this.owners.put(line.partition(), starter);
-		this.takeovers.add(starter);
+		takeover.bound = takeover.uncommitted.size() + takeover.inFlight.size();
+		this.current.computeIfAbsent(line.process(), (key) -> new HashMap<>()).put(line.partition(), takeover);
+		this.owners.put(line.partition(), takeover);
+		this.takeovers.add(takeover);
 	}
 
 	/** Value of the meter of redelivered records of a process, as it noted it last. */
@@ -142,7 +142,7 @@ public final class Deliveries {
 		return this.counted.getOrDefault(process, 0L);
 	}
 
-	private @Nullable Takeover starter(DiskJournal.Line line) {
+	private @Nullable Takeover takeover(DiskJournal.Line line) {
 		return this.current.getOrDefault(line.process(), Map.of()).get(line.partition());
 	}
 
@@ -164,8 +164,8 @@ public final class Deliveries {
 	List<Integer> ownedBy(int process) {
 		return this.owners.values()
 			.stream()
-			.filter((starter) -> starter.process == process
-					&& this.current.getOrDefault(process, Map.of()).get(starter.partition) == starter)
+			.filter((takeover) -> takeover.process == process
+					&& this.current.getOrDefault(process, Map.of()).get(takeover.partition) == takeover)
 			.map(Takeover::partition)
 			.toList();
 	}

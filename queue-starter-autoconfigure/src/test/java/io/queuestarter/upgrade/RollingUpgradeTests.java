@@ -160,7 +160,7 @@ class RollingUpgradeTests {
 		}
 		try (URLClassLoader loader = new URLClassLoader(places.toArray(URL[]::new),
 				ClassLoader.getPlatformClassLoader())) {
-			assertThat(loader.loadClass(AckedSetCodec.class.getName())
+			assertThat(loader.loadClass("io.queuestarter.ledger.AckedSetCodec")
 				.getMethod("decode", long.class, String.class)
 				.invoke(null, 10, text)).hasToString("Optional[AckedSet[settled=[12-14, 1000000-1000500], begun=16]]");
 		}

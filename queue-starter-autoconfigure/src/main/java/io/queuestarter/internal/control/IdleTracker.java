@@ -42,12 +42,12 @@ public final class IdleTracker {
 				commands.followed(), commands.oneTimeCommands().results());
 		boolean isBusy = current != this.outline || !this.queue.isIdle() || !this.queue.findings().all().isEmpty()
 				|| !this.queue.pausesAndLimits().areKnown() || this.queue.pollProblem() != null;
-		boolean ends = isBusy && isIdle();
+		boolean becomesBusy = isBusy && isLongIdle();
 		this.outline = current;
 		if (isBusy) {
 			markBusy();
 		}
-		return ends;
+		return becomesBusy;
 	}
 
 	/** Notes that the queue has something to do, such as a job. */
@@ -55,17 +55,17 @@ public final class IdleTracker {
 		this.busyNanos = this.queue.time().nanoTime();
 	}
 
-	boolean isIdle() {
+	boolean isLongIdle() {
 		return this.queue.time().nanoTime() - this.busyNanos >= AFTER_NANOS;
 	}
 
 	/**
 	 * Whether a check may leave out its turn.
 	 * @param check its name
-	 * @return {@code true} at every other call during a rest
+	 * @return {@code true} at every other call while the queue is idle
 	 */
 	public boolean skips(String check) {
-		return !this.skipped.remove(check) && isIdle() && this.skipped.add(check);
+		return !this.skipped.remove(check) && isLongIdle() && this.skipped.add(check);
 	}
 
 }

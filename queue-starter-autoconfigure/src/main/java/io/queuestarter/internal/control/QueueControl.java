@@ -45,7 +45,7 @@ public final class QueueControl implements QueueEvents {
 		this.queue = queue;
 		this.catalog = catalog;
 		this.idle = new IdleTracker(queue);
-		this.commands = new Commands(queue, this.idle::isIdle);
+		this.commands = new Commands(queue, this.idle::isLongIdle);
 		this.readCommands = new RecurringTask(this::read, queue::isClosed);
 		this.expireCommands = new RecurringTask(this::expire, queue::isClosed);
 		this.surveyTopics = new RecurringTask(this::survey, queue::isClosed);
@@ -72,7 +72,7 @@ public final class QueueControl implements QueueEvents {
 
 	/** Whether a check of several queues may leave out its turn. */
 	public static boolean skips(Collection<Queue> queues, String check) {
-		return !queues.isEmpty() && queues.stream().allMatch((queue) -> of(queue).idle.isIdle())
+		return !queues.isEmpty() && queues.stream().allMatch((queue) -> of(queue).idle.isLongIdle())
 				&& of(queues.iterator().next()).idle.skips(check);
 	}
 
@@ -94,7 +94,7 @@ public final class QueueControl implements QueueEvents {
 
 	private Duration read() {
 		this.commands.look();
-		return this.idle.isIdle() ? COMMANDS_WHILE_IDLE : COMMANDS;
+		return this.idle.isLongIdle() ? COMMANDS_WHILE_IDLE : COMMANDS;
 	}
 
 	/** Apart from reading, so that a pause also ends in time without a broker. */

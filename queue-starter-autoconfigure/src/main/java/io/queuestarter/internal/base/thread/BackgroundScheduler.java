@@ -62,7 +62,7 @@ public final class BackgroundScheduler implements AutoCloseable {
 		RecurringTask task = new RecurringTask(() -> {
 			work.run();
 			return interval;
-		}, isOver);
+		}, isOver, (interval.compareTo(RecurringTask.FAILURE_PAUSE) > 0) ? interval : RecurringTask.FAILURE_PAUSE);
 		add(name, task);
 		task.wakeAfter(interval);
 	}
@@ -71,11 +71,13 @@ public final class BackgroundScheduler implements AutoCloseable {
 	@Override
 	public void close() {
 		this.threads.values().forEach(ExecutorService::shutdownNow);
+		long nanos = STOP_LIMIT.toNanos();
 		try {
 			for (Map.Entry<String, ExecutorService> named : this.threads.entrySet()) {
-				if (!named.getValue().awaitTermination(STOP_LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
+				if (!named.getValue().awaitTermination(nanos, TimeUnit.NANOSECONDS)) {
 					LOGGER.warn("Background task '{}' did not stop within {}", named.getKey(), STOP_LIMIT);
-					return;
+					// The others have had the same time.
+					nanos = 0;
 				}
 			}
 		}

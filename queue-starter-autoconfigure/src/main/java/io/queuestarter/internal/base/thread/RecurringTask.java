@@ -26,11 +26,13 @@ public final class RecurringTask {
 	/** Time until a task looks again for a free thread. */
 	private static final Duration BUSY_PAUSE = Duration.ofMillis(100);
 
-	private static final Duration FAILURE_PAUSE = Duration.ofSeconds(10);
+	static final Duration FAILURE_PAUSE = Duration.ofSeconds(10);
 
 	private final Supplier<Duration> work;
 
 	private final BooleanSupplier isOver;
+
+	private final Duration afterFailure;
 
 	@GuardedBy("this")
 	private @Nullable Pool pool;
@@ -50,6 +52,11 @@ public final class RecurringTask {
 	 * @param isOver whether the task has ended for good
 	 */
 	public RecurringTask(Supplier<Duration> work, BooleanSupplier isOver) {
+		this(work, isOver, FAILURE_PAUSE);
+	}
+
+	RecurringTask(Supplier<Duration> work, BooleanSupplier isOver, Duration afterFailure) {
+		this.afterFailure = afterFailure;
 		this.work = work;
 		this.isOver = isOver;
 	}
@@ -86,7 +93,7 @@ public final class RecurringTask {
 	}
 
 	private void run(Pool current) {
-		Duration pause = FAILURE_PAUSE;
+		Duration pause = this.afterFailure;
 		try {
 			pause = this.work.get();
 		}

@@ -45,14 +45,14 @@ final class CommandCommits {
 
 	private final String group;
 
-	private final CommandPlaces places;
+	private final CommandPartitions places;
 
 	private final TimeSource time;
 
 	/** As last read or written. */
 	private final Map<TopicPartition, Stored> stored = new HashMap<>();
 
-	CommandCommits(String group, CommandPlaces places, TimeSource time) {
+	CommandCommits(String group, CommandPartitions places, TimeSource time) {
 		this.group = group;
 		this.places = places;
 		this.time = time;

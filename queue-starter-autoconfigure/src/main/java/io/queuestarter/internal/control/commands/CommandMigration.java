@@ -33,13 +33,13 @@ final class CommandMigration {
 
 	private final CommandStore store;
 
-	private final CommandPlaces places;
+	private final CommandPartitions places;
 
 	private final TimeSource time;
 
 	private @Nullable Long deniedNanos;
 
-	CommandMigration(CommandStore store, CommandPlaces places, TimeSource time) {
+	CommandMigration(CommandStore store, CommandPartitions places, TimeSource time) {
 		this.store = store;
 		this.places = places;
 		this.time = time;

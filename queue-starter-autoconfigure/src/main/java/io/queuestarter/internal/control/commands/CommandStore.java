@@ -39,7 +39,7 @@ public final class CommandStore {
 	/** Longer than another instance can take from its read to its write. */
 	static final Duration WATCH = Duration.ofMinutes(1);
 
-	private final CommandPlaces places;
+	private final CommandPartitions places;
 
 	private final CommandCommits commits;
 
@@ -65,7 +65,7 @@ public final class CommandStore {
 
 	private long readNanos;
 
-	CommandStore(String group, CommandPlaces places, TimeSource time) {
+	CommandStore(String group, CommandPartitions places, TimeSource time) {
 		this.places = places;
 		this.commits = new CommandCommits(groupOf(group), places, time);
 		this.time = time;

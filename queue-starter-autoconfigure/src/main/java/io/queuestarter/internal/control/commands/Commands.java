@@ -59,8 +59,9 @@ public final class Commands {
 	/** Volatile; the last known commands. Some may be over. */
 	private volatile List<Command> known = List.of();
 
-	/** Volatile; whether a command that cannot be read may be a pause. */
-	private volatile boolean mayHidePause;
+	/** Whether a command that cannot be read may be a pause. */
+	@GuardedBy("this")
+	private boolean mayHidePause;
 
 	/** The queue's request for directives when the last successful read began. */
 	@GuardedBy("this")
@@ -85,8 +86,8 @@ public final class Commands {
 		this.time = queue.time();
 		this.isIdle = isIdle;
 		this.oneTimeCommands = new OneTimeCommands(queue);
-		CommandPlaces places = new CommandPlaces(queue.id(), topics::consumes, topics.sideTopics(), this::subject,
-				queue::cluster);
+		CommandPartitions places = new CommandPartitions(queue.id(), topics::consumes, topics.sideTopics(),
+				this::subject, queue::cluster);
 		this.store = new CommandStore(queue.group(), places, this.time);
 		this.announcer = new SideTopicAnnouncer(topics, places);
 		this.migration = new CommandMigration(this.store, places, this.time);

@@ -15,7 +15,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.settle.Interventions;
+import io.queuestarter.internal.engine.settle.RecordInterventions;
 
 /**
  * Carries out the commands that apply once, and keeps what came of them.
@@ -109,7 +109,7 @@ public final class OneTimeCommands {
 	 * meanwhile, or cannot be dead-lettered.
 	 */
 	private boolean actOn(Command command, Delivery delivery) {
-		Interventions interventions = this.queue.interventionsFor(delivery);
+		RecordInterventions interventions = this.queue.interventionsFor(delivery);
 		String why = command.toString();
 		Destination letters = this.queue.admission().deadLetterOf(delivery);
 		return switch (command.action()) {

@@ -26,12 +26,12 @@ final class SideTopicAnnouncer {
 
 	private final QueueTopics topics;
 
-	private final CommandPlaces places;
+	private final CommandPartitions places;
 
 	/** Each is tried once, because the survey makes up for a failure. */
 	private final Set<String> announced = new HashSet<>();
 
-	SideTopicAnnouncer(QueueTopics topics, CommandPlaces places) {
+	SideTopicAnnouncer(QueueTopics topics, CommandPartitions places) {
 		this.places = places;
 		this.topics = topics;
 	}

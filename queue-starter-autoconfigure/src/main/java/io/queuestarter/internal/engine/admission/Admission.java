@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.base.log.LogLimit;
-import io.queuestarter.internal.engine.deadletter.CopyPublisher;
 import io.queuestarter.internal.engine.deadletter.CopyWriter;
 import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole.Kind;
 import io.queuestarter.internal.engine.waiting.Refetcher;
@@ -49,7 +49,7 @@ public final class Admission {
 	 * @param copies writes records to other topics
 	 * @param time clock
 	 */
-	public Admission(List<Lane> lanes, Policy policy, CopyPublisher copies, TimeSource time) {
+	public Admission(List<Lane> lanes, Policy policy, KafkaCopyWriter copies, TimeSource time) {
 		this.lanes = lanes;
 		this.policy = policy;
 		this.copies = copies;

@@ -45,7 +45,7 @@ public final class PartitionUnblocker {
 
 	private final RefetchSelector refetchSelector;
 
-	private final Defragmentation defragmentation;
+	private final CommitMetadataDefragmenter defragmentation;
 
 	private final @Nullable QueuedSurplus surplus;
 
@@ -74,7 +74,7 @@ public final class PartitionUnblocker {
 		this.lanes = lanes.stream().map((lane) -> new LaneWatch(lane, nowNanos)).toList();
 		this.isOrdered = isOrdered;
 		this.refetchSelector = new RefetchSelector(lanes, isOrdered, refetcher);
-		this.defragmentation = new Defragmentation(lanes);
+		this.defragmentation = new CommitMetadataDefragmenter(lanes);
 		this.moves = moves;
 		this.lookedNanos = nowNanos;
 		this.droppedNanos = nowNanos - INTERVAL_NANOS;

@@ -24,7 +24,7 @@ final class SlowLanes {
 
 	private final int defaultLane;
 
-	private final QuickBacklog quick;
+	private final QuickTenantBacklog quick;
 
 	/** Volatile; written under this object's lock. */
 	private volatile long lookedNanos;
@@ -33,7 +33,7 @@ final class SlowLanes {
 		long now = time.nanoTime();
 		this.lanes = lanes.stream().map((lane) -> new State(new LaneLoad(lane, now), now)).toList();
 		this.defaultLane = defaultLane;
-		this.quick = new QuickBacklog(time);
+		this.quick = new QuickTenantBacklog(time);
 		this.lookedNanos = now;
 	}
 

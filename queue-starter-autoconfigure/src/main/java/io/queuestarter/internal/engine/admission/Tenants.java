@@ -31,7 +31,7 @@ public final class Tenants {
 	/** Half of the records that one partition may buffer. */
 	private final int crowded;
 
-	private final QuickBacklog quick;
+	private final QuickTenantBacklog quick;
 
 	/** Contains only tenants with unfinished records in source partitions. */
 	private final Map<String, Integer> unfinished = new ConcurrentHashMap<>();
@@ -49,7 +49,7 @@ public final class Tenants {
 		this.dispatcher = dispatcher;
 		this.limit = limitOf(settings);
 		this.crowded = Math.max(1, settings.buffer().partition().maxRecords() / 2);
-		this.quick = new QuickBacklog(time);
+		this.quick = new QuickTenantBacklog(time);
 		resize(settings.dispatch().maxInFlight());
 	}
 

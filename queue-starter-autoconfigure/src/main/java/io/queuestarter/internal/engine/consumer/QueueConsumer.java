@@ -97,6 +97,8 @@ public final class QueueConsumer {
 
 	private final DeniedTopics denied;
 
+	private final SidePartitions side;
+
 	private final PriorityTracker ranks;
 
 	private final CrashSearch crashes;
@@ -123,7 +125,7 @@ public final class QueueConsumer {
 		JoinedConsumer joined = new JoinedConsumer(member, readers);
 		Consumer<byte[], byte[]> consumer = joined.proxy();
 		this.session = new SessionWatch(member);
-		SidePartitions side = new SidePartitions(queue, joined);
+		this.side = new SidePartitions(queue, joined);
 		this.ranks = new PriorityTracker(consumer, intake, time);
 		this.queue = queue;
 		this.consumer = consumer;
@@ -145,10 +147,11 @@ public final class QueueConsumer {
 		this.crashes = new CrashSearch(queue.crashes());
 		this.starter = new PartitionStarter(queue, consumer, time, intake, this.topics, this.crashes, latest);
 		this.revoker = new PartitionRevoker(queue, consumer, time, signal, this.topics, this.crashes);
-		this.pauses = new PausedPartitions(queue, new FetchPauses(queue.id(), consumer), intake, this.starter, side);
+		this.pauses = new PausedPartitions(queue, new FetchPauses(queue.id(), consumer), intake, this.starter,
+				this.side);
 		this.results = new PollResults(consumer, intake, this.positions, this.retentionLoss, this.topics);
-		this.rebalances = new RebalanceHandler(queue, consumer, intake, side, this.starter, this.revoker, this.pauses,
-				this.views::take);
+		this.rebalances = new RebalanceHandler(queue, consumer, intake, this.side, this.starter, this.revoker,
+				this.pauses, this.views::take);
 	}
 
 	/**
@@ -324,17 +327,25 @@ public final class QueueConsumer {
 	}
 
 	void leave() {
-		this.rebalances.leave(() -> {
+		boolean interrupted = Thread.interrupted();
+		try {
+			this.rebalances.leave();
+		}
+		finally {
 			this.crashes.close();
+			this.side.endAll();
 			this.unblocker.refetcher().close();
 			this.gaps.close();
-		});
+			if (interrupted) {
+				Thread.currentThread().interrupt();
+			}
+		}
 	}
 
 	void closed() {
 		this.pauses.cutOff(Set.of());
 		this.pauses.forget(this.pauses.byContainer());
-		this.queue.closed(this);
+		this.queue.closed(this.signal);
 	}
 
 }

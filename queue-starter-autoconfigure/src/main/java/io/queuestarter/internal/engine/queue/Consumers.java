@@ -385,8 +385,8 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
-	public void closed(Object consumer) {
-		this.all.remove(consumer);
+	public void closed(ConsumerSignal signal) {
+		this.all.removeIf((consumer) -> consumer.signal() == signal);
 	}
 
 	/** What the consumers need from the rest of their queue. */

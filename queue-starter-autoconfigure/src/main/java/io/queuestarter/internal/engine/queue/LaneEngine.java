@@ -14,7 +14,7 @@ import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.internal.engine.admission.Lane;
 import io.queuestarter.internal.engine.admission.StartGate;
 import io.queuestarter.internal.engine.admission.Tenants;
-import io.queuestarter.internal.engine.deadletter.CopyPublisher;
+import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.dispatch.Batching;
@@ -109,7 +109,7 @@ public final class LaneEngine {
 	 * @param rates limits per second of the queue
 	 * @param fatal called with an error after which the queue must stop
 	 */
-	LaneEngine(String lane, QueueSettings settings, String group, Routes routes, CopyPublisher deadLetters,
+	LaneEngine(String lane, QueueSettings settings, String group, Routes routes, KafkaCopyWriter deadLetters,
 			QueueRuntime runtime, Runnable roomListener, Rates rates, Consumer<Throwable> fatal) {
 		this.lane = lane;
 		this.settings = settings;

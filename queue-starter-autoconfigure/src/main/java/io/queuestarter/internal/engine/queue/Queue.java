@@ -24,15 +24,15 @@ import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.membership.StaticMembers;
-import io.queuestarter.internal.engine.deadletter.CopyPublisher;
 import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
-import io.queuestarter.internal.engine.settle.Interventions;
+import io.queuestarter.internal.engine.settle.RecordInterventions;
 import io.queuestarter.internal.engine.spread.GroupMembership;
 import io.queuestarter.internal.engine.waiting.Readers;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -92,8 +92,8 @@ public final class Queue extends QueueFigures {
 		this.life = new QueueLifecycle(settings.id(), group, this::stopWorkers, runtime);
 		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
 		ClusterAccess access = runtime.accessTo(this.cluster, this::ensure);
-		CopyPublisher publisher = runtime.deadLetters(settings, group, (delivery) -> admission().deadLetterOf(delivery),
-				sideTopics::read, access);
+		KafkaCopyWriter publisher = runtime.deadLetters(settings, group,
+				(delivery) -> admission().deadLetterOf(delivery), sideTopics::read, access);
 		NeighbourRule neighbours = new NeighbourRule(group, (source) -> this.events.firstRecordOf(source));
 		this.lanes = new QueueLanes(settings, group, sideTopics, neighbours, runtime, publisher, this::raise,
 				this::share, this.life::fail);
@@ -330,7 +330,7 @@ public final class Queue extends QueueFigures {
 	}
 
 	/** Retries, skips or dead-letters a record on request. */
-	public Interventions interventionsFor(Delivery delivery) {
+	public RecordInterventions interventionsFor(Delivery delivery) {
 		return this.lanes.interventionsFor(delivery);
 	}
 

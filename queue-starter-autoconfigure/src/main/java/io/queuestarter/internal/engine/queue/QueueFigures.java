@@ -15,7 +15,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
-import io.queuestarter.internal.engine.deadletter.CopyPublisher;
+import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
@@ -284,7 +284,7 @@ public abstract class QueueFigures {
 	 * Writes records to dead-letter, side and forward topics.
 	 * @return the publisher with its counters
 	 */
-	public CopyPublisher deadLetters() {
+	public KafkaCopyWriter deadLetters() {
 		return lanes().deadLetters();
 	}
 

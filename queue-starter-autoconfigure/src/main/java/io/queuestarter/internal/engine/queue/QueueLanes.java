@@ -16,8 +16,8 @@ import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.admission.Policy;
 import io.queuestarter.internal.engine.consumer.intake.IntakeCounts;
 import io.queuestarter.internal.engine.consumer.intake.LaneSorter;
-import io.queuestarter.internal.engine.deadletter.CopyPublisher;
 import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
@@ -25,8 +25,8 @@ import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
-import io.queuestarter.internal.engine.settle.Interventions;
 import io.queuestarter.internal.engine.settle.Outcomes;
+import io.queuestarter.internal.engine.settle.RecordInterventions;
 import io.queuestarter.internal.engine.settle.StuckHandlers;
 import io.queuestarter.internal.engine.waiting.Routes;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -44,7 +44,7 @@ public final class QueueLanes {
 
 	private final List<LaneEngine> engines = new ArrayList<>();
 
-	private final CopyPublisher deadLetters;
+	private final KafkaCopyWriter deadLetters;
 
 	private final ByteBudget bytes;
 
@@ -57,7 +57,7 @@ public final class QueueLanes {
 	private final Admission admission;
 
 	QueueLanes(QueueSettings settings, String group, SideTopics sideTopics, NeighbourRule neighbours,
-			QueueRuntime runtime, CopyPublisher deadLetters, Runnable roomListener, DoubleSupplier share,
+			QueueRuntime runtime, KafkaCopyWriter deadLetters, Runnable roomListener, DoubleSupplier share,
 			Consumer<Throwable> fatal) {
 		this.settings = settings;
 		this.rates = new Rates(share, runtime.time());
@@ -125,7 +125,7 @@ public final class QueueLanes {
 		this.engines.forEach(LaneEngine::close);
 	}
 
-	Interventions interventionsFor(Delivery delivery) {
+	RecordInterventions interventionsFor(Delivery delivery) {
 		// A record of a lane that is not served here can hold up its partition, too.
 		return this.engines.get(Math.max(0, delivery.context().index())).settler().interventions();
 	}
@@ -163,7 +163,7 @@ public final class QueueLanes {
 		return this.engines.stream().mapToInt(number).sum();
 	}
 
-	CopyPublisher deadLetters() {
+	KafkaCopyWriter deadLetters() {
 		return this.deadLetters;
 	}
 

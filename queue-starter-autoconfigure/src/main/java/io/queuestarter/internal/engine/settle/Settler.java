@@ -60,7 +60,7 @@ public final class Settler implements AttemptResultListener {
 
 	private final StuckHandlers stuckHandlers;
 
-	private final Interventions interventions;
+	private final RecordInterventions interventions;
 
 	private final Outcomes outcomes;
 
@@ -108,7 +108,7 @@ public final class Settler implements AttemptResultListener {
 		this.pace = pace;
 		this.room = room;
 		this.stuckHandlers = stuckHandlers;
-		this.interventions = new Interventions(routes, deadLetters, this.decisions, room, stuckHandlers,
+		this.interventions = new RecordInterventions(routes, deadLetters, this.decisions, room, stuckHandlers,
 				dispatcher.isOrdered(), time);
 		this.outcomes = outcomes;
 		this.time = time;
@@ -321,7 +321,7 @@ public final class Settler implements AttemptResultListener {
 	 * Takes records out of the normal course.
 	 * @return the interventions
 	 */
-	public Interventions interventions() {
+	public RecordInterventions interventions() {
 		return this.interventions;
 	}
 

@@ -24,8 +24,8 @@ import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Finds queues that can overload the brokers: a consumer has too many partitions, a topic
- * pattern keeps growing, or consumers restart again and again. <em>Confined to the check
- * thread.</em>
+ * pattern keeps growing, or consumers restart again and again. <em>Confined to the
+ * doctor's task.</em>
  */
 /*
  * A fetch that finds less data than fetch.min.bytes waits on the broker. Each write to

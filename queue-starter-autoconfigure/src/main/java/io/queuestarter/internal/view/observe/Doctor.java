@@ -2,6 +2,7 @@ package io.queuestarter.internal.view.observe;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -86,16 +87,21 @@ public final class Doctor {
 				.anyMatch((view) -> view.old().records() > 0 && view.log().start() < 0))
 			.toList();
 		if (!this.asked.containsAll(behind)) {
-			LogBoundsReader.look(behind);
+			readLogBounds(behind);
 		}
 		this.asked = behind;
+	}
+
+	/** One at a time, or an older answer could replace a newer one. */
+	private synchronized void readLogBounds(Collection<Queue> wanted) {
+		LogBoundsReader.look(wanted);
 	}
 
 	/** Asks the broker, and logs the findings that have changed. */
 	public void check() {
 		if (!QueueControl.skips(this.queues.all(), "doctor") || !this.known.isEmpty()) {
 			this.sourceFindings = this.sources.look(this.queues.all());
-			LogBoundsReader.look(this.queues.all());
+			readLogBounds(this.queues.all());
 			this.loadFindings = this.load.look(this.queues.all(), this.time.now());
 		}
 		this.queues.all()

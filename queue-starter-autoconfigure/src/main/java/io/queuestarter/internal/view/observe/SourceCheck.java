@@ -22,7 +22,7 @@ import io.queuestarter.internal.engine.queue.QueueState;
 /**
  * Asks the broker whether each running queue has something to read. Otherwise a queue
  * with a wrong topic name looks like one that has processed everything. <em>Confined to
- * the check thread.</em>
+ * the doctor's task.</em>
  */
 final class SourceCheck {
 

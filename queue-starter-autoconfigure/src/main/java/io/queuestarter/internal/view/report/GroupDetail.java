@@ -12,7 +12,6 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-import io.micrometer.observation.transport.Kind;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.finding.Finding;

@@ -191,8 +191,10 @@ class CommandStoreTests {
 	}
 
 	private CommandStore store(String id, String source) {
-		return new CommandStore(this.topic, new CommandPlaces(id, source::equals, new SideTopics(null, source::equals),
-				(target) -> new TopicPartition(source, 0), () -> Broker.cluster(Map.of())), TimeSource.SYSTEM);
+		return new CommandStore(this.topic,
+				new CommandPartitions(id, source::equals, new SideTopics(null, source::equals),
+						(target) -> new TopicPartition(source, 0), () -> Broker.cluster(Map.of())),
+				TimeSource.SYSTEM);
 	}
 
 	private OffsetAndMetadata stored() {

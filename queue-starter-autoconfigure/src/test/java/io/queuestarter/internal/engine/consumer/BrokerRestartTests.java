@@ -51,7 +51,7 @@ class BrokerRestartTests {
 				assertThat(app.queue("worker").state()).isEqualTo(QueueState.RUNNING);
 				assertThat(deliveries.violations()).isEmpty();
 				assertThat(deliveries.takeovers())
-					.allSatisfy((starter) -> assertThat(starter.beyond()).as(starter.toString()).isEmpty());
+					.allSatisfy((takeover) -> assertThat(takeover.beyond()).as(takeover.toString()).isEmpty());
 			}
 		}
 	}

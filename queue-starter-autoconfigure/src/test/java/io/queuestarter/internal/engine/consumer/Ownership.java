@@ -68,7 +68,7 @@ final class Ownership {
 
 	boolean ended;
 
-	public Ownership(SimulatedLog log, int generation, long from, OffsetRanges restored) {
+	Ownership(SimulatedLog log, int generation, long from, OffsetRanges restored) {
 		this.log = log;
 		this.life = log.life;
 		this.generation = generation;

@@ -53,7 +53,7 @@ class ProcessKillTests {
 					.as("partitions assigned after %s", kill.what())
 					.hasSize(PARTITIONS);
 				assertThat(takeovers).as(kill.what())
-					.allSatisfy((starter) -> assertThat(starter.beyond()).as(starter.toString()).isEmpty());
+					.allSatisfy((takeover) -> assertThat(takeover.beyond()).as(takeover.toString()).isEmpty());
 			}
 		}
 	}
@@ -62,10 +62,10 @@ class ProcessKillTests {
 	private static void checkMeter(Deliveries deliveries, int process) {
 		long told = 0;
 		long bound = 0;
-		for (Deliveries.Takeover starter : deliveries.takeovers()) {
-			if (starter.process() == process) {
-				told += starter.toldRedelivered();
-				bound += starter.bound();
+		for (Deliveries.Takeover takeover : deliveries.takeovers()) {
+			if (takeover.process() == process) {
+				told += takeover.toldRedelivered();
+				bound += takeover.bound();
 			}
 		}
 		assertThat(deliveries.counted(process)).as("redelivered, by the meter").isBetween(told, bound);

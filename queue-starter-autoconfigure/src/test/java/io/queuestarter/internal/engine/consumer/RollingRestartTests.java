@@ -52,7 +52,7 @@ class RollingRestartTests {
 			assertThat(deliveries.violations()).isEmpty();
 			assertThat(deliveries.stale()).isEmpty();
 			assertThat(deliveries.takeovers())
-				.allSatisfy((starter) -> assertThat(starter.redelivered()).as(starter.toString()).isEmpty());
+				.allSatisfy((takeover) -> assertThat(takeover.redelivered()).as(takeover.toString()).isEmpty());
 		}
 	}
 

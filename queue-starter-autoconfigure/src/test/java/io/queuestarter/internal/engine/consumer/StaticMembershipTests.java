@@ -91,7 +91,7 @@ class StaticMembershipTests {
 			assertThat(deliveries.violations()).isEmpty();
 			assertThat(deliveries.takeovers()).as("assignments").hasSize(takeovers);
 			assertThat(deliveries.takeovers())
-				.allSatisfy((starter) -> assertThat(starter.beyond()).as(starter.toString()).isEmpty());
+				.allSatisfy((takeover) -> assertThat(takeover.beyond()).as(takeover.toString()).isEmpty());
 			assertThat(app.queue("worker").state()).isEqualTo(QueueState.FAILED);
 		}
 	}
@@ -131,7 +131,7 @@ class StaticMembershipTests {
 			assertThat(errors(output)).as("one for each start").hasSize(2);
 			assertThat(deliveries.violations()).isEmpty();
 			assertThat(deliveries.takeovers())
-				.allSatisfy((starter) -> assertThat(starter.beyond()).as(starter.toString()).isEmpty());
+				.allSatisfy((takeover) -> assertThat(takeover.beyond()).as(takeover.toString()).isEmpty());
 		}
 	}
 

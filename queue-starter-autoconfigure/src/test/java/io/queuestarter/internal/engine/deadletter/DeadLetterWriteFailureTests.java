@@ -67,7 +67,7 @@ class DeadLetterWriteFailureTests {
 
 	@Test
 	void errorOfTheProducerIsLoggedAndTheLetterWrittenLater(CapturedOutput output) {
-		try (CopyPublisher publisher = publisher((call) -> (call == 1) ? missingLibrary() : null)) {
+		try (KafkaCopyWriter publisher = publisher((call) -> (call == 1) ? missingLibrary() : null)) {
 			Delivery delivery = publish(publisher, 0);
 
 			awaitSettled(delivery);
@@ -81,7 +81,7 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void errorOfTheTopicLookUpIsLogged(CapturedOutput output) {
 		AtomicInteger lookUps = new AtomicInteger();
-		try (CopyPublisher publisher = publisher((call) -> null, (source, topic, kind) -> {
+		try (KafkaCopyWriter publisher = publisher((call) -> null, (source, topic, kind) -> {
 			if (lookUps.incrementAndGet() == 1) {
 				throw new NoClassDefFoundError("org/example/Login");
 			}
@@ -100,7 +100,7 @@ class DeadLetterWriteFailureTests {
 	void lettersBehindOneWhoseFailureCannotBeToldAreNotForgotten() {
 		this.firstPause = Duration.ofMillis(200);
 		this.maxPause = Duration.ofMillis(200);
-		try (CopyPublisher publisher = publisher((call) -> {
+		try (KafkaCopyWriter publisher = publisher((call) -> {
 			if (call == 1) {
 				return new KafkaException("away");
 			}
@@ -120,7 +120,7 @@ class DeadLetterWriteFailureTests {
 	void topicThatIsAwayHoldsNoLettersForAnother() {
 		this.firstPause = Duration.ofHours(1);
 		this.maxPause = Duration.ofHours(1);
-		try (CopyPublisher publisher = publisher((call) -> null, (source, topic, kind) -> {
+		try (KafkaCopyWriter publisher = publisher((call) -> null, (source, topic, kind) -> {
 			if (topic.equals("orders-dlq")) {
 				throw new QueueException("'orders-dlq' is away", null);
 			}
@@ -137,7 +137,7 @@ class DeadLetterWriteFailureTests {
 
 	@Test
 	void letterThatIsTooLargeIsWrittenWithoutMessageAndStackTrace(CapturedOutput output) {
-		try (CopyPublisher publisher = publisher((call) -> (call == 1) ? tooLarge() : null)) {
+		try (KafkaCopyWriter publisher = publisher((call) -> (call == 1) ? tooLarge() : null)) {
 			awaitSettled(publish(publisher, 0));
 
 			assertThat(this.sent).hasSize(2);
@@ -156,7 +156,8 @@ class DeadLetterWriteFailureTests {
 	void letterThatASideTopicRefusesBecomesADeadLetter() {
 		this.destination = new Destination(Destination.Kind.SIDE, "orders-retry");
 		this.fallback = new Destination(Destination.Kind.DEAD_LETTER, "orders-dlq");
-		try (CopyPublisher publisher = publisher((call) -> (call == 1) ? new InvalidRecordException("no key") : null)) {
+		try (KafkaCopyWriter publisher = publisher(
+				(call) -> (call == 1) ? new InvalidRecordException("no key") : null)) {
 			awaitSettled(publish(publisher, 0));
 
 			assertThat(this.sent).extracting(ProducerRecord::topic).containsExactly("orders-retry", "orders-dlq");
@@ -168,7 +169,7 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void problemNamesLettersThatAreTooLargeAlthoughOthersAreWritten(CapturedOutput output) {
 		this.maxPause = Duration.ofSeconds(2);
-		try (CopyPublisher publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
+		try (KafkaCopyWriter publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
 			Delivery large = publish(publisher, 0);
 			QueueApp.eventually().until(() -> large.state() == DeliveryState.DEAD_LETTER_HELD);
 			Delivery small = publish(publisher, 1);
@@ -188,7 +189,7 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void stubTakesThePlaceOfALetterThatIsTooLarge() {
 		this.onTooLarge = TooLarge.STUB;
-		try (CopyPublisher publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
+		try (KafkaCopyWriter publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
 			awaitSettled(publish(publisher, 0));
 
 			assertThat(this.sent).hasSize(3);
@@ -205,7 +206,7 @@ class DeadLetterWriteFailureTests {
 	void letterOfWhichTheStubIsTooLargeIsHeld() {
 		this.onTooLarge = TooLarge.STUB;
 		this.maxPause = Duration.ofSeconds(30);
-		try (CopyPublisher publisher = publisher((call) -> tooLarge())) {
+		try (KafkaCopyWriter publisher = publisher((call) -> tooLarge())) {
 			Delivery delivery = publish(publisher, 0);
 
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
@@ -219,7 +220,7 @@ class DeadLetterWriteFailureTests {
 		this.fallback = this.destination;
 		this.destination = new Destination(Destination.Kind.SIDE, "orders-retry");
 		this.onTooLarge = TooLarge.STUB;
-		try (CopyPublisher publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
+		try (KafkaCopyWriter publisher = publisher((call) -> (call <= 2) ? tooLarge() : null)) {
 			awaitSettled(publish(publisher, 0));
 
 			assertThat(this.sent).extracting(ProducerRecord::topic)
@@ -234,7 +235,7 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void problemForgetsLettersThatWereLetGo() {
 		this.maxPause = Duration.ofSeconds(30);
-		try (CopyPublisher publisher = publisher((call) -> tooLarge())) {
+		try (KafkaCopyWriter publisher = publisher((call) -> tooLarge())) {
 			Delivery large = publish(publisher, 0);
 			QueueApp.eventually().until(() -> publisher.problem() != null);
 
@@ -248,7 +249,7 @@ class DeadLetterWriteFailureTests {
 	void heldLettersAreLetGoByADrain() {
 		this.firstPause = Duration.ofSeconds(30);
 		this.maxPause = Duration.ofSeconds(30);
-		try (CopyPublisher publisher = publisher((call) -> new KafkaException("away"))) {
+		try (KafkaCopyWriter publisher = publisher((call) -> new KafkaException("away"))) {
 			Delivery first = publish(publisher, 0);
 			Delivery second = publish(publisher, 1);
 			QueueApp.eventually()
@@ -266,7 +267,7 @@ class DeadLetterWriteFailureTests {
 	void letterLetGoWhileItWasHeldIsNotWritten() {
 		this.firstPause = Duration.ofSeconds(1);
 		this.maxPause = Duration.ofSeconds(1);
-		try (CopyPublisher publisher = publisher((call) -> (call == 1) ? new KafkaException("away") : null)) {
+		try (KafkaCopyWriter publisher = publisher((call) -> (call == 1) ? new KafkaException("away") : null)) {
 			Delivery delivery = publish(publisher, 0);
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
 			delivery.letGoIfIdle();
@@ -292,7 +293,7 @@ class DeadLetterWriteFailureTests {
 			}
 			return null;
 		});
-		try (CopyPublisher publisher = publisher(slow, (source, topic, kind) -> {
+		try (KafkaCopyWriter publisher = publisher(slow, (source, topic, kind) -> {
 		})) {
 			Delivery delivery = publish(publisher, 0);
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
@@ -318,7 +319,7 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void letterIsWrittenByANewProducerIfTheOldOneIsOfNoUse() {
 		Producers producers = new Producers(new TimeoutException("Expiring 1 record"));
-		try (CopyPublisher publisher = new CopyPublisher(settings(), producers, (source, topic, kind) -> {
+		try (KafkaCopyWriter publisher = new KafkaCopyWriter(settings(), producers, (source, topic, kind) -> {
 		}, TimeSource.SYSTEM)) {
 			awaitSettled(publish(publisher, 0));
 
@@ -329,7 +330,7 @@ class DeadLetterWriteFailureTests {
 	@Test
 	void producerIsKeptWhileARightIsMissing() {
 		Producers producers = new Producers(new TopicAuthorizationException("orders-dlq"));
-		try (CopyPublisher publisher = new CopyPublisher(settings(), producers, (source, topic, kind) -> {
+		try (KafkaCopyWriter publisher = new KafkaCopyWriter(settings(), producers, (source, topic, kind) -> {
 		}, TimeSource.SYSTEM)) {
 			Delivery delivery = publish(publisher, 0);
 			QueueApp.eventually().until(() -> publisher.failures() > 2);
@@ -346,7 +347,7 @@ class DeadLetterWriteFailureTests {
 			this.callbacks.add(call.getArgument(1));
 			return null;
 		});
-		try (CopyPublisher publisher = publisher(silent, (source, topic, kind) -> {
+		try (KafkaCopyWriter publisher = publisher(silent, (source, topic, kind) -> {
 		})) {
 			Delivery delivery = publish(publisher, 0);
 			QueueApp.eventually().until(() -> this.callbacks.size() == 1);
@@ -373,7 +374,7 @@ class DeadLetterWriteFailureTests {
 			}
 			return null;
 		});
-		try (CopyPublisher publisher = publisher(throwing, (source, topic, kind) -> {
+		try (KafkaCopyWriter publisher = publisher(throwing, (source, topic, kind) -> {
 		})) {
 			Delivery delivery = publish(publisher, 0);
 			QueueApp.eventually().until(() -> delivery.state() == DeliveryState.DEAD_LETTER_HELD);
@@ -387,14 +388,14 @@ class DeadLetterWriteFailureTests {
 		}
 	}
 
-	private Delivery publish(CopyPublisher publisher, long offset, Runnable answer) {
+	private Delivery publish(KafkaCopyWriter publisher, long offset, Runnable answer) {
 		Delivery delivery = publish(publisher, offset);
 		QueueApp.eventually().until(() -> this.callbacks.size() > offset);
 		answer.run();
 		return delivery;
 	}
 
-	private Delivery publish(CopyPublisher publisher, long offset) {
+	private Delivery publish(KafkaCopyWriter publisher, long offset) {
 		Delivery delivery = this.range.admit(Records.record(Records.partition(0), offset, 10), RecordContext.DEFAULT,
 				0);
 		delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING);
@@ -402,7 +403,7 @@ class DeadLetterWriteFailureTests {
 		return delivery;
 	}
 
-	private void publish(CopyPublisher publisher, Delivery delivery) {
+	private void publish(KafkaCopyWriter publisher, Delivery delivery) {
 		publisher.publish(delivery, new Failure(DeadLetterReason.NACK, 1, new IllegalStateException("of the handler")),
 				this.destination);
 	}
@@ -425,12 +426,12 @@ class DeadLetterWriteFailureTests {
 		return new RecordTooLargeException("as the broker says");
 	}
 
-	private CopyPublisher publisher(Answer answer) {
+	private KafkaCopyWriter publisher(Answer answer) {
 		return publisher(answer, (source, topic, kind) -> {
 		});
 	}
 
-	private CopyPublisher publisher(Answer answer, CopyTopics topics) {
+	private KafkaCopyWriter publisher(Answer answer, CopyTopics topics) {
 		Producer<byte[], byte[]> producer = mock();
 		given(producer.send(any(), any())).willAnswer((call) -> {
 			this.sent.add(call.getArgument(0));
@@ -448,10 +449,10 @@ class DeadLetterWriteFailureTests {
 		return publisher(producer, topics);
 	}
 
-	private CopyPublisher publisher(Producer<byte[], byte[]> producer, CopyTopics topics) {
+	private KafkaCopyWriter publisher(Producer<byte[], byte[]> producer, CopyTopics topics) {
 		// Compression does not help: the library of one is missing, the other saves
 		// nothing.
-		return new CopyPublisher(settings(), (name, compression) -> switch (compression) {
+		return new KafkaCopyWriter(settings(), (name, compression) -> switch (compression) {
 			case CONFIGURED -> producer;
 			case ZSTD -> throw new KafkaException(new UnsatisfiedLinkError("zstd"));
 			case GZIP -> throw new RecordTooLargeException("Still too large");

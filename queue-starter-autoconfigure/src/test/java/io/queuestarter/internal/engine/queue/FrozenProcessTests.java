@@ -58,7 +58,7 @@ class FrozenProcessTests {
 			Deliveries deliveries = trial.awaitAll();
 			assertThat(deliveries.violations()).isEmpty();
 			assertThat(deliveries.takeovers())
-				.allSatisfy((starter) -> assertThat(starter.beyond()).as(starter.toString()).isEmpty());
+				.allSatisfy((takeover) -> assertThat(takeover.beyond()).as(takeover.toString()).isEmpty());
 			// Workers hold until the consumer knows; one may have been about to start.
 			assertThat(deliveries.stale()).as("started of what another process had been assigned")
 				.filteredOn((start) -> start.micros() < thaw.micros() + FreezeDetector.HOLD_NANOS / 1000)

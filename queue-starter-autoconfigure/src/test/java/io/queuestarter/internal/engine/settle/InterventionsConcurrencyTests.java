@@ -95,7 +95,7 @@ class InterventionsConcurrencyTests {
 		this.timer.scheduleWithFixedDelay(settler[0]::look, 1, 1, TimeUnit.MILLISECONDS);
 		range.queues().own().get(0).submit(deliveries);
 
-		Interventions interventions = settler[0].interventions();
+		RecordInterventions interventions = settler[0].interventions();
 		long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
 		while (range.outstanding() > 0 && this.fault.get() == null && System.nanoTime() < end) {
 			int ended = RECORDS - range.outstanding();

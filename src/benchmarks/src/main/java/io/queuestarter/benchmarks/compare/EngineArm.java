@@ -191,7 +191,7 @@ final class EngineArm implements Arm {
 		}
 
 		@Override
-		public void closed(Object queueConsumer) {
+		public void closed(ConsumerSignal signal) {
 			// Nobody looks.
 		}
 

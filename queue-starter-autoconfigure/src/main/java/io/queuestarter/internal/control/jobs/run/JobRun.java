@@ -26,9 +26,9 @@ import io.queuestarter.internal.control.jobs.model.JobStatus;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.control.jobs.move.HandlerMover;
-import io.queuestarter.internal.control.jobs.move.MarkMover;
 import io.queuestarter.internal.control.jobs.move.Mover;
 import io.queuestarter.internal.control.jobs.move.Redelivery;
+import io.queuestarter.internal.control.jobs.move.ResolveOnlyMover;
 import io.queuestarter.internal.control.jobs.move.TopicMover;
 import io.queuestarter.internal.control.jobs.resolved.ResolvedLog;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -216,7 +216,7 @@ public final class JobRun implements Runnable {
 	private Mover mover() {
 		JobRequest request = this.job.request();
 		if (request.action() == JobAction.PURGE) {
-			return new MarkMover();
+			return new ResolveOnlyMover();
 		}
 		return (request.target().kind() == JobTarget.Kind.HANDLER)
 				? new HandlerMover(new Redelivery(this.queue), request.edit(), this.job.time()) : new TopicMover(

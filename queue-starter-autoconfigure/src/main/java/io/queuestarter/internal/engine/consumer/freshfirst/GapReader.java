@@ -153,7 +153,7 @@ public final class GapReader {
 
 	/**
 	 * The oldest gap is read, after two exceptions: the first records of a new one show
-	 * whether the log was truncated, and restored ranges take commit metadata.
+	 * whether the log was truncated, and restored offsets take commit metadata.
 	 */
 	private void choose(OwnedPartition partition) {
 		RangeReader current = partition.gap();

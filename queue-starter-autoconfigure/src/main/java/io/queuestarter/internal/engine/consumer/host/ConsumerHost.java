@@ -9,6 +9,7 @@ import java.util.function.ToIntFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.crash.CrashHost;
 import io.queuestarter.internal.engine.waiting.SideTopics;
@@ -195,10 +196,7 @@ public interface ConsumerHost {
 	 */
 	LogBounds log(TopicPartition partition);
 
-	/**
-	 * A consumer was closed.
-	 * @param consumer the consumer
-	 */
-	void closed(Object consumer);
+	/** The consumer with this signal was closed. */
+	void closed(ConsumerSignal signal);
 
 }

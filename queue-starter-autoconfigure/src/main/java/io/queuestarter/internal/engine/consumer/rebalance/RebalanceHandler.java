@@ -133,8 +133,7 @@ public final class RebalanceHandler {
 	 * Hands over all partitions before the consumer leaves its group. Must not throw: the
 	 * consumer has to be closed, or its sockets leak.
 	 */
-	public void leave(Runnable closeReaders) {
-		boolean interrupted = Thread.interrupted();
+	public void leave() {
 		try {
 			List<TopicPartition> all = this.intake.partitions().stream().map(OwnedPartition::id).toList();
 			this.starter.waiting().clear();
@@ -144,13 +143,6 @@ public final class RebalanceHandler {
 		catch (RuntimeException ex) {
 			LOGGER.error("Queue '{}' could not drain and commit its partitions; records settled since the last "
 					+ "commit run again", this.queue.id(), ex);
-		}
-		finally {
-			this.side.endAll();
-			closeReaders.run();
-			if (interrupted) {
-				Thread.currentThread().interrupt();
-			}
 		}
 	}
 

@@ -86,7 +86,7 @@ public final class SidePartitions {
 	}
 
 	/** The consumer leaves its group. */
-	void endAll() {
+	public void endAll() {
 		this.sources.clear();
 		ended(List.copyOf(this.read.keySet()));
 	}

@@ -274,7 +274,7 @@ public final class PartitionRanges {
 		if (!isSplit()) {
 			return this.codec.hasRoomFor(range.ledger(), open);
 		}
-		// Restored ranges take less room only after the records between them have run.
+		// Restored offsets take less room only after the records between them have run.
 		return load(range, RangeWindow::open) <= 1
 				|| (open == 0 && (range.ledger().rangesAhead() > 0 || range == first()));
 	}

@@ -15,15 +15,15 @@ import io.queuestarter.internal.engine.ledger.PartitionLedger;
  */
 public final class RangeSplit {
 
-	/** Each range of released records takes commit metadata until the gap is read. */
-	private static final int MOST_RANGES = 256;
+	/** Each run of released records takes commit metadata until the gap is read. */
+	private static final int MOST_RUNS = 256;
 
 	private final PartitionRange range;
 
 	private final List<Delivery> returnable = new ArrayList<>();
 
 	/**
-	 * Prepares a cut, which changes nothing yet.
+	 * Prepares a split, which changes nothing yet.
 	 * @param range the last range; it must have a watermark
 	 */
 	public RangeSplit(PartitionRange range) {
@@ -44,21 +44,21 @@ public final class RangeSplit {
 	}
 
 	/**
-	 * Whether the commit metadata has room for the cut.
+	 * Whether the commit metadata has room for the split.
 	 * @return {@code false} if waiting and other records alternate too often
 	 */
 	public boolean fits() {
-		int ranges = this.range.ledger().rangesAhead();
+		int runs = this.range.ledger().rangesAhead();
 		long next = -1;
 		for (Delivery delivery : this.returnable) {
-			ranges += (delivery.sequence != next) ? 1 : 0;
+			runs += (delivery.sequence != next) ? 1 : 0;
 			next = delivery.sequence + 1;
 		}
-		return ranges <= MOST_RANGES;
+		return runs <= MOST_RUNS;
 	}
 
 	/**
-	 * Carries out the cut.
+	 * Carries out the split.
 	 * @param gapEnd offset at which the new last range begins
 	 * @return what is left to read
 	 */

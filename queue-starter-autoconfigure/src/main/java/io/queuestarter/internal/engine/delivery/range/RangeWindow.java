@@ -12,7 +12,7 @@ public record RangeWindow(PartitionRange range) {
 
 	private static final double TIGHT = 0.75;
 
-	/** Unsettled records that may each need a range in the commit metadata. */
+	/** Unsettled records that may each need an entry in the commit metadata. */
 	static int open(PartitionRange range) {
 		return Math.max(0, range.outstanding() - range.dropped().saved());
 	}

@@ -18,10 +18,10 @@ import io.queuestarter.internal.base.cluster.Clusters;
 import io.queuestarter.internal.base.thread.BackgroundScheduler;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.engine.crash.SuspectLock;
-import io.queuestarter.internal.engine.deadletter.CopyPublisher;
 import io.queuestarter.internal.engine.deadletter.CopySettings;
 import io.queuestarter.internal.engine.deadletter.CopyTopics;
 import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.queue.limits.HeapShares;
@@ -163,9 +163,9 @@ public class QueueRuntime implements AutoCloseable {
 		return WorkerThreads.of(settings, !this.shares.includes(settings), this.threads);
 	}
 
-	public CopyPublisher deadLetters(QueueSettings settings, String group,
+	public KafkaCopyWriter deadLetters(QueueSettings settings, String group,
 			Function<Delivery, @Nullable Destination> fallback, Consumer<String> written, ClusterAccess cluster) {
-		return new CopyPublisher(
+		return new KafkaCopyWriter(
 				new CopySettings(settings.id(), group, fallback, written, settings.properties().dlq().onTooLarge(),
 						FIRST_PAUSE, MAX_PAUSE),
 				cluster.producers(), cluster.targets(), this.time, this.threads, sharedWriter());

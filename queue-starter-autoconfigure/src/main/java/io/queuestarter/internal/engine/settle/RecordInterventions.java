@@ -30,7 +30,7 @@ import io.queuestarter.internal.engine.waiting.Routes;
  * its partition, or because an operator says so. If the handler finishes first, its
  * result counts. <em>Thread-safe; never blocks.</em>
  */
-public final class Interventions {
+public final class RecordInterventions {
 
 	private static final Predicate<Attempt> ANY = (attempt) -> true;
 
@@ -53,7 +53,7 @@ public final class Interventions {
 
 	private final TimeSource time;
 
-	Interventions(Routes routes, CopyWriter deadLetters, OutcomeApplier decisions, ParkedRecords room,
+	RecordInterventions(Routes routes, CopyWriter deadLetters, OutcomeApplier decisions, ParkedRecords room,
 			StuckHandlers stuckHandlers, boolean isOrdered, TimeSource time) {
 		this.routes = routes;
 		this.deadLetters = deadLetters;

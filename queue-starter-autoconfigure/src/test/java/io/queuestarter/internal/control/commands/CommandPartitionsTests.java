@@ -29,7 +29,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * Where commands are stored, how they move there, and what happens if a commit is full.
  */
 @Tag("broker")
-class CommandPlacesTests {
+class CommandPartitionsTests {
 
 	private static final Command PAUSE = new Command(Command.Action.PAUSE, "", Instant.EPOCH, null, "ops", "INC-7");
 
@@ -223,9 +223,10 @@ class CommandPlacesTests {
 		return new CommandStore(this.topic, places(id), this.clock);
 	}
 
-	private CommandPlaces places(String id) {
-		return new CommandPlaces(id, this.topic::equals, new SideTopics("{topic}-" + id + "-retry", this.topic::equals),
-				(target) -> this.source, () -> this.cluster);
+	private CommandPartitions places(String id) {
+		return new CommandPartitions(id, this.topic::equals,
+				new SideTopics("{topic}-" + id + "-retry", this.topic::equals), (target) -> this.source,
+				() -> this.cluster);
 	}
 
 	private Map<TopicPartition, Long> lag() {

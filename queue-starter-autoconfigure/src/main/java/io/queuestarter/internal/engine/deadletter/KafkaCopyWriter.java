@@ -58,9 +58,9 @@ import io.queuestarter.setting.TooLarge;
  * message and stack trace. If that fails too, it waits alone, as a refused record does.
  * Other records of a refused batch are written again.
  */
-public final class CopyPublisher extends CopyCounts implements CopyWriter, AutoCloseable {
+public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, AutoCloseable {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(CopyPublisher.class);
+	private static final Logger LOGGER = LoggerFactory.getLogger(KafkaCopyWriter.class);
 
 	private final CopySettings settings;
 
@@ -99,7 +99,7 @@ public final class CopyPublisher extends CopyCounts implements CopyWriter, AutoC
 	 * @param topics checks and creates topics
 	 * @param time the clock
 	 */
-	public CopyPublisher(CopySettings settings, CopyProducers producers, CopyTopics topics, TimeSource time) {
+	public KafkaCopyWriter(CopySettings settings, CopyProducers producers, CopyTopics topics, TimeSource time) {
 		this(settings, producers, topics, time, QueueThreads.SHARED, null);
 	}
 
@@ -112,7 +112,7 @@ public final class CopyPublisher extends CopyCounts implements CopyWriter, AutoC
 	 * @param threads creates its own thread
 	 * @param timer runs its tasks one after the other, or {@code null} for an own thread
 	 */
-	public CopyPublisher(CopySettings settings, CopyProducers producers, CopyTopics topics, TimeSource time,
+	public KafkaCopyWriter(CopySettings settings, CopyProducers producers, CopyTopics topics, TimeSource time,
 			QueueThreads threads, @Nullable ScheduledExecutorService timer) {
 		this.settings = settings;
 		this.producers = producers;

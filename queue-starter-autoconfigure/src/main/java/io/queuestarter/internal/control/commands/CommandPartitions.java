@@ -31,7 +31,7 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
  * {@code null} if none is known
  * @param cluster its cluster
  */
-record CommandPlaces(String queue, Predicate<String> consumes, SideTopics sideTopics,
+record CommandPartitions(String queue, Predicate<String> consumes, SideTopics sideTopics,
 		Function<String, @Nullable TopicPartition> subjects, Supplier<KafkaCluster> cluster) {
 
 	/** Partitions of each topic that are tried if commits are full. */

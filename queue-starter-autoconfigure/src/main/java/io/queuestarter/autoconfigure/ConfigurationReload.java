@@ -30,7 +30,7 @@ import io.queuestarter.internal.spring.listener.QueueSettingsSource;
 /**
  * Reads another version of the configuration, with the rules and checks of startup.
  */
-final class Rereading {
+final class ConfigurationReload {
 
 	private final ConfigurableEnvironment environment;
 
@@ -40,7 +40,7 @@ final class Rereading {
 
 	private final KafkaQueueProperties properties;
 
-	Rereading(ConfigurableEnvironment environment) {
+	ConfigurationReload(ConfigurableEnvironment environment) {
 		this.environment = environment;
 		this.variables = new EnvironmentVariables(environment);
 		this.deprecated = new DeprecatedKeys(environment, new Deprecations());

@@ -28,7 +28,7 @@ import static org.mockito.Mockito.mock;
  * Kafka's does when it is refused its id between the two. The letter must neither be
  * written twice because it failed twice, nor be counted twice.
  */
-class CopyPublisherTests {
+class KafkaCopyWriterTests {
 
 	private final List<Callback> callbacks = new CopyOnWriteArrayList<>();
 
@@ -37,7 +37,7 @@ class CopyPublisherTests {
 
 	@Test
 	void letterThatFailsTwiceIsSentOnceMore() {
-		try (CopyPublisher publisher = publisher()) {
+		try (KafkaCopyWriter publisher = publisher()) {
 			publish(publisher);
 			this.callbacks.get(0).onCompletion(null, new KafkaException("aborted"));
 			QueueApp.eventually().until(() -> this.callbacks.size() >= 2);
@@ -51,7 +51,7 @@ class CopyPublisherTests {
 
 	@Test
 	void letterThatIsWrittenAfterAllIsCountedOnce() {
-		try (CopyPublisher publisher = publisher()) {
+		try (KafkaCopyWriter publisher = publisher()) {
 			publish(publisher);
 			QueueApp.eventually().until(() -> this.callbacks.size() >= 2);
 			this.callbacks.get(0).onCompletion(null, null);
@@ -61,7 +61,7 @@ class CopyPublisherTests {
 		}
 	}
 
-	private void publish(CopyPublisher publisher) {
+	private void publish(KafkaCopyWriter publisher) {
 		this.delivery.move(DeliveryState.QUEUED, DeliveryState.DEAD_LETTERING);
 		publisher.publish(this.delivery,
 				new Failure(DeadLetterReason.NACK, 1, new IllegalStateException("of the handler")),
@@ -69,13 +69,13 @@ class CopyPublisherTests {
 		QueueApp.eventually().until(() -> publisher.failures() > 0);
 	}
 
-	private void assertSettledOnce(CopyPublisher publisher) {
+	private void assertSettledOnce(KafkaCopyWriter publisher) {
 		assertThat(this.delivery.state()).isEqualTo(DeliveryState.REDIRECTED);
 		assertThat(publisher.waiting()).isZero();
 		assertThat(publisher.published(DeadLetterReason.NACK)).isOne();
 	}
 
-	private CopyPublisher publisher() {
+	private KafkaCopyWriter publisher() {
 		Producer<byte[], byte[]> producer = mock();
 		given(producer.send(any(), any())).willAnswer((call) -> {
 			this.callbacks.add(call.getArgument(1));
@@ -86,7 +86,7 @@ class CopyPublisherTests {
 		});
 		CopySettings settings = new CopySettings("orders", "group", (delivery) -> null, (topic) -> {
 		}, TooLarge.HOLD, Duration.ofMillis(10), Duration.ofMillis(20));
-		return new CopyPublisher(settings, (name, compression) -> producer, (source, topic, kind) -> {
+		return new KafkaCopyWriter(settings, (name, compression) -> producer, (source, topic, kind) -> {
 		}, TimeSource.SYSTEM);
 	}
 

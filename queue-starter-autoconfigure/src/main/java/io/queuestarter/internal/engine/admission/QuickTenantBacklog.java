@@ -15,7 +15,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
  * behind that of a slow one. It moves only if its partition keeps falling behind.
  * <em>Thread-safe.</em>
  */
-final class QuickBacklog {
+final class QuickTenantBacklog {
 
 	/** Lag that a backlog may add while a third party is active. */
 	private static final long SHORT_LAG_MILLIS = 5_000;
@@ -31,7 +31,7 @@ final class QuickBacklog {
 	@GuardedBy("this")
 	private final Map<Object, Backlog> backlogs = new HashMap<>();
 
-	QuickBacklog(TimeSource time) {
+	QuickTenantBacklog(TimeSource time) {
 		this.time = time;
 	}
 

@@ -10,7 +10,7 @@ import io.queuestarter.internal.control.browse.DeadLetter;
 /**
  * Moves nothing, so that dead letters are only marked as resolved.
  */
-public final class MarkMover implements Mover {
+public final class ResolveOnlyMover implements Mover {
 
 	private final ArrayDeque<DeadLetter> marked = new ArrayDeque<>();
 

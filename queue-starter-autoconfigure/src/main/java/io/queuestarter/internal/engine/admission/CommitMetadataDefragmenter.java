@@ -14,7 +14,7 @@ import io.queuestarter.internal.engine.delivery.range.PartitionRange;
  * partition. There they form one range, so they do not move again. <em>Consumer thread
  * only.</em>
  */
-final class Defragmentation {
+final class CommitMetadataDefragmenter {
 
 	private static final int MOST_AT_ONCE = 1_000;
 
@@ -23,7 +23,7 @@ final class Defragmentation {
 	/** The records that were chosen last. */
 	private final List<Delivery> moving = new ArrayList<>();
 
-	Defragmentation(List<Lane> lanes) {
+	CommitMetadataDefragmenter(List<Lane> lanes) {
 		this.lanes = lanes;
 	}
 
