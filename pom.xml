@@ -115,6 +115,7 @@
 		<test.broker />
 		<test.excluded>broker,slow,lincheck</test.excluded>
 		<test.jvms>2</test.jvms>
+		<surefire.includes>**/*Tests.java,**/*Test.java</surefire.includes>
 		<!-- Most code runs a few times only, so the quick compiler alone. That would shrink the code cache to 48 MB -->
 		<test.jvm-options>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xmn256m</test.jvm-options>
 	</properties>
@@ -455,10 +456,6 @@
 							<test.broker>${test.broker}</test.broker>
 							<test.excluded>${test.excluded}</test.excluded>
 						</systemPropertyVariables>
-						<includes>
-							<include>**/*Tests.java</include>
-							<include>**/*Test.java</include>
-						</includes>
 					</configuration>
 				</plugin>
 				<plugin>
@@ -750,13 +747,15 @@
 				<test.jvms>5</test.jvms>
 			</properties>
 		</profile>
-		<!-- Lincheck rewrites loaded classes, so its tests share their JVM with no others: mvn -Plincheck verify -->
+		<!-- Lincheck rewrites all loaded classes for each test, so each class gets a JVM that loads no other: mvn -Plincheck verify -->
 		<profile>
 			<id>lincheck</id>
 			<properties>
 				<groups>lincheck</groups>
 				<test.excluded />
 				<test.jvms>1</test.jvms>
+				<reuseForks>false</reuseForks>
+				<surefire.includes>**/*LincheckTests.java</surefire.includes>
 			</properties>
 		</profile>
 		<!-- What Maven Central asks for: sources, Javadoc, signatures; and a bill of materials.

@@ -35,12 +35,12 @@ import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.annotation.Header;
 
+import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.outage.CircuitState;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
-import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -425,14 +425,13 @@ class BatchHandlerTests {
 	void outOfMemoryInABatchStopsTheQueueOnceAndLeavesItsRecordsToTheNextApplication() {
 		String topic = send("batch-memory", "a", "memory", "b");
 
-		try (QueueApp app = app(Exhausted.class, topic).start();
-				LogLines lines = LogLines.of("io.queuestarter.internal.engine.queue.Queue", Level.ERROR)) {
+		try (QueueApp app = app(Exhausted.class, topic).logging(Queue.class.getPackageName(), Level.ERROR).start()) {
 			QueueApp.eventually().until(() -> app.queue("batch").state() == QueueState.FAILED);
 			QueueApp.eventually().until(() -> app.queue("batch").partitions().isEmpty());
 
 			assertThat(app.bean(Exhausted.class).batches).containsExactly(List.of("a", "memory", "b"));
 			assertThat(app.queue("batch").failure()).isInstanceOf(OutOfMemoryError.class);
-			assertThat(lines.texts(Level.ERROR)).singleElement(InstanceOfAssertFactories.STRING)
+			assertThat(app.log().texts(Level.ERROR)).singleElement(InstanceOfAssertFactories.STRING)
 				.contains("Queue 'batch' stops");
 		}
 		assertThat(Broker.committedSum(topic, topic)).isZero();

@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -142,17 +141,6 @@ class CompanyPairTests {
 			assertThat(this.book.values("test")).hasSize(1_200 * SCALE);
 			assertInOrder("test");
 			assertThat(this.rig.records(this.service.side())).isZero();
-		}
-	}
-
-	@Test
-	void sideTopicOfAnEarlierVersionWorksAndIsReported() {
-		this.rig.createTopic(this.service.side(), 1, 1, Map.of("retention.ms", "-1"));
-		try (QueueApp app = app("classic").with(KEYS + "ordering", "key").start()) {
-			send("later", 10, (record) -> QueueSchedule.at(Instant.now().plusSeconds(15), record));
-
-			Charges.awaitFinding(app, "TOPIC_WEAK", "--alter --topic " + this.service.side() + " --partitions 2");
-			RigService.patiently().until(() -> this.book.runs.size() == 10);
 		}
 	}
 

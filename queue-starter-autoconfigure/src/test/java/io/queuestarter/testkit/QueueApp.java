@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 
+import ch.qos.logback.classic.Level;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Assumptions;
@@ -41,6 +42,11 @@ public final class QueueApp implements AutoCloseable {
 	/** A bean. */
 	public <T> T bean(Class<T> type) {
 		return this.context.getBean(type);
+	}
+
+	/** What was logged since the start; see {@link Builder#logging}. */
+	public LogLines log() {
+		return bean(LogLines.class);
 	}
 
 	/** The application context. */
@@ -110,6 +116,14 @@ public final class QueueApp implements AutoCloseable {
 		public Builder prepare(Consumer<GenericApplicationContext> preparation) {
 			this.preparations.add(preparation);
 			return this;
+		}
+
+		/** Listens to a logger from before the first record. */
+		public Builder logging(String logger, Level level) {
+			return prepare((context) -> {
+				LogLines lines = LogLines.of(logger, level);
+				context.registerBean(LogLines.class, () -> lines);
+			});
 		}
 
 		/** Has it answer at a free port, without anybody asking who is there. */

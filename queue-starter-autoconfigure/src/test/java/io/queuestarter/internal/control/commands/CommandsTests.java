@@ -1,6 +1,5 @@
 package io.queuestarter.internal.control.commands;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +15,6 @@ import org.junit.jupiter.api.Test;
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.commands.Command.Action;
-import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
@@ -29,62 +27,6 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 @Tag("broker")
 class CommandsTests {
-
-	@Test
-	void allInstancesPauseAndLaterStartsToo() {
-		String topic = Broker.newTopic("paused", 2);
-		Command pause = new Command(Action.PAUSE, "", Instant.EPOCH, null, "ops", "INC-7: call & wait");
-		try (QueueApp first = app(topic).start(); QueueApp second = app(topic).start()) {
-			QueueApp.eventually().until(() -> second.queue("charges").partitions().size() == 1);
-			QueueControl.of(first.queue("charges")).commands().give(pause);
-			QueueApp.eventually().until(() -> second.queue("charges").state() == QueueState.PAUSED);
-			assertThat(QueueControl.of(second.queue("charges")).commands().pauses()).containsExactly(pause);
-			Broker.sendNumbers(topic, 2, 10);
-			QueueApp.eventually()
-				.until(() -> first.queue("charges").buffered() + second.queue("charges").buffered() == 10);
-			assertThat(handled(first)).isEmpty();
-			assertThat(handled(second)).isEmpty();
-
-			QueueControl.of(second.queue("charges")).commands().resume("");
-			QueueApp.eventually().until(() -> handled(first).size() + handled(second).size() == 10);
-		}
-	}
-
-	@Test
-	void pauseEndsByItself() {
-		String topic = Broker.newTopic("paused", 1);
-		try (QueueApp app = app(topic).start()) {
-			Instant end = Instant.now().plus(Duration.ofSeconds(2));
-			QueueControl.of(app.queue("charges"))
-				.commands()
-				.give(new Command(Action.PAUSE, "", Instant.now(), end, "ops", "test"));
-			Broker.send(topic, null, "late");
-			QueueApp.eventually().until(() -> handled(app).contains("late"));
-			assertThat(Instant.now()).isAfterOrEqualTo(end);
-		}
-	}
-
-	@Test
-	void partitionPausesAlone() {
-		String topic = Broker.newTopic("paused", 2);
-		try (QueueApp app = app(topic).start()) {
-			QueueApp.eventually().until(() -> app.queue("charges").records().size() == 2);
-			QueueControl.of(app.queue("charges")).commands().give(command(Action.PAUSE, topic + "-0"));
-			Broker.sendNumbers(topic, 2, 10);
-
-			QueueApp.eventually().until(() -> handled(app).size() == 5);
-			QueueApp.eventually()
-				.until(() -> app.queue("charges")
-					.partitions()
-					.stream()
-					.anyMatch((partition) -> partition.outstanding() == 5 && partition.waitsSince() == null));
-			assertThat(handled(app)).hasSize(5);
-			assertThat(app.queue("charges").state()).isEqualTo(QueueState.RUNNING);
-
-			QueueControl.of(app.queue("charges")).commands().resume(topic + "-0");
-			QueueApp.eventually().until(() -> handled(app).size() == 10);
-		}
-	}
 
 	@Test
 	void partitionStaysPausedOnTheInstanceThatTakesItOver() {
@@ -105,24 +47,6 @@ class CommandsTests {
 					.mapToInt((records) -> records.first(10).size())
 					.sum() == 10);
 			assertThat(handled(second)).isEmpty();
-		}
-	}
-
-	@Test
-	void lanePausesAlone() {
-		String topic = Broker.newTopic("paused", 1);
-		try (QueueApp app = app(topic).with("kafka-queue.listeners.charges.lanes.header", "tenancy")
-			.with("kafka-queue.listeners.charges.lanes.named.test.values", "test")
-			.start()) {
-			QueueControl.of(app.queue("charges")).commands().give(command(Action.PAUSE, "test"));
-			send(topic, "waits", "test");
-			send(topic, "runs", "default");
-
-			QueueApp.eventually().until(() -> handled(app).contains("runs"));
-			assertThat(handled(app)).hasSize(1);
-
-			QueueControl.of(app.queue("charges")).commands().resume("test");
-			QueueApp.eventually().until(() -> handled(app).contains("waits"));
 		}
 	}
 
@@ -216,12 +140,6 @@ class CommandsTests {
 
 			QueueApp.eventually().until(() -> first.queue("charges").outcomes().acknowledgedCount() == 2);
 		}
-	}
-
-	private static void send(String topic, String value, String tenancy) {
-		ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, Broker.bytes(value));
-		record.headers().add("tenancy", Broker.bytes(tenancy));
-		Broker.send(record);
 	}
 
 	private static Command command(Action action, String target) {

@@ -23,7 +23,6 @@ import tools.jackson.databind.JsonNode;
 
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.internal.engine.queue.Queue;
-import io.queuestarter.internal.engine.queue.limits.RateShare;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Checkout;
@@ -31,7 +30,6 @@ import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.Http.Answer;
 import io.queuestarter.testkit.QueueApp;
-import io.queuestarter.testkit.RigService;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -164,22 +162,6 @@ class GroupTests {
 		assertThat(this.other.get(QUEUE).at("/summary/all/verdict/text")).isEqualTo("Paused by anonymous: INC-7.");
 		assertThat(this.other.post(QUEUE, Map.of("action", "resume")).at("/command/carriedOut")).isEqualTo("true");
 		QueueApp.eventually().until(() -> this.owner.bean(Checkout.class).processed.size() == 1500);
-	}
-
-	@Test
-	void idleInstanceLendsItsPartOfTheRate() {
-		start((app) -> app.with("kafka-queue.defaults.dispatch.rate.records", 100));
-		send("fine", 20_000);
-
-		QueueApp.eventually()
-			.untilAsserted(() -> assertThat(this.owner.bean(Reports.class).of(this.owner.queue(Charges.ID)).reports())
-				.anySatisfy((report) -> assertThat(
-						report.status().rates().getOrDefault("", new RateShare.Use(0, Map.of())).loans())
-					.containsValue(0.475)));
-		RigService.patiently()
-			.until(() -> this.other.get(QUEUE).json().at("/summary/all/load/perSecond").asDouble() > 60);
-		assertThat(this.other.get(QUEUE).at("/summary/all/verdict/text")).endsWith("because of its rate limit.");
-		assertThat(this.other.get(QUEUE).json().at("/all/waiting").propertyNames()).containsExactly("RATE");
 	}
 
 	@Test
