@@ -46,7 +46,10 @@ import org.springframework.kafka.annotation.KafkaListener;
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ ElementType.METHOD, ElementType.TYPE })
-@KafkaListener(containerFactory = QueueListener.CONTAINER_FACTORY, idIsGroup = false)
+// The starter removes the post-processor. Without the starter, that bean is missing, so
+// the method cannot become a plain listener of its container factory.
+@KafkaListener(containerFactory = QueueListener.CONTAINER_FACTORY,
+		containerPostProcessor = QueueListener.CONTAINER_FACTORY, idIsGroup = false)
 public @interface QueueListener {
 
 	/**
@@ -115,6 +118,17 @@ public @interface QueueListener {
 	 */
 	@AliasFor(annotation = KafkaListener.class, attribute = "filter")
 	String filter() default "";
+
+	/**
+	 * Name of a container factory of the application, or an expression for one. The queue
+	 * takes its consumer factory, message converter, filter, record interceptor, batch
+	 * flag and auto-startup. Attributes override them. The queue does not take its error
+	 * handler, concurrency or ack mode.
+	 * @return the factory; by default, the queue takes the application's
+	 * {@code ConsumerFactory} and {@code RecordMessageConverter} beans
+	 */
+	@AliasFor(annotation = KafkaListener.class, attribute = "containerFactory")
+	String containerFactory() default CONTAINER_FACTORY;
 
 	/**
 	 * Maximum number of records in flight per instance, over all partitions. Property:

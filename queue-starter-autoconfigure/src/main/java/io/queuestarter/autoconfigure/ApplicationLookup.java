@@ -1,6 +1,7 @@
 package io.queuestarter.autoconfigure;
 
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
@@ -35,46 +36,73 @@ import io.queuestarter.setting.Compatibility;
  * without queues may have any number of each, and a listener's class may define them.
  * <em>Thread-safe.</em>
  */
-final class ApplicationLookup {
+final class ApplicationLookup implements ApplicationBeans.Source {
 
 	private final ListableBeanFactory beans;
 
-	private final SingletonSupplier<Factories> factories;
+	private final ObjectProvider<ConsumerFactory<?, ?>> consumerFactories;
+
+	private final SingletonSupplier<ConsumerFactory<?, ?>> consumers;
+
+	private final SingletonSupplier<Optional<ProducerFactory<?, ?>>> producers;
+
+	private final SingletonSupplier<ApplicationBeans> common;
+
+	private final KafkaQueueProperties properties;
+
+	private final Environment environment;
 
 	private final ObjectProvider<RecordMessageConverter> messageConverters;
 
 	/** Only injected providers leave out a bean that is no default candidate. */
 	ApplicationLookup(ListableBeanFactory beans, ObjectProvider<ConsumerFactory<?, ?>> consumers,
-			ObjectProvider<ProducerFactory<?, ?>> producers, ObjectProvider<RecordMessageConverter> messageConverters) {
+			ObjectProvider<ProducerFactory<?, ?>> producers, ObjectProvider<RecordMessageConverter> messageConverters,
+			KafkaQueueProperties properties, Environment environment) {
 		this.messageConverters = messageConverters;
 		this.beans = beans;
-		this.factories = SingletonSupplier
-			.of(() -> new Factories(required(consumers, "Queues need a ConsumerFactory bean"),
-					producers.getIfUnique()));
+		this.properties = properties;
+		this.environment = environment;
+		this.consumerFactories = consumers;
+		this.consumers = SingletonSupplier.of(() -> required(consumers, "Queues need a ConsumerFactory bean"));
+		this.producers = SingletonSupplier.of(() -> Optional.ofNullable(producers.getIfUnique()));
+		this.common = SingletonSupplier.of(() -> with(this.consumers.obtain(), converterBean()));
 	}
 
 	Map<String, Object> consumerProperties() {
-		return this.factories.obtain().consumers().getConfigurationProperties();
+		return this.consumers.obtain().getConfigurationProperties();
 	}
 
 	Map<String, Object> producerProperties() {
-		ProducerFactory<?, ?> producers = this.factories.obtain().producers();
-		return (producers != null) ? producers.getConfigurationProperties() : Map.of();
+		return this.producers.obtain().map(ProducerFactory::getConfigurationProperties).orElseGet(Map::of);
 	}
 
-	ApplicationBeans forHandlers(KafkaQueueProperties properties, Environment environment) {
-		Compatibility compatibility = properties.compatibility();
+	@Nullable RecordMessageConverter converterBean() {
+		return this.messageConverters.getIfUnique();
+	}
+
+	@Override
+	public ApplicationBeans common() {
+		return this.common.obtain();
+	}
+
+	@Override
+	public ApplicationBeans with(ConsumerFactory<?, ?> factory, @Nullable RecordMessageConverter own) {
+		// Now, because background threads must not create beans.
+		this.producers.obtain();
+		boolean isCommon = this.consumerFactories.getIfUnique() != null && factory.equals(this.consumers.obtain());
+		Compatibility compatibility = this.properties.compatibility();
 		KafkaAwareTransactionManager<?, ?> manager = Boolean.FALSE.equals(compatibility.sendTransaction()) ? null
 				: unique(KafkaAwareTransactionManager.class);
 		Supplier<ConversionService> converters = SingletonSupplier.of(this::converters)::obtain;
-		RecordMessageConverter converter = this.messageConverters
-			.getIfUnique(() -> new OnDemandMessageConverter(unique(JsonPayloads.class), converters));
-		return new ApplicationBeans(this.factories.obtain().consumers(),
-				QueueIsolation.of(consumerProperties(), environment), handlerMethods(), unique(PayloadValidation.class),
-				Utf8CheckingConverter.around(converter), new ElementConverter(converters),
+		RecordMessageConverter converter = (own != null) ? own
+				: new OnDemandMessageConverter(unique(JsonPayloads.class), converters);
+		return new ApplicationBeans(factory, !isCommon,
+				QueueIsolation.of(factory.getConfigurationProperties(), this.environment), handlerMethods(),
+				unique(PayloadValidation.class), Utf8CheckingConverter.around(converter),
+				new ElementConverter(converters),
 				(manager != null) ? new SendTransactions(manager.getProducerFactory()) : null,
 				unique(AttemptObserver.class), this.beans.getBeanProvider(Inbox.class)::getIfAvailable,
-				properties.mdc().enabled(), compatibility);
+				this.properties.mdc().enabled(), compatibility);
 	}
 
 	private MessageHandlerMethodFactory handlerMethods() {
@@ -106,9 +134,6 @@ final class ApplicationLookup {
 							"Mark one of the " + count + " as @Primary.");
 		}
 		return bean;
-	}
-
-	private record Factories(ConsumerFactory<?, ?> consumers, @Nullable ProducerFactory<?, ?> producers) {
 	}
 
 }

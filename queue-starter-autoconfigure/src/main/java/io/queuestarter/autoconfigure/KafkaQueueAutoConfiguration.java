@@ -9,10 +9,11 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Fallback;
@@ -43,6 +44,8 @@ import io.queuestarter.internal.control.jobs.JobListener;
 import io.queuestarter.internal.control.renewal.CommitRenewal;
 import io.queuestarter.internal.engine.handler.TransactionGuard;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.spring.adopt.AdoptedIds;
+import io.queuestarter.internal.spring.adopt.ListenerAdoption;
 import io.queuestarter.internal.spring.background.BackgroundTasks;
 import io.queuestarter.internal.spring.compat.DeprecatedAttributes;
 import io.queuestarter.internal.spring.compat.DeprecatedKeys;
@@ -69,7 +72,7 @@ import io.queuestarter.internal.view.report.Reports;
 @AutoConfiguration(afterName = { "org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration",
 		"org.springframework.boot.autoconfigure.kafka.KafkaAutoConfiguration" })
 @ConditionalOnClass(EnableKafka.class)
-@ConditionalOnBooleanProperty(name = "kafka-queue.enabled", matchIfMissing = true)
+@ConditionalOnProperty(name = "kafka-queue.enabled", havingValue = "true", matchIfMissing = true)
 @EnableConfigurationProperties(KafkaQueueProperties.class)
 public final class KafkaQueueAutoConfiguration {
 
@@ -152,9 +155,9 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	ApplicationLookup queueStarterApplicationLookup(ListableBeanFactory beans,
 			ObjectProvider<ConsumerFactory<?, ?>> consumerFactories,
-			ObjectProvider<ProducerFactory<?, ?>> producerFactories,
-			ObjectProvider<RecordMessageConverter> converters) {
-		return new ApplicationLookup(beans, consumerFactories, producerFactories, converters);
+			ObjectProvider<ProducerFactory<?, ?>> producerFactories, ObjectProvider<RecordMessageConverter> converters,
+			KafkaQueueProperties properties, Environment environment) {
+		return new ApplicationLookup(beans, consumerFactories, producerFactories, converters, properties, environment);
 	}
 
 	@Bean
@@ -175,10 +178,15 @@ public final class KafkaQueueAutoConfiguration {
 	@Lazy
 	@ConditionalOnMissingBean(name = QueueListener.CONTAINER_FACTORY)
 	QueueListenerContainerFactory queueListenerContainerFactory(ApplicationLookup application,
-			QueueDefinitions definitions, QueueSettingsSource settings, QueueRuntime runtime, Queues queues,
-			KafkaQueueProperties properties, Environment environment) {
-		return new QueueListenerContainerFactory(() -> application.forHandlers(properties, environment), definitions,
-				settings, runtime, queues);
+			QueueDefinitions definitions, QueueSettingsSource settings, QueueRuntime runtime, Queues queues) {
+		return new QueueListenerContainerFactory(application, definitions, settings, runtime, queues);
+	}
+
+	@Bean
+	ListenerAdoption queueStarterAdoption(KafkaQueueProperties properties, Environment environment,
+			QueueDefinitions definitions, ApplicationContext context) {
+		return new ListenerAdoption(new AdoptedIds(properties.adopt(), Places.of("kafka-queue.adopt", environment),
+				properties.listenerKeys()), definitions, context);
 	}
 
 	@Bean

@@ -1,6 +1,7 @@
 package io.queuestarter.autoconfigure;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -22,6 +23,8 @@ import io.queuestarter.setting.QueueProperties;
  *
  * @param enabled Whether QueueListener methods run. With 'false', startup fails while any
  * such method remains.
+ * @param adopt Ids of the KafkaListener methods that run as queues, or "*" for all that
+ * can.
  * @param defaults Default settings of all queues. The annotation and
  * 'kafka-queue.listeners' override them.
  * @param listeners Settings by queue id. They override the annotation and the defaults.
@@ -35,7 +38,7 @@ import io.queuestarter.setting.QueueProperties;
  * @param compatibility Choices where releases behave differently.
  */
 @ConfigurationProperties(prefix = "kafka-queue", ignoreUnknownFields = false)
-public record KafkaQueueProperties(@DefaultValue("true") boolean enabled,
+public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @DefaultValue List<String> adopt,
 		@NestedConfigurationProperty @Nullable QueueProperties defaults,
 		@Nullable Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
 		@DefaultValue Inbox inbox, @DefaultValue Metrics metrics, @DefaultValue Mdc mdc,

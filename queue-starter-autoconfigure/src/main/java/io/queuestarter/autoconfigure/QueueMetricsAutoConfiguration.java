@@ -5,9 +5,9 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
@@ -47,7 +47,7 @@ public final class QueueMetricsAutoConfiguration {
 	}
 
 	@Bean
-	@ConditionalOnBooleanProperty("kafka-queue.metrics.legacy-names")
+	@ConditionalOnProperty(name = "kafka-queue.metrics.legacy-names", havingValue = "true")
 	MeterFilter queueStarterDeprecatedTags() {
 		return DeprecatedMeters.oldTags();
 	}

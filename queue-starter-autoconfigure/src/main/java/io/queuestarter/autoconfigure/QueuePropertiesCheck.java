@@ -9,6 +9,7 @@ import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProce
 import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.internal.spring.adopt.ListenerAdoption;
 import io.queuestarter.internal.spring.listener.QueueDefinitions;
 
 /**
@@ -38,6 +39,7 @@ final class QueuePropertiesCheck implements SmartInitializingSingleton {
 	@Override
 	public void afterSingletonsInstantiated() {
 		requireListenerSupport();
+		this.beans.getBean(ListenerAdoption.class).refuseUnknownIds();
 		new UnknownQueues(this.properties, this.variables, this.environment).refuse(this.definitions.ids());
 		if (this.beans.containsBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME)) {
 			this.definitions.refuseAsync();

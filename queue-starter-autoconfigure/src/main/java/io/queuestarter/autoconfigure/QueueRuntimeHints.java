@@ -10,16 +10,13 @@ import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.TypeReference;
-import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
-import org.springframework.kafka.listener.adapter.AbstractFilteringMessageListener;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
-import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
-import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.actuate.PartitionRecords;
 import io.queuestarter.actuate.QueueSearchEndpoint;
 import io.queuestarter.actuate.QueuesEndpoint;
 import io.queuestarter.context.ContextInterceptor;
+import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.spring.listener.CommitRelay;
 import io.queuestarter.internal.spring.push.PushHandler;
@@ -52,17 +49,10 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 		new BindingReflectionHintsRegistrar().registerReflectionHints(hints.reflection(), KafkaQueueProperties.class,
 				Status.class, Sample.class, JobView.class, LastHour.class, PartitionRecords.class,
 				QueuesEndpoint.TenantList.class, QueueSearchEndpoint.Found.class);
-		field(hints, DefaultKafkaConsumerFactory.class, "configureDeserializers");
-		field(hints, DefaultKafkaConsumerFactory.class, "bootstrapServersSupplier");
-		field(hints, AbstractFilteringMessageListener.class, "recordFilterStrategy");
-		field(hints, InvocableHandlerMethod.class, "resolvers");
+		Stream.of(PrivateField.values()).forEach((field) -> field.find().ifPresent(hints.reflection()::registerField));
 		Stream.of("kotlinx.coroutines.Job", "kotlinx.coroutines.future.FutureKt")
 			.forEach((type) -> hints.reflection()
 				.registerTypeIfPresent(classLoader, type, MemberCategory.INVOKE_PUBLIC_METHODS));
-	}
-
-	private static void field(RuntimeHints hints, Class<?> type, String name) {
-		Stream.ofNullable(ReflectionUtils.findField(type, name)).forEach(hints.reflection()::registerField);
 	}
 
 }

@@ -16,7 +16,6 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
@@ -48,6 +47,8 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 	private static final Logger LOGGER = LoggerFactory.getLogger(QueueSettingsResolver.class);
 
 	private static final String SIDE_TOPIC = "retry.side-topic";
+
+	private static final String RULE = "retry.rule";
 
 	private static final String TENANT_HEADER = "dispatch.tenant-header";
 
@@ -124,6 +125,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 	/** Settings of a queue, or of a lane, which has a circuit breaker of its own. */
 	private QueueSettings settings(SettingLookup lookup, QueueDefinition definition, String breaker,
 			Map<String, Origin> origins) {
+		QueueSettings.Adopted adopted = readRule(lookup);
 		readInbox(lookup);
 		readReports(lookup);
 		deriveSlots(lookup, definition);
@@ -137,8 +139,21 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 				"a topic name, optionally with {topic} for the source topic");
 		lookup.require(!letters.equals("{topic}"), "dlq.topic", "another topic than the source topic");
 		return new QueueSettings(definition.id(), values, lookup.laneThatSets("dispatch.rate."),
-				new OutageSettings(breaker, values.circuitBreaker().keyHeader()),
-				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins);
+				new OutageSettings(breaker, values.circuitBreaker().keyHeader(),
+						values.retry().rule() == QueueProperties.RetryRule.QUEUE),
+				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins, adopted);
+	}
+
+	private static QueueSettings.@Nullable Adopted readRule(SettingLookup lookup) {
+		AdoptedSettings adopted = lookup.adopted();
+		if (adopted != null) {
+			return adopted.resolve();
+		}
+		lookup.require(lookup.find(RULE) == QueueProperties.RetryRule.QUEUE || lookup.isFromDefaults(RULE), RULE,
+				"queue, because only an adopted @KafkaListener has an error handler");
+		lookup.use(RULE, QueueProperties.RetryRule.QUEUE);
+		lookup.describe(RULE, "queue");
+		return null;
 	}
 
 	/** The text is part of each stored id, so all its spellings must become one. */
@@ -175,7 +190,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		return omitted;
 	}
 
-	private void checkQueue(SettingLookup lookup, QueueSettings queue) {
+	private static void checkQueue(SettingLookup lookup, QueueSettings queue) {
 		QueueProperties values = queue.properties();
 		lookup.require(
 				values.dispatch().tenantHeader() == null || (!values.isOrdered() && queue.retry().sideTopic() != null),
@@ -188,15 +203,14 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		lookup.require(!values.freshFirst().applies() || values.allowsFreshFirst(),
 				hasAge ? "fresh-first.after" : "fresh-first.enabled", "unset while " + why
 						+ ". To keep a default for other queues, set fresh-first.enabled to false for this one");
-		String phase = "spring.lifecycle.timeout-per-shutdown-phase";
-		Duration limit = Binder.get(this.environment).bind(phase, Duration.class).orElse(Duration.ofSeconds(30));
+		Duration limit = lookup.shutdownPhase();
 		lookup.require(values.shutdown().drainTimeout().compareTo(limit) <= 0, "shutdown.drain-timeout",
-				"at most " + phase + " (" + limit
+				"at most " + SettingLookup.SHUTDOWN_PHASE + " (" + limit
 						+ "); otherwise the application stops before the queue has drained, and records run again");
 	}
 
 	private static void refuseSettingsOfQueue(SettingLookup ofLane) {
-		for (String key : List.of(SIDE_TOPIC, "dlq.create", "dlq.on-too-large")) {
+		for (String key : List.of(SIDE_TOPIC, RULE, "dlq.create", "dlq.on-too-large")) {
 			ofLane.find(key);
 			if (!ofLane.laneThatSets(key).isEmpty()) {
 				throw ofLane.superfluous(key, "it applies to the whole queue", "Remove it, or set it for the queue.");

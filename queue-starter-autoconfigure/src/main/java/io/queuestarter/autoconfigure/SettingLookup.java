@@ -1,5 +1,6 @@
 package io.queuestarter.autoconfigure;
 
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -14,6 +15,7 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
@@ -26,6 +28,7 @@ import org.springframework.core.env.Environment;
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
+import io.queuestarter.internal.spring.listener.AdoptedListener;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Lane;
@@ -38,6 +41,8 @@ import io.queuestarter.setting.QueueProperties.Lane;
 final class SettingLookup {
 
 	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
+
+	static final String SHUTDOWN_PHASE = "spring.lifecycle.timeout-per-shutdown-phase";
 
 	private static final String LANES = "lanes.named.";
 
@@ -160,17 +165,22 @@ final class SettingLookup {
 	}
 
 	private @Nullable Object find(String key, @Nullable Object builtIn) {
-		return this.values.computeIfAbsent(key, (same) -> {
-			Object found = first(keyOf(key), builtIn);
-			// Properties files keep trailing spaces. Without them, a group would lose its
-			// offsets.
-			Object value = (found instanceof String text && !key.equals("group")) ? text.strip() : found;
-			String limits = (value != null) ? keyOf(key).brokenLimits(value) : null;
-			if (limits != null) {
-				throw refusal(key, limits);
-			}
-			return value;
-		});
+		if (this.values.containsKey(key)) {
+			return this.values.get(key);
+		}
+		Object found = first(keyOf(key), builtIn);
+		// Properties files keep trailing spaces. Without them, a group would lose its
+		// offsets.
+		Object value = (found instanceof String text && !key.equals("group")) ? text.strip() : found;
+		boolean isKept = adopted() != null && !isUnderId(key) && !AdoptedSettings.inherits(key);
+		String limits = (value != null && !isKept) ? keyOf(key).brokenLimits(value) : null;
+		if (limits != null) {
+			throw refusal(key, limits);
+		}
+		if (value != null) {
+			use(key, value);
+		}
+		return value;
 	}
 
 	private static SettingKey keyOf(String name) {
@@ -209,12 +219,30 @@ final class SettingLookup {
 		return value instanceof String text && text.strip().matches("(?i)none|false|off");
 	}
 
+	@Nullable AdoptedSettings adopted() {
+		AdoptedListener listener = this.definition.adopted();
+		return (listener != null) ? new AdoptedSettings(listener, this) : null;
+	}
+
+	/** Whether a key is set in {@code kafka-queue.listeners}. */
+	boolean isUnderId(String key) {
+		return keyOf(key).valueIn(this.laneProperties) != null || keyOf(key).valueIn(own()) != null;
+	}
+
+	Duration shutdownPhase() {
+		return Binder.get(this.environment)
+			.bind(SHUTDOWN_PHASE, Duration.class)
+			.orElseGet(() -> Duration.ofSeconds(30));
+	}
+
 	private @Nullable Object set(Level level, SettingKey setting) {
+		AdoptedSettings adopted = adopted();
 		return switch (level) {
 			case LANE -> setting.valueIn(this.laneProperties);
 			case QUEUE -> setting.valueIn(own());
-			case ANNOTATION -> annotated(setting);
-			case DEFAULTS -> setting.valueIn(this.properties.defaults());
+			case ANNOTATION -> (adopted != null) ? adopted.valueOf(setting.name()) : annotated(setting);
+			case DEFAULTS -> (adopted == null || AdoptedSettings.inherits(setting.name()))
+					? setting.valueIn(this.properties.defaults()) : null;
 		};
 	}
 
@@ -222,7 +250,8 @@ final class SettingLookup {
 		return switch (level) {
 			case LANE -> source(laneName(setting.name()));
 			case QUEUE -> source(own(setting.name()));
-			case ANNOTATION -> placeOf(setting.definition().attribute());
+			case ANNOTATION -> (adopted() != null) ? "the adopted @KafkaListener on " + this.definition.methodName()
+					: placeOf(setting.definition().attribute());
 			case DEFAULTS -> source(PREFIX.append("defaults").append(setting.name()));
 		};
 	}

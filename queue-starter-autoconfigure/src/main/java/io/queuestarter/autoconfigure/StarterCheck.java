@@ -8,8 +8,8 @@ import org.springframework.util.ClassUtils;
 import io.queuestarter.QueueConfigurationException;
 
 /**
- * Fails startup if the starter is for another major version of Spring Boot. Otherwise,
- * Spring would fail with a missing class.
+ * Fails startup if the starter is for another version of Spring Boot. Otherwise, Spring
+ * would fail with a missing class.
  */
 final class StarterCheck implements ApplicationContextInitializer<ConfigurableApplicationContext> {
 
@@ -21,6 +21,11 @@ final class StarterCheck implements ApplicationContextInitializer<ConfigurableAp
 	}
 
 	static void check(String boot, boolean isStarterForBoot3) {
+		if (boot.matches("([12]|3\\.[0-3])\\..*")) {
+			throw new QueueConfigurationException(
+					"This application runs Spring Boot " + boot + ", but Queue Starter needs 3.4 or later.",
+					"Upgrade Spring Boot. Use queue-starter-boot3 on 3.4 and 3.5, and queue-starter from 4.0 on.");
+		}
 		boolean isBoot3 = boot.startsWith("3.");
 		if (isBoot3 != isStarterForBoot3) {
 			String right = isBoot3 ? "queue-starter-boot3" : "queue-starter";

@@ -11,14 +11,11 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.kafka.listener.BatchInterceptor;
-import org.springframework.kafka.listener.CommonErrorHandler;
-import org.springframework.kafka.listener.RecordInterceptor;
-import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.transaction.KafkaAwareTransactionManager;
 
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 import io.queuestarter.internal.spring.listener.QueueDefinitions;
+import io.queuestarter.internal.spring.push.PushHandler;
 import io.queuestarter.setting.Compatibility;
 
 /**
@@ -34,19 +31,23 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(StartupWarnings.class);
 
-	/** Beans that Spring Boot passes to {@code @KafkaListener} methods. */
-	private static final Map<Class<?>, String> PLAIN_LISTENERS_ONLY = Map.of(CommonErrorHandler.class,
-			"retry and dlq settings", RecordInterceptor.class, "an aspect around the method", BatchInterceptor.class,
-			"an aspect around the method", RecordFilterStrategy.class, "the attribute 'filter'");
-
 	@Override
 	public void afterSingletonsInstantiated() {
 		if (this.definitions.ids().isEmpty()) {
 			return;
 		}
-		plainListenerSettings();
-		autoStartup();
-		sendTransaction();
+		List<QueueDefinition> queues = this.definitions.all()
+			.stream()
+			.filter((queue) -> queue.adopted() == null)
+			.toList();
+		if (!queues.isEmpty()) {
+			plainListenerSettings();
+			autoStartup(queues);
+			sendTransaction();
+			new IgnoredFactorySettings(this.beans).warn(queues.stream()
+				.filter((queue) -> queue.methods().get(0).getDeclaringClass() != PushHandler.class)
+				.toList());
+		}
 		InvisibleCharacters.inKeys(this.environment)
 			.ifPresent((problem) -> LOGGER.warn("{} {}", problem, InvisibleCharacters.FIX));
 	}
@@ -59,20 +60,12 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 			LOGGER.info("spring.kafka.listener.{} applies to @KafkaListener methods only",
 					new TreeSet<>(listener.keySet()));
 		}
-		PLAIN_LISTENERS_ONLY.forEach((type, replacement) -> {
-			String[] names = this.beans.getBeanNamesForType(type, true, false);
-			if (names.length > 0) {
-				LOGGER.info("{} '{}' applies to @KafkaListener methods only; for queues, use {}", type.getSimpleName(),
-						names[0], replacement);
-			}
-		});
 	}
 
-	private void autoStartup() {
+	private void autoStartup(List<QueueDefinition> queues) {
 		String key = "spring.kafka.listener.auto-startup";
-		List<String> starting = this.definitions.all()
-			.stream()
-			.filter((queue) -> queue.annotation().autoStartup().isBlank())
+		List<String> starting = queues.stream()
+			.filter((queue) -> queue.factory() == null && queue.annotation().autoStartup().isBlank())
 			.map(QueueDefinition::id)
 			.sorted()
 			.toList();

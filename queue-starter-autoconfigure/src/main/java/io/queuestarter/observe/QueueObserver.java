@@ -1,10 +1,15 @@
 package io.queuestarter.observe;
 
+import java.lang.reflect.Method;
+import java.util.Objects;
+
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.kafka.listener.DelegatingMessageListener;
 import org.springframework.kafka.listener.adapter.MessagingMessageListenerAdapter;
+import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
@@ -38,8 +43,14 @@ public final class QueueObserver implements AttemptObserver {
 	 */
 	@Override
 	public void prepare(Object listener) {
-		Object target = listener;
+		Object target = Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(listener), listener);
 		while (target instanceof DelegatingMessageListener<?> delegating) {
+			// The filter of later versions does the same for a record that it drops.
+			Method setter = ReflectionUtils.findMethod(target.getClass(), "setObservationRegistry",
+					ObservationRegistry.class);
+			if (setter != null) {
+				ReflectionUtils.invokeMethod(setter, target, new NoCurrentObservation());
+			}
 			target = delegating.getDelegate();
 		}
 		if (target instanceof MessagingMessageListenerAdapter<?, ?> adapter) {

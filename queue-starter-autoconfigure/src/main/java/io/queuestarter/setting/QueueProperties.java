@@ -282,6 +282,8 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * 'none', such records are dead-lettered.
 	 * @param crashSearch Whether repeated crashes start a search for a record that kills
 	 * the process. Without it, such a record runs again after each restart.
+	 * @param rule Who decides what happens to a failed record. For adopted listeners, the
+	 * default is 'error-handler'.
 	 */
 	public record Retry(
 			@Setting(builtIn = "3", min = "1", max = "1000000", attribute = "maxAttempts") Integer maxAttempts,
@@ -291,7 +293,19 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 			@Setting(builtIn = "1h", min = "0ms", max = "365d") Duration giveUpAfter,
 			@Setting(attribute = "outageFor") List<String> outageFor,
 			@Setting(attribute = "dlqFor") List<String> dlqFor,
-			@Setting(builtIn = "{topic}-{id}-retry") String sideTopic, @Setting(builtIn = "true") Boolean crashSearch) {
+			@Setting(builtIn = "{topic}-{id}-retry") String sideTopic, @Setting(builtIn = "true") Boolean crashSearch,
+			@Setting(builtIn = "queue") RetryRule rule) {
+
+	}
+
+	/** Who decides what happens to a failed record. */
+	public enum RetryRule {
+
+		/** The queue, by its settings for retries and dead letters. */
+		QUEUE,
+
+		/** The error handler of an adopted listener's container. */
+		ERROR_HANDLER
 
 	}
 

@@ -27,4 +27,12 @@ class StarterCheckTests {
 			.withMessageContaining("Replace the dependency queue-starter-boot3 with queue-starter.");
 	}
 
+	@Test
+	void olderSpringBootFailsStartUpAndNamesTheLowestVersion() {
+		assertThatCode(() -> StarterCheck.check("3.4.13", true)).doesNotThrowAnyException();
+		assertThatExceptionOfType(QueueConfigurationException.class)
+			.isThrownBy(() -> StarterCheck.check("3.2.12", true))
+			.withMessageContaining("needs 3.4 or later");
+	}
+
 }

@@ -5,7 +5,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.LongStream;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -14,6 +13,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.springframework.kafka.listener.ConsumerAwareRebalanceListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
+import io.queuestarter.internal.base.cluster.ConsumerOverrides;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
@@ -107,7 +107,8 @@ final class Instance {
 		FakeClients clients = new FakeClients(world.kafka, world, () -> this.member.isCutOff || this.member.isDead);
 		clients.onCopy = (copy) -> world.rules.accounts.written(world.tripOf(copy), this);
 		this.runtime = new ManualRuntime(clients, this.timer, this::execute);
-		this.queue = this.queues.prepare(new Queue(world.settings, World.GROUP, world.sources, Map.of(), this.runtime));
+		this.queue = this.queues
+			.prepare(new Queue(world.settings, World.GROUP, world.sources, ConsumerOverrides.NONE, this.runtime));
 		this.commands = QueueControl.of(this.queue).commands();
 	}
 

@@ -2,8 +2,12 @@ package io.queuestarter.internal.control;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.commands.Commands;
@@ -82,6 +86,13 @@ public final class QueueControl implements QueueEvents {
 		this.topics.searchSoon();
 		Stream.of(this.readCommands, this.expireCommands, this.surveyTopics, this.placeSidePartitions)
 			.forEach(RecurringTask::wake);
+	}
+
+	@Override
+	public void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
+		if (this.topics.takeover().startsFrom(partitions, commits)) {
+			this.surveyTopics.wake();
+		}
 	}
 
 	@Override

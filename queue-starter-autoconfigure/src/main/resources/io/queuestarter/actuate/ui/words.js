@@ -46,7 +46,8 @@ const WAITS = { SLOT: 'waits for a slot', KEY: 'waits for an earlier record', RA
   SCHEDULE: 'waits for its scheduled time', ZONE: 'waits for its own zone', FETCH: 'is being fetched again', MOVE: 'is being moved',
   DEAD_LETTER: 'is being dead-lettered', FOREIGN_LANE: 'waits for an instance that serves its lane', UNREADABLE: 'needs a later version',
   UNKNOWN: 'waits for a reason that only a later version knows',
-  TENANT: 'waits for the limit of its tenant', SUSPECT: 'waits to run alone after a crash' };
+  TENANT: 'waits for the limit of its tenant', SUSPECT: 'waits to run alone after a crash',
+  RESULT: 'waits for the result of its listener' };
 
 /** @param {string} reason what a record waits for */
 export const waits = (reason) => WAITS[reason] ?? 'waits for: ' + plain(reason);

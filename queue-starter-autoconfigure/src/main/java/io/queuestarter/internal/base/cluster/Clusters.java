@@ -6,6 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 import org.apache.kafka.clients.CommonClientConfigs;
+import org.springframework.kafka.core.ConsumerFactory;
 
 /**
  * The clusters of an application. Queues that connect in the same way share one
@@ -45,16 +46,24 @@ public final class Clusters implements AutoCloseable {
 	 * @return the cluster
 	 */
 	public KafkaCluster of(Map<String, String> listener) {
+		return of(new ConsumerOverrides(null, listener));
+	}
+
+	/** The same for a listener that may have its own consumer factory. */
+	public KafkaCluster of(ConsumerOverrides overrides) {
+		ConsumerFactory<?, ?> factory = overrides.factory();
+		Map<String, String> listener = overrides.properties();
 		Map<String, String> own = listener.keySet().stream().anyMatch(ClientProperties::isShared) ? listener : Map.of();
 		Supplier<Map<String, Object>> current = () -> {
-			Map<String, Object> properties = new HashMap<>(this.consumer.get());
+			Map<String, Object> properties = new HashMap<>(
+					(factory != null) ? factory.getConfigurationProperties() : this.consumer.get());
 			properties.putAll(own);
 			return properties;
 		};
 		User user = new User(current.get(), current, this.clients);
-		return this.clusters.computeIfAbsent(new Key(user.address(), own),
+		return this.clusters.computeIfAbsent(new Key(user.address(), new ConsumerOverrides(factory, own)),
 				(key) -> new KafkaCluster(new Users(user, () -> ClientProperties.tuned(this.producer.get(), own),
-						own.containsKey(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG))));
+						factory != null || own.containsKey(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG))));
 	}
 
 	@Override
@@ -62,7 +71,7 @@ public final class Clusters implements AutoCloseable {
 		this.clusters.values().forEach(KafkaCluster::close);
 	}
 
-	private record Key(String address, Map<String, String> listener) {
+	private record Key(String address, ConsumerOverrides overrides) {
 	}
 
 }

@@ -34,6 +34,8 @@ public final class TopicMonitor {
 
 	private final NestedTopics nested;
 
+	private final TakeoverCheck takeover;
+
 	/** Runs in each survey, once missing topics are created. */
 	private final Runnable prepared;
 
@@ -46,7 +48,12 @@ public final class TopicMonitor {
 		this.queue = queue;
 		this.former = new FormerTopics(queue, queue.topics(), catalog);
 		this.nested = new NestedTopics(queue, catalog);
+		this.takeover = new TakeoverCheck(queue);
 		this.prepared = prepared;
+	}
+
+	public TakeoverCheck takeover() {
+		return this.takeover;
 	}
 
 	/** Makes the next surveys search for former topics. */
@@ -56,7 +63,7 @@ public final class TopicMonitor {
 
 	/** Returns the time until the next survey. Waits for the broker. */
 	public Duration survey(BooleanSupplier maySkip, boolean readsCommands) {
-		if (this.hint.isEmpty() && !this.former.isDraining() && maySkip.getAsBoolean()) {
+		if (this.hint.isEmpty() && !this.former.isDraining() && !this.takeover.isDue() && maySkip.getAsBoolean()) {
 			return SURVEY;
 		}
 		KafkaCluster cluster = this.queue.cluster();
@@ -67,6 +74,12 @@ public final class TopicMonitor {
 		catch (QueueException ex) {
 			return failed(ex);
 		}
+		finally {
+			if (survey.lackedTopics()) {
+				this.takeover.lacksTopics();
+			}
+		}
+		this.takeover.look();
 		this.hasFailed = false;
 		List<Finding> found = new ArrayList<>(survey.findings());
 		this.nested.look().ifPresent(found::add);

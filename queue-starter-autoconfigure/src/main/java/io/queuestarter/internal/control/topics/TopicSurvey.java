@@ -59,6 +59,8 @@ final class TopicSurvey {
 
 	private final List<Finding> findings = new ArrayList<>();
 
+	private boolean lackedTopics;
+
 	TopicSurvey(KafkaCluster cluster, QueueTopics topics, FormerTopics former, String group) {
 		this.cluster = cluster;
 		this.topics = topics;
@@ -81,6 +83,7 @@ final class TopicSurvey {
 			.quietly()
 			.states(Stream.concat(sources.stream(), this.targets.stream().map(TargetTopic::name)).toList()));
 		this.targets.removeIf(this::isUnneeded);
+		this.lackedTopics = lacksOwnTopics();
 		this.targets.forEach(this::prepare);
 		prepared.run();
 		this.targets.forEach(this::checkPermissions);
@@ -97,6 +100,18 @@ final class TopicSurvey {
 		}
 		sources.forEach((source) -> checkSource(state(source)));
 		compareWithSources();
+	}
+
+	/** The dead-letter topic may be that of a neighbour, so side topics go first. */
+	private boolean lacksOwnTopics() {
+		Destination.Kind kind = this.topics.sideTopics().exist() ? Destination.Kind.SIDE : Destination.Kind.DEAD_LETTER;
+		List<TargetTopic> own = this.targets.stream().filter((target) -> target.kind() == kind).toList();
+		return !own.isEmpty() && own.stream().allMatch((target) -> state(target.name()).description() == null);
+	}
+
+	/** Whether no topic showed that the queue has run before. */
+	boolean lackedTopics() {
+		return this.lackedTopics;
 	}
 
 	List<Finding> findings() {

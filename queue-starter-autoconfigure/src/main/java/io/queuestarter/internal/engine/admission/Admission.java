@@ -62,7 +62,9 @@ public final class Admission {
 		add(new UnreadableRule(),                                                Kind.SIDE, Kind.SCHEDULED);
 		add(new ForeignRule(policy.group(), settings.lanes(), policy.foreignRoutes(), new LogLimit(time::nanoTime)), Kind.values());
 		add(new FailOverRule(settings.zone(), time),                             Kind.SOURCE, Kind.SIDE);
-		add(new ScheduleRule(isOrdered, time),                                   Kind.SOURCE);
+		if (policy.followsSchedules()) {
+			add(new ScheduleRule(isOrdered, time),                               Kind.SOURCE);
+		}
 		add(new CountdownRule(isOrdered, time),                                  Kind.SCHEDULED);
 		add(new DueRule(isOrdered, time),                                        Kind.SIDE);
 		add(new DueRule(false, time),                                            Kind.SCHEDULED, Kind.DEAD_LETTER);

@@ -146,7 +146,7 @@ public final class PartitionUnblocker {
 		range.ledger().forEachOutstanding((delivery) -> {
 			// In another topic, nobody would know that a record is a suspect.
 			boolean isSuspect = delivery.waitedFor(WaitReason.SUSPECT) && range.suspects().exist();
-			if (delivery.context().isServed() && !delivery.isDropped() && !isSuspect) {
+			if (delivery.context().isServed() && !delivery.isDropped() && !isSuspect && !delivery.awaitsResult()) {
 				held.add(delivery);
 			}
 		});
@@ -202,7 +202,8 @@ public final class PartitionUnblocker {
 		Attempt attempt = delivery.attempt();
 		boolean isSource = !isMoved(delivery.range());
 		if (!routes.sideTopics().exist()) {
-			boolean mayGiveUp = attempt != null && !attempt.circuit().isPaused() && !lane.dispatcher().isPaused()
+			boolean mayGiveUp = !lane.settler().ofListener().decidesFailures() && attempt != null
+					&& !attempt.circuit().isPaused() && !lane.dispatcher().isPaused()
 					&& !(delivery.hasFailed() && delivery.failed().isOnlyRefused());
 			return (isSource && mayGiveUp) ? routes.deadLetter(delivery) : null;
 		}

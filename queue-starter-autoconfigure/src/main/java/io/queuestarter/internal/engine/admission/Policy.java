@@ -14,7 +14,8 @@ import io.queuestarter.setting.QueueProperties;
  * @param hasNoRate whether this instance has no share of the group's rate now
  * @param neighbours the rule for its topic pattern
  * @param defaultLane index of its default lane, or -1 if this instance does not serve it
+ * @param followsSchedules whether the header of a schedule counts
  */
 public record Policy(String group, QueueProperties settings, Routes foreignRoutes, BooleanSupplier hasNoRate,
-		NeighbourRule neighbours, int defaultLane) {
+		NeighbourRule neighbours, int defaultLane, boolean followsSchedules) {
 }

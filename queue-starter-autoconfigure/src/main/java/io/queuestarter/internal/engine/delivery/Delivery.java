@@ -364,4 +364,9 @@ public final class Delivery extends DeliveryHistory {
 		};
 	}
 
+	/** Whether its listener has returned, and still works on it. */
+	public boolean awaitsResult() {
+		return this.state == DeliveryState.BACKOFF && waitedFor(WaitReason.RESULT);
+	}
+
 }

@@ -39,7 +39,7 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 
 	@Override
 	public boolean isOver(Delivery delivery) {
-		return delivery.isEnded();
+		return delivery.isEnded() || delivery.awaitsResult();
 	}
 
 	/**

@@ -52,6 +52,9 @@ public enum WaitReason {
 	/** The last owner of its partition has crashed, so records run one at a time. */
 	SUSPECT("its turn to run alone after a crash"),
 
+	/** An adopted listener has returned, and finishes the record on another thread. */
+	RESULT("the result or acknowledgement of its listener"),
+
 	/** A later version has written it. */
 	UNREADABLE("a version that can read it"),
 

@@ -38,6 +38,9 @@ final class BatchWorkers<T> {
 	/** Number of tasks that lingering workers can still add to their batches. */
 	private int open;
 
+	/** Number of further batches that may run now. */
+	private int permits;
+
 	BatchWorkers(SlotAllocator<T> allocator, Batching<T> batching, Condition more) {
 		if (batching.size() < 1) {
 			throw new IllegalArgumentException("'size' must be at least 1: " + batching.size());
@@ -47,6 +50,7 @@ final class BatchWorkers<T> {
 		this.lingerNanos = batching.lingerNanos();
 		this.runner = batching.runner();
 		this.more = more;
+		this.permits = batching.atOnce();
 	}
 
 	/**
@@ -55,7 +59,7 @@ final class BatchWorkers<T> {
 	 */
 	int workers(int alone, int together, int free) {
 		int left = Math.min(free, Math.max(0, together - this.open));
-		return Math.min(free, alone + (left + this.size - 1) / this.size);
+		return Math.min(Math.min(free, this.permits), alone + (left + this.size - 1) / this.size);
 	}
 
 	/** Wakes lingering workers. */
@@ -82,6 +86,7 @@ final class BatchWorkers<T> {
 			return this.runner.run(batch);
 		}
 		catch (Throwable ex) {
+			this.allocator.change(() -> this.permits++);
 			batch.forEach((taken) -> this.allocator.release(taken.slot()));
 			throw ex;
 		}
@@ -96,8 +101,12 @@ final class BatchWorkers<T> {
 		this.allocator.lock.lock();
 		try {
 			this.allocator.ended(ended, reservations);
-			TaskQueue<T> queue = this.allocator.mayTake() ? this.allocator.queues.nextBeside(this.open) : null;
+			// A worker without a reservation comes from a batch.
+			this.permits += 1 - reservations;
+			TaskQueue<T> queue = (this.permits > 0 && this.allocator.mayTake())
+					? this.allocator.queues.nextBeside(this.open) : null;
 			if (queue != null) {
+				this.permits--;
 				room = take(queue, batch);
 				room |= queue.counted && fill(batch);
 				while (queue.batched && hasPlace(batch) && this.allocator.queues.again(queue)) {

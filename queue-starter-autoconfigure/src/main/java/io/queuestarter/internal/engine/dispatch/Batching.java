@@ -7,7 +7,13 @@ package io.queuestarter.internal.engine.dispatch;
  * @param size maximum number of tasks in a batch, at least 1
  * @param lingerNanos how long a worker waits for more tasks
  * @param runner runs the batches
+ * @param atOnce most batches that run at a time
  */
-public record Batching<T>(int size, long lingerNanos, BatchRunner<T> runner) {
+public record Batching<T>(int size, long lingerNanos, BatchRunner<T> runner, int atOnce) {
+
+	/** Only the slots limit the batches. */
+	public Batching(int size, long lingerNanos, BatchRunner<T> runner) {
+		this(size, lingerNanos, runner, Integer.MAX_VALUE);
+	}
 
 }

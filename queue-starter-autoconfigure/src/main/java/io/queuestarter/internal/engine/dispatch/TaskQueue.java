@@ -30,7 +30,7 @@ public final class TaskQueue<T> {
 	/** Whether the queue is in the ring of queues with waiting tasks. */
 	boolean inTurn;
 
-	boolean closed;
+	volatile boolean closed;
 
 	/**
 	 * Whether its tasks must wait, and do not count as waiting. Written under the lock,
@@ -215,6 +215,11 @@ public final class TaskQueue<T> {
 	 */
 	public void close() {
 		this.allocator.close(this);
+	}
+
+	/** Whether one of its tasks could start, given a slot. */
+	public boolean isServed() {
+		return !this.closed && !this.paused;
 	}
 
 	/** Where waiting tasks take room. */

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -31,10 +32,11 @@ import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
  * <em>Thread-safe.</em>
  *
  * @param interceptors the interceptors, or {@code null}
+ * @param ofFactory the interceptor of the container factory, for single records
  * @param filter the filter, or {@code null}
  * @param readBefore the headers that interceptors must not set, besides lane and zone
  */
-public record RecordFiltering(@Nullable Interception interceptors,
+public record RecordFiltering(@Nullable Interception interceptors, RecordInterception ofFactory,
 		@Nullable RecordFilterStrategy<Object, Object> filter, List<String> readBefore) {
 
 	private static final boolean HAS_NEXT_OFFSETS = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
@@ -49,14 +51,27 @@ public record RecordFiltering(@Nullable Interception interceptors,
 		return isEmpty() ? handler : (record, acknowledgment, consumer) -> {
 			Attempt attempt = (Attempt) Objects.requireNonNull(acknowledgment);
 			ConsumerRecord<Object, Object> kept = intercept(record, attempt);
-			if (kept == null || (this.filter != null && !attempt.delivery().isWanted() && this.filter.filter(kept))) {
+			if (kept == null) {
 				attempt.filtered();
+				return;
 			}
-			else {
-				attempt.delivery().wanted();
-				handler.onMessage(kept, acknowledgment, consumer);
-			}
+			@SuppressWarnings("unchecked")
+			Consumer<Object, Object> typed = (Consumer<Object, Object>) Objects.requireNonNull(consumer);
+			this.ofFactory.withThreadState(kept, typed,
+					() -> this.ofFactory.reporting(kept, typed, () -> call(handler, kept, attempt, typed)));
 		};
+	}
+
+	private void call(AcknowledgingConsumerAwareMessageListener<Object, Object> handler,
+			ConsumerRecord<Object, Object> record, Attempt attempt, Consumer<Object, Object> consumer) {
+		ConsumerRecord<Object, Object> kept = this.ofFactory.intercept(record, consumer);
+		if (!attempt.delivery().isWanted() && (kept == null || (this.filter != null && this.filter.filter(kept)))) {
+			attempt.filtered();
+		}
+		else {
+			attempt.delivery().wanted();
+			handler.onMessage(Objects.requireNonNullElse(kept, record), attempt, consumer);
+		}
 	}
 
 	/**
@@ -76,7 +91,7 @@ public record RecordFiltering(@Nullable Interception interceptors,
 	}
 
 	private boolean isEmpty() {
-		return this.interceptors == null && this.filter == null;
+		return this.interceptors == null && this.ofFactory.interceptor() == null && this.filter == null;
 	}
 
 	/** The indexes of the result are those of the call's remaining attempts. */

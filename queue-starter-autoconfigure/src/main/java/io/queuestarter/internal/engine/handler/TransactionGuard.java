@@ -90,7 +90,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		if (call != null && call.isCutOff()) {
 			throw new CancellationException("The attempt timed out or was cancelled; its transaction is rolled back");
 		}
-		if (call != null && !transaction.isReadOnly()) {
+		if (call != null && !(call instanceof PlainCall) && !transaction.isReadOnly()) {
 			HiddenRollback.checkCurrent();
 		}
 	}
@@ -113,6 +113,31 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 			ROLLED_BACK.set(committed ? null : transaction.getTransactionName());
 			call.transactionEnded(committed);
 		}
+	}
+
+	/**
+	 * For the rest of this thread's call, a commit that the database ignores is no
+	 * failure.
+	 */
+	public static void allowHiddenRollback() {
+		Call call = needed ? CURRENT.get() : null;
+		if (call != null) {
+			CURRENT.set(new PlainCall(call));
+		}
+	}
+
+	private record PlainCall(Call call) implements Call {
+
+		@Override
+		public boolean isCutOff() {
+			return this.call.isCutOff();
+		}
+
+		@Override
+		public void transactionEnded(boolean committed) {
+			this.call.transactionEnded(committed);
+		}
+
 	}
 
 	/**

@@ -12,10 +12,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -88,7 +90,7 @@ final class Consumers implements ConsumerHost {
 
 	private final PausesAndLimits pauses;
 
-	private final Runnable onAssigned;
+	private final Supplier<QueueEvents> events;
 
 	/** How often operators have ended the searches for a deadly record. */
 	private final AtomicInteger endedSearches = new AtomicInteger();
@@ -111,7 +113,7 @@ final class Consumers implements ConsumerHost {
 		this.topicIds = new TopicIdTracker(settings.id(), queue.cluster().sightings());
 		this.moves = new LogLimit(this.time::nanoTime);
 		this.pauses = new PausesAndLimits(lanes.engines(), this::records, this.time);
-		this.onAssigned = queue.onAssigned();
+		this.events = queue.events();
 		this.crashes = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
 				settings.properties().ledger().commitInterval().toNanos(), runtime.suspectLock(), lanes::convict,
 				queue.isOutOfMemory(), this.endedSearches::get);
@@ -242,6 +244,17 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
+	public Duration rebalanceTimeout() {
+		QueueSettings.Adopted adopted = this.settings.adopted();
+		return (adopted != null) ? adopted.rebalanceTimeout() : drainTimeout();
+	}
+
+	@Override
+	public void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
+		this.events.get().startsFrom(partitions, commits);
+	}
+
+	@Override
 	public boolean isRanked() {
 		return this.settings.properties().priority().applies() && !this.turns.isSuspended();
 	}
@@ -301,7 +314,7 @@ final class Consumers implements ConsumerHost {
 			ToIntFunction<String> partitionsOf) {
 		this.topics.assigned(subscription);
 		this.pauses.assigned(partitions);
-		this.onAssigned.run();
+		this.events.get().topicsChanged();
 		subscription.stream()
 			.filter(this.topics::isSource)
 			.forEach((topic) -> this.sizes.put(topic, partitionsOf.applyAsInt(topic)));
@@ -390,7 +403,8 @@ final class Consumers implements ConsumerHost {
 	}
 
 	/** What the consumers need from the rest of their queue. */
-	record Links(ClusterAccess cluster, ActiveFindings findings, BooleanSupplier isOutOfMemory, Runnable onAssigned) {
+	record Links(ClusterAccess cluster, ActiveFindings findings, BooleanSupplier isOutOfMemory,
+			Supplier<QueueEvents> events) {
 	}
 
 }

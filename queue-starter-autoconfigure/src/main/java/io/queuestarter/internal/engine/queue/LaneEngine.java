@@ -30,6 +30,7 @@ import io.queuestarter.internal.engine.queue.runtime.CpuLimiter;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.runtime.WorkerThreads;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.engine.settle.ListenerDecisions;
 import io.queuestarter.internal.engine.settle.Outcomes;
 import io.queuestarter.internal.engine.settle.Settler;
 import io.queuestarter.internal.engine.settle.StuckHandlers;
@@ -150,7 +151,9 @@ public final class LaneEngine {
 
 	private @Nullable Batching<Delivery> batching() {
 		QueueProperties.Batch batch = this.settings.properties().batch();
-		return (batch != null) ? new Batching<>(batch.size(), batch.linger().toNanos(), this.runners) : null;
+		QueueSettings.Adopted adopted = this.settings.adopted();
+		return (batch != null) ? new Batching<>(batch.size(), batch.linger().toNanos(), this.runners,
+				(adopted != null) ? adopted.batchesAtOnce() : Integer.MAX_VALUE) : null;
 	}
 
 	/**
@@ -376,6 +379,11 @@ public final class LaneEngine {
 
 	Settler settler() {
 		return this.settler;
+	}
+
+	/** Takes the decisions of an adopted listener. */
+	public ListenerDecisions decisions() {
+		return this.settler.ofListener();
 	}
 
 }

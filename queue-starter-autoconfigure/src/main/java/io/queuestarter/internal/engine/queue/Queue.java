@@ -16,6 +16,7 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterLink;
+import io.queuestarter.internal.base.cluster.ConsumerOverrides;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.finding.ActiveFindings;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
@@ -79,15 +80,15 @@ public final class Queue extends QueueFigures {
 	 * @param settings its settings
 	 * @param group its consumer group
 	 * @param sources topics it subscribes to, or one pattern
-	 * @param properties consumer properties of its listener
+	 * @param overrides how its consumers differ from those of the application
 	 * @param runtime components shared by all queues
 	 */
-	public Queue(QueueSettings settings, String group, List<String> sources, Map<String, String> properties,
+	public Queue(QueueSettings settings, String group, List<String> sources, ConsumerOverrides overrides,
 			QueueRuntime runtime) {
 		this.settings = settings;
 		this.group = group;
 		this.runtime = runtime;
-		this.cluster = new ClusterLink(() -> runtime.clusters().of(properties));
+		this.cluster = new ClusterLink(() -> runtime.clusters().of(overrides));
 		this.findings = new ActiveFindings(settings.id(), runtime.time());
 		this.life = new QueueLifecycle(settings.id(), group, this::stopWorkers, runtime);
 		SideTopics sideTopics = new SideTopics(settings.retry().sideTopic(), (topic) -> topics().consumes(topic));
@@ -98,8 +99,8 @@ public final class Queue extends QueueFigures {
 		this.lanes = new QueueLanes(settings, group, sideTopics, neighbours, runtime, publisher, this::raise,
 				this::share, this.life::fail);
 		this.topics = new QueueTopics(settings, sources, sideTopics, neighbours, this.lanes, this.life::fail);
-		this.consumers = new Consumers(settings, this.lanes, this.topics, runtime, new Consumers.Links(access,
-				this.findings, this.life::isOutOfMemory, () -> this.events.topicsChanged()));
+		this.consumers = new Consumers(settings, this.lanes, this.topics, runtime,
+				new Consumers.Links(access, this.findings, this.life::isOutOfMemory, this::events));
 		this.servedLanes = settings.lanes().served().isEmpty() ? List.of()
 				: IntStream.range(0, this.lanes.engines().size())
 					.mapToObj((index) -> new QueueLane(this.consumers, this.lanes.engines().get(index), index))

@@ -1,5 +1,11 @@
 package io.queuestarter.internal.engine.queue;
 
+import java.util.Collection;
+import java.util.Map;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+
 /**
  * What a queue tells its control. <em>Called on any thread; must not block.</em>
  */
@@ -11,6 +17,10 @@ public interface QueueEvents {
 
 	/** A source topic has had its first record. */
 	default void firstRecordOf(String source) {
+	}
+
+	/** Partitions start from these commits; one without a commit has none, or null. */
+	default void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 	}
 
 }

@@ -69,9 +69,9 @@ public final class QueueLanes {
 					roomListener, this.rates, fatal));
 		}
 		int defaultLane = this.engines.stream().map(LaneEngine::lane).toList().indexOf(settings.lanes().defaultLane());
-		this.admission = new Admission(
-				this.engines.stream().map(LaneEngine::parts).toList(), new Policy(group, settings.properties(),
-						routes(settings, sideTopics), this.rates::hasNoShare, neighbours, defaultLane),
+		this.admission = new Admission(this.engines.stream().map(LaneEngine::parts).toList(),
+				new Policy(group, settings.properties(), routes(settings, sideTopics), this.rates::hasNoShare,
+						neighbours, defaultLane, settings.followsSchedules()),
 				deadLetters, runtime.time());
 		this.outcomes = new Outcomes(this.engines.stream().map(LaneEngine::outcomes).toList());
 	}

@@ -108,7 +108,7 @@ final class Retries {
 		retry(attempt, what, cause, (wanted.compareTo(MAX_DELAY) < 0) ? wanted : MAX_DELAY);
 	}
 
-	private void retry(Attempt attempt, String what, Throwable cause, Duration delay) {
+	void retry(Attempt attempt, String what, Throwable cause, Duration delay) {
 		Delivery delivery = attempt.delivery();
 		WaitReason reason = (cause instanceof QueueRetryException) ? WaitReason.RETRY_AFTER
 				: attempt.circuit().isPaused() ? WaitReason.OUTAGE : WaitReason.RETRY;

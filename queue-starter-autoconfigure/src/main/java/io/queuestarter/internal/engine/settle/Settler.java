@@ -68,6 +68,8 @@ public final class Settler implements AttemptResultListener {
 
 	private final Retries retries;
 
+	private final ListenerDecisions ofListener;
+
 	private final SharedFailureCheck sharedFailures;
 
 	private final Slowdown slowdown;
@@ -113,6 +115,7 @@ public final class Settler implements AttemptResultListener {
 		this.outcomes = outcomes;
 		this.time = time;
 		this.retries = new Retries(queue, backoff, room, pace, outcomes, time);
+		this.ofListener = new ListenerDecisions(this.decisions, this.retries, routes, deadLetters, room, outcomes);
 		this.sharedFailures = new SharedFailureCheck(rule, dispatcher, pace, new HangingKeys());
 		this.slowdown = new Slowdown(queue, pace, time);
 		this.slowRecords = new SlowRecordWatch(dispatcher, time);
@@ -313,6 +316,10 @@ public final class Settler implements AttemptResultListener {
 		return this.slowRecords;
 	}
 
+	public ListenerDecisions ofListener() {
+		return this.ofListener;
+	}
+
 	private static String missingCall(Attempt attempt) {
 		return attempt.awaitsAcknowledgment() ? ": the method returned, but acknowledge() was not called" : "";
 	}
@@ -342,6 +349,10 @@ public final class Settler implements AttemptResultListener {
 		// A merged record goes back to the dead-letter topic without waiting for an
 		// outage to end.
 		boolean merged = delivery.range().role().isSecondChance();
+		if (this.ofListener.decidesFailures() && !merged) {
+			this.ofListener.retryWithoutEnd(attempt, cause);
+			return;
+		}
 		DeadLetterReason reason = (merged && supposed == DeadLetterReason.OUTAGE) ? DeadLetterReason.RETRIES_EXHAUSTED
 				: supposed;
 		boolean isUnreadable = FailureRule.isUnreadable(reason);

@@ -114,7 +114,8 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 		FailureRule longer = new FailureRule(rule.maxAttempts() + delays.size(), rule.giveUpAfter(),
 				rule.exceptions().retryingOnly(retryFor(definition, scopes)));
 		return settings.with(
-				new OutageSettings(breaker, settings.outage().keyHeader(), isOn(scopes, "circuit-breaker.enabled")),
+				new OutageSettings(breaker, settings.outage().keyHeader(),
+						settings.outage().pauses() && isOn(scopes, "circuit-breaker.enabled")),
 				new QueueSettings.Retry(longer, backoff,
 						deadLettersBlocking(settings, scopes) ? null : settings.retry().sideTopic(), former));
 	}

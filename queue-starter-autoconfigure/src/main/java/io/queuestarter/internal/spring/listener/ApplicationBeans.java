@@ -19,6 +19,7 @@ import io.queuestarter.setting.Compatibility;
  * other beans exist.
  *
  * @param consumers factory of the consumers
+ * @param isOwnFactory whether that is another one than the application's bean
  * @param isolationLevel {@code isolation.level} of queues whose annotation has none
  * @param handlerMethods resolves the arguments of handlers, as Spring Kafka does
  * @param validation validates payloads, or {@code null}
@@ -31,10 +32,24 @@ import io.queuestarter.setting.Compatibility;
  * @param compatibility where the application keeps the behaviour of an earlier release
  * @since 0.1.0
  */
-public record ApplicationBeans(ConsumerFactory<?, ?> consumers, String isolationLevel,
+public record ApplicationBeans(ConsumerFactory<?, ?> consumers, boolean isOwnFactory, String isolationLevel,
 		MessageHandlerMethodFactory handlerMethods, @Nullable PayloadValidation validation,
 		RecordMessageConverter converter, ElementConverter values, @Nullable SendTransactions transactions,
 		@Nullable AttemptObserver observer, Supplier<@Nullable Inbox> inbox, boolean hasMdc,
 		Compatibility compatibility) {
+
+	/** Looks them up. */
+	public interface Source {
+
+		/** For a queue that has no container factory. */
+		ApplicationBeans common();
+
+		/**
+		 * With these two instead of the beans. Without a converter, the queue has its
+		 * own.
+		 */
+		ApplicationBeans with(ConsumerFactory<?, ?> consumers, @Nullable RecordMessageConverter converter);
+
+	}
 
 }

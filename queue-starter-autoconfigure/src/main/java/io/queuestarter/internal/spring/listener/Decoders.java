@@ -12,9 +12,10 @@ import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 
+import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.engine.handler.decode.PartDecoder;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 
@@ -87,11 +88,9 @@ final class Decoders implements AutoCloseable {
 		});
 	}
 
-	/** Spring Kafka has no getter for it. */
 	private boolean configuresInstances() {
-		String name = "configureDeserializers";
-		DirectFieldAccessor fields = new DirectFieldAccessor(this.application);
-		return !fields.isReadableProperty(name) || !Boolean.FALSE.equals(fields.getPropertyValue(name));
+		return !(this.application instanceof DefaultKafkaConsumerFactory)
+				|| !Boolean.FALSE.equals(PrivateField.CONFIGURES_DESERIALIZERS.of(this.application));
 	}
 
 	private static Deserializer<?> newInstance(String name, Object configured) {

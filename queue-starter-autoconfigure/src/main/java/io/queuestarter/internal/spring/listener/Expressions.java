@@ -1,15 +1,25 @@
 package io.queuestarter.internal.spring.listener;
 
 import java.lang.ref.WeakReference;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanExpressionContext;
 import org.springframework.beans.factory.config.BeanExpressionResolver;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.support.SimpleThreadScope;
 import org.springframework.core.Ordered;
+import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
+import org.springframework.kafka.config.KafkaListenerContainerFactory;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueListener;
+import io.queuestarter.internal.base.names.Spelling;
 
 /**
  * Resolves placeholders and SpEL in attributes. {@code __listener} is the bean whose
@@ -22,7 +32,7 @@ public final class Expressions implements UnaryOperator<String>, BeanPostProcess
 	@SuppressWarnings("ThreadLocalUsage") // Application contexts may be nested.
 	private final ThreadLocal<@Nullable WeakReference<Object>> current = new ThreadLocal<>();
 
-	private final ConfigurableBeanFactory beans;
+	private final ConfigurableListableBeanFactory beans;
 
 	private final BeanExpressionContext context;
 
@@ -30,7 +40,7 @@ public final class Expressions implements UnaryOperator<String>, BeanPostProcess
 	 * Creates a resolver.
 	 * @param beans the application's beans
 	 */
-	public Expressions(ConfigurableBeanFactory beans) {
+	public Expressions(ConfigurableListableBeanFactory beans) {
 		this.beans = beans;
 		this.context = new BeanExpressionContext(beans, new SimpleThreadScope() {
 
@@ -61,11 +71,36 @@ public final class Expressions implements UnaryOperator<String>, BeanPostProcess
 
 	@Override
 	public String apply(String text) {
+		return Objects.toString(evaluate(text), "");
+	}
+
+	/**
+	 * Resolves the attribute {@code containerFactory}; null if it names none of the
+	 * application.
+	 */
+	@Nullable ApplicationFactory factory(String text, String method) {
+		Object value = evaluate(text);
+		String name = (value instanceof String resolved) ? resolved.strip() : text;
+		if (name.isEmpty() || name.equals(QueueListener.CONTAINER_FACTORY)) {
+			return null;
+		}
+		Object bean = this.beans.containsBean(name) ? this.beans.getBean(name) : value;
+		if (bean instanceof AbstractKafkaListenerContainerFactory<?, ?, ?> factory) {
+			return new ApplicationFactory(name, factory);
+		}
+		Set<String> known = new TreeSet<>(
+				List.of(this.beans.getBeanNamesForType(KafkaListenerContainerFactory.class, true, false)));
+		known.remove(QueueListener.CONTAINER_FACTORY);
+		throw new QueueConfigurationException(
+				"'containerFactory' of @QueueListener on " + method + " is '" + name
+						+ "', but there is no ConcurrentKafkaListenerContainerFactory of that name.",
+				"Use one of " + known + ", or remove the attribute." + Spelling.suggestion(name, known));
+	}
+
+	private @Nullable Object evaluate(String text) {
 		String embedded = this.beans.resolveEmbeddedValue(text);
 		BeanExpressionResolver expressions = this.beans.getBeanExpressionResolver();
-		Object value = (embedded != null && expressions != null) ? expressions.evaluate(embedded, this.context)
-				: embedded;
-		return (value != null) ? value.toString() : "";
+		return (embedded != null && expressions != null) ? expressions.evaluate(embedded, this.context) : embedded;
 	}
 
 }

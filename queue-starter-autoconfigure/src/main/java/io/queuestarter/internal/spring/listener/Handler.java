@@ -2,39 +2,60 @@ package io.queuestarter.internal.spring.listener;
 
 import java.lang.reflect.Method;
 import java.util.List;
-import java.util.Objects;
+import java.util.function.UnaryOperator;
 
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.DirectFieldAccessor;
-import org.springframework.kafka.listener.MessageListenerContainer;
-import org.springframework.kafka.listener.adapter.AbstractFilteringMessageListener;
+import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 
-/**
- * The code that a queue or lane calls, as Spring Kafka has adapted it.
- *
- * @param adapter resolves arguments and calls a method
- * @param filter discards records, or {@code null}
- * @param methods the methods that it may call
- * @param types their payloads
- */
-record Handler(Object adapter, @Nullable RecordFilterStrategy<Object, Object> filter, List<Method> methods,
-		PayloadTypes types) {
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.dispatch.TaskInSlot;
+import io.queuestarter.internal.engine.queue.LaneEngine;
 
-	/**
-	 * Takes the filter out of Spring Kafka's listener, which has no public getter for it.
-	 * There it would run after the inbox, and change the indexes of a batch.
-	 */
+/**
+ * The code that a queue or lane calls.
+ */
+public interface Handler {
+
+	/** Spring Kafka's listener, which resolves arguments and calls a method. */
+	Object adapter();
+
+	/** The methods that it may call. */
+	List<Method> methods();
+
+	/** Whether it takes bytes that a deserializer for text would damage. */
+	default boolean needsBytes() {
+		return false;
+	}
+
+	/** Discards records before the adapter gets them. */
+	default @Nullable RecordFilterStrategy<Object, Object> filter() {
+		return null;
+	}
+
+	/** Whether the error handler of a container decides about its failures. */
+	default boolean decidesFailures() {
+		return false;
+	}
+
+	/** The listener of a lane. It runs the adapter within the inbox. */
 	@SuppressWarnings("unchecked")
-	static Handler of(MessageListenerContainer container, List<Method> methods, PayloadTypes types) {
-		Object listener = Objects.requireNonNull(container.getContainerProperties().getMessageListener());
-		if (listener instanceof AbstractFilteringMessageListener<?, ?, ?> filtering) {
-			return new Handler(filtering.getDelegate(),
-					(RecordFilterStrategy<Object, Object>) new DirectFieldAccessor(filtering)
-						.getPropertyValue("recordFilterStrategy"),
-					methods, types);
-		}
-		return new Handler(listener, null, methods, types);
+	default AcknowledgingConsumerAwareMessageListener<Object, Object> records(LaneEngine lane,
+			UnaryOperator<AcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
+		return inbox.apply((AcknowledgingConsumerAwareMessageListener<Object, Object>) adapter());
+	}
+
+	/** The same for batches. */
+	@SuppressWarnings("unchecked")
+	default BatchAcknowledgingConsumerAwareMessageListener<Object, Object> batches(LaneEngine lane,
+			UnaryOperator<BatchAcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
+		return inbox.apply((BatchAcknowledgingConsumerAwareMessageListener<Object, Object>) adapter());
+	}
+
+	/** The order in which it gets the records of a batch. */
+	default List<TaskInSlot<Delivery>> arrange(List<TaskInSlot<Delivery>> batch) {
+		return batch;
 	}
 
 }

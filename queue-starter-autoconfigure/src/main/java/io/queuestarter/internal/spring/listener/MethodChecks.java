@@ -120,7 +120,7 @@ final class MethodChecks {
 			throw new QueueConfigurationException(
 					"'batch' of queue method " + name + " is '" + batch + "', and it takes "
 							+ (takesBatch ? "a List." : "no batch."),
-					"Use true for a method that takes a List of records, or false. Without it, a List is a batch.");
+					"Use true for a method that takes a List of records, or false. Without it, the queue's containerFactory decides, or else a List is a batch.");
 		}
 		if (!takesBatch && Stream.of(method.getParameters())
 			.anyMatch((parameter) -> isMany(parameter.getType()) && !parameter.isAnnotationPresent(Header.class)
@@ -144,7 +144,9 @@ final class MethodChecks {
 	/** Checks a method against the settings of its queue. */
 	static void check(Method method, QueueSettings settings) {
 		inbox(settings, method);
-		MethodWarnings.reportAsync(method, settings);
+		if (settings.adopted() == null) {
+			MethodWarnings.reportAsync(method, settings);
+		}
 	}
 
 	/** The inbox commits when the method returns, in the thread that called it. */

@@ -1,12 +1,11 @@
 package io.queuestarter.internal.spring.listener;
 
-import java.lang.reflect.Proxy;
 import java.util.List;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.RecordInterceptor;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueSchedule;
@@ -16,6 +15,7 @@ import io.queuestarter.internal.engine.handler.BatchHandlerRunner;
 import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
 import io.queuestarter.internal.engine.handler.RecordFiltering;
+import io.queuestarter.internal.engine.handler.RecordInterception;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -32,17 +32,13 @@ final class QueueBinding implements AutoCloseable {
 
 	private final ApplicationBeans application;
 
-	/** Whether the application has no converter that may expect text. */
-	private final boolean isOwnConverter;
-
 	/** Binds all lanes to the queue's own handler, whose filter stays with all. */
 	QueueBinding(QueueConsumerFactory consumers, Handler handler, ApplicationBeans application,
-			boolean isOwnConverter) {
+			@Nullable RecordInterceptor<Object, Object> interceptor) {
 		this.consumers = consumers;
 		this.application = application;
-		this.isOwnConverter = isOwnConverter;
 		this.screening = new RecordFiltering(consumers.interceptors().isEmpty() ? null : consumers.interceptors(),
-				handler.filter(), readBefore(queue().settings().inbox()));
+				new RecordInterception(interceptor), handler.filter(), readBefore(queue().settings().inbox()));
 		queue().engines().forEach((engine) -> bind(engine, handler));
 	}
 
@@ -56,6 +52,10 @@ final class QueueBinding implements AutoCloseable {
 		return this.consumers.queue();
 	}
 
+	int fetchMinBytes() {
+		return this.consumers.fetchMinBytes();
+	}
+
 	void bindLane(String lane, Handler handler) {
 		queue().engines()
 			.stream()
@@ -63,12 +63,12 @@ final class QueueBinding implements AutoCloseable {
 			.forEach((engine) -> bind(engine, handler));
 	}
 
-	@SuppressWarnings("unchecked")
 	private void bind(LaneEngine engine, Handler handler) {
 		Queue queue = queue();
 		Object adapter = handler.adapter();
-		RecordDecoder decoder = this.consumers.decoders()
-			.of(engine.lane(), handler.types().areBinary() && this.isOwnConverter);
+		RecordDecoder strict = this.consumers.decoders().of(engine.lane(), handler.needsBytes());
+		RecordDecoder decoder = handler.decidesFailures() ? strict.plain() : strict;
+		engine.decisions().decidesFailures(handler.decidesFailures());
 		String id = queue.id();
 		AttemptObserver observer = this.application.observer();
 		if (observer != null) {
@@ -79,19 +79,20 @@ final class QueueBinding implements AutoCloseable {
 		int isolation = QueueDefinition.isolationOf(handler.methods());
 		Inbox own = (part != null) ? inbox(id) : null;
 		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer);
+		Consumer<?, ?> consumer = new WorkerConsumer(queue).proxy();
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
-			var batches = (BatchAcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
-			engine.runners()
-				.bind(new BatchHandlerRunner(decoder,
-						this.screening.guard((own != null) ? own.guard(batches, identities, isolation) : batches),
-						guard(id), engine.opener(), environment));
+			var batches = handler.batches(engine,
+					(inner) -> (own != null) ? own.guard(inner, identities, isolation) : inner);
+			var runner = new BatchHandlerRunner(decoder, this.screening.guard(batches), consumer, engine.opener(),
+					environment);
+			engine.runners().bind((batch) -> runner.run(handler.arrange(batch)));
 		}
 		else {
-			var records = (AcknowledgingConsumerAwareMessageListener<Object, Object>) adapter;
+			var records = handler.records(engine,
+					(inner) -> (own != null) ? own.guard(inner, identities, isolation) : inner);
 			engine.runners()
-				.bind(new HandlerRunner(decoder,
-						this.screening.guard((own != null) ? own.guard(records, identities, isolation) : records),
-						guard(id), engine.opener(), environment));
+				.bind(new HandlerRunner(decoder, this.screening.guard(records), consumer, engine.opener(),
+						environment));
 		}
 	}
 
@@ -104,21 +105,6 @@ final class QueueBinding implements AutoCloseable {
 							+ "QueueInbox bean and a transaction manager.");
 		}
 		return created;
-	}
-
-	private static Consumer<?, ?> guard(String id) {
-		return (Consumer<?, ?>) Proxy.newProxyInstance(QueueBinding.class.getClassLoader(),
-				new Class<?>[] { Consumer.class }, (proxy, method, args) -> {
-					if (method.getDeclaringClass() == Object.class) {
-						return switch (method.getName()) {
-							case "equals" -> args != null && proxy == args[0];
-							case "hashCode" -> System.identityHashCode(proxy);
-							default -> "Consumer of queue '" + id + "', not available to handlers";
-						};
-					}
-					throw new UnsupportedOperationException("Handlers of queue '" + id
-							+ "' run outside the consumer thread and must not use the consumer");
-				});
 	}
 
 	@Override

@@ -76,7 +76,7 @@ final class QueueChecks {
 					"Set 'groupId' on @QueueListener, kafka-queue.listeners." + id()
 							+ ".group or spring.kafka.consumer.group-id.");
 		}
-		if (!compatibility.spacesInGroup()) {
+		if (!compatibility.spacesInGroup() && settings.adopted() == null) {
 			GroupNames.check(group, isInherited ? null : source, id());
 		}
 		return group;
@@ -123,7 +123,7 @@ final class QueueChecks {
 		refuseAutoCommit();
 		refuseLongDrain(settings);
 		refuseConcurrency();
-		if ("latest".equals(property(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG))) {
+		if (settings.adopted() == null && "latest".equals(property(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG))) {
 			LOGGER
 				.warn("Queue '{}' has auto.offset.reset=latest: without a committed offset it skips existing records; "
 						+ "the default is earliest", id());
@@ -223,7 +223,7 @@ final class QueueChecks {
 	/** Logs once for each queue that joins the group of another. */
 	void tellSharing(Queue queue, Collection<Queue> others) {
 		others.stream()
-			.filter((other) -> shareGroup(queue, other))
+			.filter((other) -> queue.settings().adopted() == null && shareGroup(queue, other))
 			.findFirst()
 			.ifPresent((other) -> LOGGER
 				.info("Queues '{}' and '{}' share group '{}': starting or stopping one rebalances the other; "

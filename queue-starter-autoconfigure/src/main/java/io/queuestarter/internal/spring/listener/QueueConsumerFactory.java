@@ -13,11 +13,11 @@ import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.util.StringUtils;
 
+import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.spread.GroupMembership;
@@ -68,6 +68,11 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		return this.queue;
 	}
 
+	/** An adopted listener keeps Kafka's defaults, and its place in the group. */
+	private boolean isAdopted() {
+		return this.queue.settings().adopted() != null;
+	}
+
 	Decoders decoders() {
 		return this.decoders;
 	}
@@ -84,11 +89,8 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		return (this.decoders.hasInstances() || (hasOwnServers && suppliesServers(factory))) ? copy(factory) : factory;
 	}
 
-	/** Spring Kafka has no public getter for the supplier. */
 	private static boolean suppliesServers(ConsumerFactory<?, ?> factory) {
-		String name = "bootstrapServersSupplier";
-		DirectFieldAccessor fields = new DirectFieldAccessor(factory);
-		return fields.isReadableProperty(name) && fields.getPropertyValue(name) != null;
+		return factory instanceof DefaultKafkaConsumerFactory && PrivateField.SERVERS_SUPPLIER.of(factory) != null;
 	}
 
 	/**
@@ -122,17 +124,19 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		properties.setProperty(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
 		properties.setProperty(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
 		Object reset = settings.get(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);
-		boolean latest = "latest".equals(reset);
+		boolean latest = "latest".equals(reset) || (reset == null && isAdopted());
 		if (reset == null || latest) {
 			// After retention deletes the position, 'latest' would skip the rest of the
 			// log.
 			properties.setProperty(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
 		}
-		if (settings.get(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG) == null
+		if (!isAdopted() && settings.get(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG) == null
 				&& !"consumer".equalsIgnoreCase(String.valueOf(settings.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG)))) {
 			assignors(properties);
 		}
-		properties.putIfAbsent(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.isolationLevel);
+		if (!isAdopted()) {
+			properties.putIfAbsent(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.isolationLevel);
+		}
 		long share = this.runtime.shares().bytes(this.queue.settings()).getAsLong();
 		if (settings.get(ConsumerConfig.FETCH_MAX_BYTES_CONFIG) == null) {
 			// Kafka's client keeps each response until all its partitions are polled.
@@ -201,6 +205,9 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		Object configured = settings.get(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG);
 		if (configured == null || !StringUtils.hasText(configured.toString())) {
 			return null;
+		}
+		if (isAdopted()) {
+			return configured.toString();
 		}
 		String number = (suffix != null) ? suffix : "";
 		String base = configured.toString();

@@ -21,8 +21,12 @@ import io.queuestarter.QueueListener;
  * @param annotation the annotation, with unresolved placeholders
  * @param methods the method, or the {@code @KafkaHandler} methods of the class
  * @param type the class, or {@code null} for a method
+ * @param factory the container factory that the annotation names, or {@code null}
+ * @param adopted the plain listener whose methods these are, or {@code null}; the
+ * annotation then has only defaults
  */
-public record QueueDefinition(String id, QueueListener annotation, List<Method> methods, @Nullable Class<?> type) {
+public record QueueDefinition(String id, QueueListener annotation, List<Method> methods, @Nullable Class<?> type,
+		@Nullable ApplicationFactory factory, @Nullable AdoptedListener adopted) {
 
 	private static final AnnotationTransactionAttributeSource TRANSACTIONS = new AnnotationTransactionAttributeSource(
 			false);
@@ -34,7 +38,7 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 	 * @param method its method
 	 */
 	public QueueDefinition(String id, QueueListener annotation, Method method) {
-		this(id, annotation, List.of(method), null);
+		this(id, annotation, List.of(method), null, null, null);
 	}
 
 	/**
@@ -43,7 +47,8 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 	 * @return {@code false} if it takes single records
 	 */
 	public boolean takesBatch() {
-		return this.type == null && takesBatch(this.methods.get(0), this.annotation.batch());
+		return (this.adopted != null) ? this.adopted.takesBatch()
+				: this.type == null && takesBatch(this.methods.get(0), this.annotation.batch());
 	}
 
 	static boolean takesBatch(Method method, String batch) {

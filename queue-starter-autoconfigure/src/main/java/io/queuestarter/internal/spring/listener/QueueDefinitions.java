@@ -67,33 +67,39 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		}
 		Optional<QueueLaneListener> other = (element instanceof Method method) ? this.otherLanes.apply(method)
 				: Optional.empty();
-		attributes.put("id", other.isPresent() ? addLaneHandler(other.get(), (Method) element)
-				: addQueue(withListener(annotation), element));
+		attributes.put("id",
+				other.isPresent() ? addLaneHandler(other.get(), (Method) element) : addQueue(annotation, element));
+		attributes.put("containerFactory", QueueListener.CONTAINER_FACTORY);
+		attributes.put("containerPostProcessor", "");
 		return attributes;
 	}
 
 	/** Settings are resolved later, when {@code __listener} is no longer known. */
-	private QueueListener withListener(QueueListener annotation) {
+	private QueueListener withListener(QueueListener annotation, @Nullable ApplicationFactory factory) {
 		Map<String, Object> attributes = new HashMap<>(AnnotationUtils.getAnnotationAttributes(annotation));
 		attributes.replaceAll((name, value) -> (value instanceof String text && text.contains(Expressions.LISTENER))
 				? this.resolver.apply(text) : value);
-		attributes.put("batch", this.resolver.apply(annotation.batch()).strip());
+		String batch = this.resolver.apply(annotation.batch()).strip();
+		attributes.put("batch", (batch.isEmpty() && factory != null) ? Boolean.toString(factory.isBatch()) : batch);
 		return AnnotationUtils.synthesizeAnnotation(attributes, QueueListener.class, null);
 	}
 
-	private String addQueue(QueueListener annotation, AnnotatedElement element) {
+	private String addQueue(QueueListener typed, AnnotatedElement element) {
+		ApplicationFactory factory = this.resolver.factory(typed.containerFactory(),
+				(element instanceof Method named) ? QueueDefinition.nameOf(named) : element.toString());
+		QueueListener annotation = withListener(typed, factory);
 		String id = this.resolver.apply(annotation.id());
 		QueueDefinition definition;
 		if (element instanceof Method method) {
 			MethodChecks.check(method, annotation.batch());
 			definition = new QueueDefinition(id.isBlank()
 					? ClassUtils.getShortNameAsProperty(method.getDeclaringClass()) + "-" + method.getName() : id,
-					annotation, method);
+					annotation, List.of(method), null, factory, null);
 		}
 		else {
 			Class<?> type = ClassUtils.getUserClass((Class<?>) element);
 			definition = new QueueDefinition(id.isBlank() ? ClassUtils.getShortNameAsProperty(type) : id, annotation,
-					MethodChecks.handlersOf(type, annotation.batch()), type);
+					MethodChecks.handlersOf(type, annotation.batch()), type, factory, null);
 		}
 		add(definition);
 		refuseSecondHeir(definition);
@@ -152,7 +158,10 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 	 */
 	public void refuseAsync() {
 		Stream
-			.concat(this.definitions.values().stream().flatMap((queue) -> queue.methods().stream()),
+			.concat(this.definitions.values()
+				.stream()
+				.filter((queue) -> queue.adopted() == null)
+				.flatMap((queue) -> queue.methods().stream()),
 					this.laneHandlers.values().stream().map(LaneHandler::method))
 			.filter((method) -> AnsweringHandlerMethodFactory.isDoneOnReturn(method) && MethodChecks.isAsync(method))
 			.findFirst()

@@ -2,13 +2,11 @@ package io.queuestarter.internal.spring.listener;
 
 import java.lang.reflect.Method;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,13 +23,12 @@ import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.RecordInterceptor;
+import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
+import org.springframework.kafka.support.converter.BatchMessageConverter;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
-import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueListener;
-import io.queuestarter.internal.base.names.Spelling;
-import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
 import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
@@ -52,15 +49,9 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(QueueListenerContainerFactory.class);
 
-	private final SingletonSupplier<ApplicationBeans> application;
+	private final QueueBuilder builder;
 
 	private final QueueDefinitions definitions;
-
-	private final QueueSettingsSource settings;
-
-	private final QueueRuntime runtime;
-
-	private final Queues queues;
 
 	/** Replaces the converter of the application. */
 	private @Nullable RecordMessageConverter converter;
@@ -74,10 +65,6 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	/** The lane handler whose container is being created. */
 	private @Nullable LaneHandler currentLane;
 
-	private final Map<String, QueueBinding> bound = new HashMap<>();
-
-	private final Map<LaneHandler, Handler> laneAdapters = new HashMap<>();
-
 	/**
 	 * Creates a factory.
 	 * @param application looks up the beans of the application
@@ -86,13 +73,10 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	 * @param runtime resources shared by all queues
 	 * @param queues registry to which new queues are added
 	 */
-	public QueueListenerContainerFactory(Supplier<ApplicationBeans> application, QueueDefinitions definitions,
+	public QueueListenerContainerFactory(ApplicationBeans.Source application, QueueDefinitions definitions,
 			QueueSettingsSource settings, QueueRuntime runtime, Queues queues) {
-		this.application = SingletonSupplier.of(application);
+		this.builder = new QueueBuilder(application, definitions, settings, runtime, queues);
 		this.definitions = definitions;
-		this.settings = settings;
-		this.runtime = runtime;
-		this.queues = queues;
 		// Only for code that reads it from every container factory. Each queue has its
 		// own.
 		setConsumerFactory(new DefaultKafkaConsumerFactory<>(Map.of()));
@@ -103,8 +87,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		this.converter = recordMessageConverter;
 	}
 
-	private RecordMessageConverter converter() {
-		return (this.converter != null) ? this.converter : this.application.obtain().converter();
+	public QueueBuilder builder() {
+		return this.builder;
 	}
 
 	@Override
@@ -122,61 +106,29 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 					"Annotate the method with @QueueListener, or use another container factory. "
 							+ "If a RetryTopicConfiguration has added this listener, exclude the topics of queues from it.");
 		}
-		Queue queue = (endpoint instanceof DraftEndpoint draft) ? draft.queue()
-				: newQueue(definition, methodEndpoint, this.settings.settingsOf(definition), List.of());
-		QueueChecks checks = checksOf(definition, endpoint);
-		checks.sharing(queue, this.queues.all());
-		checks.tellSharing(queue, this.queues.all());
+		ApplicationBeans beans = this.builder.beansOf(definition);
+		Queue queue = (endpoint instanceof DraftEndpoint draft) ? draft.queue() : this.builder.newQueue(definition,
+				methodEndpoint, this.builder.settingsOf(definition), beans, List.of());
+		QueueConsumerFactory consumers = this.builder.consumersOf(queue, definition, endpoint, beans);
 		warnOfIgnored();
 		methodEndpoint.setGroupId(queue.group());
 		methodEndpoint.setBatchListener(queue.settings().properties().batch() != null);
-		PayloadTypes types = prepare(methodEndpoint, definition.methods(), definition.takesBatch());
-		QueueConsumerFactory consumers = new QueueConsumerFactory(this.application.obtain(), queue, this.runtime,
-				endpoint.getConsumerProperties());
+		ApplicationFactory factory = definition.factory();
+		if (factory != null) {
+			takeOver(factory, definition.annotation(), methodEndpoint);
+		}
+		boolean needsBytes = prepare(methodEndpoint, definition.methods(), beans, factory);
 		this.current = consumers;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
-			this.bound.put(queue.id(), new QueueBinding(consumers, Handler.of(container, definition.methods(), types),
-					this.application.obtain(), converter() instanceof OnDemandMessageConverter));
-			queue.bind(container, consumers.fetchMinBytes());
-			this.queues.add(queue);
-			this.laneAdapters.forEach(this::bindLane);
+			this.builder
+				.add(new QueueBinding(consumers, AnnotatedHandler.of(container, definition.methods(), needsBytes),
+						beans, (factory != null) ? factory.interceptor() : null), container);
 			return container;
 		}
 		finally {
 			this.current = null;
 		}
-	}
-
-	private Queue newQueue(QueueDefinition definition, MethodKafkaListenerEndpoint<?, ?> endpoint,
-			QueueSettings queueSettings, Collection<Queue> others) {
-		if (endpoint.getTopicPattern() == null && endpoint.getTopics() != null) {
-			endpoint.setTopics(TopicNames.of(endpoint.getTopics(), definition));
-		}
-		QueueChecks checks = checksOf(definition, endpoint);
-		String group = checks.group(queueSettings, this.application.obtain().compatibility())
-				+ queueSettings.lanes().groupSuffix();
-		checks.consumer(queueSettings);
-		Queue queue = this.queues
-			.prepare(new Queue(queueSettings, group, checks.subscription(), checks.listenerProperties(), this.runtime));
-		try {
-			definition.methods().forEach((method) -> MethodChecks.check(method, queueSettings));
-			checks.priorities(queueSettings);
-			checks.deadLetters(queueSettings, queue.topics().subscription());
-			checks.sideTopics(queueSettings, queue.topics().subscription());
-			checks.topicNames(queue);
-			checks.sharing(queue, others);
-			return queue;
-		}
-		catch (RuntimeException ex) {
-			QueueControl.of(queue).discard();
-			throw ex;
-		}
-	}
-
-	private QueueChecks checksOf(QueueDefinition definition, KafkaListenerEndpoint endpoint) {
-		return new QueueChecks(definition, endpoint,
-				this.application.obtain().consumers().getConfigurationProperties());
 	}
 
 	/**
@@ -187,7 +139,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	 * @return its endpoint; register it with a handler, or discard its queue
 	 */
 	public DraftEndpoint draft(QueueDefinition definition, QueueSettings queueSettings, Collection<Queue> others) {
-		return new DraftEndpoint(definition, (endpoint) -> newQueue(definition, endpoint, queueSettings, others));
+		return new DraftEndpoint(definition, (endpoint) -> this.builder.newQueue(definition, endpoint, queueSettings,
+				this.builder.beansOf(definition), others));
 	}
 
 	/**
@@ -195,25 +148,20 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	 * @param queue the queue
 	 */
 	public synchronized void remove(Queue queue) {
-		QueueBinding binding = this.bound.remove(queue.id());
-		if (binding != null) {
-			binding.close();
-		}
-		this.queues.remove(queue);
+		this.builder.remove(queue);
 	}
 
 	private ConcurrentMessageListenerContainer<byte[], byte[]> createLaneHandler(LaneHandler handler,
 			MethodKafkaListenerEndpoint<?, ?> endpoint) {
-		refuseLate(handler);
 		endpoint.setGroupId(handler.id());
 		endpoint.setBatchListener(handler.takesBatch());
-		PayloadTypes types = prepare(endpoint, List.of(handler.method()), handler.takesBatch());
+		QueueDefinition queue = this.definitions.find(handler.queue());
+		boolean needsBytes = prepare(endpoint, List.of(handler.method()), this.builder.beansOf(queue),
+				(queue != null) ? queue.factory() : null);
 		this.currentLane = handler;
 		try {
 			ConcurrentMessageListenerContainer<byte[], byte[]> container = super.createListenerContainer(endpoint);
-			Handler adapter = Handler.of(container, List.of(handler.method()), types);
-			this.laneAdapters.put(handler, adapter);
-			bindLane(handler, adapter);
+			this.builder.addLane(handler, AnnotatedHandler.of(container, List.of(handler.method()), needsBytes));
 			return container;
 		}
 		finally {
@@ -221,70 +169,40 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		}
 	}
 
-	/** Until now the queue's own method would have processed its records. */
-	private void refuseLate(LaneHandler handler) {
-		QueueBinding binding = this.bound.get(handler.queue());
-		if (binding != null && binding.queue().isStarted()) {
-			throw new QueueConfigurationException(
-					handler.methodName() + " handles lane '" + handler.lane() + "' of queue '" + handler.queue()
-							+ "', which already started without it and processes these records itself.",
-					"Register its bean before the application starts.");
+	private static void takeOver(ApplicationFactory factory, QueueListener annotation,
+			MethodKafkaListenerEndpoint<?, ?> endpoint) {
+		RecordFilterStrategy<Object, Object> filter = factory.filter();
+		if (filter != null && annotation.filter().isBlank()) {
+			endpoint.setRecordFilterStrategy(filter);
+		}
+		if (endpoint.getAutoStartup() == null && !factory.startsByItself()) {
+			endpoint.setAutoStartup(false);
 		}
 	}
 
-	private PayloadTypes prepare(MethodKafkaListenerEndpoint<?, ?> endpoint, List<Method> methods, boolean takesBatch) {
-		ApplicationBeans beans = this.application.obtain();
+	/** Sets up the conversion of arguments. Returns whether the handler needs bytes. */
+	private boolean prepare(MethodKafkaListenerEndpoint<?, ?> endpoint, List<Method> methods, ApplicationBeans beans,
+			@Nullable ApplicationFactory factory) {
+		boolean takesBatch = endpoint.isBatchListener();
+		RecordMessageConverter chosen = (this.converter != null && factory == null) ? this.converter
+				: beans.converter();
 		Class<?> bean = AopProxyUtils.ultimateTargetClass(endpoint.getBean());
 		Signature first = new Signature(methods.get(0), bean, takesBatch);
 		PayloadTypes types = (endpoint instanceof MultiMethodKafkaListenerEndpoint) ? new HandlerClass(methods, bean)
-				: new HandlerMethod(first, converter() instanceof OnDemandMessageConverter, beans.values());
-		endpoint.setMessageHandlerMethodFactory(new AnsweringHandlerMethodFactory(beans.handlerMethods(),
-				beans.transactions(),
-				(method) -> TypedRecords.of(new Signature(method, bean, takesBatch), converter(), beans.values())));
+				: new HandlerMethod(first, chosen instanceof OnDemandMessageConverter, beans.values());
+		endpoint.setMessageHandlerMethodFactory(
+				new AnsweringHandlerMethodFactory(beans.handlerMethods(), beans.transactions(),
+						(method) -> TypedRecords.of(new Signature(method, bean, takesBatch), chosen, beans.values())));
 		PayloadValidation validation = beans.validation();
 		if (validation != null && endpoint instanceof MultiMethodKafkaListenerEndpoint<?, ?> several) {
 			validation.addTo(several);
 		}
-		RecordMessageConverter records = PayloadConverter.of(converter(), types);
+		RecordMessageConverter records = PayloadConverter.of(chosen, types);
 		super.setRecordMessageConverter(records);
-		setBatchMessageConverter(new StrictBatchConverter(records, Signature.classOf(first.payload())));
-		return types;
-	}
-
-	/**
-	 * Queue and lane handler may be created in any order, but before the queue starts.
-	 */
-	private void bindLane(LaneHandler handler, Handler adapter) {
-		QueueBinding queue = this.bound.get(handler.queue());
-		if (queue != null) {
-			queue.bindLane(handler.lane(), adapter);
-		}
-	}
-
-	private void check(LaneHandler handler) {
-		Queue queue = this.queues.find(handler.queue()).orElse(null);
-		if (queue == null) {
-			throw new QueueConfigurationException(
-					handler.methodName() + " handles a lane of queue '" + handler.queue() + "', which does not exist.",
-					"Use the 'id' of a @QueueListener: " + this.definitions.ids() + "."
-							+ Spelling.suggestion(handler.queue(), this.definitions.ids()));
-		}
-		Set<String> lanes = queue.settings().lanes().rules().lanes();
-		if (!queue.settings().lanes().rules().knows(handler.lane())) {
-			throw new QueueConfigurationException(
-					handler.methodName() + " handles lane '" + handler.lane() + "', which queue '" + handler.queue()
-							+ "' does not have; its lanes are " + lanes + ".",
-					"Use another lane, or add it to kafka-queue.listeners." + handler.queue() + ".lanes.named"
-							+ ((lanes.size() == 1) ? " and set lanes.header." : ".")
-							+ Spelling.suggestion(handler.lane(), lanes));
-		}
-		MethodChecks.check(handler.method(), queue.settings());
-		if (handler.takesBatch() != (queue.settings().properties().batch() != null)) {
-			throw new QueueConfigurationException(
-					handler.methodName() + " and the method of queue '" + handler.queue()
-							+ "' must both take a List, or both take one record.",
-					"Change one of them, or give both the same 'batch'.");
-		}
+		BatchMessageConverter custom = (factory != null) ? factory.customBatchConverter() : null;
+		setBatchMessageConverter(
+				(custom != null) ? custom : new StrictBatchConverter(records, Signature.classOf(first.payload())));
+		return types.areBinary() && chosen instanceof OnDemandMessageConverter;
 	}
 
 	@Override
@@ -292,22 +210,18 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 			KafkaListenerEndpoint endpoint) {
 		LaneHandler handler = this.currentLane;
 		if (handler != null) {
-			return new LaneHandlerContainer(new ContainerProperties(handler.queue()), () -> check(handler));
+			return new LaneHandlerContainer(new ContainerProperties(handler.queue()),
+					() -> this.builder.check(handler));
 		}
 		QueueConsumerFactory consumers = Objects.requireNonNull(this.current,
 				"Only createListenerContainer creates queues");
-		Queue queue = consumers.queue();
-		Collection<String> topics = endpoint.getTopics();
-		ContainerProperties properties = (topics != null && !topics.isEmpty())
-				? new ContainerProperties(queue.topics().subscription().toArray(new String[0]))
-				: new ContainerProperties(queue.topics().sourcesOf(Objects.requireNonNull(endpoint.getTopicPattern())));
-		return new QueueMessageListenerContainer(consumers, properties, queue, this.runtime.threads());
+		return this.builder.newContainer(consumers, endpoint);
 	}
 
 	/** All containers have stopped by now. */
 	@Override
 	public synchronized void destroy() {
-		this.bound.values().forEach(QueueBinding::close);
+		this.builder.close();
 	}
 
 	@Override

@@ -123,7 +123,7 @@ final class PartitionStatuses {
 		return new PartitionStatus(partition.toString(), sourceOf(partition), view.scheduled(), view.held(),
 				view.committed(), next, view.end(), view.unfinished(), view.early(), view.outstanding(), view.settled(),
 				view.stuckFor(this.now), view.delayedUntil(), cells, records, List.copyOf(spans.subList(0, listed)),
-				known, gaps);
+				Math.min(known, open.firstUnacknowledged()), gaps);
 	}
 
 	private String sourceOf(TopicPartition partition) {

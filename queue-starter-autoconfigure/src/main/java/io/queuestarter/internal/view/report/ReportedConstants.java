@@ -21,7 +21,7 @@ final class ReportedConstants {
 	private static final Map<Enum<?>, Enum<?>> SUBSTITUTES = Map.of(WaitReason.UNKNOWN, WaitReason.SLOT,
 			Finding.Kind.PARTIAL_OUTAGE, Finding.Kind.WATERMARK_STUCK, Finding.Kind.SOURCE_REMOVED,
 			Finding.Kind.TOPIC_UNUSABLE, Finding.Kind.CUT_OFF, Finding.Kind.BROKER, WaitReason.TENANT, WaitReason.SLOT,
-			Finding.Kind.SLOW_RECORDS, Finding.Kind.WATERMARK_STUCK);
+			WaitReason.RESULT, WaitReason.SLOT, Finding.Kind.SLOW_RECORDS, Finding.Kind.WATERMARK_STUCK);
 
 	/**
 	 * What an unknown name is read as. The states of queues and jobs are not guessed,

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 import io.queuestarter.autoconfigure.Settings;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.cluster.ConsumerOverrides;
 import io.queuestarter.internal.engine.queue.Directives;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
@@ -48,7 +49,7 @@ class ConsumerGateTests {
 				throw new IllegalStateException("No copy is expected");
 			});
 
-	private final Queue queue = new Queue(settings(), "group", List.of("orders"), Map.of(), this.runtime);
+	private final Queue queue = new Queue(settings(), "group", List.of("orders"), ConsumerOverrides.NONE, this.runtime);
 
 	private final Consumer<byte[], byte[]> consumer = this.queue.gate(this.kafka, Readers.NONE, false);
 

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.mockito.Mockito;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
+import io.queuestarter.internal.base.cluster.ConsumerOverrides;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
@@ -85,7 +86,7 @@ final class SimulatedProcess {
 				(topic, compression) -> {
 					throw new IllegalStateException("No copy is expected");
 				});
-		this.queue = new Queue(settings, "group", List.of("orders"), Map.of(), runtime);
+		this.queue = new Queue(settings, "group", List.of("orders"), ConsumerOverrides.NONE, runtime);
 		this.queue.engines().forEach(this::bind);
 		this.queue.bind(CONTAINER, 1);
 		this.queue.follow(Directives.NONE);

@@ -3,9 +3,11 @@ package io.queuestarter.internal.engine.consumer.host;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,15 @@ public interface ConsumerHost {
 	 * @return the timeout
 	 */
 	Duration drainTimeout();
+
+	/** The same in a rebalance. */
+	default Duration rebalanceTimeout() {
+		return drainTimeout();
+	}
+
+	/** Partitions start from these commits; one without a commit has none, or null. */
+	default void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
+	}
 
 	/**
 	 * Side topics of the queue.

@@ -39,6 +39,9 @@ public final class PartitionRevoker {
 	/** Time between two checks while draining. */
 	private static final long DRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
+	/** Wait for listeners that have returned. Their acknowledgement may never come. */
+	private static final long RESULT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
 	private final ConsumerHost queue;
 
 	private final TimeSource time;
@@ -80,12 +83,12 @@ public final class PartitionRevoker {
 
 	/** Drains and commits all partitions before the consumer leaves its group. */
 	void leave(List<OwnedPartition> partitions) {
-		this.lastCommit.beforeLeaving(drain(partitions));
+		this.lastCommit.beforeLeaving(drain(partitions, this.queue.drainTimeout()));
 	}
 
 	/** Drains and commits partitions that move to another member. */
 	void revoked(List<OwnedPartition> partitions, Collection<TopicPartition> all) {
-		this.lastCommit.beforeRevocation(drain(partitions));
+		this.lastCommit.beforeRevocation(drain(partitions, this.queue.rebalanceTimeout()));
 		this.lastCommit.revoked(all);
 		this.givenUp.addAll(all);
 	}
@@ -107,20 +110,19 @@ public final class PartitionRevoker {
 	 * Releases waiting records and waits for those in flight. Returns the offsets to
 	 * commit.
 	 */
-	private Map<TopicPartition, OffsetAndMetadata> drain(List<OwnedPartition> partitions) {
+	private Map<TopicPartition, OffsetAndMetadata> drain(List<OwnedPartition> partitions, Duration limit) {
 		if (partitions.isEmpty()) {
 			return Map.of();
 		}
 		long start = this.time.nanoTime();
-		Duration limit = this.queue.drainTimeout();
-		int running = letGoIdle(partitions);
+		int running = letGoIdle(partitions, start);
 		if (running > 0) {
 			LOGGER.info("Draining {} of queue '{}': {} records in flight, timeout {}",
 					partitions.stream().map(OwnedPartition::id).toList(), this.queue.id(), running, limit);
 		}
 		while (running > 0 && this.time.nanoTime() - start < limit.toNanos()) {
 			this.signal.await(DRAIN_NANOS);
-			running = letGoIdle(partitions);
+			running = letGoIdle(partitions, start);
 		}
 		partitions.forEach((partition) -> this.crashes.end(partition.ranges()));
 		if (running > 0) {
@@ -143,10 +145,15 @@ public final class PartitionRevoker {
 	 * Releases waiting records and returns the number in flight. A processed record
 	 * counts until the ledger has it, since the final commit is built from the ledger.
 	 */
-	private static int letGoIdle(List<OwnedPartition> partitions) {
+	private int letGoIdle(List<OwnedPartition> partitions, long startNanos) {
+		boolean awaitsResults = this.time.nanoTime() - startNanos < RESULT_NANOS;
 		int running = 0;
 		for (OwnedPartition partition : partitions) {
-			partition.ranges().forEachOutstanding(Delivery::letGoIfIdle);
+			partition.ranges().forEachOutstanding((delivery) -> {
+				if (!awaitsResults || !delivery.awaitsResult()) {
+					delivery.letGoIfIdle();
+				}
+			});
 			running += (int) partition.ranges().sum(PartitionRange::outstanding);
 		}
 		return running;

@@ -139,6 +139,7 @@ public final class PartitionStarter {
 			return false;
 		}
 		forget(partitions);
+		this.queue.startsFrom(partitions, committed);
 		Set<TopicPartition> fromBeginning = this.topics.assigned(partitions, committed);
 		long restored = 0;
 		for (TopicPartition partition : partitions) {

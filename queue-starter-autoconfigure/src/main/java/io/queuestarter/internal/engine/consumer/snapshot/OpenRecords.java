@@ -164,6 +164,11 @@ public final class OpenRecords {
 		this.ranges.all().forEach((range) -> range.queues().pause(isPaused));
 	}
 
+	/** From this offset on, a settled record may still lack its acknowledgement. */
+	public long firstUnacknowledged() {
+		return this.ranges.unacknowledged().first();
+	}
+
 	/**
 	 * State of a cell: the last one that applies to any of its records.
 	 */

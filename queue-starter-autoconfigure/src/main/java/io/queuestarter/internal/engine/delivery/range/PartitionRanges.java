@@ -40,6 +40,8 @@ public final class PartitionRanges {
 
 	private final Suspects suspects;
 
+	private final UnacknowledgedOffsets unacknowledged = new UnacknowledgedOffsets();
+
 	/** Volatile; in the order of their ends. */
 	private volatile List<PartitionRange> all = List.of();
 
@@ -179,6 +181,15 @@ public final class PartitionRanges {
 	 * @return the progress at the last advance
 	 */
 	public Progress progress() {
+		return this.unacknowledged.limit(ofLedgers());
+	}
+
+	/** Settled records that must not be committed yet. Thread-safe. */
+	public UnacknowledgedOffsets unacknowledged() {
+		return this.unacknowledged;
+	}
+
+	private Progress ofLedgers() {
 		if (!isSplit()) {
 			return last().progress();
 		}
@@ -223,8 +234,14 @@ public final class PartitionRanges {
 			return null;
 		}
 		AckedSetCodec.Encoded metadata = isSplit()
-				? this.codec.encode(watermark, progress().above(), this.stamp, this.suspects.mark())
+				? this.codec.encode(watermark, ofLedgers().above(), this.stamp, this.suspects.mark())
 				: this.codec.encode(last().ledger(), last().begun(), this.stamp, this.suspects.mark());
+		// After the ledger was read: a record that it has as settled is known here.
+		if (this.unacknowledged.first() != UnacknowledgedOffsets.NONE) {
+			Progress acknowledged = progress();
+			watermark = acknowledged.watermark();
+			metadata = this.codec.encode(watermark, acknowledged.above(), this.stamp, this.suspects.mark());
+		}
 		this.isTruncated = metadata.truncated();
 		int epoch = leaderEpoch();
 		return new OffsetAndMetadata(watermark, (epoch >= 0) ? Optional.of(epoch) : Optional.empty(), metadata.text());

@@ -115,6 +115,18 @@ public final class PartDecoder {
 	 * Deserializes a key or a value. As in Kafka's consumer, no deserializer sees
 	 * {@code null}.
 	 */
+	@Nullable Object decode(String topic, Headers headers, byte @Nullable [] data, boolean isPlain) {
+		Header before = headers.lastHeader(this.exceptionHeader);
+		Object decoded = decode(topic, headers, data);
+		// An ErrorHandlingDeserializer returns null and puts its exception into a header.
+		Header after = (decoded == null && !isPlain) ? headers.lastHeader(this.exceptionHeader) : null;
+		if (after != null && after != before) {
+			Throwable cause = SerializationUtils.byteArrayToDeserializationException(LOGGER, after);
+			throw new UndecodableRecordException(this.part, this.first.getClass().getName(), cause);
+		}
+		return decoded;
+	}
+
 	@Nullable Object decode(String topic, Headers headers, byte @Nullable [] data) {
 		if (data == null || this.instances == null) {
 			return (data != null) ? decode(this.first, topic, headers, data) : null;
@@ -140,7 +152,6 @@ public final class PartDecoder {
 	}
 
 	private @Nullable Object decode(Deserializer<?> deserializer, String topic, Headers headers, byte[] data) {
-		Header before = headers.lastHeader(this.exceptionHeader);
 		Object decoded;
 		try {
 			decoded = deserializer.deserialize(topic, headers, data);
@@ -156,12 +167,6 @@ public final class PartDecoder {
 						new IllegalArgumentException(ARRAY_TOO_LARGE));
 			}
 			throw ex;
-		}
-		// An ErrorHandlingDeserializer returns null and puts its exception into a header.
-		Header after = headers.lastHeader(this.exceptionHeader);
-		if (decoded == null && after != null && after != before) {
-			Throwable cause = SerializationUtils.byteArrayToDeserializationException(LOGGER, after);
-			throw new UndecodableRecordException(this.part, deserializer.getClass().getName(), cause);
 		}
 		// A handler may modify the byte array it gets.
 		return (decoded == data) ? data.clone() : decoded;

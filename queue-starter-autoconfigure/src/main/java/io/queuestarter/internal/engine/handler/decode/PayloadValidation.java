@@ -1,11 +1,9 @@
 package io.queuestarter.internal.engine.handler.decode;
 
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.MethodParameter;
 import org.springframework.kafka.annotation.KafkaListenerConfigurer;
@@ -22,6 +20,8 @@ import org.springframework.validation.Errors;
 import org.springframework.validation.SmartValidator;
 import org.springframework.validation.ValidationUtils;
 import org.springframework.validation.Validator;
+
+import io.queuestarter.internal.base.reflect.PrivateField;
 
 /**
  * Validates the {@code @Valid} payloads of queues. Spring Kafka has one validator for all
@@ -68,9 +68,7 @@ public final class PayloadValidation implements KafkaListenerConfigurer {
 	 */
 	public InvocableHandlerMethod addTo(InvocableHandlerMethod method) {
 		if (isNeeded() && Stream.of(method.getMethodParameters()).anyMatch(MethodParameter::hasParameterAnnotations)) {
-			// Spring has no getter for them.
-			var resolvers = (HandlerMethodArgumentResolverComposite) Objects
-				.requireNonNull(new DirectFieldAccessor(method).getPropertyValue("resolvers"));
+			var resolvers = (HandlerMethodArgumentResolverComposite) PrivateField.ARGUMENT_RESOLVERS.required(method);
 			Validator validator = validator();
 			method.setMessageMethodArgumentResolvers(
 					new HandlerMethodArgumentResolverComposite().addResolvers(resolvers.getResolvers()

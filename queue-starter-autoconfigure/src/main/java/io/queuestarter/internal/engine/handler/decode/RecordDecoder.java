@@ -18,12 +18,19 @@ public final class RecordDecoder {
 
 	private final PartDecoder values;
 
+	private final boolean isPlain;
+
 	/**
 	 * Creates a decoder.
 	 * @param keys deserializes keys
 	 * @param values deserializes values
 	 */
 	public RecordDecoder(PartDecoder keys, PartDecoder values) {
+		this(keys, values, false);
+	}
+
+	private RecordDecoder(PartDecoder keys, PartDecoder values, boolean isPlain) {
+		this.isPlain = isPlain;
 		this.keys = keys;
 		this.values = values;
 	}
@@ -37,12 +44,14 @@ public final class RecordDecoder {
 		Headers headers = new RecordHeaders();
 		// toArray() is cheap for records without headers.
 		for (Header header : record.headers().toArray()) {
-			Schedule.check(header, attempt);
+			if (!this.isPlain) {
+				Schedule.check(header, attempt);
+			}
 			headers.add(header);
 		}
-		Object key = this.keys.decode(record.topic(), headers, record.key());
-		Object value = this.values.decode(record.topic(), headers, record.value());
-		if (value instanceof String text && this.values.isUtf8()) {
+		Object key = this.keys.decode(record.topic(), headers, record.key(), this.isPlain);
+		Object value = this.values.decode(record.topic(), headers, record.value(), this.isPlain);
+		if (!this.isPlain && value instanceof String text && this.values.isUtf8()) {
 			return new TextRecord(record, key, text, headers);
 		}
 		return new ConsumerRecord<>(record.topic(), record.partition(), record.offset(), record.timestamp(),
@@ -53,6 +62,14 @@ public final class RecordDecoder {
 	/** The record of an attempt, at the place to which it was sent. */
 	public static ConsumerRecord<byte[], byte[]> asSent(Attempt attempt) {
 		return attempt.delivery().range().role().original(attempt.record());
+	}
+
+	/**
+	 * A decoder that refuses only what Kafka's consumer would. The failure of an
+	 * {@code ErrorHandlingDeserializer} stays in its header.
+	 */
+	public RecordDecoder plain() {
+		return new RecordDecoder(this.keys, this.values, true);
 	}
 
 }

@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.queue.settings;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
@@ -23,9 +24,11 @@ import io.queuestarter.setting.QueueProperties;
  * @param retry how failed records are retried
  * @param lanes lane settings
  * @param origins value and source of every setting, by key
+ * @param adopted further limits of an adopted listener, or {@code null} for any other
+ * queue
  */
 public record QueueSettings(String id, QueueProperties properties, String rateOwner, OutageSettings outage, Retry retry,
-		LaneSettings lanes, Map<String, Origin> origins) {
+		LaneSettings lanes, Map<String, Origin> origins, @Nullable Adopted adopted) {
 
 	/**
 	 * Whether this Java version has virtual threads.
@@ -39,7 +42,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	 */
 	public QueueSettings with(LaneSettings others) {
 		return new QueueSettings(this.id, this.properties, this.rateOwner, this.outage, this.retry, others,
-				this.origins);
+				this.origins, this.adopted);
 	}
 
 	/**
@@ -50,7 +53,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	 */
 	public QueueSettings with(OutageSettings otherOutage, Retry otherRetry) {
 		return new QueueSettings(this.id, this.properties, this.rateOwner, otherOutage, otherRetry, this.lanes,
-				this.origins);
+				this.origins, this.adopted);
 	}
 
 	/**
@@ -114,6 +117,21 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	 */
 	public static String topicName(String name, String id) {
 		return name.replace("{id}", TopicState.legal(id));
+	}
+
+	/** Whether the header of a schedule counts. A plain listener does not know it. */
+	public boolean followsSchedules() {
+		return this.adopted == null || this.retry.sideTopic() != null;
+	}
+
+	/**
+	 * Limits that an adopted listener keeps, and that no key expresses.
+	 *
+	 * @param batchesAtOnce most calls of a batch listener at a time
+	 * @param rebalanceTimeout time for which a rebalance waits for running calls
+	 */
+	public record Adopted(int batchesAtOnce, Duration rebalanceTimeout) {
+
 	}
 
 	/**

@@ -1,0 +1,99 @@
+package io.queuestarter.autoconfigure;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.regex.Pattern;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.Ordering;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.internal.spring.listener.AdoptedListener;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * The settings with which an adopted listener gives the results that it gave before. They
+ * take the place of an annotation's attributes, so only keys under the listener's id
+ * override them.
+ */
+final class AdoptedSettings {
+
+	private static final String RULE = "retry.rule";
+
+	private static final String SLOTS = "dispatch.max-in-flight";
+
+	private static final String DRAIN = "shutdown.drain-timeout";
+
+	/** The other defaults were set for queues, and would change what a listener does. */
+	private static final Pattern COMMON = Pattern.compile("(buffer|dlq|ledger|reports|retry)\\..*");
+
+	/** Each start has another such group, and would leave a topic behind. */
+	private static final Pattern RANDOM_GROUP = Pattern.compile("\\p{XDigit}{8}(-?\\p{XDigit}{4}){4}\\p{XDigit}{8}");
+
+	private static final int MOST_SLOTS = 100_000;
+
+	private final AdoptedListener listener;
+
+	private final SettingLookup lookup;
+
+	AdoptedSettings(AdoptedListener listener, SettingLookup lookup) {
+		this.listener = listener;
+		this.lookup = lookup;
+	}
+
+	/** Whether a key of {@code kafka-queue.defaults} applies. */
+	static boolean inherits(String key) {
+		return COMMON.matcher(key).matches();
+	}
+
+	/** Returns null if the listener has no value for a key. */
+	@Nullable Object valueOf(String key) {
+		return switch (key) {
+			case "group" -> this.listener.group();
+			case "ordering" -> Ordering.PARTITION;
+			case SLOTS -> Math.min(MOST_SLOTS, this.listener.concurrency() * recordsPerCall());
+			case "batch.size" -> Math.min(recordsPerCall(), this.lookup.get(SLOTS, Integer.class));
+			case "dispatch.mode" -> QueueProperties.Mode.PLATFORM;
+			case "dispatch.max-leaked" -> this.lookup.isUnderId(SLOTS) ? null : 0;
+			case "timeout" -> this.listener.maxPollInterval();
+			// A batch is retried within its attempt.
+			case "max-timeout" -> Duration.ofDays(365);
+			case DRAIN ->
+				Collections.min(List.of(rebalanceTimeout(), this.lookup.shutdownPhase().multipliedBy(5).dividedBy(6)));
+			case "retry.side-topic" -> (followsErrorHandler() && !this.lookup.isUnderId("ordering")) ? "none" : null;
+			case "retry.crash-search" -> followsErrorHandler() ? Boolean.FALSE : null;
+			case "reports.topic" -> RANDOM_GROUP.matcher(this.listener.group()).find() ? "none" : null;
+			default -> null;
+		};
+	}
+
+	private int recordsPerCall() {
+		return this.listener.takesBatch() ? Math.min(MOST_SLOTS, this.listener.maxPollRecords()) : 1;
+	}
+
+	/** The rest of the interval is for the commit. */
+	private Duration rebalanceTimeout() {
+		return this.listener.maxPollInterval().multipliedBy(9).dividedBy(10);
+	}
+
+	private boolean followsErrorHandler() {
+		return this.lookup.derive(RULE,
+				QueueProperties.RetryRule.ERROR_HANDLER) == QueueProperties.RetryRule.ERROR_HANDLER;
+	}
+
+	/** Derives the rule for failures, and refuses keys that it would ignore. */
+	QueueSettings.Adopted resolve() {
+		for (String key : List.of("retry.max-attempts", "retry.give-up-after", "retry.outage-for", "retry.dlq-for",
+				"retry.initial-interval", "retry.multiplier", "retry.max-interval")) {
+			if (followsErrorHandler() && this.lookup.isUnderId(key)) {
+				this.lookup.find(key);
+				throw this.lookup.superfluous(key, "the listener's error handler decides about failures",
+						"Set " + RULE + " to queue, or remove the setting.");
+			}
+		}
+		return new QueueSettings.Adopted(this.lookup.isUnderId(SLOTS) ? Integer.MAX_VALUE : this.listener.concurrency(),
+				this.lookup.isUnderId(DRAIN) ? this.lookup.get(DRAIN, Duration.class) : rebalanceTimeout());
+	}
+
+}

@@ -1,0 +1,116 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.BeansException;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
+import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
+import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
+import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.ContainerProperties.AckMode;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueListener;
+import io.queuestarter.internal.base.reflect.PrivateField;
+import io.queuestarter.internal.spring.listener.ApplicationFactory;
+import io.queuestarter.internal.spring.listener.QueueDefinition;
+
+/**
+ * Warns of what a container factory does for plain listeners, but not for a queue: of the
+ * factory that the queue names, or else of the application's default one.
+ *
+ * @param beans the beans of the application
+ */
+record IgnoredFactorySettings(ListableBeanFactory beans) {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(StartupWarnings.class);
+
+	private static final String DEFAULT = KafkaListenerAnnotationBeanPostProcessor.DEFAULT_KAFKA_LISTENER_CONTAINER_FACTORY_BEAN_NAME;
+
+	/** One line for all queues that ignore the same. */
+	void warn(List<QueueDefinition> queues) {
+		Map<String, Set<String>> ids = new TreeMap<>();
+		try {
+			for (QueueDefinition queue : queues) {
+				ApplicationFactory factory = (queue.factory() != null) ? queue.factory() : defaultFactory();
+				if (factory != null) {
+					problems(queue, factory)
+						.forEach((text) -> ids.computeIfAbsent(text, (same) -> new TreeSet<>()).add(queue.id()));
+				}
+			}
+		}
+		catch (BeansException | QueueConfigurationException ex) {
+			LOGGER.warn("Queues may ignore settings of '{}', which could not be read: {}", DEFAULT, ex.getMessage());
+		}
+		ids.forEach((text, each) -> LOGGER.warn("Queues {} ignore {}", each, text));
+	}
+
+	private @Nullable ApplicationFactory defaultFactory() {
+		return (this.beans.containsBean(DEFAULT)
+				&& this.beans.getBean(DEFAULT) instanceof AbstractKafkaListenerContainerFactory<?, ?, ?> factory)
+						? new ApplicationFactory(DEFAULT, factory) : null;
+	}
+
+	private List<String> problems(QueueDefinition queue, ApplicationFactory factory) {
+		List<String> problems = new ArrayList<>();
+		List<String> takeable = (queue.factory() == null) ? takeable(queue, factory) : List.of();
+		if (!takeable.isEmpty()) {
+			problems.add("the %s of '%s'. To take that over, set containerFactory = \"%2$s\" on @QueueListener"
+				.formatted(String.join(", ", takeable), factory.name()));
+		}
+		List<String> others = others(queue, factory.factory());
+		if (!others.isEmpty()) {
+			problems.add(
+					"the %s of '%s'. A queue has its own settings for failures, order and concurrency. To keep those of the factory, use @KafkaListener and kafka-queue.adopt"
+						.formatted(String.join(", ", others), factory.name()));
+		}
+		return problems;
+	}
+
+	private List<String> takeable(QueueDefinition queue, ApplicationFactory factory) {
+		ApplicationLookup application = this.beans.getBean(ApplicationLookup.class);
+		QueueListener annotation = queue.annotation();
+		RecordMessageConverter converter = factory.converter(queue.takesBatch());
+		Map<String, Boolean> ignored = new LinkedHashMap<>();
+		ignored.put("consumer factory", !application.common().consumers().equals(factory.consumers()));
+		ignored.put("message converter", (converter != null && !converter.equals(application.converterBean()))
+				|| (queue.takesBatch() && factory.customBatchConverter() != null));
+		ignored.put("filter", factory.filter() != null && annotation.filter().isBlank());
+		ignored.put("record interceptor", factory.interceptor() != null && !queue.takesBatch());
+		ignored.put("batch flag", factory.isBatch() && !queue.takesBatch() && annotation.batch().isBlank());
+		ignored.put("auto-startup", !factory.startsByItself() && annotation.autoStartup().isBlank());
+		return names(ignored);
+	}
+
+	private static List<String> others(QueueDefinition queue, AbstractKafkaListenerContainerFactory<?, ?, ?> factory) {
+		ContainerProperties container = factory.getContainerProperties();
+		Map<String, Boolean> ignored = new LinkedHashMap<>();
+		ignored.put("error handler", PrivateField.FACTORY_ERROR_HANDLER.of(factory) != null);
+		ignored.put("concurrency", factory instanceof ConcurrentKafkaListenerContainerFactory
+				&& PrivateField.FACTORY_CONCURRENCY.of(factory) != null);
+		ignored.put("manual ack mode",
+				container.getAckMode() == AckMode.MANUAL || container.getAckMode() == AckMode.MANUAL_IMMEDIATE);
+		ignored.put("batch interceptor",
+				queue.takesBatch() && PrivateField.FACTORY_BATCH_INTERCEPTOR.of(factory) != null);
+		ignored.put("rebalance listener", container.getConsumerRebalanceListener() != null);
+		ignored.put("advice chain", container.getAdviceChain().length > 0);
+		ignored.put("container customizer", PrivateField.FACTORY_CUSTOMIZER.of(factory) != null);
+		return names(ignored);
+	}
+
+	private static List<String> names(Map<String, Boolean> ignored) {
+		return ignored.entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
+	}
+
+}

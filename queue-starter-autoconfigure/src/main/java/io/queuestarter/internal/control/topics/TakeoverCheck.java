@@ -1,0 +1,114 @@
+package io.queuestarter.internal.control.topics;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.base.cluster.GroupAdmin;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Warns once if a queue seems to replace a plain listener, and would not keep its offsets
+ * or its order. <em>Confined to its task</em>, except {@link #startsFrom}.
+ */
+public final class TakeoverCheck {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(TakeoverCheck.class);
+
+	private final Queue queue;
+
+	private final AtomicReference<@Nullable Start> first = new AtomicReference<>();
+
+	private boolean lackedTopics;
+
+	private boolean isDone;
+
+	TakeoverCheck(Queue queue) {
+		this.queue = queue;
+		this.isDone = queue.settings().adopted() != null;
+	}
+
+	/**
+	 * Notes the commits before the queue changes them. Returns whether they are the
+	 * first.
+	 */
+	public boolean startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
+		List<TopicPartition> sources = partitions.stream()
+			.filter((partition) -> this.queue.topics().isSource(partition.topic()))
+			.toList();
+		return !sources.isEmpty() && this.first.compareAndSet(null, new Start(sources,
+				sources.stream().flatMap((source) -> Stream.ofNullable(commits.get(source))).toList()));
+	}
+
+	/** Whether {@link #look} has anything to do. */
+	boolean isDue() {
+		return !this.isDone && this.first.get() != null;
+	}
+
+	/** A survey has found none of the topics that a queue creates at its first start. */
+	void lacksTopics() {
+		this.lackedTopics = true;
+	}
+
+	/** Waits for the broker. */
+	void look() {
+		Start start = this.first.get();
+		if (this.isDone || start == null) {
+			return;
+		}
+		this.isDone = true;
+		if (start.commits().isEmpty()) {
+			checkGroup(start.partitions());
+		}
+		else if (this.queue.settings().isDefault("ordering") && areOfPlainConsumer(start.commits())) {
+			LOGGER
+				.warn("Queue '{}' continues from offsets of group '{}' that seem to be those of a plain consumer, and 'ordering' is not set. "
+						+ "Up to {} records now run at once, in any order. If the code relies on order, set ordering to key or partition. "
+						+ "If it relies on one thread, also set maxInFlight to 1. With ordering 'unordered', this warning ends",
+						this.queue.id(), this.queue.group(), this.queue.ownLimits().maxInFlight());
+		}
+	}
+
+	/**
+	 * A queue that has finished all records commits no metadata either, but a leader
+	 * epoch.
+	 */
+	private boolean areOfPlainConsumer(List<OffsetAndMetadata> commits) {
+		return commits.stream().anyMatch((commit) -> commit.offset() > 0) && commits.stream()
+			.allMatch((commit) -> commit.metadata().isEmpty() && (this.lackedTopics || commit.leaderEpoch().isEmpty()));
+	}
+
+	private void checkGroup(List<TopicPartition> partitions) {
+		String id = this.queue.id();
+		GroupAdmin groups = this.queue.cluster().groups().quietly();
+		try {
+			// The list has only permitted groups, so the broker logs no denial.
+			if (!id.equals(this.queue.group()) && groups.names().contains(id)
+					&& !Collections.disjoint(groups.commits(id).keySet(), partitions)) {
+				LOGGER
+					.warn("Queue '{}' starts without offsets in group '{}', but group '{}' has offsets for its topics. "
+							+ "Unlike that of a @KafkaListener, the id of a queue is not its group, so records may run again or be skipped. "
+							+ "To continue from those offsets, set groupId to '{}'", id, this.queue.group(), id, id);
+			}
+		}
+		catch (ClusterException ex) {
+			this.isDone = ex.isDenied() || ex.isUnsupported();
+			LOGGER.debug("Queue '{}' could not look for a group that is named like it", id, ex);
+		}
+	}
+
+	private record Start(List<TopicPartition> partitions, List<OffsetAndMetadata> commits) {
+
+	}
+
+}

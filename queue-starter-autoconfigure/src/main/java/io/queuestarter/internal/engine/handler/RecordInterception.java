@@ -1,0 +1,71 @@
+package io.queuestarter.internal.engine.handler;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.kafka.listener.RecordInterceptor;
+
+/**
+ * Calls a {@link RecordInterceptor} as Spring Kafka's container does. Each call has its
+ * own thread state, because the next may run on another thread.
+ *
+ * @param interceptor the interceptor, or {@code null}
+ */
+public record RecordInterception(@Nullable RecordInterceptor<Object, Object> interceptor) {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(RecordInterception.class);
+
+	/** Returns null if the interceptor drops the record. */
+	public @Nullable ConsumerRecord<Object, Object> intercept(ConsumerRecord<Object, Object> record,
+			Consumer<Object, Object> consumer) {
+		return (this.interceptor != null) ? this.interceptor.intercept(record, consumer) : record;
+	}
+
+	/** Runs all work for a record, including that of an error handler. */
+	public void withThreadState(ConsumerRecord<Object, Object> record, Consumer<Object, Object> consumer,
+			Runnable work) {
+		RecordInterceptor<Object, Object> present = this.interceptor;
+		if (present == null) {
+			work.run();
+			return;
+		}
+		present.setupThreadState(consumer);
+		try {
+			work.run();
+		}
+		finally {
+			tell(() -> present.afterRecord(record, consumer));
+			tell(() -> present.clearThreadState(consumer));
+		}
+	}
+
+	/** Runs a call, and tells the interceptor how it ended. */
+	public void reporting(ConsumerRecord<Object, Object> record, Consumer<Object, Object> consumer, Runnable call) {
+		RecordInterceptor<Object, Object> present = this.interceptor;
+		try {
+			call.run();
+		}
+		catch (RuntimeException ex) {
+			if (present != null) {
+				tell(() -> present.failure(record, ex, consumer));
+			}
+			throw ex;
+		}
+		if (present != null) {
+			tell(() -> present.success(record, consumer));
+		}
+	}
+
+	/** Runs a callback that cannot change the result of a call. */
+	public static void tell(Runnable callback) {
+		try {
+			callback.run();
+		}
+		catch (RuntimeException ex) {
+			LOGGER.error("An interceptor failed after the call of its listener; the result of that call stands", ex);
+		}
+	}
+
+}

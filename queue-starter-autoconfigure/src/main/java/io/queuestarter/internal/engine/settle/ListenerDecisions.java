@@ -1,0 +1,166 @@
+package io.queuestarter.internal.engine.settle;
+
+import java.time.Duration;
+
+import io.queuestarter.QueueRetryException;
+import io.queuestarter.internal.engine.deadletter.CopyWriter;
+import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.deadletter.Destination;
+import io.queuestarter.internal.engine.deadletter.Failure;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
+import io.queuestarter.internal.engine.handler.Failures;
+import io.queuestarter.internal.engine.waiting.ParkedRecords;
+import io.queuestarter.internal.engine.waiting.Routes;
+
+/**
+ * Carries out what an adopted listener or its error handler has decided. None of it
+ * counts for circuit breakers or limits. An attempt that is decided already stays as it
+ * is. <em>Thread-safe; never blocks.</em>
+ */
+public final class ListenerDecisions {
+
+	private final OutcomeApplier applier;
+
+	private final Retries retries;
+
+	private final Routes routes;
+
+	private final CopyWriter deadLetters;
+
+	private final ParkedRecords room;
+
+	private final Outcomes outcomes;
+
+	/** Volatile; set before the queue starts. */
+	private volatile boolean decidesFailures;
+
+	ListenerDecisions(OutcomeApplier applier, Retries retries, Routes routes, CopyWriter deadLetters,
+			ParkedRecords room, Outcomes outcomes) {
+		this.applier = applier;
+		this.retries = retries;
+		this.routes = routes;
+		this.deadLetters = deadLetters;
+		this.room = room;
+		this.outcomes = outcomes;
+	}
+
+	/**
+	 * Whether the queue gives no record up by itself, so that it retries a timeout
+	 * without end.
+	 */
+	public boolean decidesFailures() {
+		return this.decidesFailures;
+	}
+
+	public void decidesFailures(boolean decides) {
+		this.decidesFailures = decides;
+	}
+
+	public void retry(Attempt attempt, Throwable error, Duration delay) {
+		Throwable cause = Failures.unwrap(error);
+		this.applier.answer(attempt, () -> this.retries.retry(attempt, note(attempt, cause), cause, delay));
+	}
+
+	/** For a decided attempt whose failure no error handler has seen. */
+	void retryWithoutEnd(Attempt attempt, Throwable cause) {
+		this.retries.retry(attempt, note(attempt, cause), cause);
+	}
+
+	/** Shows the failure of an attempt that goes on with another call. */
+	public void failedCall(Attempt attempt, Throwable error) {
+		Throwable cause = Failures.unwrap(error);
+		this.retries.tell(attempt, note(attempt, cause), cause, "its error handler decides about the batch");
+	}
+
+	/** Retries a record, and uses up no attempt. */
+	public void nack(Attempt attempt, Duration delay) {
+		this.applier.answer(attempt, () -> {
+			attempt.delivery().failed().countNothing();
+			this.retries.retry(attempt, "called nack", new QueueRetryException(delay), delay);
+		});
+	}
+
+	/** Settles a failed record that the application's recoverer has taken. */
+	public void recovered(Attempt attempt, Throwable error) {
+		Throwable cause = Failures.unwrap(error);
+		this.applier.answer(attempt, () -> {
+			this.retries.tell(attempt, note(attempt, cause), cause, "the recoverer of its error handler has taken it");
+			attempt.delivery().settle(DeliveryState.DECIDED);
+			attempt.concluded(AttemptOutcome.NACKED, cause);
+		});
+	}
+
+	public void deadLetter(Attempt attempt, Throwable error, DeadLetterReason reason, int calls) {
+		Throwable cause = Failures.unwrap(error);
+		this.applier.answer(attempt, () -> {
+			Delivery delivery = attempt.delivery();
+			String what = note(attempt, cause);
+			Destination destination = this.routes.deadLetter(delivery);
+			if (destination == null) {
+				this.retries.retry(attempt, what + " and has no dead-letter topic", cause);
+			}
+			else if (delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING)) {
+				this.retries.tell(attempt, what, cause, "it will be dead-lettered to '" + destination.topic() + "'");
+				this.deadLetters.publish(delivery, new Failure(reason, Math.max(calls, attempt.attempt()), cause),
+						destination);
+			}
+			attempt.concluded(AttemptOutcome.NACKED, cause);
+		});
+	}
+
+	/** Stops the queue, and leaves the record unsettled. */
+	public void stop(Attempt attempt, Throwable error) {
+		this.applier.answer(attempt, () -> {
+			attempt.concluded(AttemptOutcome.CANCELLED, error);
+			this.applier.stop(attempt.delivery(), error);
+		});
+	}
+
+	/**
+	 * Frees the slot and the key of a record whose result comes later.
+	 * @param onEnd runs if the record is released or taken by an operator first
+	 */
+	public void awaitResult(Attempt attempt, Runnable onEnd) {
+		Runnable ended = () -> {
+			attempt.concluded(AttemptOutcome.CANCELLED, null);
+			onEnd.run();
+		};
+		if (!this.applier.answer(attempt, () -> {
+			attempt.delivery().onLetGo(ended);
+			attempt.delivery().park(DeliveryState.DECIDED, WaitReason.RESULT, Delivery.NOT_KNOWN);
+		})) {
+			onEnd.run();
+		}
+	}
+
+	/** Settles a record that waits for the result of this attempt. */
+	public void succeededLater(Attempt attempt) {
+		if (isAwaited(attempt) && attempt.delivery().settle(DeliveryState.BACKOFF)) {
+			this.outcomes.acknowledged();
+			attempt.concluded(AttemptOutcome.ACKED, null);
+		}
+	}
+
+	/** Repeats the attempt under its number, so that a worker can handle the failure. */
+	public void failedLater(Attempt attempt, Throwable error) {
+		if (isAwaited(attempt)) {
+			attempt.concluded(AttemptOutcome.RETRIED, error);
+			attempt.delivery().failed().countNothing();
+			this.room.dispatch(attempt.delivery());
+		}
+	}
+
+	private static boolean isAwaited(Attempt attempt) {
+		return attempt.delivery().attempt() == attempt && attempt.delivery().awaitsResult();
+	}
+
+	private static String note(Attempt attempt, Throwable cause) {
+		attempt.delivery().failed().add(cause, attempt.circuit().workingNanos(attempt.startedNanos()));
+		return "failed with " + attempt.delivery().lastError();
+	}
+
+}

@@ -1,0 +1,56 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.internal.base.names.Names;
+import io.queuestarter.internal.base.names.Spelling;
+
+/**
+ * The value of {@code kafka-queue.adopt}.
+ *
+ * @param ids the ids, or {@code *}
+ * @param place where the key is set
+ * @param configured the keys of {@code kafka-queue.listeners}
+ */
+public record AdoptedIds(List<String> ids, String place, Set<String> configured) {
+
+	private static final String ALL = "*";
+
+	/**
+	 * Properties files keep quotes and brackets, and YAML reads {@code off} as
+	 * {@code false}.
+	 */
+	public AdoptedIds {
+		ids = ids.stream()
+			.map((id) -> TypedHeaders.plain(id.replaceAll("[\\[\\]\"']", "")))
+			.filter((id) -> !id.matches("(?i)|none|false|off"))
+			.toList();
+	}
+
+	boolean includes(String id, Collection<String> all) {
+		return this.ids.contains(ALL) || Names.keyOf(id, this.ids, all).isPresent();
+	}
+
+	/** Whether the application relies on a listener to be a queue. */
+	boolean requires(String id, Collection<String> all) {
+		return Names.keyOf(id, this.ids, all).or(() -> Names.keyOf(id, this.configured, all)).isPresent();
+	}
+
+	void refuseUnknown(Collection<String> all) {
+		for (String id : this.ids) {
+			if (!id.equals(ALL) && all.stream().noneMatch((known) -> Names.fold(known).equals(Names.fold(id)))) {
+				throw new QueueConfigurationException(
+						this.place + " names '" + Text.printable(id) + "', but no @KafkaListener has that id.",
+						"Use \"*\", or some of " + new TreeSet<>(all) + " with commas between them."
+								+ Spelling.suggestion(id, all));
+			}
+		}
+	}
+
+}

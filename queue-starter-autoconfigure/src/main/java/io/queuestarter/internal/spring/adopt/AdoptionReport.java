@@ -1,0 +1,106 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.listener.adapter.AbstractFilteringMessageListener;
+
+import io.queuestarter.Ordering;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * Tells at start-up what a queue has taken over from its listener, what differs, and the
+ * next step.
+ *
+ * @param plain the listener
+ * @param queue its queue
+ * @param rule follows its error handler; {@code null} for the queue's rule
+ */
+record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRule rule) {
+
+	String text() {
+		return "Listener '%s' (%s) runs as a queue.%n  Taken over: %s.%n  Differs: %s.%n  Next step: %s.".formatted(
+				this.plain.id(), this.plain.registration().methodName(), String.join(", ", takenOver()),
+				String.join("; ", differences()), nextStep());
+	}
+
+	static String prefixOf(String id) {
+		return "kafka-queue.listeners" + (id.matches("[a-zA-Z0-9-]+") ? "." + id : "[" + id + "]");
+	}
+
+	private QueueProperties settings() {
+		return this.queue.settings().properties();
+	}
+
+	private boolean isChanged(String key) {
+		return Objects.requireNonNull(this.queue.settings().origins().get(key)).source().startsWith("kafka-queue");
+	}
+
+	private List<String> takenOver() {
+		List<String> parts = new ArrayList<>();
+		add(parts, !isChanged("group"), "group '" + this.queue.group() + "'");
+		parts.add("auto.offset.reset " + this.plain.property(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG));
+		parts.add("deserializers and converter");
+		add(parts, this.plain.adapter() instanceof AbstractFilteringMessageListener, "filter");
+		add(parts, this.plain.interceptor() != null, "interceptor");
+		add(parts, settings().ordering() == Ordering.PARTITION, "order by partition");
+		add(parts, !isChanged("dispatch.max-in-flight"), "concurrency " + this.plain.container().getConcurrency());
+		add(parts, this.plain.takesBatch(), "batches");
+		add(parts, this.plain.isManual(),
+				this.plain.registration().isAsync() ? "asynchronous results" : "manual acknowledgements");
+		if (this.rule != null) {
+			parts.add((this.plain.container().getCommonErrorHandler() == null) ? "Spring's default error handler"
+					: "error handler" + (this.rule.hasRecoverer() ? " and recoverer" : ""));
+		}
+		return parts;
+	}
+
+	private List<String> differences() {
+		List<String> parts = new ArrayList<>();
+		Set<String> topics = new TreeSet<>(this.queue.topics().deadLetters());
+		String end = !settings().dlq().enabled() ? "is retried without end" : "is dead-lettered to "
+				+ (this.plain.topics().isEmpty() ? settings().dlq().topic() : String.join(" or ", topics));
+		add(parts, isChanged("group"), "the group is '" + this.queue.group() + "'");
+		add(parts, settings().ordering() != Ordering.PARTITION,
+				"ordering is " + settings().ordering().name().toLowerCase(Locale.ROOT));
+		add(parts, isChanged("dispatch.max-in-flight"),
+				"up to " + settings().dispatch().maxInFlight() + " records run at once");
+		add(parts, this.rule == null, "the error handler is not called, and a record that keeps failing " + end);
+		add(parts, this.rule != null && !this.rule.hasRecoverer(), "a record that Spring would log and skip " + end);
+		parts.add("calls run on worker threads, and are interrupted after " + settings().timeout().toSeconds() + " s");
+		parts.add("offsets are committed every " + settings().ledger().commitInterval().toMillis() + " ms");
+		parts.add("the queue's meters and spans replace spring.kafka.listener");
+		add(parts, this.plain.properties().getCommitCallback() != null, "the commit callback is not called");
+		add(parts, this.queue.settings().retry().sideTopic() != null,
+				"records may wait in a side topic, so see the guide before you go back");
+		return parts;
+	}
+
+	private String nextStep() {
+		String prefix = prefixOf(this.plain.id());
+		if (!isChanged("dispatch.max-in-flight")) {
+			return "if different keys may run at the same time, set "
+					+ (isChanged("ordering") ? "" : "'ordering: key' and ") + "'dispatch.max-in-flight' under "
+					+ prefix;
+		}
+		if (!isChanged("ordering")) {
+			return "to run several records of a partition at once, set 'ordering: key' under " + prefix;
+		}
+		return (this.rule != null) ? "to let records outlast an outage, set 'retry.rule: queue' under " + prefix
+				: "none";
+	}
+
+	private static void add(List<String> parts, boolean applies, String text) {
+		if (applies) {
+			parts.add(text);
+		}
+	}
+
+}

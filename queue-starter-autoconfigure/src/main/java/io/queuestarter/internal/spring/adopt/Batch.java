@@ -1,0 +1,76 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.Acknowledgment;
+
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
+
+/**
+ * The records of a call that are not finished yet. <em>Worker thread only.</em>
+ */
+final class Batch {
+
+	private final HandlerCall call;
+
+	private final Map<Attempt, ConsumerRecord<Object, Object>> records = new HashMap<>();
+
+	Batch(List<ConsumerRecord<Object, Object>> all, @Nullable Acknowledgment acknowledgment) {
+		this.call = (HandlerCall) Objects.requireNonNull(acknowledgment);
+		for (int index = 0; index < all.size(); index++) {
+			this.records.put(this.call.attempts().get(index), all.get(index));
+		}
+	}
+
+	HandlerCall call() {
+		return this.call;
+	}
+
+	/** A new list, which filters may change. */
+	List<ConsumerRecord<Object, Object>> list() {
+		return this.call.attempts().stream().map(this.records::get).collect(Collectors.toCollection(ArrayList::new));
+	}
+
+	/** The same records in the same order. Kafka 3 has only this constructor. */
+	@SuppressWarnings({ "deprecation", "removal" })
+	ConsumerRecords<Object, Object> polled() {
+		Map<TopicPartition, List<ConsumerRecord<Object, Object>>> partitions = new LinkedHashMap<>();
+		list().forEach((record) -> partitions
+			.computeIfAbsent(new TopicPartition(record.topic(), record.partition()), (same) -> new ArrayList<>())
+			.add(record));
+		return new ConsumerRecords<>(partitions);
+	}
+
+	/** Settles the first records. */
+	void finish(int count) {
+		for (Attempt attempt : this.call.attempts().subList(0, count)) {
+			this.call.omit(attempt);
+			attempt.handled();
+		}
+	}
+
+	/** The index of the record with the same partition and offset, or -1. */
+	int indexOf(ConsumerRecord<?, ?> wanted) {
+		List<Attempt> attempts = this.call.attempts();
+		for (int index = 0; index < attempts.size(); index++) {
+			ConsumerRecord<?, ?> record = Objects.requireNonNull(this.records.get(attempts.get(index)));
+			if (record.offset() == wanted.offset() && record.partition() == wanted.partition()
+					&& record.topic().equals(wanted.topic())) {
+				return index;
+			}
+		}
+		return -1;
+	}
+
+}

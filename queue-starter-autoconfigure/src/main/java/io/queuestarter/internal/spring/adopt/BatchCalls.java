@@ -1,0 +1,120 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.BatchInterceptor;
+import org.springframework.kafka.listener.BatchMessageListener;
+import org.springframework.kafka.support.Acknowledgment;
+
+import io.queuestarter.internal.engine.handler.RecordInterception;
+import io.queuestarter.internal.engine.queue.LaneEngine;
+
+/**
+ * Calls an adopted listener for batches, as its container would. <em>Thread-safe.</em>
+ */
+@SuppressWarnings("unchecked")
+final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener<Object, Object> {
+
+	private final PlainListener plain;
+
+	private final LaneEngine lane;
+
+	private final BatchInterceptor<Object, Object> interceptor;
+
+	private final PendingResults results;
+
+	private final boolean isManual;
+
+	BatchCalls(PlainListener plain, LaneEngine lane) {
+		this.plain = plain;
+		this.lane = lane;
+		this.interceptor = Objects.requireNonNullElse((BatchInterceptor<Object, Object>) plain.interceptor(),
+				(records, consumer) -> records);
+		this.results = new PendingResults(plain, lane.decisions());
+		this.isManual = plain.isManual();
+	}
+
+	/** The interceptor's thread state lasts through the error handler. */
+	BatchAcknowledgingConsumerAwareMessageListener<Object, Object> withThreadState(
+			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> work) {
+		return (records, acknowledgment, consumer) -> {
+			Consumer<?, ?> present = Objects.requireNonNull(consumer);
+			this.interceptor.setupThreadState(present);
+			try {
+				work.onMessage(records, acknowledgment, present);
+			}
+			finally {
+				RecordInterception.tell(() -> this.interceptor.clearThreadState(present));
+			}
+		};
+	}
+
+	@Override
+	public void onMessage(List<ConsumerRecord<Object, Object>> records, @Nullable Acknowledgment acknowledgment,
+			@Nullable Consumer<?, ?> consumer) {
+		records.forEach(this.plain::addInfo);
+		Batch batch = new Batch(records, acknowledgment);
+		ManualAcknowledgment.Nack nack;
+		do {
+			nack = call(batch, (Consumer<Object, Object>) Objects.requireNonNull(consumer));
+		}
+		while (nack != null && new WorkerWait(batch.call(), this.lane).sleep(nack.delay()));
+	}
+
+	private ManualAcknowledgment.@Nullable Nack call(Batch batch, Consumer<Object, Object> consumer) {
+		ConsumerRecords<Object, Object> kept = this.interceptor.intercept(batch.polled(), consumer);
+		if (kept == null) {
+			return null;
+		}
+		ManualAcknowledgment manual = this.isManual
+				? new ManualAcknowledgment(batch.call().attempts(), this.results, false) : null;
+		List<ConsumerRecord<Object, Object>> seen = new ArrayList<>();
+		kept.forEach(seen::add);
+		invoke(kept, new ArrayList<>(seen), manual, consumer);
+		if (manual == null) {
+			return null;
+		}
+		ManualAcknowledgment.Nack nack = manual.nacked();
+		if (nack == null) {
+			manual.returned();
+			return null;
+		}
+		// An interceptor may have removed or reordered records.
+		List<ConsumerRecord<Object, Object>> again = seen.subList(Math.min(nack.index(), seen.size()), seen.size());
+		int done = Math.max(0, again.stream().mapToInt(batch::indexOf).min().orElse(0));
+		if (done > 0) {
+			manual.acknowledge(done - 1);
+			batch.finish(done);
+		}
+		return nack;
+	}
+
+	private void invoke(ConsumerRecords<Object, Object> records, List<ConsumerRecord<Object, Object>> list,
+			@Nullable Acknowledgment manual, Consumer<Object, Object> consumer) {
+		BatchMessageListener<Object, Object> adapter = (BatchMessageListener<Object, Object>) this.plain.adapter();
+		try {
+			if (adapter.wantsPollResult()) {
+				adapter.onMessage(records, manual, consumer);
+			}
+			else {
+				adapter.onMessage(list, manual, consumer);
+			}
+		}
+		catch (Exception ex) {
+			// For ConsumerRecords, the container leaves the exception as it is.
+			RuntimeException error = (adapter.wantsPollResult() && ex instanceof RuntimeException same) ? same
+					: this.plain.decorate(ex);
+			RecordInterception.tell(() -> this.interceptor.failure(records, error, consumer));
+			throw error;
+		}
+		RecordInterception.tell(() -> this.interceptor.success(records, consumer));
+	}
+
+}

@@ -1,0 +1,160 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.kafka.KafkaException;
+import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.BatchListenerFailedException;
+import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.kafka.listener.MessageListenerContainer;
+import org.springframework.kafka.support.Acknowledgment;
+
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.handler.Failures;
+import io.queuestarter.internal.engine.handler.TransactionGuard;
+import io.queuestarter.internal.engine.queue.LaneEngine;
+
+/**
+ * Follows the error handler of a batch listener. The engine would retry each record
+ * alone, so the batch is retried here, within its attempt. <em>Thread-safe.</em>
+ *
+ * @param listener makes one call
+ * @param rule the error handler
+ * @param lane the lane of the records
+ * @param isAtomic whether a failure rolls back the work for all records of a call
+ */
+record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object, Object> listener,
+		ErrorHandlerRule rule, LaneEngine lane,
+		boolean isAtomic) implements BatchAcknowledgingConsumerAwareMessageListener<Object, Object> {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(BatchErrorHandling.class);
+
+	@Override
+	public void onMessage(List<ConsumerRecord<Object, Object>> records, @Nullable Acknowledgment acknowledgment,
+			@Nullable Consumer<?, ?> consumer) {
+		if (this.lane.settings().inbox() == null) {
+			TransactionGuard.allowHiddenRollback();
+		}
+		Batch batch = new Batch(records, acknowledgment);
+		try {
+			run(batch, Objects.requireNonNull(consumer),
+					() -> this.listener.onMessage(batch.list(), acknowledgment, consumer));
+		}
+		catch (Error ex) {
+			batch.call().attempts().forEach((attempt) -> this.lane.decisions().stop(attempt, ex));
+		}
+	}
+
+	private void run(Batch batch, Consumer<?, ?> consumer, Runnable call) {
+		WorkerWait wait = new WorkerWait(batch.call(), this.lane);
+		Duration delay;
+		do {
+			try {
+				call.run();
+				return;
+			}
+			catch (RuntimeException ex) {
+				if (isCutOff(batch)) {
+					wait.giveBack();
+					return;
+				}
+				int index = indexOf(ex, batch);
+				delay = (index >= 0) ? failedAt(index, batch, ex, consumer) : failedAsWhole(batch, ex, consumer, call);
+			}
+		}
+		while (delay != null && !batch.call().attempts().isEmpty() && wait.sleep(delay));
+	}
+
+	private static boolean isCutOff(Batch batch) {
+		return batch.call().attempts().stream().anyMatch(Attempt::isDecided);
+	}
+
+	/** The record that the listener has named, or -1. */
+	private int indexOf(RuntimeException error, Batch batch) {
+		for (Throwable cause : Failures.chain(error)) {
+			if (cause instanceof BatchListenerFailedException named
+					&& this.rule.handler() instanceof DefaultErrorHandler) {
+				ConsumerRecord<?, ?> record = named.getRecord();
+				int index = (record != null) ? batch.indexOf(record) : named.getIndex();
+				return (index < batch.call().attempts().size()) ? index : -1;
+			}
+		}
+		return -1;
+	}
+
+	/** Returns the delay before the rest runs. */
+	private Duration failedAt(int index, Batch batch, RuntimeException error, Consumer<?, ?> consumer) {
+		this.rule.listeners().forEach((each) -> each.failedDelivery(batch.polled(), error, 1));
+		Attempt attempt = batch.call().attempts().get(index);
+		ConsumerRecord<?, ?> record = batch.list().get(index);
+		batch.finish(this.isAtomic ? 0 : index);
+		Duration delay = this.rule.handle(attempt, record, error, consumer, this.lane.decisions());
+		if (delay == null) {
+			batch.call().omit(attempt);
+			return Duration.ZERO;
+		}
+		this.lane.decisions().failedCall(attempt, error);
+		return delay;
+	}
+
+	/**
+	 * Here the error handler keeps no state, so it runs itself. Returns null if the batch
+	 * has ended.
+	 */
+	private @Nullable Duration failedAsWhole(Batch batch, RuntimeException first, Consumer<?, ?> consumer,
+			Runnable call) {
+		batch.call()
+			.attempts()
+			.stream()
+			.findFirst()
+			.ifPresent((attempt) -> this.lane.decisions().failedCall(attempt, first));
+		AtomicReference<@Nullable RuntimeException> last = new AtomicReference<>(first);
+		AtomicInteger calls = new AtomicInteger(1);
+		BatchRetryContext context = new BatchRetryContext(new WorkerWait(batch.call(), this.lane), consumer);
+		try {
+			this.rule.handler()
+				.handleBatch(first, batch.polled(), context.as(Consumer.class),
+						context.as(MessageListenerContainer.class), () -> {
+							calls.incrementAndGet();
+							try {
+								call.run();
+								last.set(null);
+							}
+							catch (RuntimeException ex) {
+								last.set(ex);
+								// No recoverer may get a call that the queue has
+								// interrupted.
+								if (!isCutOff(batch)) {
+									throw ex;
+								}
+							}
+						});
+		}
+		catch (KafkaException ex) {
+			LOGGER.debug("The error handler was stopped, or has logged that its recoverer failed; the batch runs again",
+					ex);
+			return ErrorHandlerRule.AFTER_FAILED_RECOVERY;
+		}
+		RuntimeException error = last.get();
+		if (error != null && isCutOff(batch)) {
+			return Duration.ZERO;
+		}
+		if (error != null) {
+			batch.call()
+				.attempts()
+				.forEach((attempt) -> ErrorHandlerRule.end(attempt, error, this.rule.hasRecoverer(), calls.get(),
+						this.lane.decisions()));
+		}
+		return null;
+	}
+
+}

@@ -1,0 +1,131 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.util.Assert;
+
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.range.UnacknowledgedOffsets;
+
+/**
+ * The acknowledgement of one call. It settles no record before the call has returned
+ * normally. <em>Thread-safe.</em>
+ */
+final class ManualAcknowledgment implements Acknowledgment {
+
+	private final Thread caller = Thread.currentThread();
+
+	private final List<Attempt> attempts;
+
+	private final PendingResults results;
+
+	/** Whether it leaves earlier calls alone. */
+	private final boolean isIndividual;
+
+	private final CompletableFuture<Boolean> complete = new CompletableFuture<>();
+
+	/** Caller only. */
+	private CompletableFuture<?> result = this.complete;
+
+	/** Number of records from the beginning. */
+	@GuardedBy("this")
+	private int acknowledged;
+
+	@GuardedBy("this")
+	private boolean hasReturned;
+
+	/** Caller only. */
+	private @Nullable Nack nack;
+
+	ManualAcknowledgment(List<Attempt> attempts, PendingResults results, boolean isIndividual) {
+		this.attempts = attempts;
+		this.results = results;
+		this.isIndividual = isIndividual;
+	}
+
+	@Override
+	public void acknowledge() {
+		acknowledge(this.attempts.size() - 1);
+	}
+
+	@Override
+	public void acknowledge(int index) {
+		Objects.checkIndex(index, this.attempts.size());
+		List<Attempt> covering = this.isIndividual ? List.of() : this.attempts.subList(0, index + 1);
+		synchronized (this) {
+			this.acknowledged = Math.max(this.acknowledged, index + 1);
+			covering.forEach((attempt) -> offsetsOf(attempt).acknowledge(attempt.delivery().offset()));
+		}
+		covering.forEach(this.results::coverEarlier);
+		if (index == this.attempts.size() - 1) {
+			this.complete.complete(true);
+		}
+	}
+
+	@Override
+	public void nack(Duration sleep) {
+		nack(0, sleep);
+	}
+
+	@Override
+	public synchronized void nack(int index, Duration sleep) {
+		Assert.state(Thread.currentThread().equals(this.caller) && !this.hasReturned,
+				"Only the listener's own call may use nack()");
+		Assert.state(!this.isIndividual, "nack() does not work with asyncAcks or an asynchronous result");
+		Assert.isTrue(!sleep.isNegative(), "'sleep' must not be negative");
+		this.nack = new Nack(Objects.checkIndex(index, this.attempts.size()), sleep);
+	}
+
+	@Override
+	public boolean isOutOfOrderCommit() {
+		return this.isIndividual;
+	}
+
+	/** The result of the method settles the record instead. */
+	void follow(CompletableFuture<?> future) {
+		this.result = future;
+	}
+
+	@Nullable Nack nacked() {
+		return this.nack;
+	}
+
+	/**
+	 * The call has returned normally and without a nack. Records that stay undecided
+	 * count as processed.
+	 */
+	void returned() {
+		List<Attempt> awaited = new ArrayList<>();
+		synchronized (this) {
+			this.hasReturned = true;
+			for (Attempt attempt : this.attempts.subList(this.isIndividual ? 0 : this.acknowledged,
+					this.attempts.size())) {
+				// No commit holds a merged dead letter back.
+				if (this.isIndividual || attempt.delivery().range().role().isSecondChance()) {
+					awaited.add(attempt);
+				}
+				else if (!attempt.isDecided()) {
+					offsetsOf(attempt).add(attempt.delivery().offset());
+				}
+			}
+		}
+		awaited.forEach((attempt) -> this.results.await(attempt, this.result));
+	}
+
+	private static UnacknowledgedOffsets offsetsOf(Attempt attempt) {
+		return attempt.delivery().range().ranges().unacknowledged();
+	}
+
+	/** The records from the index on run again after the delay. */
+	record Nack(int index, Duration delay) {
+
+	}
+
+}

@@ -1,0 +1,103 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.listener.ListenerExecutionFailedException;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.handler.Failures;
+import io.queuestarter.internal.engine.settle.ListenerDecisions;
+
+/**
+ * The records of a lane whose listener has returned, and that each wait for a result or
+ * an acknowledgement. <em>Thread-safe.</em>
+ */
+final class PendingResults {
+
+	private final ListenerDecisions decisions;
+
+	/** As many as the polls of the plain listener held. */
+	private final long limit;
+
+	@GuardedBy("this")
+	private final Set<Attempt> pending = new LinkedHashSet<>();
+
+	private final Map<Delivery, Throwable> failures = new ConcurrentHashMap<>();
+
+	PendingResults(PlainListener plain, ListenerDecisions decisions) {
+		this.decisions = decisions;
+		this.limit = (long) plain.container().getConcurrency() * plain.number(ConsumerConfig.MAX_POLL_RECORDS_CONFIG);
+	}
+
+	synchronized boolean isFull() {
+		return this.pending.size() >= this.limit;
+	}
+
+	void await(Attempt attempt, CompletableFuture<?> result) {
+		if (result.isDone() && !result.isCompletedExceptionally()) {
+			return;
+		}
+		synchronized (this) {
+			this.pending.add(attempt);
+		}
+		this.decisions.awaitResult(attempt, () -> forget(attempt));
+		((CompletionStage<?>) result).whenComplete((value, error) -> completed(attempt, error));
+	}
+
+	private void completed(Attempt attempt, @Nullable Throwable error) {
+		synchronized (this) {
+			if (!this.pending.remove(attempt)) {
+				return;
+			}
+			if (error != null) {
+				this.failures.put(attempt.delivery(), error);
+			}
+		}
+		if (error == null) {
+			this.decisions.succeededLater(attempt);
+		}
+		else {
+			this.decisions.failedLater(attempt, error);
+		}
+	}
+
+	private synchronized void forget(Attempt attempt) {
+		this.pending.remove(attempt);
+		this.failures.remove(attempt.delivery());
+	}
+
+	/**
+	 * An acknowledgement covers the merged dead letters of its partition that started
+	 * before.
+	 */
+	void coverEarlier(Attempt later) {
+		earlierThan(later).forEach((attempt) -> completed(attempt, null));
+	}
+
+	private synchronized List<Attempt> earlierThan(Attempt later) {
+		return this.pending.isEmpty() ? List.of()
+				: this.pending.stream()
+					.filter((attempt) -> attempt.delivery().source().equals(later.delivery().source())
+							&& attempt.startedNanos() - later.startedNanos() < 0)
+					.toList();
+	}
+
+	/** The failure of the record's last result, once. */
+	@Nullable RuntimeException takeFailure(Delivery delivery) {
+		Throwable error = this.failures.remove(delivery);
+		return (error != null)
+				? new ListenerExecutionFailedException("The result of the listener failed", Failures.unwrap(error))
+				: null;
+	}
+
+}

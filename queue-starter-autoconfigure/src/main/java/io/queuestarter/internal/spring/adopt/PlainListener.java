@@ -1,0 +1,186 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.config.ConfigDef;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.event.ListenerContainerIdleEvent;
+import org.springframework.kafka.event.ListenerContainerPartitionIdleEvent;
+import org.springframework.kafka.listener.BatchMessageListener;
+import org.springframework.kafka.listener.CommonErrorHandler;
+import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
+import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.ContainerProperties.AckMode;
+import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.kafka.listener.ListenerExecutionFailedException;
+import org.springframework.kafka.support.KafkaHeaders;
+
+import io.queuestarter.QueueListener;
+import io.queuestarter.internal.base.reflect.PrivateField;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueState;
+import io.queuestarter.internal.spring.listener.AdoptedListener;
+import io.queuestarter.internal.spring.listener.QueueDefinition;
+
+/**
+ * A {@code @KafkaListener} with the container that its factory has built and customized.
+ * That container only starts if the listener is not adopted.
+ *
+ * @param id id of its queue
+ * @param registration its endpoint
+ * @param container its container
+ */
+record PlainListener(String id, Registration registration, ConcurrentMessageListenerContainer<?, ?> container) {
+
+	ContainerProperties properties() {
+		return this.container.getContainerProperties();
+	}
+
+	ConsumerFactory<?, ?> consumers() {
+		return (ConsumerFactory<?, ?>) PrivateField.CONTAINER_CONSUMERS.required(this.container);
+	}
+
+	Object adapter() {
+		return Objects.requireNonNull(properties().getMessageListener());
+	}
+
+	boolean takesBatch() {
+		return adapter() instanceof BatchMessageListener;
+	}
+
+	CommonErrorHandler errorHandler() {
+		return Objects.requireNonNullElseGet(this.container.getCommonErrorHandler(), DefaultErrorHandler::new);
+	}
+
+	/** Its record or batch interceptor. */
+	@Nullable Object interceptor() {
+		return (takesBatch() ? PrivateField.CONTAINER_BATCH_INTERCEPTOR : PrivateField.CONTAINER_INTERCEPTOR)
+			.of(this.container);
+	}
+
+	/** Whether the listener gets an acknowledgement. */
+	boolean isManual() {
+		return hasManualMode() || acknowledgesEach();
+	}
+
+	boolean hasManualMode() {
+		return properties().getAckMode() == AckMode.MANUAL || properties().getAckMode() == AckMode.MANUAL_IMMEDIATE;
+	}
+
+	/** Whether an acknowledgement covers its own record alone. */
+	boolean acknowledgesEach() {
+		return properties().isAsyncAcks() || this.registration.isAsync();
+	}
+
+	List<String> topics() {
+		return Stream.ofNullable(properties().getTopics()).flatMap(Stream::of).map(String::valueOf).toList();
+	}
+
+	/**
+	 * The consumer properties of the container. Spring Kafka ignores a group among them.
+	 */
+	Properties overrides() {
+		Properties given = properties().getKafkaConsumerProperties();
+		Properties texts = new Properties();
+		given.stringPropertyNames().forEach((name) -> texts.put(name, given.getProperty(name)));
+		given.forEach((name, value) -> texts.put(name, text(value)));
+		texts.remove(ConsumerConfig.GROUP_ID_CONFIG);
+		texts.remove(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG);
+		return texts;
+	}
+
+	/** The value in effect. */
+	String property(String name) {
+		return overrides()
+			.getProperty(name,
+					text(consumers().getConfigurationProperties()
+						.getOrDefault(name, ConsumerConfig.configDef().defaultValues().get(name))))
+			.strip();
+	}
+
+	private static String text(@Nullable Object value) {
+		if (value instanceof Collection<?> list) {
+			return list.stream().map(PlainListener::text).collect(Collectors.joining(","));
+		}
+		return (value instanceof Class<?> type) ? type.getName() : String.valueOf(value);
+	}
+
+	int number(String name) {
+		return (Integer) ConfigDef.parseType(name, property(name), ConfigDef.Type.INT);
+	}
+
+	QueueDefinition definition() {
+		return new QueueDefinition(this.id, AnnotationUtils.synthesizeAnnotation(QueueListener.class),
+				this.registration.methods(), this.registration.isClass() ? this.registration.type() : null, null,
+				new AdoptedListener(Objects.toString(this.container.getGroupId(), ""), this.container.getConcurrency(),
+						takesBatch(), number(ConsumerConfig.MAX_POLL_RECORDS_CONFIG),
+						Duration.ofMillis(number(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG))));
+	}
+
+	MethodKafkaListenerEndpoint<?, ?> subscription() {
+		MethodKafkaListenerEndpoint<?, ?> subscription = new MethodKafkaListenerEndpoint<>();
+		subscription.setTopics(topics().toArray(String[]::new));
+		subscription.setTopicPattern(properties().getTopicPattern());
+		subscription.setConsumerProperties(overrides());
+		return subscription;
+	}
+
+	/** Adds the header that the container would. */
+	void addInfo(ConsumerRecord<?, ?> record) {
+		byte[] info = this.container.getListenerInfo();
+		if (info != null) {
+			record.headers().remove(KafkaHeaders.LISTENER_INFO).add(KafkaHeaders.LISTENER_INFO, info);
+		}
+	}
+
+	/** The exception as an error handler gets it from the container. */
+	RuntimeException decorate(Exception error) {
+		boolean isWrapped = error instanceof ListenerExecutionFailedException;
+		return new ListenerExecutionFailedException(isWrapped ? String.valueOf(error.getMessage()) : "Listener failed",
+				this.container.getGroupId(), isWrapped ? error.getCause() : error);
+	}
+
+	/** Gives the queue's container what the application can see of this one. */
+	void configure(ConcurrentMessageListenerContainer<?, ?> target, Queue queue, ApplicationContext context) {
+		target.setBeanName(this.container.getListenerId());
+		target.setConcurrency(this.container.getConcurrency());
+		target.setPhase(this.container.getPhase());
+		target.setListenerInfo(this.container.getListenerInfo());
+		target.setApplicationContext(context);
+		target.setApplicationEventPublisher((event) -> {
+			// Polls also come back empty while records wait or run.
+			boolean isIdle = event instanceof ListenerContainerIdleEvent
+					|| event instanceof ListenerContainerPartitionIdleEvent;
+			if (!isIdle || queue.state() == QueueState.PAUSED
+					|| queue.partitions().stream().allMatch((view) -> view.outstanding() == 0 || view.held())) {
+				context.publishEvent(event);
+			}
+		});
+		ContainerProperties from = properties();
+		ContainerProperties to = target.getContainerProperties();
+		to.setGroupId(queue.group());
+		to.setKafkaConsumerProperties(overrides());
+		to.setClientId(from.getClientId());
+		to.setPollTimeout(from.getPollTimeout());
+		to.setMissingTopicsFatal(from.isMissingTopicsFatal());
+		to.setIdleBeforeDataMultiplier(from.getIdleBeforeDataMultiplier());
+		Optional.ofNullable(from.getIdleEventInterval()).ifPresent(to::setIdleEventInterval);
+		Optional.ofNullable(from.getIdlePartitionEventInterval()).ifPresent(to::setIdlePartitionEventInterval);
+		Optional.ofNullable(from.getConsumerRebalanceListener()).ifPresent(to::setConsumerRebalanceListener);
+		Optional.ofNullable(from.getAuthExceptionRetryInterval()).ifPresent(to::setAuthExceptionRetryInterval);
+	}
+
+}

@@ -1,0 +1,173 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.log.LogAccessor;
+import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.RecordInterceptor;
+import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.kafka.support.KafkaHeaders;
+import org.springframework.kafka.support.KafkaUtils;
+import org.springframework.kafka.support.serializer.DeserializationException;
+import org.springframework.kafka.support.serializer.SerializationUtils;
+
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.handler.Failures;
+import io.queuestarter.internal.engine.handler.RecordInterception;
+import io.queuestarter.internal.engine.handler.TransactionGuard;
+import io.queuestarter.internal.engine.queue.LaneEngine;
+
+/**
+ * Calls an adopted listener for single records, as its container would.
+ * <em>Thread-safe.</em>
+ */
+final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Object, Object> {
+
+	private static final LogAccessor LOGGER = new LogAccessor(RecordCalls.class);
+
+	private final PlainListener plain;
+
+	private final @Nullable ErrorHandlerRule rule;
+
+	private final LaneEngine lane;
+
+	private final AcknowledgingConsumerAwareMessageListener<Object, Object> adapter;
+
+	private final AcknowledgingConsumerAwareMessageListener<Object, Object> guarded;
+
+	private final RecordInterception interception;
+
+	private final PendingResults results;
+
+	private final boolean isManual;
+
+	private final boolean acknowledgesEach;
+
+	/** Whether a call that returns no future is finished, although others do. */
+	private final boolean needsNoAcknowledgment;
+
+	@SuppressWarnings("unchecked")
+	RecordCalls(PlainListener plain, @Nullable ErrorHandlerRule rule, LaneEngine lane,
+			UnaryOperator<AcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
+		this.plain = plain;
+		this.rule = rule;
+		this.lane = lane;
+		this.adapter = (AcknowledgingConsumerAwareMessageListener<Object, Object>) plain.adapter();
+		this.interception = new RecordInterception((RecordInterceptor<Object, Object>) plain.interceptor());
+		this.results = new PendingResults(plain, lane.decisions());
+		this.isManual = plain.isManual();
+		this.acknowledgesEach = plain.acknowledgesEach();
+		this.needsNoAcknowledgment = (plain.registration().isAsync() || !plain.hasManualMode())
+				&& !plain.registration().takes(Acknowledgment.class);
+		this.guarded = inbox
+			.apply((record, attempt, consumer) -> call(record, (Attempt) Objects.requireNonNull(attempt),
+					(Consumer<Object, Object>) Objects.requireNonNull(consumer)));
+	}
+
+	@Override
+	@SuppressWarnings("unchecked")
+	public void onMessage(ConsumerRecord<Object, Object> record, @Nullable Acknowledgment acknowledgment,
+			@Nullable Consumer<?, ?> untyped) {
+		Attempt attempt = (Attempt) Objects.requireNonNull(acknowledgment);
+		Consumer<Object, Object> consumer = (Consumer<Object, Object>) Objects.requireNonNull(untyped);
+		addHeaders(record, attempt);
+		RuntimeException failure = this.results.takeFailure(attempt.delivery());
+		if (failure != null) {
+			attempt.called();
+			failed(attempt, record, this.plain.decorate(failure), consumer);
+			return;
+		}
+		if (this.acknowledgesEach && this.results.isFull()
+				&& !new WorkerWait(attempt, this.lane).until(() -> !this.results.isFull())) {
+			return;
+		}
+		if (this.rule != null && this.lane.settings().inbox() == null) {
+			TransactionGuard.allowHiddenRollback();
+		}
+		this.interception.withThreadState(record, consumer, () -> {
+			try {
+				this.interception.reporting(record, consumer, () -> this.guarded.onMessage(record, attempt, consumer));
+			}
+			catch (RuntimeException ex) {
+				failed(attempt, record, ex, consumer);
+			}
+			catch (Error ex) {
+				if (this.rule == null) {
+					throw ex;
+				}
+				this.lane.decisions().stop(attempt, ex);
+			}
+		});
+	}
+
+	private void addHeaders(ConsumerRecord<?, ?> record, Attempt attempt) {
+		if (this.plain.properties().isDeliveryAttemptHeader()) {
+			int number = (this.rule != null) ? this.rule.deliveryAttempt(attempt.delivery()) : attempt.attempt();
+			record.headers()
+				.add(KafkaHeaders.DELIVERY_ATTEMPT, ByteBuffer.allocate(Integer.BYTES).putInt(number).array());
+		}
+		this.plain.addInfo(record);
+	}
+
+	private void call(ConsumerRecord<Object, Object> record, Attempt attempt, Consumer<Object, Object> consumer) {
+		requireDecoded(record, record.value(), KafkaUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER);
+		requireDecoded(record, record.key(), KafkaUtils.KEY_DESERIALIZER_EXCEPTION_HEADER);
+		ConsumerRecord<Object, Object> kept = this.interception.intercept(record, consumer);
+		if (kept == null) {
+			return;
+		}
+		ManualAcknowledgment manual = this.isManual
+				? new ManualAcknowledgment(attempt.attempts(), this.results, this.acknowledgesEach) : null;
+		try {
+			this.adapter.onMessage(kept, manual, consumer);
+		}
+		catch (Exception ex) {
+			throw this.plain.decorate(ex);
+		}
+		if (manual != null) {
+			returned(attempt, manual);
+		}
+	}
+
+	private void returned(Attempt attempt, ManualAcknowledgment manual) {
+		ManualAcknowledgment.Nack nack = manual.nacked();
+		if (nack != null) {
+			this.lane.decisions().nack(attempt, nack.delay());
+			return;
+		}
+		if (this.needsNoAcknowledgment) {
+			manual.acknowledge();
+		}
+		manual.returned();
+	}
+
+	/** Spring Kafka only reads a header that its own deserializer has just added. */
+	private void requireDecoded(ConsumerRecord<?, ?> record, @Nullable Object part, String header) {
+		if (part instanceof DeserializationException error) {
+			throw error;
+		}
+		DeserializationException error = (part == null)
+				? SerializationUtils.getExceptionFromHeader(record, header, LOGGER) : null;
+		if (error != null) {
+			throw this.plain.decorate(error);
+		}
+	}
+
+	/** A call that the queue has interrupted has not failed, so no recoverer gets it. */
+	private void failed(Attempt attempt, ConsumerRecord<?, ?> record, RuntimeException error, Consumer<?, ?> consumer) {
+		if (this.rule == null || attempt.isDecided() || Failures.isOutOfMemory(error)) {
+			throw error;
+		}
+		Duration delay = this.rule.handle(attempt, record, error, consumer, this.lane.decisions());
+		if (delay != null) {
+			this.lane.decisions().retry(attempt, error, delay);
+		}
+	}
+
+}

@@ -1,0 +1,104 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.lang.reflect.Method;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.config.KafkaListenerContainerFactory;
+import org.springframework.kafka.config.KafkaListenerEndpoint;
+import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
+import org.springframework.kafka.config.MultiMethodKafkaListenerEndpoint;
+import org.springframework.kafka.listener.adapter.AdapterUtils;
+import org.springframework.util.ClassUtils;
+
+import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
+
+/**
+ * An endpoint as Spring Kafka is about to register it.
+ *
+ * @param endpoint the endpoint, with all attributes resolved
+ * @param factory the factory of its container
+ */
+record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactory<?> factory) {
+
+	private static final String GENERATED_ID = "org.springframework.kafka.KafkaListenerEndpointContainer#";
+
+	/** Whether it is a {@code @KafkaListener}, and not one of its retry topics. */
+	boolean isPlainListener() {
+		return !(this.factory instanceof QueueListenerContainerFactory)
+				&& this.endpoint instanceof MethodKafkaListenerEndpoint && this.endpoint.getMainListenerId() == null
+				&& MergedAnnotations
+					.from(isClass() ? type() : methods().get(0), MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
+					.isPresent(KafkaListener.class);
+	}
+
+	MethodKafkaListenerEndpoint<?, ?> ofMethod() {
+		return (MethodKafkaListenerEndpoint<?, ?>) this.endpoint;
+	}
+
+	boolean isClass() {
+		return this.endpoint instanceof MultiMethodKafkaListenerEndpoint;
+	}
+
+	Class<?> type() {
+		return ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(ofMethod().getBean()));
+	}
+
+	List<Method> methods() {
+		return ((this.endpoint instanceof MultiMethodKafkaListenerEndpoint<?, ?> several)
+				? several.getMethods().stream() : Stream.of(ofMethod().getMethod()))
+			.map((method) -> AopUtils.getMostSpecificMethod(method, type()))
+			.toList();
+	}
+
+	boolean takes(Class<?> parameter) {
+		return methods().stream()
+			.flatMap((method) -> Stream.of(method.getParameterTypes()))
+			.anyMatch(parameter::isAssignableFrom);
+	}
+
+	/** Whether Spring Kafka would await what a method returns. */
+	boolean isAsync() {
+		return methods().stream()
+			.anyMatch((method) -> AdapterUtils.isAsyncReply(method.getReturnType())
+					|| KotlinDetector.isSuspendingFunction(method));
+	}
+
+	String methodName() {
+		return type().getSimpleName() + (isClass() ? "" : "." + methods().get(0).getName());
+	}
+
+	/**
+	 * The shortest id that no other listener may get. It does not depend on their order,
+	 * unlike the number that Spring Kafka gives.
+	 */
+	String idAmong(List<Registration> listeners, Collection<String> queues) {
+		Set<String> taken = new HashSet<>(queues);
+		listeners.stream().filter((other) -> !other.equals(this)).forEach((other) -> taken.addAll(other.possibleIds()));
+		return possibleIds().stream().filter((id) -> !taken.contains(id)).findFirst().orElse(possibleIds().get(0));
+	}
+
+	private List<String> possibleIds() {
+		String given = Objects.requireNonNull(this.endpoint.getId());
+		if (!given.startsWith(GENERATED_ID)) {
+			return List.of(given);
+		}
+		String id = ClassUtils.getShortNameAsProperty(type()) + (isClass() ? "" : "-" + methods().get(0).getName());
+		return Stream
+			.concat(Stream.of(id),
+					Stream
+						.concat(ofMethod().getTopics().stream().limit(1), Stream.ofNullable(this.endpoint.getGroupId()))
+						.map((part) -> id + "-" + part.replaceAll("[^a-zA-Z0-9]+", "-")))
+			.toList();
+	}
+
+}

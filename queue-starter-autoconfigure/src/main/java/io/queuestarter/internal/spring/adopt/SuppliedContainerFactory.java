@@ -1,0 +1,26 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.util.function.Supplier;
+
+import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
+import org.springframework.kafka.config.KafkaListenerEndpoint;
+import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
+
+/**
+ * Hands a container to Spring Kafka's registry, which only takes factories.
+ */
+final class SuppliedContainerFactory extends ConcurrentKafkaListenerContainerFactory<Object, Object> {
+
+	private final Supplier<ConcurrentMessageListenerContainer<?, ?>> container;
+
+	SuppliedContainerFactory(Supplier<ConcurrentMessageListenerContainer<?, ?>> container) {
+		this.container = container;
+	}
+
+	@Override
+	@SuppressWarnings("unchecked")
+	public ConcurrentMessageListenerContainer<Object, Object> createListenerContainer(KafkaListenerEndpoint endpoint) {
+		return (ConcurrentMessageListenerContainer<Object, Object>) this.container.get();
+	}
+
+}

@@ -1,0 +1,213 @@
+package io.queuestarter.internal.spring.listener;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BiConsumer;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.config.KafkaListenerEndpoint;
+import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
+import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.MessageListenerContainer;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.internal.base.cluster.ConsumerOverrides;
+import io.queuestarter.internal.base.names.Spelling;
+import io.queuestarter.internal.control.QueueControl;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+
+/**
+ * Creates and checks queues, and connects them to their containers and handlers. <em>Not
+ * thread-safe</em>: Spring Kafka creates one container at a time.
+ */
+public final class QueueBuilder {
+
+	private final ApplicationBeans.Source application;
+
+	private final QueueDefinitions definitions;
+
+	private final QueueSettingsSource settings;
+
+	private final QueueRuntime runtime;
+
+	private final Queues queues;
+
+	private final Map<String, QueueBinding> bound = new HashMap<>();
+
+	private final Map<LaneHandler, Handler> laneAdapters = new HashMap<>();
+
+	QueueBuilder(ApplicationBeans.Source application, QueueDefinitions definitions, QueueSettingsSource settings,
+			QueueRuntime runtime, Queues queues) {
+		this.application = application;
+		this.definitions = definitions;
+		this.settings = settings;
+		this.runtime = runtime;
+		this.queues = queues;
+	}
+
+	public QueueSettings settingsOf(QueueDefinition definition) {
+		return this.settings.settingsOf(definition);
+	}
+
+	/** The definition is null for the lane handler of an unknown queue. */
+	ApplicationBeans beansOf(@Nullable QueueDefinition definition) {
+		ApplicationFactory factory = (definition != null) ? definition.factory() : null;
+		if (definition == null || factory == null) {
+			return this.application.common();
+		}
+		ConsumerFactory<?, ?> consumers = factory.consumers();
+		if (consumers == null) {
+			throw new QueueConfigurationException("Container factory '" + factory.name() + "' of queue '"
+					+ definition.id() + "' has no consumer factory.", "Call its setConsumerFactory.");
+		}
+		return this.application.with(consumers, factory.converter(definition.takesBatch()));
+	}
+
+	/** Creates a queue that would run beside others. */
+	Queue newQueue(QueueDefinition definition, MethodKafkaListenerEndpoint<?, ?> endpoint, QueueSettings queueSettings,
+			ApplicationBeans beans, Collection<Queue> others) {
+		if (endpoint.getTopicPattern() == null && endpoint.getTopics() != null) {
+			endpoint.setTopics(TopicNames.of(endpoint.getTopics(), definition));
+		}
+		QueueChecks checks = new QueueChecks(definition, endpoint, beans.consumers().getConfigurationProperties());
+		String group = checks.group(queueSettings, beans.compatibility()) + queueSettings.lanes().groupSuffix();
+		checks.consumer(queueSettings);
+		ConsumerOverrides overrides = new ConsumerOverrides(beans.isOwnFactory() ? beans.consumers() : null,
+				checks.listenerProperties());
+		Queue queue = this.queues
+			.prepare(new Queue(queueSettings, group, checks.subscription(), overrides, this.runtime));
+		try {
+			definition.methods().forEach((method) -> MethodChecks.check(method, queueSettings));
+			checks.priorities(queueSettings);
+			checks.deadLetters(queueSettings, queue.topics().subscription());
+			checks.sideTopics(queueSettings, queue.topics().subscription());
+			checks.topicNames(queue);
+			checks.sharing(queue, others);
+			return queue;
+		}
+		catch (RuntimeException ex) {
+			QueueControl.of(queue).discard();
+			throw ex;
+		}
+	}
+
+	/** Checks a queue against those that exist now, and prepares its consumers. */
+	QueueConsumerFactory consumersOf(Queue queue, QueueDefinition definition, KafkaListenerEndpoint endpoint,
+			ApplicationBeans beans) {
+		QueueChecks checks = new QueueChecks(definition, endpoint, beans.consumers().getConfigurationProperties());
+		checks.sharing(queue, this.queues.all());
+		checks.tellSharing(queue, this.queues.all());
+		return new QueueConsumerFactory(beans, queue, this.runtime, endpoint.getConsumerProperties());
+	}
+
+	ConcurrentMessageListenerContainer<byte[], byte[]> newContainer(QueueConsumerFactory consumers,
+			KafkaListenerEndpoint endpoint) {
+		Queue queue = consumers.queue();
+		Collection<String> topics = endpoint.getTopics();
+		ContainerProperties properties = (topics != null && !topics.isEmpty())
+				? new ContainerProperties(queue.topics().subscription().toArray(new String[0]))
+				: new ContainerProperties(queue.topics().sourcesOf(Objects.requireNonNull(endpoint.getTopicPattern())));
+		return new QueueMessageListenerContainer(consumers, properties, queue, this.runtime.threads());
+	}
+
+	void add(QueueBinding binding, MessageListenerContainer container) {
+		Queue queue = binding.queue();
+		this.bound.put(queue.id(), binding);
+		queue.bind(container, binding.fetchMinBytes());
+		this.queues.add(queue);
+		this.laneAdapters.forEach(this::bindLane);
+	}
+
+	/**
+	 * Adds the queue of a listener whose adapter exists already.
+	 * @param subscription its topics and consumer properties
+	 * @param configure completes its container
+	 */
+	public ConcurrentMessageListenerContainer<byte[], byte[]> adopt(QueueDefinition definition,
+			QueueSettings queueSettings, MethodKafkaListenerEndpoint<?, ?> subscription, ConsumerFactory<?, ?> factory,
+			Handler handler, BiConsumer<Queue, ConcurrentMessageListenerContainer<?, ?>> configure) {
+		ApplicationBeans beans = this.application.with(factory, null);
+		Queue queue = newQueue(definition, subscription, queueSettings, beans, this.queues.all());
+		QueueConsumerFactory consumers = consumersOf(queue, definition, subscription, beans);
+		ConcurrentMessageListenerContainer<byte[], byte[]> container = newContainer(consumers, subscription);
+		container.setupMessageListener(handler.adapter());
+		configure.accept(queue, container);
+		add(new QueueBinding(consumers, handler, beans, null), container);
+		this.definitions.add(definition);
+		return container;
+	}
+
+	void remove(Queue queue) {
+		QueueBinding binding = this.bound.remove(queue.id());
+		if (binding != null) {
+			binding.close();
+		}
+		this.queues.remove(queue);
+	}
+
+	void addLane(LaneHandler handler, Handler adapter) {
+		refuseLate(handler);
+		this.laneAdapters.put(handler, adapter);
+		bindLane(handler, adapter);
+	}
+
+	/** Until now the queue's own method would have processed its records. */
+	private void refuseLate(LaneHandler handler) {
+		QueueBinding binding = this.bound.get(handler.queue());
+		if (binding != null && binding.queue().isStarted()) {
+			throw new QueueConfigurationException(
+					handler.methodName() + " handles lane '" + handler.lane() + "' of queue '" + handler.queue()
+							+ "', which already started without it and processes these records itself.",
+					"Register its bean before the application starts.");
+		}
+	}
+
+	/**
+	 * Queue and lane handler may be created in any order, but before the queue starts.
+	 */
+	private void bindLane(LaneHandler handler, Handler adapter) {
+		QueueBinding queue = this.bound.get(handler.queue());
+		if (queue != null) {
+			queue.bindLane(handler.lane(), adapter);
+		}
+	}
+
+	void check(LaneHandler handler) {
+		Queue queue = this.queues.find(handler.queue()).orElse(null);
+		if (queue == null) {
+			throw new QueueConfigurationException(
+					handler.methodName() + " handles a lane of queue '" + handler.queue() + "', which does not exist.",
+					"Use the 'id' of a @QueueListener: " + this.definitions.ids() + "."
+							+ Spelling.suggestion(handler.queue(), this.definitions.ids()));
+		}
+		Set<String> lanes = queue.settings().lanes().rules().lanes();
+		if (!queue.settings().lanes().rules().knows(handler.lane())) {
+			throw new QueueConfigurationException(
+					handler.methodName() + " handles lane '" + handler.lane() + "', which queue '" + handler.queue()
+							+ "' does not have; its lanes are " + lanes + ".",
+					"Use another lane, or add it to kafka-queue.listeners." + handler.queue() + ".lanes.named"
+							+ ((lanes.size() == 1) ? " and set lanes.header." : ".")
+							+ Spelling.suggestion(handler.lane(), lanes));
+		}
+		MethodChecks.check(handler.method(), queue.settings());
+		if (handler.takesBatch() != (queue.settings().properties().batch() != null)) {
+			throw new QueueConfigurationException(
+					handler.methodName() + " and the method of queue '" + handler.queue()
+							+ "' must both take a List, or both take one record.",
+					"Change one of them, or give both the same 'batch'.");
+		}
+	}
+
+	void close() {
+		this.bound.values().forEach(QueueBinding::close);
+	}
+
+}
