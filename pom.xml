@@ -49,7 +49,7 @@
 		<project.build.outputTimestamp>2026-12-01T00:00:00Z</project.build.outputTimestamp>
 		<root.directory>${maven.multiModuleProjectDirectory}</root.directory>
 
-		<!-- Platform; the profile boot-4.1 and the module queue-starter-boot3 replace these -->
+		<!-- Platform; the profiles boot-4.x and the module queue-starter-boot3 replace these -->
 		<spring-boot.version>4.2.0</spring-boot.version>
 		<kafka.version>4.4.0</kafka.version>
 		<kotlin.version>2.4.21</kotlin.version>
@@ -708,6 +708,14 @@
 				<spring-boot.version>4.1.3</spring-boot.version>
 				<kafka.version>4.2.2</kafka.version>
 				<kotlin.version>2.3.21</kotlin.version>
+			</properties>
+		</profile>
+		<!-- For tests of classes that are compiled already: .ci/run verify boot-4.0 -->
+		<profile>
+			<id>boot-4.0</id>
+			<properties>
+				<spring-boot.version>4.0.10</spring-boot.version>
+				<kafka.version>4.1.2</kafka.version>
 			</properties>
 		</profile>
 		<!-- Tests run against another version of the broker: mvn -Dbroker=3.9.2 -Pslow verify -->

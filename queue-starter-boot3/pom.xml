@@ -11,7 +11,7 @@
 	<artifactId>queue-starter-boot3</artifactId>
 
 	<name>Queue Starter for Spring Boot 3</name>
-	<description>Kafka as a message queue: @QueueListener for Spring Boot 3.5</description>
+	<description>Kafka as a message queue: @QueueListener for Spring Boot 3.4 and 3.5</description>
 
 	<properties>
 		<!-- A starter: most of its dependencies are for the application -->
@@ -19,7 +19,7 @@
 		<spring-boot.version>3.5.16</spring-boot.version>
 		<kafka.version>3.9.2</kafka.version>
 		<!-- The smoke test of mvn -Pslow verify: the main job, and the JSON and health of this module -->
-		<boot3.tests>ExecutableJarTests,ExistingBeansTests,NeighbourTests#topicsStay*,PayloadTests,ReleasedApiTests#nothingIsRemoved,SignatureTableTests,StartupAdviceTests,TypedRecordTests</boot3.tests>
+		<boot3.tests>AdoptionStartupTests,SameResultsTests,ExecutableJarTests,ExistingBeansTests,NeighbourTests#topicsStay*,PayloadTests,ReleasedApiTests#nothingIsRemoved,SignatureTableTests,StartupAdviceTests,TypedRecordTests</boot3.tests>
 		<skipTests>true</skipTests>
 	</properties>
 
@@ -205,6 +205,14 @@
 				<skipTests>false</skipTests>
 				<groups />
 				<test.jvms>2</test.jvms>
+			</properties>
+		</profile>
+		<!-- The lowest line; add it to one of the other profiles -->
+		<profile>
+			<id>boot-3.4</id>
+			<properties>
+				<spring-boot.version>3.4.13</spring-boot.version>
+				<kafka.version>3.8.1</kafka.version>
 			</properties>
 		</profile>
 		<!-- All tests that are not slow, but for those of the engine that use test classes of Kafka 4, and those whose

@@ -30,7 +30,9 @@ jobs:
           - .ci/full long-brokers
           - .ci/full oldest-broker
           - .ci/full newest-jdk
+          - .ci/full boot-3.4
           - .ci/full boot-3.5
+          - .ci/full boot-4.0
           - .ci/full boot-4.1
           - .ci/full quick-start
           - .ci/full races
