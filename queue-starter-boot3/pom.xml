@@ -214,6 +214,14 @@
 				<spring-boot.version>3.4.13</spring-boot.version>
 				<kafka.version>3.8.1</kafka.version>
 			</properties>
+			<dependencies>
+				<!-- For Jackson 3 in the tests -->
+				<dependency>
+					<groupId>com.fasterxml.jackson.core</groupId>
+					<artifactId>jackson-annotations</artifactId>
+					<version>2.21</version>
+				</dependency>
+			</dependencies>
 		</profile>
 		<!-- All tests that are not slow, but for those of the engine that use test classes of Kafka 4, and those whose
 			application has classes of Spring Boot 4: .ci/full boot-3.5 -->

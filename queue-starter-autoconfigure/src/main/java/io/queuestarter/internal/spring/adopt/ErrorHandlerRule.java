@@ -195,7 +195,7 @@ final class ErrorHandlerRule {
 					&& (ignoresFunctionWithoutRetries() || backOff.start().nextBackOff() == BackOffExecution.STOP)) {
 				return BackOffExecution.STOP;
 			}
-			failed.attempts = (execution == null) ? failed.attempts : 0;
+			failed.attempts = (execution != null) ? 0 : failed.attempts;
 			execution = backOff.start();
 			// Those before a move to the side topic.
 			for (int used = 0; used < failed.attempts; used++) {

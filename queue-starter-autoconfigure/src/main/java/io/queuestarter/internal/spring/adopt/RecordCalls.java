@@ -152,8 +152,8 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		if (part instanceof DeserializationException error) {
 			throw error;
 		}
-		DeserializationException error = (part == null)
-				? SerializationUtils.getExceptionFromHeader(record, header, LOGGER) : null;
+		DeserializationException error = (part != null) ? null
+				: SerializationUtils.getExceptionFromHeader(record, header, LOGGER);
 		if (error != null) {
 			throw this.plain.decorate(error);
 		}
