@@ -84,6 +84,11 @@ final class AdoptedSettings {
 
 	/** Derives the rule for failures, and refuses keys that it would ignore. */
 	QueueSettings.Adopted resolve() {
+		if (this.listener.hasPattern()) {
+			// A pattern leaves out dead-letter topics, and must keep those of the
+			// application.
+			this.lookup.derive("dlq.topic", "{topic}-queue-dlq");
+		}
 		for (String key : List.of("retry.max-attempts", "retry.give-up-after", "retry.outage-for", "retry.dlq-for",
 				"retry.initial-interval", "retry.multiplier", "retry.max-interval")) {
 			if (followsErrorHandler() && this.lookup.isUnderId(key)) {

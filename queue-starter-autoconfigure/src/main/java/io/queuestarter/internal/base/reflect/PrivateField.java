@@ -67,6 +67,9 @@ public enum PrivateField {
 	CONTAINER_BATCH_INTERCEPTOR("kafka.listener.AbstractMessageListenerContainer", "batchInterceptor"),
 
 	/** Of an error handler. */
+	COMMITS_RECOVERED("kafka.listener.FailedRecordProcessor", "commitRecovered"),
+
+	/** Of an error handler. */
 	FAILURE_TRACKER("kafka.listener.FailedRecordProcessor", "failureTracker"),
 
 	/** Of the failure tracker. */

@@ -114,7 +114,7 @@ public final class ListenerDecisions {
 
 	/** Stops the queue, and leaves the record unsettled. */
 	public void stop(Attempt attempt, Throwable error) {
-		this.applier.answer(attempt, () -> {
+		this.applier.cutOff(attempt, () -> {
 			attempt.concluded(AttemptOutcome.CANCELLED, error);
 			this.applier.stop(attempt.delivery(), error);
 		});

@@ -5,6 +5,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -24,6 +27,8 @@ import org.springframework.util.ObjectUtils;
 
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.reflect.PrivateField;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.setting.QueueProperties;
 
 /**
  * Finds the reasons why a listener would not keep its results as a queue.
@@ -73,7 +78,7 @@ final class AdoptionObstacles {
 	@SuppressWarnings({ "deprecation", "removal" })
 	static List<String> ofContainer(PlainListener plain, boolean followsErrorHandler, List<PlainListener> all) {
 		ContainerProperties properties = plain.properties();
-		String errorHandler = followsErrorHandler ? ErrorHandlerRule.obstacleOf(plain.errorHandler()) : null;
+		String errorHandler = followsErrorHandler ? ErrorHandlerSettings.obstacleOf(plain.errorHandler()) : null;
 		List<String> twins = all.stream()
 			.filter((other) -> !other.equals(plain) && compete(plain, other))
 			.map(PlainListener::id)
@@ -95,6 +100,8 @@ final class AdoptionObstacles {
 					"It has subBatchPerPartition, and the batches of a queue mix partitions.")
 			.add(plain.takesBatch() && plain.acknowledgesEach(),
 					"It takes batches, and has asyncAcks or an asynchronous result.")
+			.add(plain.hasManualMode() && plain.registration().isAsync() && !plain.registration().declaresAsync(),
+					"It acknowledges by hand, and may return a future under another type; declare void, CompletableFuture or Mono.")
 			.add(plain.container().getClass() != ConcurrentMessageListenerContainer.class,
 					"Its factory builds a container of another class.")
 			.add(!(plain.adapter() instanceof AcknowledgingConsumerAwareMessageListener
@@ -102,6 +109,23 @@ final class AdoptionObstacles {
 					"Its container calls another kind of listener.")
 			.add(!twins.isEmpty(), "It shares its group and a topic with " + twins
 					+ ", so their dead letters and pauses would mix.").found;
+	}
+
+	/**
+	 * A listener of the application must not get dead letters that nobody has asked for.
+	 */
+	static List<String> ofDeadLetters(PlainListener plain, QueueSettings settings, List<Registration> all) {
+		QueueProperties.Dlq dlq = settings.properties().dlq();
+		Set<String> taken = plain.topics()
+			.stream()
+			.map((topic) -> dlq.topic().replace("{topic}", topic))
+			.filter((topic) -> all.stream()
+				.map((other) -> other.endpoint().getTopics())
+				.anyMatch((topics) -> topics != null && topics.contains(topic)))
+			.collect(Collectors.toCollection(TreeSet::new));
+		return new AdoptionObstacles().add(dlq.enabled() && settings.isDefault("dlq.topic") && !taken.isEmpty(),
+				"Its dead letters would go to " + taken + ", which the application consumes. Set "
+						+ AdoptionReport.prefixOf(plain.id()) + ".dlq.topic, to that name or another.").found;
 	}
 
 	private static boolean compete(PlainListener one, PlainListener other) {

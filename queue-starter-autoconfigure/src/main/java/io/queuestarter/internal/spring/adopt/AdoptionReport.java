@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.listener.adapter.AbstractFilteringMessageListener;
 
 import io.queuestarter.Ordering;
+import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.setting.QueueProperties;
 
@@ -77,6 +78,11 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 		parts.add("calls run on worker threads, and are interrupted after " + settings().timeout().toSeconds() + " s");
 		parts.add("offsets are committed every " + settings().ledger().commitInterval().toMillis() + " ms");
 		parts.add("the queue's meters and spans replace spring.kafka.listener");
+		add(parts, this.plain.topics().isEmpty(), "its pattern skips the dead letters and retries of queues");
+		add(parts,
+				PrivateField.FACTORY_CUSTOMIZER.of(this.plain.registration().factory()) != null
+						|| this.plain.registration().endpoint().getContainerPostProcessor() != null,
+				"start() and stop() only work on the container in the registry, not on the one that a customizer got");
 		add(parts, this.plain.properties().getCommitCallback() != null, "the commit callback is not called");
 		add(parts, this.queue.settings().retry().sideTopic() != null,
 				"records may wait in a side topic, so see the guide before you go back");

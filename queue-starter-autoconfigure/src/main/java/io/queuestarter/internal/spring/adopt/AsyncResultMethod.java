@@ -27,7 +27,8 @@ final class AsyncResultMethod extends InvocableHandlerMethod {
 		for (Object argument : providedArgs) {
 			if (argument instanceof ManualAcknowledgment call && result != null
 					&& AdapterUtils.isAsyncReply(result.getClass())) {
-				call.follow((result instanceof CompletableFuture<?> future) ? future : ((Mono<?>) result).toFuture());
+				call.follow((result instanceof CompletableFuture<?> future) ? future.toCompletableFuture()
+						: ((Mono<?>) result).toFuture());
 				return null;
 			}
 		}

@@ -13,6 +13,7 @@ import org.springframework.kafka.listener.BatchInterceptor;
 import org.springframework.kafka.listener.BatchMessageListener;
 import org.springframework.kafka.support.Acknowledgment;
 
+import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.handler.RecordInterception;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 
@@ -30,11 +31,14 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 
 	private final PendingResults results;
 
+	private final CallGuard guard;
+
 	private final boolean isManual;
 
 	BatchCalls(PlainListener plain, LaneEngine lane) {
 		this.plain = plain;
 		this.lane = lane;
+		this.guard = new CallGuard(plain, lane);
 		this.interceptor = Objects.requireNonNullElse((BatchInterceptor<Object, Object>) plain.interceptor(),
 				(records, consumer) -> records);
 		this.results = new PendingResults(plain, lane.decisions());
@@ -46,9 +50,13 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> work) {
 		return (records, acknowledgment, consumer) -> {
 			Consumer<?, ?> present = Objects.requireNonNull(consumer);
-			this.interceptor.setupThreadState(present);
+			HandlerCall call = (HandlerCall) Objects.requireNonNull(acknowledgment);
+			if (!this.guard.mayStart(call)) {
+				return;
+			}
+			this.guard.run(call, () -> this.interceptor.setupThreadState(present));
 			try {
-				work.onMessage(records, acknowledgment, present);
+				this.guard.run(call, () -> work.onMessage(records, acknowledgment, present));
 			}
 			finally {
 				RecordInterception.tell(() -> this.interceptor.clearThreadState(present));
@@ -61,11 +69,13 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 			@Nullable Consumer<?, ?> consumer) {
 		records.forEach(this.plain::addInfo);
 		Batch batch = new Batch(records, acknowledgment);
-		ManualAcknowledgment.Nack nack;
-		do {
-			nack = call(batch, (Consumer<Object, Object>) Objects.requireNonNull(consumer));
-		}
-		while (nack != null && new WorkerWait(batch.call(), this.lane).sleep(nack.delay()));
+		this.guard.run(batch.call(), () -> {
+			ManualAcknowledgment.Nack nack;
+			do {
+				nack = call(batch, (Consumer<Object, Object>) Objects.requireNonNull(consumer));
+			}
+			while (nack != null && new WorkerWait(batch.call(), this.lane).sleep(nack.delay()));
+		});
 	}
 
 	private ManualAcknowledgment.@Nullable Nack call(Batch batch, Consumer<Object, Object> consumer) {

@@ -45,13 +45,8 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 			TransactionGuard.allowHiddenRollback();
 		}
 		Batch batch = new Batch(records, acknowledgment);
-		try {
-			run(batch, Objects.requireNonNull(consumer),
-					() -> this.listener.onMessage(batch.list(), acknowledgment, consumer));
-		}
-		catch (Error ex) {
-			batch.call().attempts().forEach((attempt) -> this.lane.decisions().stop(attempt, ex));
-		}
+		run(batch, Objects.requireNonNull(consumer),
+				() -> this.listener.onMessage(batch.list(), acknowledgment, consumer));
 	}
 
 	private void run(Batch batch, Consumer<?, ?> consumer, Runnable call) {
@@ -142,7 +137,7 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 		catch (KafkaException ex) {
 			LOGGER.debug("The error handler was stopped, or has logged that its recoverer failed; the batch runs again",
 					ex);
-			return ErrorHandlerRule.AFTER_FAILED_RECOVERY;
+			return ErrorHandlerRule.LEAST_DELAY;
 		}
 		RuntimeException error = last.get();
 		if (error != null && isCutOff(batch)) {
@@ -151,7 +146,7 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 		if (error != null) {
 			batch.call()
 				.attempts()
-				.forEach((attempt) -> ErrorHandlerRule.end(attempt, error, this.rule.hasRecoverer(), calls.get(),
+				.forEach((attempt) -> this.rule.end(attempt, error, this.rule.hasRecoverer(), calls.get(),
 						this.lane.decisions()));
 		}
 		return null;

@@ -1,37 +1,27 @@
 package io.queuestarter.internal.spring.adopt;
 
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
-import java.util.stream.Stream;
+import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.CommonErrorHandler;
-import org.springframework.kafka.listener.CommonLoggingErrorHandler;
-import org.springframework.kafka.listener.ConsumerAwareRecordRecoverer;
-import org.springframework.kafka.listener.ContainerPausingBackOffHandler;
-import org.springframework.kafka.listener.DeadLetterPublishingRecoverer;
-import org.springframework.kafka.listener.DefaultBackOffHandler;
+import org.springframework.kafka.listener.ContainerProperties.AckMode;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.ErrorHandlingUtils;
 import org.springframework.kafka.listener.RetryListener;
 import org.springframework.kafka.support.serializer.DeserializationException;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 import org.springframework.util.backoff.BackOff;
 import org.springframework.util.backoff.BackOffExecution;
-import org.springframework.util.backoff.FixedBackOff;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.log.Errors;
@@ -52,79 +42,38 @@ final class ErrorHandlerRule {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ErrorHandlerRule.class);
 
-	private static final Set<String> DECIDING_METHODS = Set.of("handleOne", "handleRemaining", "handleBatch",
-			"handleBatchAndReturnRemaining", "handle", "doHandle");
-
-	/**
-	 * Spring Kafka needs a fetch for the next attempt. Without any delay, a broken
-	 * recoverer would keep a processor busy.
-	 */
-	static final Duration AFTER_FAILED_RECOVERY = Duration.ofMillis(100);
+	/** Without it, a broken recoverer or a nack would keep a processor busy. */
+	static final Duration LEAST_DELAY = Duration.ofMillis(100);
 
 	private final CommonErrorHandler handler;
 
-	private final Object tracker;
+	private final ErrorHandlerSettings settings;
 
-	/** Null if Spring Kafka would log and skip. */
-	private final @Nullable Object recoverer;
+	private final long fetchMillis;
+
+	private final int pollRecords;
+
+	/** Whether only a later acknowledgement commits a recovered record. */
+	private final boolean holdsRecovered;
 
 	private final Map<Delivery, FailedRecord> records = Collections.synchronizedMap(new WeakHashMap<>());
 
 	private final LogLimit failedRecoveries = new LogLimit(TimeSource.SYSTEM::nanoTime);
 
-	ErrorHandlerRule(CommonErrorHandler handler) {
-		this.handler = handler;
-		this.tracker = PrivateField.FAILURE_TRACKER.required(
-				(handler instanceof DefaultErrorHandler) ? handler : new DefaultErrorHandler(new FixedBackOff(0, 0)));
-		this.recoverer = recovererOf(this.tracker);
-		Stream
-			.of(PrivateField.BACK_OFF, PrivateField.BACK_OFF_FUNCTION, PrivateField.NO_RETRIES,
-					PrivateField.RETRY_LISTENERS, PrivateField.RESETS_ON_OTHER_EXCEPTION,
-					PrivateField.RESETS_ON_FAILED_RECOVERY)
-			.forEach((field) -> field.required(this.tracker));
+	ErrorHandlerRule(PlainListener plain) {
+		this.handler = plain.errorHandler();
+		this.settings = new ErrorHandlerSettings(this.handler);
+		this.fetchMillis = this.handler.seeksAfterHandling() ? plain.number(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG)
+				: 0;
+		this.pollRecords = plain.number(ConsumerConfig.MAX_POLL_RECORDS_CONFIG);
+		boolean isImmediate = plain.properties().getAckMode() == AckMode.MANUAL_IMMEDIATE && !plain.takesBatch();
+		this.holdsRecovered = this.settings.hasRecoverer() && plain.hasManualMode() && !plain.acknowledgesEach()
+				&& !(isImmediate ? (Boolean) PrivateField.COMMITS_RECOVERED.required(this.handler)
+						: this.handler.isAckAfterHandle());
 	}
 
-	/**
-	 * The tracker wraps a simple recoverer in a lambda. Its default is a lambda that
-	 * captures the tracker.
-	 */
-	private static @Nullable Object recovererOf(Object tracker) {
-		Object recoverer = PrivateField.RECOVERER.required(tracker);
-		if (recoverer.getClass().getNestHost() != tracker.getClass()) {
-			return recoverer;
-		}
-		List<Object> captured = PrivateField.capturedBy(recoverer);
-		return captured.contains(tracker) ? null
-				: captured.stream()
-					.filter(BiConsumer.class::isInstance)
-					.findAny()
-					.orElseThrow(PrivateField.RECOVERER::missing);
-	}
-
-	/** Why a handler cannot be followed, or null. */
-	static @Nullable String obstacleOf(CommonErrorHandler handler) {
-		Class<?> type = ClassUtils.getUserClass(handler);
-		if (type == CommonLoggingErrorHandler.class) {
-			return null;
-		}
-		if (!(handler instanceof DefaultErrorHandler)) {
-			return ClassUtils.getShortName(type) + " is no DefaultErrorHandler";
-		}
-		for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
-			if (DECIDING_METHODS.contains(method.getName())
-					&& !method.getDeclaringClass().isAssignableFrom(DefaultErrorHandler.class) && ReflectionUtils
-						.findMethod(DefaultErrorHandler.class, method.getName(), method.getParameterTypes()) != null) {
-				return ClassUtils.getShortName(type) + " overrides " + method.getName();
-			}
-		}
-		ErrorHandlerRule rule = new ErrorHandlerRule(handler);
-		Class<?> waiting = PrivateField.BACK_OFF_HANDLER.required(rule.tracker).getClass();
-		if (waiting != DefaultBackOffHandler.class && waiting != ContainerPausingBackOffHandler.class) {
-			return "it has a BackOffHandler of its own";
-		}
-		return (rule.recoverer instanceof ConsumerAwareRecordRecoverer
-				&& !(rule.recoverer instanceof DeadLetterPublishingRecoverer)) ? "its recoverer takes the Consumer"
-						: null;
+	List<RetryListener> listeners() {
+		return this.settings.listeners();
 	}
 
 	CommonErrorHandler handler() {
@@ -132,7 +81,7 @@ final class ErrorHandlerRule {
 	}
 
 	boolean hasRecoverer() {
-		return this.recoverer != null;
+		return this.settings.hasRecoverer();
 	}
 
 	/** The value of the header {@code kafka_deliveryAttempt}. */
@@ -141,20 +90,18 @@ final class ErrorHandlerRule {
 		return 1 + ((failed != null) ? failed.attempts : delivery.history().attempts());
 	}
 
-	@SuppressWarnings("unchecked")
-	List<RetryListener> listeners() {
-		return (List<RetryListener>) PrivateField.RETRY_LISTENERS.required(this.tracker);
-	}
-
 	/** Returns the delay before the next call, or null if the record has ended. */
 	@Nullable Duration handle(Attempt attempt, ConsumerRecord<?, ?> record, Exception error, Consumer<?, ?> consumer,
 			ListenerDecisions decisions) {
 		FailedRecord failed = this.records.computeIfAbsent(attempt.delivery(),
-				(delivery) -> new FailedRecord(delivery.history().attempts()));
+				(delivery) -> new FailedRecord(delivery.history().attempts(),
+						new RefetchDelay(this.fetchMillis, this.pollRecords)));
 		try {
 			long delay = nextDelay(failed, record, error);
 			if (delay != BackOffExecution.STOP) {
-				return Duration.ofMillis(delay);
+				long lag = consumer.currentLag(attempt.delivery().range().partition()).orElse(0);
+				return Duration.ofMillis(Math.max(delay,
+						failed.refetch.nextMillis(lag, TimeUnit.NANOSECONDS.toMillis(attempt.startedNanos()))));
 			}
 			end(attempt, error, recover(failed, record, error, consumer), failed.attempts, decisions);
 			return null;
@@ -162,16 +109,19 @@ final class ErrorHandlerRule {
 		catch (RuntimeException ex) {
 			this.failedRecoveries.warn(LOGGER, "The error handler failed for {} with {}; the record runs again",
 					attempt.toString(), Errors.describe(ex));
-			return AFTER_FAILED_RECOVERY;
+			return LEAST_DELAY;
 		}
 	}
 
 	/**
 	 * Settles a record that the error handler is done with, or keeps it as a dead letter.
 	 */
-	static void end(Attempt attempt, Exception error, boolean isRecovered, int calls, ListenerDecisions decisions) {
+	void end(Attempt attempt, Exception error, boolean isRecovered, int calls, ListenerDecisions decisions) {
 		Throwable cause = Failures.unwrap(error);
 		if (isRecovered) {
+			if (this.holdsRecovered) {
+				attempt.delivery().range().ranges().unacknowledged().add(attempt.delivery().offset());
+			}
 			decisions.recovered(attempt, error);
 		}
 		else if (calls > 1) {
@@ -188,11 +138,12 @@ final class ErrorHandlerRule {
 	private long nextDelay(FailedRecord failed, ConsumerRecord<?, ?> record, Exception error) {
 		Exception cause = Objects.requireNonNull(ErrorHandlingUtils.findRootCause(error));
 		BackOffExecution execution = failed.execution;
-		if (execution == null
-				|| (isSet(PrivateField.RESETS_ON_OTHER_EXCEPTION) && !cause.getClass().isAssignableFrom(failed.last))) {
-			BackOff backOff = backOffOf(record, cause);
-			if (execution == null && isSet(PrivateField.NO_RETRIES)
-					&& (ignoresFunctionWithoutRetries() || backOff.start().nextBackOff() == BackOffExecution.STOP)) {
+		if (execution == null || (this.settings.isSet(PrivateField.RESETS_ON_OTHER_EXCEPTION)
+				&& !cause.getClass().isAssignableFrom(failed.last))) {
+			BackOff backOff = this.settings.backOffOf(record, cause);
+			if (execution == null && this.settings.isSet(PrivateField.NO_RETRIES)
+					&& (this.settings.ignoresFunctionWithoutRetries()
+							|| backOff.start().nextBackOff() == BackOffExecution.STOP)) {
 				return BackOffExecution.STOP;
 			}
 			failed.attempts = (execution != null) ? 0 : failed.attempts;
@@ -209,38 +160,20 @@ final class ErrorHandlerRule {
 		return execution.nextBackOff();
 	}
 
-	/** The versions of Spring Kafka that ask the function then have this method. */
-	private boolean ignoresFunctionWithoutRetries() {
-		return !ClassUtils.hasAtLeastOneMethodWithName(this.tracker.getClass(), "isRetrying");
-	}
-
-	/** The function also knows the fatal exceptions. */
-	@SuppressWarnings("unchecked")
-	private BackOff backOffOf(ConsumerRecord<?, ?> record, Exception cause) {
-		var function = (BiFunction<ConsumerRecord<?, ?>, Exception, @Nullable BackOff>) PrivateField.BACK_OFF_FUNCTION
-			.required(this.tracker);
-		return Objects.requireNonNullElse(function.apply(record, cause),
-				(BackOff) PrivateField.BACK_OFF.required(this.tracker));
-	}
-
 	/** Returns false where Spring Kafka would skip the record. */
 	private boolean recover(FailedRecord failed, ConsumerRecord<?, ?> record, Exception error,
 			Consumer<?, ?> consumer) {
 		try {
-			if (hasRecoverer()) {
-				((ConsumerAwareRecordRecoverer) PrivateField.RECOVERER.required(this.tracker)).accept(record, consumer,
-						error);
-			}
+			this.settings.recover(record, consumer, error);
 			listeners().forEach((listener) -> listener.recovered(record, error));
 			return hasRecoverer();
 		}
 		catch (RuntimeException ex) {
 			listeners().forEach((listener) -> listener.recoveryFailed(record, error, ex));
-			PrivateField most = PrivateField.MAX_RECOVERY_FAILURES;
-			if (most.find().isPresent() && ++failed.recoveries >= (Integer) most.required(this.tracker)) {
+			if (++failed.recoveries >= this.settings.maxRecoveryFailures()) {
 				return false;
 			}
-			if (isSet(PrivateField.RESETS_ON_FAILED_RECOVERY)) {
+			if (this.settings.isSet(PrivateField.RESETS_ON_FAILED_RECOVERY)) {
 				failed.execution = null;
 				failed.attempts = 0;
 			}
@@ -248,12 +181,10 @@ final class ErrorHandlerRule {
 		}
 	}
 
-	private boolean isSet(PrivateField flag) {
-		return (Boolean) flag.required(this.tracker);
-	}
-
 	/** Used by one attempt at a time. It must not refer to its key in the weak map. */
 	private static final class FailedRecord {
+
+		private final RefetchDelay refetch;
 
 		private @Nullable BackOffExecution execution;
 
@@ -263,7 +194,8 @@ final class ErrorHandlerRule {
 
 		private int recoveries;
 
-		FailedRecord(int attempts) {
+		FailedRecord(int attempts, RefetchDelay refetch) {
+			this.refetch = refetch;
 			this.attempts = attempts;
 		}
 

@@ -83,12 +83,12 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		changed.sort(Comparator.comparing((each) -> !(each.factory() instanceof QueueListenerContainerFactory)));
 		changed.replaceAll((each) -> {
 			String id = named.get(each);
-			return (id != null && this.wanted.includes(id, this.ids)) ? prepare(id, each) : each;
+			return (id != null && this.wanted.includes(id, this.ids)) ? prepare(id, each, all) : each;
 		});
 		return changed;
 	}
 
-	private Registration prepare(String id, Registration listener) {
+	private Registration prepare(String id, Registration listener, List<Registration> all) {
 		List<String> obstacles = AdoptionObstacles.ofMethod(listener, Collections.frequency(this.ids, id) == 1);
 		if (!obstacles.isEmpty()) {
 			leavePlain(id, listener, obstacles);
@@ -105,18 +105,21 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 				(ConcurrentMessageListenerContainer<?, ?>) listener.factory()
 					.createListenerContainer(listener.endpoint()));
 		this.candidates.add(plain);
-		return new Registration(listener.endpoint(), new SuppliedContainerFactory(() -> adopt(plain)));
+		return new Registration(listener.endpoint(), new SuppliedContainerFactory(() -> adopt(plain, all)));
 	}
 
-	private ConcurrentMessageListenerContainer<?, ?> adopt(PlainListener plain) {
+	private ConcurrentMessageListenerContainer<?, ?> adopt(PlainListener plain, List<Registration> all) {
 		QueueListenerContainerFactory queues = this.context.getBean(QueueListener.CONTAINER_FACTORY,
 				QueueListenerContainerFactory.class);
 		QueueDefinition definition = plain.definition();
 		QueueSettings settings = queues.builder().settingsOf(definition);
 		boolean followsErrorHandler = settings.properties().retry().rule() == QueueProperties.RetryRule.ERROR_HANDLER;
 		List<String> obstacles = AdoptionObstacles.ofContainer(plain, followsErrorHandler, this.candidates);
+		ErrorHandlerRule rule = (followsErrorHandler && obstacles.isEmpty()) ? new ErrorHandlerRule(plain) : null;
+		if (rule != null && !rule.hasRecoverer()) {
+			obstacles = AdoptionObstacles.ofDeadLetters(plain, settings, all);
+		}
 		if (obstacles.isEmpty()) {
-			ErrorHandlerRule rule = followsErrorHandler ? new ErrorHandlerRule(plain.errorHandler()) : null;
 			try {
 				return queues.builder()
 					.adopt(definition, settings, plain.subscription(), plain.consumers(),

@@ -2,6 +2,7 @@ package io.queuestarter.internal.spring.adopt;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -80,7 +81,8 @@ final class ManualAcknowledgment implements Acknowledgment {
 				"Only the listener's own call may use nack()");
 		Assert.state(!this.isIndividual, "nack() does not work with asyncAcks or an asynchronous result");
 		Assert.isTrue(!sleep.isNegative(), "'sleep' must not be negative");
-		this.nack = new Nack(Objects.checkIndex(index, this.attempts.size()), sleep);
+		this.nack = new Nack(Objects.checkIndex(index, this.attempts.size()),
+				Collections.max(List.of(sleep, ErrorHandlerRule.LEAST_DELAY)));
 	}
 
 	@Override

@@ -125,8 +125,9 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 	QueueDefinition definition() {
 		return new QueueDefinition(this.id, AnnotationUtils.synthesizeAnnotation(QueueListener.class),
 				this.registration.methods(), this.registration.isClass() ? this.registration.type() : null, null,
-				new AdoptedListener(Objects.toString(this.container.getGroupId(), ""), this.container.getConcurrency(),
-						takesBatch(), number(ConsumerConfig.MAX_POLL_RECORDS_CONFIG),
+				new AdoptedListener(Objects.toString(this.container.getGroupId(), ""),
+						properties().getTopicPattern() != null, this.container.getConcurrency(), takesBatch(),
+						number(ConsumerConfig.MAX_POLL_RECORDS_CONFIG),
 						Duration.ofMillis(number(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG))));
 	}
 
@@ -174,6 +175,7 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 		to.setGroupId(queue.group());
 		to.setKafkaConsumerProperties(overrides());
 		to.setClientId(from.getClientId());
+		to.setShutdownTimeout(from.getShutdownTimeout());
 		to.setPollTimeout(from.getPollTimeout());
 		to.setMissingTopicsFatal(from.isMissingTopicsFatal());
 		to.setIdleBeforeDataMultiplier(from.getIdleBeforeDataMultiplier());

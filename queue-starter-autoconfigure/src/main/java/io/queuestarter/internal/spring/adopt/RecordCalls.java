@@ -45,6 +45,8 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 
 	private final PendingResults results;
 
+	private final CallGuard guard;
+
 	private final boolean isManual;
 
 	private final boolean acknowledgesEach;
@@ -58,6 +60,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		this.plain = plain;
 		this.rule = rule;
 		this.lane = lane;
+		this.guard = new CallGuard(plain, lane);
 		this.adapter = (AcknowledgingConsumerAwareMessageListener<Object, Object>) plain.adapter();
 		this.interception = new RecordInterception((RecordInterceptor<Object, Object>) plain.interceptor());
 		this.results = new PendingResults(plain, lane.decisions());
@@ -83,6 +86,9 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 			failed(attempt, record, this.plain.decorate(failure), consumer);
 			return;
 		}
+		if (!this.guard.mayStart(attempt)) {
+			return;
+		}
 		if (this.acknowledgesEach && this.results.isFull()
 				&& !new WorkerWait(attempt, this.lane).until(() -> !this.results.isFull())) {
 			return;
@@ -90,20 +96,19 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		if (this.rule != null && this.lane.settings().inbox() == null) {
 			TransactionGuard.allowHiddenRollback();
 		}
-		this.interception.withThreadState(record, consumer, () -> {
-			try {
-				this.interception.reporting(record, consumer, () -> this.guarded.onMessage(record, attempt, consumer));
-			}
-			catch (RuntimeException ex) {
-				failed(attempt, record, ex, consumer);
-			}
-			catch (Error ex) {
-				if (this.rule == null) {
-					throw ex;
-				}
-				this.lane.decisions().stop(attempt, ex);
-			}
-		});
+		this.guard.run(attempt, () -> this.interception.withThreadState(record, consumer,
+				() -> callOrHandle(record, attempt, consumer)));
+	}
+
+	private void callOrHandle(ConsumerRecord<Object, Object> record, Attempt attempt,
+			Consumer<Object, Object> consumer) {
+		try {
+			this.guard.run(attempt, () -> this.interception.reporting(record, consumer,
+					() -> this.guarded.onMessage(record, attempt, consumer)));
+		}
+		catch (RuntimeException ex) {
+			failed(attempt, record, ex, consumer);
+		}
 	}
 
 	private void addHeaders(ConsumerRecord<?, ?> record, Attempt attempt) {

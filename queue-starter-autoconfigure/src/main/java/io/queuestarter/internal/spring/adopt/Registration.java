@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 import org.springframework.aop.framework.AopProxyUtils;
@@ -66,8 +67,18 @@ record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactor
 			.anyMatch(parameter::isAssignableFrom);
 	}
 
-	/** Whether Spring Kafka would await what a method returns. */
+	/**
+	 * Whether a method may return a future or a {@code Mono}, whatever type it declares.
+	 */
 	boolean isAsync() {
+		return declaresAsync() || methods().stream()
+			.map(Method::getReturnType)
+			.anyMatch((type) -> type.isAssignableFrom(CompletableFuture.class)
+					|| type.getName().matches("org.reactivestreams.Publisher|reactor.core.CorePublisher"));
+	}
+
+	/** Whether Spring Kafka acknowledges a record by its result. */
+	boolean declaresAsync() {
 		return methods().stream()
 			.anyMatch((method) -> AdapterUtils.isAsyncReply(method.getReturnType())
 					|| KotlinDetector.isSuspendingFunction(method));

@@ -102,8 +102,12 @@ final class QueueMessageListenerContainer extends ConcurrentMessageListenerConta
 		properties.setKafkaAwareTransactionManager(null);
 		properties.setMicrometerEnabled(false);
 		properties.setObservationEnabled(false);
-		properties.setShutdownTimeout(
-				this.queue.settings().properties().shutdown().drainTimeout().plus(CLOSE_MARGIN).toMillis());
+		// An adopted listener may stop its own container, and must not wait for its own
+		// drain.
+		if (this.queue.settings().adopted() == null) {
+			properties.setShutdownTimeout(
+					this.queue.settings().properties().shutdown().drainTimeout().plus(CLOSE_MARGIN).toMillis());
+		}
 		if (properties.getAuthExceptionRetryInterval() == null) {
 			properties.setAuthExceptionRetryInterval(AUTHORIZATION_PAUSE);
 		}

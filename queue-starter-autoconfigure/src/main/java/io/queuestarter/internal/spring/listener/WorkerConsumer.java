@@ -5,7 +5,9 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -40,9 +42,10 @@ record WorkerConsumer(Queue queue) implements InvocationHandler {
 			case "partitionsFor" -> partitionsOf((String) args[0]);
 			case "assignment" ->
 				this.queue.partitions().stream().map(PartitionView::partition).collect(Collectors.toSet());
-			default -> throw new UnsupportedOperationException("Handlers of queue '" + this.queue.id()
-					+ "' run outside the consumer thread and must not use the consumer, but " + method.getName()
-					+ " was called");
+			case "subscription" -> Set.copyOf(this.queue.topics().sources());
+			case "currentLag" -> viewsOf(args[0]).mapToLong(PartitionView::lag).filter((lag) -> lag >= 0).findAny();
+			case "position" -> viewsOf(args[0]).mapToLong(PartitionView::next).findAny().orElse(-1);
+			default -> throw new ConsumerUseException(this.queue.id(), method.getName());
 		};
 	}
 
@@ -57,6 +60,10 @@ record WorkerConsumer(Queue queue) implements InvocationHandler {
 			.flatMap((state) -> state.partitions().stream())
 			.map((partition) -> new PartitionInfo(topic, partition.partition(), null, new Node[0], new Node[0]))
 			.toList();
+	}
+
+	private Stream<PartitionView> viewsOf(Object partition) {
+		return this.queue.partitions().stream().filter((view) -> view.partition().equals(partition));
 	}
 
 }

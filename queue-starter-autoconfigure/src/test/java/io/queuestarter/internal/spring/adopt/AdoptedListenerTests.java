@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -13,15 +14,19 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.BeanUtils;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.KafkaTemplate;
@@ -262,6 +267,114 @@ class AdoptedListenerTests {
 		assertThat(committed()).isNotPositive();
 	}
 
+	@ParameterizedTest
+	@ValueSource(classes = { Listeners.OfMono.class, Listeners.OfStage.class })
+	void failedResultIsRecoveredWhateverItsDeclaredType(Class<Listeners.Base> style) {
+		Listeners.Base listener = listener(BeanUtils.instantiateClass(style));
+		recoverAfter(listener, 0, 1);
+		send("fails", "fine");
+
+		runUntilCommit(listener, 2);
+
+		assertThat(this.calls).containsExactlyInAnyOrder("fails", "fails", "fine");
+		assertThat(this.recovered).containsExactly("fails");
+	}
+
+	@Test
+	void defaultBackOffOutlastsAShortOutageOnAQuietTopic() {
+		List<Long> starts = new CopyOnWriteArrayList<>();
+		Listeners.Base listener = new Listeners.OfPayload().on(this.topic, this.topic, (values, none) -> {
+			starts.add(System.nanoTime());
+			Assert.state(System.nanoTime() - starts.get(0) > TimeUnit.SECONDS.toNanos(2), "down");
+			this.calls.addAll(values);
+		});
+		listener.factory.getConsumerFactory().removeConfig("fetch.max.wait.ms");
+		send("a", "b", "c");
+
+		runUntilCommit(listener, 3);
+
+		assertThat(this.calls).containsExactly("a", "b", "c");
+	}
+
+	@Test
+	void interceptorThatNeedsTheConsumerStopsTheQueueBeforeARecordIsGivenUp() {
+		Listeners.Base listener = listener(new Listeners.OfPayload());
+		recoverAfter(listener, 0, 0);
+		listener.factory.setRecordInterceptor((record, consumer) -> {
+			consumer.position(new TopicPartition(record.topic(), record.partition()));
+			if (record.offset() > 0) {
+				consumer.commitSync();
+			}
+			return record;
+		});
+		send("a", "b", "c");
+
+		try (QueueApp app = app(listener).start()) {
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(app.queue(this.topic).failure()).hasMessageContainingAll("commitSync",
+						"kafka-queue.adopt"));
+			awaitCommit(1);
+		}
+		assertThat(this.recovered).isEmpty();
+	}
+
+	@Test
+	void recovererPausesTheContainerOfItsCustomizer() {
+		Listeners.Base listener = listener(new Listeners.OfPayload());
+		AtomicReference<MessageListenerContainer> customized = new AtomicReference<>();
+		listener.factory.setContainerCustomizer(customized::set);
+		listener.factory.setCommonErrorHandler(
+				new DefaultErrorHandler((record, error) -> customized.get().pause(), new FixedBackOff(0, 0)));
+		send("fails", "next");
+
+		try (QueueApp app = app(listener).start()) {
+			awaitCommit(1);
+			assertThat(this.calls).containsExactly("fails");
+			customized.get().resume();
+			awaitProcessed(app, 1);
+		}
+	}
+
+	@Test
+	void listenerThatStopsItsOwnContainerFinishesItsRecord() {
+		CompletableFuture<QueueApp> own = new CompletableFuture<>();
+		Listeners.Base listener = new Listeners.OfPayload().on(this.topic, this.topic,
+				(values, none) -> container(own.get()).stop());
+		listener.factory.getContainerProperties().setShutdownTimeout(500);
+		send("end");
+
+		try (QueueApp app = app(listener).start()) {
+			own.complete(app);
+			awaitCommit(1);
+		}
+	}
+
+	@Test
+	void batchThatSetsItsInterruptFlagIsRetriedAndRecovered() {
+		Listeners.Base listener = new Listeners.OfList().on(this.topic, this.topic, (values, none) -> {
+			this.calls.addAll(values);
+			Thread.currentThread().interrupt();
+			throw new IllegalStateException();
+		});
+		recoverAfter(listener, 10, 1);
+		send("a");
+
+		runUntilCommit(listener, 1);
+
+		assertThat(this.calls).hasSize(2);
+		assertThat(this.recovered).containsExactly("a");
+	}
+
+	@Test
+	void patternKeepsTheApplicationsOwnDeadLetterTopic() {
+		Broker.createTopic(this.topic + "-dlq", 1, Map.of());
+		Broker.send(this.topic + "-dlq", null, "old letter");
+
+		try (QueueApp app = app(listener(new Listeners.OfPattern())).start()) {
+			awaitProcessed(app, 1);
+		}
+	}
+
 	@Test
 	void twoInstancesAdoptAndGoBackUnderTraffic() throws Exception {
 		List<Integer> seen = Collections.synchronizedList(new ArrayList<>());
@@ -351,6 +464,13 @@ class AdoptedListenerTests {
 	private void awaitWaiting(QueueApp app, WaitReason reason, int count) {
 		QueueApp.eventually()
 			.untilAsserted(() -> assertThat(app.queue(this.topic).waiting()).containsEntry(reason, count));
+	}
+
+	private void runUntilCommit(Listeners.Base listener, long offset) {
+		try (QueueApp app = app(listener).start()) {
+			awaitCommit(offset);
+			assertThat(app.queue(this.topic).deadLetters().published()).isZero();
+		}
 	}
 
 }

@@ -136,8 +136,7 @@ class AdoptionStartupTests {
 				Arguments.of(InTransaction.class, "Kafka transaction"),
 				Arguments.of(Stopping.class, "retry.rule to queue"),
 				Arguments.of(Overriding.class, "overrides handleRemaining"),
-				Arguments.of(Twins.class, "shares its group"),
-				Arguments.of(OwnLetters.class, "also writes its dead letters"));
+				Arguments.of(Twins.class, "shares its group"), Arguments.of(OwnLetters.class, "billing.dlq.topic"));
 	}
 
 	@ParameterizedTest

@@ -50,7 +50,7 @@ final class DrawnListener implements RecordInterceptor<String, String>, RetryLis
 
 	private final boolean namesFailures;
 
-	private boolean hasRecoverer;
+	boolean hasRecoverer;
 
 	private final Map<String, Integer> counts = new ConcurrentHashMap<>();
 
@@ -100,6 +100,10 @@ final class DrawnListener implements RecordInterceptor<String, String>, RetryLis
 		DefaultErrorHandler handler = new DefaultErrorHandler(this.hasRecoverer ? this::recover : null,
 				new FixedBackOff(5, this.random.nextInt(4)));
 		handler.setRetryListeners(this);
+		handler.setCommitRecovered(draws("commits recovered"));
+		if (this.bean instanceof Listeners.OfRecord) {
+			handler.setAckAfterHandle(draws("acknowledges after handling"));
+		}
 		if (draws("fatal")) {
 			handler.addNotRetryableExceptions(IllegalArgumentException.class);
 		}

@@ -1,9 +1,11 @@
 package io.queuestarter.internal.spring.adopt;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.StreamSupport;
 
@@ -23,6 +25,7 @@ import org.springframework.kafka.support.serializer.ErrorHandlingDeserializer;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.util.Assert;
+import reactor.core.publisher.Mono;
 
 import io.queuestarter.testkit.Broker;
 
@@ -182,6 +185,41 @@ public final class Listeners {
 			this.results.add(result);
 			this.code.run(List.of(value), null);
 			return result;
+		}
+
+	}
+
+	static class OfMono extends Base {
+
+		@KafkaListener(id = "#{__listener.id}", topics = "#{__listener.topic}",
+				containerFactory = "#{__listener.factory}")
+		Mono<Boolean> listen(String value) {
+			return Mono.delay(Duration.ofMillis(1)).then(Mono.fromCallable(() -> {
+				this.code.run(List.of(value), null);
+				return true;
+			}));
+		}
+
+	}
+
+	static class OfStage extends Base {
+
+		@KafkaListener(id = "#{__listener.id}", topics = "#{__listener.topic}",
+				containerFactory = "#{__listener.factory}")
+		CompletionStage<?> listen(String value) {
+			OfMono mono = new OfMono();
+			mono.code = this.code;
+			return mono.listen(value).toFuture().minimalCompletionStage();
+		}
+
+	}
+
+	static class OfPattern extends Base {
+
+		@KafkaListener(id = "#{__listener.id}", topicPattern = "#{__listener.topic}(-.*)?",
+				containerFactory = "#{__listener.factory}")
+		void listen(String value) throws Exception {
+			this.code.run(List.of(value), null);
 		}
 
 	}

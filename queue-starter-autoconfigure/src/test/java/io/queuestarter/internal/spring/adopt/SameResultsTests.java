@@ -74,11 +74,13 @@ class SameResultsTests {
 		String topic = Broker.newTopic("drawn", 2);
 		Pair pair = new Pair(new DrawnListener(seed, topic, topic + "-plain"),
 				new DrawnListener(seed, topic, topic + "-adopted"));
+		// A dead letter is committed where a skipped record may not be.
+		String last = (pair.plain.hasRecoverer && random.nextBoolean()) ? "always" : "silent";
 		Broker.sendAll(IntStream.range(0, pair.partitions() * RECORDS).mapToObj((number) -> {
 			int offset = number % RECORDS;
 			String drawn = random.nextBoolean() ? "fine" : BEHAVIOURS.get(random.nextInt(BEHAVIOURS.size()));
 			byte[] value = Broker.bytes(number / RECORDS + "/" + offset + "/"
-					+ ((offset == RECORDS - 1) ? "silent" : (offset == RECORDS - 2) ? "fine" : drawn));
+					+ ((offset == RECORDS - 1) ? last : (offset == RECORDS - 2) ? "fine" : drawn));
 			return new ProducerRecord<>(topic, number / RECORDS, value, value);
 		}));
 		return pair;

@@ -1,0 +1,135 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.listener.CommonErrorHandler;
+import org.springframework.kafka.listener.CommonLoggingErrorHandler;
+import org.springframework.kafka.listener.ConsumerAwareRecordRecoverer;
+import org.springframework.kafka.listener.ContainerPausingBackOffHandler;
+import org.springframework.kafka.listener.DeadLetterPublishingRecoverer;
+import org.springframework.kafka.listener.DefaultBackOffHandler;
+import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.kafka.listener.RetryListener;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+import org.springframework.util.backoff.BackOff;
+import org.springframework.util.backoff.FixedBackOff;
+
+import io.queuestarter.internal.base.reflect.PrivateField;
+
+/**
+ * Reads how a {@link DefaultErrorHandler} is set up. <em>Thread-safe.</em>
+ */
+final class ErrorHandlerSettings {
+
+	private static final Set<String> DECIDING_METHODS = Set.of("handleOne", "handleRemaining", "handleBatch",
+			"handleBatchAndReturnRemaining", "handleOtherException", "handle", "doHandle");
+
+	private final Object tracker;
+
+	/** Null if Spring Kafka would log and skip. */
+	private final @Nullable Object recoverer;
+
+	ErrorHandlerSettings(CommonErrorHandler handler) {
+		this.tracker = PrivateField.FAILURE_TRACKER.required(
+				(handler instanceof DefaultErrorHandler) ? handler : new DefaultErrorHandler(new FixedBackOff(0, 0)));
+		this.recoverer = recovererOf(this.tracker);
+		Stream
+			.of(PrivateField.BACK_OFF, PrivateField.BACK_OFF_FUNCTION, PrivateField.NO_RETRIES,
+					PrivateField.RETRY_LISTENERS, PrivateField.RESETS_ON_OTHER_EXCEPTION,
+					PrivateField.RESETS_ON_FAILED_RECOVERY)
+			.forEach((field) -> field.required(this.tracker));
+	}
+
+	/**
+	 * The tracker wraps a simple recoverer in a lambda. Its default is a lambda that
+	 * captures the tracker.
+	 */
+	private static @Nullable Object recovererOf(Object tracker) {
+		Object recoverer = PrivateField.RECOVERER.required(tracker);
+		if (recoverer.getClass().getNestHost() != tracker.getClass()) {
+			return recoverer;
+		}
+		List<Object> captured = PrivateField.capturedBy(recoverer);
+		return captured.contains(tracker) ? null
+				: captured.stream()
+					.filter(BiConsumer.class::isInstance)
+					.findAny()
+					.orElseThrow(PrivateField.RECOVERER::missing);
+	}
+
+	/** Why a handler cannot be followed, or null. */
+	static @Nullable String obstacleOf(CommonErrorHandler handler) {
+		Class<?> type = ClassUtils.getUserClass(handler);
+		if (type == CommonLoggingErrorHandler.class) {
+			return null;
+		}
+		if (!(handler instanceof DefaultErrorHandler)) {
+			return ClassUtils.getShortName(type) + " is no DefaultErrorHandler";
+		}
+		for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
+			if (DECIDING_METHODS.contains(method.getName())
+					&& !method.getDeclaringClass().isAssignableFrom(DefaultErrorHandler.class) && ReflectionUtils
+						.findMethod(DefaultErrorHandler.class, method.getName(), method.getParameterTypes()) != null) {
+				return ClassUtils.getShortName(type) + " overrides " + method.getName();
+			}
+		}
+		ErrorHandlerSettings settings = new ErrorHandlerSettings(handler);
+		Class<?> waiting = PrivateField.BACK_OFF_HANDLER.required(settings.tracker).getClass();
+		if (waiting != DefaultBackOffHandler.class && waiting != ContainerPausingBackOffHandler.class) {
+			return "it has a BackOffHandler of its own";
+		}
+		return (settings.recoverer instanceof ConsumerAwareRecordRecoverer
+				&& !(settings.recoverer instanceof DeadLetterPublishingRecoverer)) ? "its recoverer takes the Consumer"
+						: null;
+	}
+
+	boolean hasRecoverer() {
+		return this.recoverer != null;
+	}
+
+	void recover(ConsumerRecord<?, ?> record, Consumer<?, ?> consumer, Exception error) {
+		if (hasRecoverer()) {
+			((ConsumerAwareRecordRecoverer) PrivateField.RECOVERER.required(this.tracker)).accept(record, consumer,
+					error);
+		}
+	}
+
+	int maxRecoveryFailures() {
+		PrivateField most = PrivateField.MAX_RECOVERY_FAILURES;
+		return most.find().isPresent() ? (Integer) most.required(this.tracker) : Integer.MAX_VALUE;
+	}
+
+	@SuppressWarnings("unchecked")
+	List<RetryListener> listeners() {
+		return (List<RetryListener>) PrivateField.RETRY_LISTENERS.required(this.tracker);
+	}
+
+	/** The versions of Spring Kafka that ask the function then have this method. */
+	boolean ignoresFunctionWithoutRetries() {
+		return !ClassUtils.hasAtLeastOneMethodWithName(this.tracker.getClass(), "isRetrying");
+	}
+
+	/** The function also knows the fatal exceptions. */
+	@SuppressWarnings("unchecked")
+	BackOff backOffOf(ConsumerRecord<?, ?> record, Exception cause) {
+		var function = (BiFunction<ConsumerRecord<?, ?>, Exception, @Nullable BackOff>) PrivateField.BACK_OFF_FUNCTION
+			.required(this.tracker);
+		return Objects.requireNonNullElse(function.apply(record, cause),
+				(BackOff) PrivateField.BACK_OFF.required(this.tracker));
+	}
+
+	boolean isSet(PrivateField flag) {
+		return (Boolean) flag.required(this.tracker);
+	}
+
+}

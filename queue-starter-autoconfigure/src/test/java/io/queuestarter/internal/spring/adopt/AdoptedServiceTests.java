@@ -1,0 +1,127 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+
+import org.apache.kafka.common.acl.AclOperation;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.listener.BatchListenerFailedException;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.util.Assert;
+
+import io.queuestarter.SuspendListener;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.CompanyRig;
+import io.queuestarter.testkit.Database;
+import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.RigService;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Adopted listeners on a secured cluster, and with a database.
+ */
+@Tag("slow")
+class AdoptedServiceTests {
+
+	@Test
+	void recordThatSpringWouldSkipWaitsForThePermissionAndIsMergedLater() {
+		RigService service = RigService.on(CompanyRig.standard());
+		service.grant((resource, operation) -> resource.equals(service.name()) && operation == AclOperation.READ);
+		service.send("good", 4);
+		service.send("bad", 1);
+
+		try (QueueApp app = adopting(service.app(Cards.class)).start()) {
+			service.awaitCommitted(4);
+			Charges.awaitFinding(app, "PERMISSION_MISSING", service.deadLetters());
+			service.grantAll();
+			service.awaitCommitted(5);
+			app.bean(Cards.class).isRepaired = true;
+
+			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(1);
+			assertThat(app.bean(Cards.class).charged).hasSize(5).endsWith("bad0");
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "none", "record" })
+	void recordsBeforeTheFailedOneOfARolledBackBatchRunAgain(String inbox) {
+		String topic = Broker.newTopic("adopted-batch", 1);
+		Stream.of("a", "bad", "c").forEach((value) -> Broker.send(topic, null, value));
+
+		try (QueueApp app = adopting(QueueApp.of(Database.Beans.class, Bookings.class)).with("topic", topic)
+			.with("url", Database.h2())
+			.with("kafka-queue.listeners.charges.inbox", inbox)
+			.start()) {
+			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 3);
+
+			assertThat(app.bean(JdbcTemplate.class).queryForList("select trip from booked", String.class))
+				.containsExactly("a", "c");
+			assertThat(Broker.records(topic + "-dlq")).hasSize(1);
+		}
+	}
+
+	@Test
+	void failureOfASuspendFunctionIsRetried() {
+		String topic = Broker.newTopic("adopted-suspend", 1);
+		Broker.send(topic, null, "trip");
+
+		try (QueueApp app = adopting(QueueApp.of(SuspendListener.class)).with("topic", topic).start()) {
+			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 1);
+
+			assertThat(app.bean(SuspendListener.class).getCalls()).hasValue(2);
+		}
+	}
+
+	private static QueueApp.Builder adopting(QueueApp.Builder app) {
+		return app.with("kafka-queue.adopt", Charges.ID).with("spring.kafka.consumer.auto-offset-reset", "earliest");
+	}
+
+	static class Cards {
+
+		final List<String> charged = new CopyOnWriteArrayList<>();
+
+		volatile boolean isRepaired;
+
+		@KafkaListener(id = Charges.ID, topics = "${topic}", groupId = "${topic}")
+		void charge(String trip) {
+			Assert.state(this.isRepaired || trip.startsWith("good"), "declined");
+			this.charged.add(trip);
+		}
+
+	}
+
+	@EnableTransactionManagement
+	static class Bookings {
+
+		private final JdbcTemplate jdbc;
+
+		Bookings(JdbcTemplate jdbc) {
+			this.jdbc = jdbc;
+			jdbc.execute("create table booked (trip varchar)");
+		}
+
+		@Transactional
+		@KafkaListener(id = Charges.ID, topics = "${topic}", groupId = "${topic}", batch = "true")
+		void book(List<String> trips) {
+			for (String trip : trips) {
+				if (trip.equals("bad")) {
+					throw new BatchListenerFailedException("declined", trips.indexOf(trip));
+				}
+				this.jdbc.update("insert into booked values (?)", trip);
+			}
+		}
+
+	}
+
+}
