@@ -53,7 +53,8 @@ final class AdoptedSettings {
 			case "group" -> this.listener.group();
 			case "ordering" -> Ordering.PARTITION;
 			case SLOTS -> Math.min(MOST_SLOTS, this.listener.concurrency() * recordsPerCall());
-			case "batch.size" -> Math.min(recordsPerCall(), this.lookup.get(SLOTS, Integer.class));
+			case "batch.size" -> Math.min(recordsPerCall(),
+					Math.max(1, this.lookup.get(SLOTS, Integer.class) / this.listener.concurrency()));
 			case "dispatch.mode" -> QueueProperties.Mode.PLATFORM;
 			case "dispatch.max-leaked" -> this.lookup.isUnderId(SLOTS) ? null : 0;
 			case "timeout" -> this.listener.maxPollInterval();

@@ -2,7 +2,7 @@ package io.queuestarter.internal.engine.settle;
 
 import java.time.Duration;
 
-import io.queuestarter.QueueRetryException;
+import io.queuestarter.QueueException;
 import io.queuestarter.internal.engine.deadletter.CopyWriter;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 import io.queuestarter.internal.engine.deadletter.Destination;
@@ -80,7 +80,10 @@ public final class ListenerDecisions {
 	public void nack(Attempt attempt, Duration delay) {
 		this.applier.answer(attempt, () -> {
 			attempt.delivery().failed().countNothing();
-			this.retries.retry(attempt, "called nack", new QueueRetryException(delay), delay);
+			// As a failure, so that the page names a record that never gets further.
+			QueueException cause = new QueueException("The listener called nack", null);
+			note(attempt, cause);
+			this.retries.retry(attempt, "was refused with nack", cause, delay);
 		});
 	}
 
@@ -89,6 +92,7 @@ public final class ListenerDecisions {
 		Throwable cause = Failures.unwrap(error);
 		this.applier.answer(attempt, () -> {
 			this.retries.tell(attempt, note(attempt, cause), cause, "the recoverer of its error handler has taken it");
+			this.outcomes.recovered();
 			attempt.delivery().settle(DeliveryState.DECIDED);
 			attempt.concluded(AttemptOutcome.NACKED, cause);
 		});

@@ -18,6 +18,8 @@ public final class Outcomes {
 
 	private final LongAdder timedOut = new LongAdder();
 
+	private final LongAdder recovered = new LongAdder();
+
 	private final LongAdder late = new LongAdder();
 
 	private final LongAdder abandoned = new LongAdder();
@@ -57,6 +59,10 @@ public final class Outcomes {
 
 	void timedOut() {
 		this.timedOut.increment();
+	}
+
+	void recovered() {
+		this.recovered.increment();
 	}
 
 	void late() {
@@ -115,6 +121,11 @@ public final class Outcomes {
 	 */
 	public long abandonedCount() {
 		return sum(this.abandoned, Outcomes::abandonedCount);
+	}
+
+	/** Failed records that the recoverer of an adopted listener has taken. */
+	public long recoveredCount() {
+		return sum(this.recovered, Outcomes::recoveredCount);
 	}
 
 }

@@ -93,8 +93,9 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 		String prefix = prefixOf(this.plain.id());
 		if (!isChanged("dispatch.max-in-flight")) {
 			return "if different keys may run at the same time, set "
-					+ (isChanged("ordering") ? "" : "'ordering: key' and ") + "'dispatch.max-in-flight' under "
-					+ prefix;
+					+ (isChanged("ordering") ? "" : "'ordering: key' and ") + "'dispatch.max-in-flight' under " + prefix
+					+ (this.plain.takesBatch()
+							? "; it counts records, and is " + settings().dispatch().maxInFlight() + " now" : "");
 		}
 		if (!isChanged("ordering")) {
 			return "to run several records of a partition at once, set 'ordering: key' under " + prefix;

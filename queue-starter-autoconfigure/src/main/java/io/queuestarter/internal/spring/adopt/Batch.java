@@ -52,10 +52,11 @@ final class Batch {
 		return new ConsumerRecords<>(partitions);
 	}
 
-	/** Settles the first records. */
+	/** Settles and acknowledges the first records. */
 	void finish(int count) {
 		for (Attempt attempt : this.call.attempts().subList(0, count)) {
 			this.call.omit(attempt);
+			attempt.delivery().range().ranges().unacknowledged().acknowledge(attempt.delivery().offset());
 			attempt.handled();
 		}
 	}

@@ -30,6 +30,7 @@ import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.range.UnacknowledgedOffsets;
 import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.settle.ListenerDecisions;
 
@@ -53,8 +54,11 @@ final class ErrorHandlerRule {
 
 	private final int pollRecords;
 
-	/** Whether only a later acknowledgement commits a recovered record. */
-	private final boolean holdsRecovered;
+	/**
+	 * Whether the container leaves a record that it has given up to a later
+	 * acknowledgement.
+	 */
+	private final boolean leavesUnacknowledged;
 
 	private final Map<Delivery, FailedRecord> records = Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -67,8 +71,10 @@ final class ErrorHandlerRule {
 				: 0;
 		this.pollRecords = plain.number(ConsumerConfig.MAX_POLL_RECORDS_CONFIG);
 		boolean isImmediate = plain.properties().getAckMode() == AckMode.MANUAL_IMMEDIATE && !plain.takesBatch();
-		this.holdsRecovered = this.settings.hasRecoverer() && plain.hasManualMode() && !plain.acknowledgesEach()
-				&& !(isImmediate ? (Boolean) PrivateField.COMMITS_RECOVERED.required(this.handler)
+		this.leavesUnacknowledged = plain.hasManualMode() && !plain.acknowledgesEach()
+				&& !(isImmediate
+						? this.handler instanceof DefaultErrorHandler
+								&& (Boolean) PrivateField.COMMITS_RECOVERED.required(this.handler)
 						: this.handler.isAckAfterHandle());
 	}
 
@@ -118,10 +124,14 @@ final class ErrorHandlerRule {
 	 */
 	void end(Attempt attempt, Exception error, boolean isRecovered, int calls, ListenerDecisions decisions) {
 		Throwable cause = Failures.unwrap(error);
+		UnacknowledgedOffsets offsets = attempt.delivery().range().ranges().unacknowledged();
+		if (!this.leavesUnacknowledged) {
+			offsets.acknowledge(attempt.delivery().offset());
+		}
+		else if (isRecovered) {
+			offsets.add(attempt.delivery().offset());
+		}
 		if (isRecovered) {
-			if (this.holdsRecovered) {
-				attempt.delivery().range().ranges().unacknowledged().add(attempt.delivery().offset());
-			}
 			decisions.recovered(attempt, error);
 		}
 		else if (calls > 1) {

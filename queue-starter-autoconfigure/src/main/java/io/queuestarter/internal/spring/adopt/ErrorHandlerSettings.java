@@ -132,4 +132,13 @@ final class ErrorHandlerSettings {
 		return (Boolean) flag.required(this.tracker);
 	}
 
+	/**
+	 * Whether an error handler learns of a failed future. Before 4.0.7, Spring Kafka logs
+	 * and skips its record.
+	 */
+	static boolean seesFailedResults() {
+		return !String.valueOf(DefaultErrorHandler.class.getPackage().getImplementationVersion())
+			.matches("3\\..*|4\\.0\\.[0-6]");
+	}
+
 }

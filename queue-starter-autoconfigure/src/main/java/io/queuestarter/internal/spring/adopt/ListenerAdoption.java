@@ -146,7 +146,7 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 			throw new QueueConfigurationException(
 					"Listener '" + id + "' (" + listener.methodName() + ") cannot be adopted. " + why,
 					"Change that, or leave '" + id + "' out of " + this.wanted.place()
-							+ " and kafka-queue.listeners. Under \"*\", it stays a plain listener.");
+							+ " and kafka-queue.listeners. If only \"*\" selects it, it stays a plain listener.");
 		}
 		LOGGER.warn("Listener '{}' ({}) stays a plain @KafkaListener. {}", id, listener.methodName(), why);
 	}

@@ -109,8 +109,8 @@ final class ManualAcknowledgment implements Acknowledgment {
 			this.hasReturned = true;
 			for (Attempt attempt : this.attempts.subList(this.isIndividual ? 0 : this.acknowledged,
 					this.attempts.size())) {
-				// No commit holds a merged dead letter back.
-				if (this.isIndividual || attempt.delivery().range().role().isSecondChance()) {
+				// No commit of its source partition holds a merged or moved record back.
+				if (this.isIndividual || !attempt.delivery().range().partition().equals(attempt.delivery().source())) {
 					awaited.add(attempt);
 				}
 				else if (!attempt.isDecided()) {

@@ -77,8 +77,9 @@ final class PendingResults {
 	}
 
 	/**
-	 * An acknowledgement covers the merged dead letters of its partition that started
-	 * before.
+	 * An acknowledgement covers the moved records of its partition that started before.
+	 * It covers merged dead letters of all partitions, because their own may be on
+	 * another instance.
 	 */
 	void coverEarlier(Attempt later) {
 		earlierThan(later).forEach((attempt) -> completed(attempt, null));
@@ -87,7 +88,8 @@ final class PendingResults {
 	private synchronized List<Attempt> earlierThan(Attempt later) {
 		return this.pending.isEmpty() ? List.of()
 				: this.pending.stream()
-					.filter((attempt) -> attempt.delivery().source().equals(later.delivery().source())
+					.filter((attempt) -> (attempt.delivery().range().role().isSecondChance()
+							|| attempt.delivery().source().equals(later.delivery().source()))
 							&& attempt.startedNanos() - later.startedNanos() < 0)
 					.toList();
 	}

@@ -81,6 +81,10 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		Consumer<Object, Object> consumer = (Consumer<Object, Object>) Objects.requireNonNull(untyped);
 		addHeaders(record, attempt);
 		RuntimeException failure = this.results.takeFailure(attempt.delivery());
+		if (failure != null && this.rule != null && !ErrorHandlerSettings.seesFailedResults()) {
+			this.rule.end(attempt, failure, false, 1, this.lane.decisions());
+			return;
+		}
 		if (failure != null) {
 			attempt.called();
 			failed(attempt, record, this.plain.decorate(failure), consumer);

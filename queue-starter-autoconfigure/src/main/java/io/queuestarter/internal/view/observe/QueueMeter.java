@@ -91,6 +91,9 @@ public enum QueueMeter {
 	/** Records skipped because the inbox contains their id. */
 	DUPLICATES("duplicates", Kind.COUNTER, (queue) -> queue.outcomes().duplicateCount()),
 
+	/** Failed records that the recoverer of an adopted listener has taken. */
+	RECOVERED("recovered", Kind.COUNTER, (queue) -> queue.outcomes().recoveredCount()),
+
 	/** Polled records from other zones. */
 	ZONE_OTHER("zone.other", Kind.COUNTER, (queue) -> queue.intakeCounts().otherZone()),
 

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.BeanUtils;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.KafkaTemplate;
@@ -80,11 +81,12 @@ class AdoptedListenerTests {
 			container(app).stop();
 			assertThat(committed()).isEqualTo(1);
 
-			this.acknowledgments.clear();
 			container(app).start();
+			send("later");
 			awaitProcessed(app, 5);
-			this.acknowledgments.get("last").acknowledge();
+			this.acknowledgments.get("later").acknowledge();
 		}
+		assertThat(this.calls).containsOnlyOnce("first", "last");
 		assertThat(committed()).isEqualTo(2);
 	}
 
@@ -117,9 +119,9 @@ class AdoptedListenerTests {
 	}
 
 	@Test
-	void futuresOfOnePollAreOpenAndAFailedOneGoesToTheErrorHandler() {
+	void asManyFuturesAreOpenAsAPollHasRecords() {
 		Listeners.OfFuture listener = new Listeners.OfFuture();
-		recoverAfter(listener(listener), 0, 1);
+		listener(listener);
 		listener.factory.getConsumerFactory().updateConfigs(Map.of("max.poll.records", 2));
 		send("a", "b", "c");
 
@@ -129,13 +131,10 @@ class AdoptedListenerTests {
 			assertThat(this.calls).containsExactly("a", "b");
 			listener.results.get(1).complete(null);
 			awaitCalls("a", "b", "c");
-			listener.results.get(0).completeExceptionally(new IllegalStateException());
-			awaitCalls("a", "b", "c", "a");
-			listener.results.get(3).completeExceptionally(new IllegalStateException());
+			listener.results.get(0).complete(null);
 			awaitCommit(2);
 			listener.results.get(2).complete(null);
 		}
-		assertThat(this.recovered).containsExactly("a");
 		assertThat(committed()).isEqualTo(3);
 	}
 
@@ -269,15 +268,19 @@ class AdoptedListenerTests {
 
 	@ParameterizedTest
 	@ValueSource(classes = { Listeners.OfMono.class, Listeners.OfStage.class })
-	void failedResultIsRecoveredWhateverItsDeclaredType(Class<Listeners.Base> style) {
+	void failedResultEndsAsItDoesPlainWhateverItsDeclaredType(Class<Listeners.Base> style) {
 		Listeners.Base listener = listener(BeanUtils.instantiateClass(style));
 		recoverAfter(listener, 0, 1);
 		send("fails", "fine");
+		int recoveries = SpringBootVersion.getVersion().startsWith("3.") ? 0 : 1;
 
-		runUntilCommit(listener, 2);
-
-		assertThat(this.calls).containsExactlyInAnyOrder("fails", "fails", "fine");
-		assertThat(this.recovered).containsExactly("fails");
+		try (QueueApp app = app(listener).start()) {
+			awaitCommit(2);
+			assertThat(app.queue(this.topic).outcomes().recoveredCount()).isEqualTo(recoveries);
+			assertThat(app.queue(this.topic).deadLetters().published()).isEqualTo(1 - recoveries);
+		}
+		assertThat(this.calls).hasSize(2 + recoveries);
+		assertThat(this.recovered).hasSize(recoveries);
 	}
 
 	@Test

@@ -2,6 +2,7 @@ package io.queuestarter.internal.spring.adopt;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 import org.apache.kafka.common.acl.AclOperation;
@@ -80,6 +81,36 @@ class AdoptedServiceTests {
 			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 1);
 
 			assertThat(app.bean(SuspendListener.class).getCalls()).hasValue(2);
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "none", "{topic}-side" })
+	void laterAcknowledgementCoversAMergedLetter(String sideTopic) {
+		String topic = Broker.newTopic("adopted-merge", 1);
+		Broker.send(topic, null, "bad");
+		AtomicBoolean isRepaired = new AtomicBoolean();
+		Listeners.Base listener = new Listeners.OfRecord().on(topic, Charges.ID, (values, acknowledgment) -> {
+			Assert.state(isRepaired.get(), "declined");
+			if (values.contains("later")) {
+				acknowledgment.acknowledge();
+			}
+			else {
+				Broker.send(topic, null, "later");
+			}
+		});
+
+		try (QueueApp app = adopting(QueueApp.of()).prepare(listener::register)
+			.with("kafka-queue.listeners.charges.group", topic)
+			.with("kafka-queue.listeners.charges.retry.side-topic", sideTopic)
+			.start()) {
+			QueueApp.eventually().until(() -> Broker.committedSum(topic, topic) == 1);
+			isRepaired.set(true);
+
+			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(1);
+			QueueApp.eventually().until(() -> app.queue(Charges.ID).outcomes().acknowledgedCount() == 2);
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(Broker.lag(Broker.admin(), topic).values()).containsOnly(0L));
 		}
 	}
 

@@ -79,8 +79,8 @@ class SameResultsTests {
 		Broker.sendAll(IntStream.range(0, pair.partitions() * RECORDS).mapToObj((number) -> {
 			int offset = number % RECORDS;
 			String drawn = random.nextBoolean() ? "fine" : BEHAVIOURS.get(random.nextInt(BEHAVIOURS.size()));
-			byte[] value = Broker.bytes(number / RECORDS + "/" + offset + "/"
-					+ ((offset == RECORDS - 1) ? last : (offset == RECORDS - 2) ? "fine" : drawn));
+			byte[] value = Broker.bytes(number / RECORDS + "/" + offset + "/" + ((offset == RECORDS - 1) ? last
+					: (offset == RECORDS - 2) ? "silent" : (offset == RECORDS - 3) ? "fine" : drawn));
 			return new ProducerRecord<>(topic, number / RECORDS, value, value);
 		}));
 		return pair;
@@ -100,7 +100,7 @@ class SameResultsTests {
 					.isEqualTo(this.plain.events.get(partition));
 				assertThat(Broker.committedOffset(this.adopted.bean.id, topic, partition))
 					.as("commit of %s", this.plain.choices)
-					.isGreaterThanOrEqualTo(RECORDS - 1)
+					.isGreaterThanOrEqualTo(RECORDS - 2)
 					.isEqualTo(Broker.committedOffset(this.plain.bean.id, topic, partition));
 			}
 		}

@@ -1,0 +1,46 @@
+package io.queuestarter.internal.engine.delivery.range;
+
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import io.queuestarter.internal.engine.ledger.AckedSet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Compares {@link UnacknowledgedOffsets} with a set.
+ */
+class UnacknowledgedOffsetsTests {
+
+	@ParameterizedTest
+	@ValueSource(ints = { 10, 200, 5_000 })
+	void commitLeavesOutTheUnacknowledgedOffsetsAndOthersOnlyIfThereAreTooMany(int records) {
+		Random random = new Random(records);
+		UnacknowledgedOffsets offsets = new UnacknowledgedOffsets();
+		TreeSet<Long> model = new TreeSet<>();
+		for (int round = 0; round < 50; round++) {
+			random.longs(random.nextInt(records / 2), 0, records).filter(model::add).forEach(offsets::add);
+			long acknowledged = random.nextInt(records);
+			offsets.acknowledge(acknowledged);
+			model.headSet(acknowledged, true).clear();
+
+			Progress commit = offsets.limit(new Progress(records, AckedSet.EMPTY, 0));
+
+			Set<Long> again = LongStream.range(commit.watermark(), records)
+				.filter((offset) -> !commit.above().settled().contains(offset))
+				.boxed()
+				.collect(Collectors.toSet());
+			assertThat(model).allMatch(again::contains);
+			if (records < 1_000) {
+				assertThat(again).isEqualTo(model);
+			}
+		}
+	}
+
+}
