@@ -3,6 +3,7 @@ package io.queuestarter.autoconfigure;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +34,12 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 
 	@Override
 	public void afterSingletonsInstantiated() {
+		Stream.of("kafka.queue.adopt", "spring.kafka-queue.adopt", "spring.kafka.queue.adopt")
+			.filter((key) -> this.environment.containsProperty(key)
+					&& !this.environment.containsProperty("kafka-queue.adopt"))
+			.findFirst()
+			.ifPresent((key) -> LOGGER.warn("{} has no effect; the key is kafka-queue.adopt",
+					Places.of(key, this.environment)));
 		if (this.definitions.ids().isEmpty()) {
 			return;
 		}

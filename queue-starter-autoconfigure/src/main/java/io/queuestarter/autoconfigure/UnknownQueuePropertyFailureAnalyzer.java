@@ -47,14 +47,21 @@ final class UnknownQueuePropertyFailureAnalyzer
 			.map(SettingKey::name)
 			.sorted()
 			.toList();
+		String common = Spelling.suggestion(property.getName().subName(1).toString(),
+				SettingKey.allOf(KafkaQueueProperties.class)
+					.stream()
+					.map(SettingKey::name)
+					.filter((name) -> !name.matches("defaults.*|listeners"))
+					.toList());
 		return new FailureAnalysis(
 				property.getName() + " is set to '" + property.getValue() + "' (" + property.getOrigin()
 						+ "), but there is no such setting" + (ofLane.matches() ? " of a lane." : "."),
-				"Correct or remove it." + Spelling.suggestion(ofLane.matches() ? ofLane.group(1) : key, known)
-						+ " Settings of a " + (ofLane.matches() ? "lane" : "queue") + " are: "
-						+ String.join(", ", known)
-						+ ". A queue id with other characters than letters, digits and '-' needs brackets: "
-						+ "\"[orders.v1]\".",
+				!common.isEmpty() ? "Correct or remove it." + common
+						: "Correct or remove it." + Spelling.suggestion(ofLane.matches() ? ofLane.group(1) : key, known)
+								+ " Settings of a " + (ofLane.matches() ? "lane" : "queue") + " are: "
+								+ String.join(", ", known)
+								+ ". A queue id with other characters than letters, digits and '-' needs brackets: "
+								+ "\"[orders.v1]\".",
 				cause);
 	}
 

@@ -49,8 +49,9 @@ record UnknownQueues(KafkaQueueProperties properties, EnvironmentVariables varia
 			throw new QueueConfigurationException(
 					"kafka-queue.listeners." + key + " configures queue '" + key + "', but "
 							+ (queues.isEmpty() ? "there is none." : "that may be any of " + queues + "."),
-					advice + " An id with other characters than letters, digits and '-' needs brackets: \"[orders.v1]\"."
-							+ " A @KafkaListener must also be in kafka-queue.adopt."
+					advice + " For a @KafkaListener, add it to kafka-queue.adopt, or remove these settings."
+							+ " An id with other characters than letters, digits and '-' needs brackets: \"[orders.v1]\"."
+
 							+ " A queue without a method needs 'push.topics' and 'push.url' in "
 							+ Places.of(PushConfiguration.LISTENERS + key, this.environment) + ".");
 		}

@@ -513,6 +513,14 @@ class QueueConfigurationTests {
 	}
 
 	@Test
+	void misspelledKeyOfAllQueuesIsExplained() {
+		this.billing.withPropertyValues("kafka-queue.adpot=*")
+			.run((context) -> assertThat(
+					new UnknownQueuePropertyFailureAnalyzer().analyze(context.getStartupFailure()).getAction())
+				.endsWith("Did you mean 'adopt'?"));
+	}
+
+	@Test
 	void unknownPropertyOfALaneIsExplainedByThoseOfALane() {
 		String test = "kafka-queue.listeners.billing.lanes.named.test.";
 

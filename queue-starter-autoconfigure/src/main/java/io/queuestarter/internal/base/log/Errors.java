@@ -21,7 +21,8 @@ public final class Errors {
 			"io.github.resilience4j.", "io.queuestarter.internal.engine.settle.",
 			"io.queuestarter.internal.engine.delivery.", "io.queuestarter.internal.engine.handler.",
 			"io.queuestarter.internal.spring.push.", "io.queuestarter.internal.spring.listener.",
-			"io.queuestarter.internal.engine.dispatch.", "io.queuestarter.internal.engine.queue.LaneEngine");
+			"io.queuestarter.internal.spring.adopt.", "io.queuestarter.internal.engine.dispatch.",
+			"io.queuestarter.internal.engine.queue.LaneEngine");
 
 	/**
 	 * Messages without data of a record: of Spring and this library about records that do

@@ -119,9 +119,7 @@ final class AdoptionObstacles {
 		Set<String> taken = plain.topics()
 			.stream()
 			.map((topic) -> dlq.topic().replace("{topic}", topic))
-			.filter((topic) -> all.stream()
-				.map((other) -> other.endpoint().getTopics())
-				.anyMatch((topics) -> topics != null && topics.contains(topic)))
+			.filter((topic) -> all.stream().anyMatch((other) -> other.consumes(topic)))
 			.collect(Collectors.toCollection(TreeSet::new));
 		return new AdoptionObstacles().add(dlq.enabled() && settings.isDefault("dlq.topic") && !taken.isEmpty(),
 				"Its dead letters would go to " + taken + ", which the application consumes. Set "

@@ -109,7 +109,11 @@ final class ErrorHandlerRule {
 				return Duration.ofMillis(Math.max(delay,
 						failed.refetch.nextMillis(lag, TimeUnit.NANOSECONDS.toMillis(attempt.startedNanos()))));
 			}
-			end(attempt, error, recover(failed, record, error, consumer), failed.attempts, decisions);
+			boolean isRecovered = recover(failed, record, error, consumer);
+			if (!isRecovered) {
+				logGivenUp(attempt, error);
+			}
+			end(attempt, error, isRecovered, failed.attempts, decisions);
 			return null;
 		}
 		catch (RuntimeException ex) {
@@ -143,6 +147,12 @@ final class ErrorHandlerRule {
 					: Failures.isUnprocessable(cause) ? DeadLetterReason.UNPROCESSABLE : DeadLetterReason.NOT_RETRYABLE,
 					1);
 		}
+	}
+
+	/** Where Spring Kafka logs an error, because applications alert on it. */
+	static void logGivenUp(Attempt attempt, Exception error) {
+		LOGGER.error("The listener has failed for {}, and its error handler has given up",
+				attempt.delivery().toString(), error);
 	}
 
 	private long nextDelay(FailedRecord failed, ConsumerRecord<?, ?> record, Exception error) {

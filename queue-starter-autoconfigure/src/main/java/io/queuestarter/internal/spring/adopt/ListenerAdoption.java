@@ -148,7 +148,9 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 					"Change that, or leave '" + id + "' out of " + this.wanted.place()
 							+ " and kafka-queue.listeners. If only \"*\" selects it, it stays a plain listener.");
 		}
-		LOGGER.warn("Listener '{}' ({}) stays a plain @KafkaListener. {}", id, listener.methodName(), why);
+		LOGGER.warn(
+				"Listener '{}' ({}) stays a plain @KafkaListener. {} See \"Listeners that stay plain\" in the guide",
+				id, listener.methodName(), why);
 	}
 
 }

@@ -82,6 +82,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		addHeaders(record, attempt);
 		RuntimeException failure = this.results.takeFailure(attempt.delivery());
 		if (failure != null && this.rule != null && !ErrorHandlerSettings.seesFailedResults()) {
+			ErrorHandlerRule.logGivenUp(attempt, failure);
 			this.rule.end(attempt, failure, false, 1, this.lane.decisions());
 			return;
 		}

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.springframework.aop.framework.AopProxyUtils;
@@ -59,6 +60,12 @@ record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactor
 				? several.getMethods().stream() : Stream.of(ofMethod().getMethod()))
 			.map((method) -> AopUtils.getMostSpecificMethod(method, type()))
 			.toList();
+	}
+
+	boolean consumes(String topic) {
+		Collection<String> topics = this.endpoint.getTopics();
+		Pattern pattern = this.endpoint.getTopicPattern();
+		return (topics != null && topics.contains(topic)) || (pattern != null && pattern.matcher(topic).matches());
 	}
 
 	boolean takes(Class<?> parameter) {

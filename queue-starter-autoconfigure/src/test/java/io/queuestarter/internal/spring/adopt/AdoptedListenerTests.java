@@ -1,5 +1,6 @@
 package io.queuestarter.internal.spring.adopt;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
+import ch.qos.logback.classic.Level;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -197,12 +199,15 @@ class AdoptedListenerTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "error-handler,10", "queue,3" })
-	void oneSettingSwitchesTheRuleForFailures(String rule, int attempts) {
+	@CsvSource({ "error-handler,10,1", "queue,3,0" })
+	void oneSettingSwitchesTheRuleForFailures(String rule, int attempts, int errors) {
 		send("fails");
 
-		try (QueueApp app = app(listener(new Listeners.OfPayload())).with(key("retry.rule"), rule).start()) {
+		try (QueueApp app = app(listener(new Listeners.OfPayload())).with(key("retry.rule"), rule)
+			.logging(ErrorHandlerRule.class.getName(), Level.ERROR)
+			.start()) {
 			awaitCommit(1);
+			assertThat(app.log().stacks(Level.ERROR)).isEqualTo(errors);
 			assertThat(app.queue(this.topic).deadLetters().published()).isEqualTo(1);
 		}
 		assertThat(this.calls).hasSize(attempts);
@@ -376,6 +381,26 @@ class AdoptedListenerTests {
 		try (QueueApp app = app(listener(new Listeners.OfPattern())).start()) {
 			awaitProcessed(app, 1);
 		}
+	}
+
+	@Test
+	void rebalanceWaitsLongerForACallThanAShutdown() {
+		send("hangs");
+
+		try (QueueApp app = app(listener(new Listeners.OfPayload()))
+			.with("spring.lifecycle.timeout-per-shutdown-phase", "2s")
+			.logging("io.queuestarter", Level.INFO)
+			.start()) {
+			awaitCalls("hangs");
+			container(app).enforceRebalance();
+			QueueApp.eventually().until(() -> app.log().texts(Level.INFO).toString().contains("Draining"));
+			QueueApp.eventually()
+				.during(Duration.ofSeconds(3))
+				.until(() -> app.queue(this.topic).outcomes().abandonedCount() == 0);
+			this.release.countDown();
+			awaitCommit(1);
+		}
+		assertThat(this.calls).containsExactly("hangs");
 	}
 
 	@Test

@@ -136,7 +136,8 @@ class AdoptionStartupTests {
 				Arguments.of(InTransaction.class, "Kafka transaction"),
 				Arguments.of(Stopping.class, "retry.rule to queue"),
 				Arguments.of(Overriding.class, "overrides handleRemaining"),
-				Arguments.of(Twins.class, "shares its group"), Arguments.of(OwnLetters.class, "billing.dlq.topic"));
+				Arguments.of(Audited.class, "billing.dlq.topic"), Arguments.of(Twins.class, "shares its group"),
+				Arguments.of(OwnLetters.class, "billing.dlq.topic"));
 	}
 
 	@ParameterizedTest
@@ -265,6 +266,14 @@ class AdoptionStartupTests {
 
 		@KafkaListener(id = "twin", topics = "trips", groupId = "billing")
 		void chargeToo(String trip) {
+		}
+
+	}
+
+	static class Audited extends Billing {
+
+		@KafkaListener(id = "audit", topicPattern = "trips.*")
+		void audit(String trip, Consumer<?, ?> consumer) {
 		}
 
 	}
