@@ -682,10 +682,9 @@ class QueueConfigurationTests {
 				.withBean("errors", DefaultErrorHandler.class)
 				.run((context) -> assertThat(context).hasNotFailed());
 
-			assertThat(lines.texts(Level.INFO)).contains(
-					"RecordInterceptor 'audit' applies to @KafkaListener methods only; for queues, use an aspect around the method",
-					"CommonErrorHandler 'errors' applies to @KafkaListener methods only; for queues, use retry and dlq "
-							+ "settings");
+			assertThat(String.join("\n", lines.texts(Level.WARN))).contains("ignore the record interceptor",
+					"set containerFactory", "ignore the error handler of 'kafkaListenerContainerFactory'",
+					"its own settings for failures");
 		}
 	}
 
