@@ -23,6 +23,8 @@ import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.support.converter.MessagingMessageConverter;
 import org.springframework.util.Assert;
 
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
@@ -71,6 +73,13 @@ class ContainerFactoryTests {
 			.start()) {
 			awaitCommit(2);
 			assertThat(app.bean(Billing.class).calls).containsExactly(List.of("a", "b"));
+		}
+	}
+
+	@Test
+	void expressionsSeeTheListenerAlthoughItsFactoryIsCreatedMeanwhile() {
+		try (QueueApp app = app(SelfNamed.class, Factories.class).start()) {
+			assertThat(app.bean(Queues.class).all()).extracting(Queue::id).containsExactly("SelfNamed");
 		}
 	}
 
@@ -145,6 +154,15 @@ class ContainerFactoryTests {
 		void charge(List<String> trips) {
 			Assert.isTrue(!trips.contains("BAD"), "declined");
 			this.calls.add(trips);
+		}
+
+	}
+
+	static class SelfNamed {
+
+		@QueueListener(id = "#{__listener.class.simpleName}", topics = "${topic}", groupId = "${topic}",
+				containerFactory = FACTORY)
+		void charge(String trip) {
 		}
 
 	}

@@ -50,7 +50,7 @@ record AdoptedHandler(PlainListener plain, @Nullable ErrorHandlerRule rule) impl
 			UnaryOperator<BatchAcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
 		BatchCalls calls = new BatchCalls(this.plain, lane);
 		BatchAcknowledgingConsumerAwareMessageListener<Object, Object> guarded = inbox.apply(calls);
-		boolean isAtomic = lane.settings().inbox() != null || this.plain.definition().isTransactional();
+		boolean isAtomic = lane.settings().inbox() != null || this.plain.definition().hasAnyTransaction();
 		return calls.withThreadState(
 				(this.rule != null) ? new BatchErrorHandling(guarded, this.rule, lane, isAtomic) : guarded);
 	}

@@ -90,7 +90,7 @@ final class PendingResults {
 				: this.pending.stream()
 					.filter((attempt) -> (attempt.delivery().range().role().isSecondChance()
 							|| attempt.delivery().source().equals(later.delivery().source()))
-							&& attempt.startedNanos() - later.startedNanos() < 0)
+							&& attempt.startedNanos() - later.startedNanos() < 0 && attempt.delivery().awaitsResult())
 					.toList();
 	}
 

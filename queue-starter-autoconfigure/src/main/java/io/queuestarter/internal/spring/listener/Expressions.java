@@ -79,12 +79,15 @@ public final class Expressions implements UnaryOperator<String>, BeanPostProcess
 	 * application.
 	 */
 	@Nullable ApplicationFactory factory(String text, String method) {
+		WeakReference<Object> listener = this.current.get();
 		Object value = evaluate(text);
 		String name = (value instanceof String resolved) ? resolved.strip() : text;
 		if (name.isEmpty() || name.equals(QueueListener.CONTAINER_FACTORY)) {
 			return null;
 		}
 		Object bean = this.beans.containsBean(name) ? this.beans.getBean(name) : value;
+		// The factory may have been created just now.
+		this.current.set(listener);
 		if (bean instanceof AbstractKafkaListenerContainerFactory<?, ?, ?> factory) {
 			return new ApplicationFactory(name, factory);
 		}

@@ -76,6 +76,11 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 			.anyMatch((transaction) -> transaction != null && !StringUtils.hasText(transaction.getQualifier()));
 	}
 
+	/** Whether it runs in a transaction of any manager. */
+	public boolean hasAnyTransaction() {
+		return this.methods.stream().anyMatch((method) -> transactionOf(method) != null);
+	}
+
 	static @Nullable TransactionAttribute transactionOf(Method method) {
 		return TRANSACTIONS.getTransactionAttribute(method, method.getDeclaringClass());
 	}

@@ -9,6 +9,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.kafka.annotation.KafkaListener;
@@ -55,12 +56,14 @@ class AdoptedServiceTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "none", "record" })
-	void recordsBeforeTheFailedOneOfARolledBackBatchRunAgain(String inbox) {
+	@CsvSource({ "none, ''", "record, ''", "none, transactionManager" })
+	void recordsBeforeTheFailedOneOfARolledBackBatchRunAgain(String inbox, String manager) {
 		String topic = Broker.newTopic("adopted-batch", 1);
 		Stream.of("a", "bad", "c").forEach((value) -> Broker.send(topic, null, value));
 
-		try (QueueApp app = adopting(QueueApp.of(Database.Beans.class, Bookings.class)).with("topic", topic)
+		try (QueueApp app = adopting(
+				QueueApp.of(Database.Beans.class, manager.isEmpty() ? Bookings.class : NamedManagerBookings.class))
+			.with("topic", topic)
 			.with("url", Database.h2())
 			.with("kafka-queue.listeners.charges.inbox", inbox)
 			.start()) {
@@ -151,6 +154,20 @@ class AdoptedServiceTests {
 				}
 				this.jdbc.update("insert into booked values (?)", trip);
 			}
+		}
+
+	}
+
+	static class NamedManagerBookings extends Bookings {
+
+		NamedManagerBookings(JdbcTemplate jdbc) {
+			super(jdbc);
+		}
+
+		@Override
+		@Transactional("transactionManager")
+		void book(List<String> trips) {
+			super.book(trips);
 		}
 
 	}
