@@ -195,3 +195,72 @@ tests:
         eval_time: 10m
         exp_samples:
           - { labels: '{alertname="QueueProxyConfigurationRefused"}', value: 1 }
+
+  - name: a renamed field pages within a minute
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing", outcome="acked"}', values: 0+600x10 6000x70 }
+      - { series: 'kafka_queue_records_total{queue="billing", outcome="dlq", reason="unprocessable"}', values: 0x10 600+600x70 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 11m
+        exp_samples:
+          - { labels: '{alertname="QueueRecordsFail"}', value: 1 }
+
+  - name: a recoverer takes all records
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing", outcome="acked"}', values: 0x80 }
+      - { series: 'kafka_queue_recovered_total{queue="billing"}', values: 0+60x80 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="QueueRecordsFail"}', value: 1 }
+
+  - name: all records of a quiet queue fail
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing", outcome="dlq", reason="nack"}', values: 0+1x80 }
+      - { series: 'kafka_queue_findings{queue="billing", kind="records_failing"}', values: 0x10 1x70 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="QueueRecordsFail"}', value: 1 }
+
+  - name: a few bad records on a quiet queue page nobody
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing", outcome="acked"}', values: 0x80 }
+      - { series: 'kafka_queue_records_total{queue="billing", outcome="dlq", reason="nack"}', values: 0x10 5x70 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []
+
+  - name: a tenth of declined cards pages nobody
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing", outcome="acked"}', values: 0+900x80 }
+      - { series: 'kafka_queue_records_total{queue="billing", outcome="dlq", reason="nack"}', values: 0+100x80 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []
+
+  - name: what an operator dead-letters pages nobody
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_records_total{queue="billing", outcome="acked"}', values: 0x80 }
+      - { series: 'kafka_queue_records_total{queue="billing", outcome="dlq", reason="operator"}', values: 0x10 500x70 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []

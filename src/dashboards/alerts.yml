@@ -31,6 +31,11 @@ groups:
         expr: max by (queue) (kafka_queue_stuck_seconds) > 60
         labels:
           cause: stuck
+      - record: queue:failed_records:increase2m
+        expr: |
+          sum by (queue) (
+            increase(kafka_queue_records_total{outcome="dlq", reason!~"operator|foreign_lane"}[2m])
+            or increase(kafka_queue_recovered_total[2m]))
 
       - alert: QueueBrokerUnreachable
         expr: count(queue:cause{cause="broker"})
@@ -79,6 +84,18 @@ groups:
           severity: page
         annotations:
           summary: "Dead letters of {{ $labels.queue }} cannot be written"
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+      # The finding covers one instance and also judges a quiet queue. The counters add up all instances.
+      - alert: QueueRecordsFail
+        expr: |
+          sum by (queue) (kafka_queue_findings{kind="records_failing"}) > 0
+          or queue:failed_records:increase2m > 10
+            unless sum by (queue) (increase(kafka_queue_records_total{outcome="acked"}[2m])) > 3 * queue:failed_records:increase2m
+        for: 0m
+        labels:
+          severity: page
+        annotations:
+          summary: "At least a quarter of the records of {{ $labels.queue }} fail for good"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueStuck
         expr: |
@@ -137,7 +154,7 @@ groups:
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/broker-load.md
       - alert: QueueFinding
         expr: |
-          sum by (queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained"}) > 0
+          sum by (queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained|records_failing"}) > 0
           unless on (queue) max_over_time(queue:cause{cause=~"broker"}[5m])
         for: 10m
         labels:

@@ -8,11 +8,22 @@ type Content = Node | string | number | false | null | undefined | Content[];
 type Field = [string, HTMLInputElement | HTMLSelectElement];
 
 /** The elements of a view, and what refreshes them. */
-interface View { content: Content; update?: () => Promise<void> }
+interface View { content: Content; update?: () => Promise<void>; focus?: HTMLElement }
+
+interface ContentRights { payloads: boolean; keyLookup: boolean }
+
+/** Also whether the user may control a queue, and act on its dead letters. */
+interface Rights extends ContentRights { control: boolean; letters: boolean; isReadOnly: boolean }
+
+/** A search in a queue, by its parameters or the name of a list. */
+interface RecordQuery { id: string; list?: string; query?: Record<string, string>; none?: string; isByDueTime?: boolean }
+
+/** An action on the dead letters of a queue, with its filter in words. */
+interface PlanRequest { id: string; request: Record<string, string>; chosen: string; isPicked?: boolean }
 
 interface Problem { type?: string; detail?: string; hint?: Maybe<string>; allowed?: Maybe<string[]> }
 
-interface Verdict { level: 'GOOD' | 'WAITING' | 'UNKNOWN' | 'BAD'; text: string; partition: Maybe<string> }
+interface Verdict { level: 'GOOD' | 'WAITING' | 'UNKNOWN' | 'BAD'; text: string; partition: Maybe<string>; exception: Maybe<string> }
 
 interface BacklogFigures { backlog: number; secondsLeft: Maybe<number>; ageSeconds: number }
 
@@ -59,9 +70,13 @@ interface PartitionRecords {
   records: { detail: OpenRecord; key: Maybe<string>; payload: Maybe<string> }[];
 }
 
+interface RecordEvent { kind: string; at: Maybe<string>; by: Maybe<string>; reason: Maybe<string>; target: Maybe<string> }
+
+interface Outcome { kind: string; text: string; events: RecordEvent[] }
+
 interface FoundRecord {
   position: string; place: string; timestamp: string; state: string; waitsFor: Maybe<string>; until: Maybe<string>; instance: Maybe<string>; error: Maybe<string>;
-  key: Maybe<string>; payload: Maybe<string>;
+  key: Maybe<string>; payload: Maybe<string>; outcome: Maybe<Outcome>;
 }
 
 interface SearchStep { records: FoundRecord[]; matched: number; scanned: number; toScan: number; complete: boolean; nextCursor: Maybe<string>; gaps: string[] }
@@ -71,15 +86,20 @@ interface LetterOverview {
   topics: { scanned: number; toScan: number; others: number; complete: boolean; byException: Record<string, number> }[];
 }
 
+interface Thrown { type: string; cause: Maybe<string>; message: Maybe<string> }
+
+interface LetterHeader { name: string; value: Maybe<string>; encoding: Maybe<string>; added?: boolean }
+
 interface Letter {
   dlq: string; timestamp: string; origin: { topic: Maybe<string>; partition: Maybe<number>; offset: Maybe<number> }; reason: Maybe<string>;
-  exception: Maybe<{ type: string; message: Maybe<string> }>; attempts: number; headers: { name: string; value: Maybe<string> }[];
-  masked: boolean; payload: Maybe<string>; payloadSize: number;
+  topic: string; resolved: boolean; outcome: Maybe<Outcome>; exception: Maybe<Thrown>; rootCause: Maybe<Thrown>; attempts: number; mergeCount: number; lane: string; traceId: Maybe<string>;
+  key: Maybe<string>; keyEncoding: Maybe<string>; headers: LetterHeader[]; headersOmitted: number;
+  payload: Maybe<string>; encoding: Maybe<string>; payloadSize: number; truncated: boolean; verbatim?: boolean;
 }
 
 interface Planned {
-  planId: string; deletes: boolean;
-  plan: { complete: boolean; scanned: number; toScan: number; toMove: number; notDeleted: number; skipped: Record<string, number>; obstacles: Record<string, string> };
+  planId: string; deletes: boolean; confirm: Maybe<string>;
+  plan: { complete: boolean; scanned: number; toScan: number; matched: number; old: number; toMove: number; notDeleted: number; skipped: Record<string, number>; obstacles: Record<string, string> };
 }
 
 interface Job {

@@ -235,7 +235,8 @@ class AccessFaultTests {
 			assertThat(details(app, queue).get("pollProblem")).asString().contains(problem);
 			QueueDetail detail = Objects.requireNonNull(new QueuesEndpoint(app.bean(Queues.class),
 					app.bean(Doctor.class), app.bean(DeadLetterWatch.class), new QueueAudit((event) -> {
-					}), new PayloadAccess(Show.NEVER, Set.of(), List.of()), app.bean(Reports.class))
+					}), new PayloadAccess(Show.NEVER, Set.of(), List.of(), Show.NEVER, Set.of()),
+					app.bean(Reports.class))
 				.detail(queue, null));
 			assertThat(detail.pollProblem()).contains(problem);
 		});

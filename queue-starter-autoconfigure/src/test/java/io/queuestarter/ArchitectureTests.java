@@ -72,8 +72,8 @@ class ArchitectureTests {
 
 	/** The same within the engine. */
 	private static final List<String> ENGINE = Stream
-		.of("ledger", "dispatch", "outage", "spread", "delivery", "crash", "handler", "deadletter", "waiting", "settle",
-				"admission", "consumer", "queue")
+		.of("ledger", "dispatch", "outage", "spread", "delivery", "journal", "crash", "handler", "deadletter",
+				"waiting", "settle", "admission", "consumer", "queue")
 		.map("internal.engine."::concat)
 		.toList();
 

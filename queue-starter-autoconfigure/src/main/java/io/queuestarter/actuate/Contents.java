@@ -20,6 +20,11 @@ record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int w
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Contents.class);
 
+	/** The same without truncation. */
+	Contents whole() {
+		return new Contents(this.queue, this.shown, this.masks, Integer.MAX_VALUE);
+	}
+
 	Excerpt of(String part, byte @Nullable [] content) {
 		if (content == null) {
 			return Excerpt.NOTHING;

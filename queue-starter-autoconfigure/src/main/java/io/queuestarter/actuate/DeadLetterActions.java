@@ -119,7 +119,7 @@ public final class DeadLetterActions {
 		Plan plan = this.planner.plan(queue, request);
 		Instant expires = queue.time().now().plus(PLAN_LIFE);
 		PlanId id = new PlanId(queue.id(), expires, given, Objects.requireNonNull(plan.request().ends()));
-		return Planned.of(plan, id.text(), expires);
+		return Planned.of(plan, id.text(), expires, needsConfirmation(request) ? confirmation(queue, request) : null);
 	}
 
 	private WebEndpointResponse<GivenUp> giveUp(Queue queue, ActionParameters parameters, String by) {
@@ -179,9 +179,12 @@ public final class DeadLetterActions {
 		};
 	}
 
-	/** Requires confirmation for purges and for actions on all dead letters. */
+	private static boolean needsConfirmation(JobRequest request) {
+		return request.action() == JobAction.PURGE || request.isOfAll();
+	}
+
 	private @Nullable Problem unconfirmed(Queue queue, JobRequest request, @Nullable String confirm) {
-		if (request.action() != JobAction.PURGE && !request.isOfAll()) {
+		if (!needsConfirmation(request)) {
 			return null;
 		}
 		String expected = confirmation(queue, request);
@@ -306,18 +309,20 @@ public final class DeadLetterActions {
 	 * @param plan expected counts
 	 * @param planId id to execute the plan with
 	 * @param expiresAt when the plan expires
+	 * @param confirm the text that its execution needs as {@code confirm}, or
+	 * {@code null}
 	 */
 	public record Planned(String action, Map<String, Object> filter, @Nullable String target, boolean deletes,
-			Counts plan, String planId, Instant expiresAt) {
+			Counts plan, String planId, Instant expiresAt, @Nullable String confirm) {
 
-		static Planned of(Plan plan, String id, Instant expires) {
+		static Planned of(Plan plan, String id, Instant expires, @Nullable String confirm) {
 			JobRequest request = plan.request();
 			return new Planned(request.action().name().toLowerCase(Locale.ROOT), request.filter().understood(),
 					(request.action() != JobAction.PURGE) ? request.target().toString() : null, request.isPurgeOfAll(),
 					new Counts(plan.matched(), plan.toMove(), plan.notDeleted(), plan.scanned(), plan.toScan(),
 							plan.complete(), plan.perException(), plan.perTarget(), plan.old(), plan.skipped(),
 							plan.estimated(), plan.obstacles()),
-					id, expires);
+					id, expires, confirm);
 		}
 
 	}

@@ -5,6 +5,8 @@ import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.view.search.RecordOutcome;
+
 /**
  * A dead letter as shown to operators.
  *
@@ -30,12 +32,18 @@ import org.jspecify.annotations.Nullable;
  * @param payloadSize size of the value in bytes, -1 for a null value
  * @param truncated whether only the first part of the value is shown
  * @param masked whether something is hidden
+ * @param verbatim whether the payload is the whole value as text, so that an edit can
+ * start from it
+ * @param rootCause the last exception of the stack trace, or {@code null} if it is
+ * unknown
+ * @param outcome what has become of the record; {@code null} in a list
  */
 public record LetterDetail(String topic, String dlq, Instant timestamp, boolean resolved, Origin origin,
 		@Nullable String group, @Nullable String listener, String lane, @Nullable String reason, int attempts,
 		int mergeCount, @Nullable Thrown exception, @Nullable String traceId, @Nullable String key,
 		@Nullable String keyEncoding, List<HeaderDetail> headers, int headersOmitted, @Nullable String payload,
-		@Nullable String encoding, int payloadSize, boolean truncated, boolean masked) {
+		@Nullable String encoding, int payloadSize, boolean truncated, boolean masked, boolean verbatim,
+		@Nullable Thrown rootCause, @Nullable RecordOutcome outcome) {
 
 	/**
 	 * Origin of the record, according to its headers.
@@ -67,8 +75,9 @@ public record LetterDetail(String topic, String dlq, Instant timestamp, boolean 
 	 * @param name name of the header
 	 * @param value value of the header
 	 * @param encoding {@code base64} if the value is not text
+	 * @param added whether its name is one of this library or of Spring Kafka
 	 */
-	public record HeaderDetail(String name, @Nullable String value, @Nullable String encoding) {
+	public record HeaderDetail(String name, @Nullable String value, @Nullable String encoding, boolean added) {
 
 	}
 

@@ -1,7 +1,9 @@
 package io.queuestarter.actuate;
 
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -9,6 +11,7 @@ import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.actuate.LetterDetail.HeaderDetail;
 import io.queuestarter.actuate.LetterDetail.Origin;
@@ -16,6 +19,8 @@ import io.queuestarter.actuate.LetterDetail.Thrown;
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.LetterView;
+import io.queuestarter.internal.engine.deadletter.StackTraceText;
+import io.queuestarter.internal.view.search.RecordOutcome;
 
 /**
  * Renders dead letters for one user. It hides, masks and truncates their content.
@@ -54,6 +59,10 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 
 	@Override
 	public LetterDetail of(DeadLetter letter, boolean resolved) {
+		return of(letter, resolved, null);
+	}
+
+	LetterDetail of(DeadLetter letter, boolean resolved, @Nullable RecordOutcome outcome) {
 		ConsumerRecord<byte[], byte[]> record = letter.record();
 		List<Excerpt> parts = new ArrayList<>();
 		Excerpt key = keep(parts, this.contents.of("key", record.key()));
@@ -70,7 +79,8 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 			}
 			Excerpt value = keep(parts, header(header.key(), header.value()));
 			room -= value.length();
-			headers.add(new HeaderDetail(header.key(), value.text(), value.encoding()));
+			headers.add(new HeaderDetail(header.key(), value.text(), value.encoding(),
+					STORY.matcher(header.key()).matches()));
 		}
 		boolean hidden = payload == Excerpt.HIDDEN;
 		return new LetterDetail(record.topic(), record.partition() + "@" + record.offset(), letter.timestamp(),
@@ -81,7 +91,25 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 				letter.attempts(), letter.merges(), thrown(letter, message), traceId(record), key.text(),
 				key.encoding(), headers, omitted, hidden ? null : payload.text(), payload.encoding(),
 				(record.value() != null) ? record.value().length : -1, payload.truncated(),
-				parts.contains(Excerpt.HIDDEN) || !this.contents.shown());
+				parts.contains(Excerpt.HIDDEN) || !this.contents.shown(),
+				!hidden && isVerbatim(payload, record.value()), rootCause(letter), outcome);
+	}
+
+	private static boolean isVerbatim(Excerpt shown, byte @Nullable [] value) {
+		return shown.text() != null && Arrays.equals(shown.text().getBytes(StandardCharsets.UTF_8), value);
+	}
+
+	/** Its message is masked both as a part of the trace and as a message. */
+	private @Nullable Thrown rootCause(DeadLetter letter) {
+		String trace = letter.stackTrace();
+		StackTraceText.Root root = (trace != null) ? StackTraceText.rootOf(trace) : null;
+		if (root == null) {
+			return null;
+		}
+		String text = (root.message() != null)
+				? this.contents.whole().of("header:" + KafkaHeaders.DLT_EXCEPTION_STACKTRACE, root.message()).text()
+				: null;
+		return new Thrown(root.type(), null, message(text).text());
 	}
 
 	private static Excerpt keep(List<Excerpt> parts, Excerpt part) {

@@ -33,6 +33,12 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 
 	static final Set<String> ENDPOINTS = Set.of("queues", "queuedlq", "queuejobs", "queuesearch");
 
+	/**
+	 * The action that does nothing. Its answer shows that the access rules let the user
+	 * write.
+	 */
+	private static final String CHECK = "check";
+
 	/** An empty variable in a script must not mean the whole queue, or no end. */
 	private static final Set<String> NARROWING = Set.of("target", "duration");
 
@@ -77,6 +83,9 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 		}
 
 		private @Nullable Object answer(InvocationContext context) {
+			if (CHECK.equals(context.getArguments().get("action"))) {
+				return new WebEndpointResponse<>(Map.of("allowed", true));
+			}
 			try {
 				return this.invoker.invoke(context);
 			}

@@ -17,8 +17,11 @@ import io.queuestarter.QueuePayloadMask;
  * @param show when they are shown
  * @param roles roles of which an authorized user needs one; any user if empty
  * @param masks masks in the order they apply
+ * @param keyLookup when users who do not see them may search for a whole key
+ * @param keyLookupRoles roles for that
  */
-public record PayloadAccess(Show show, Set<String> roles, List<QueuePayloadMask> masks) {
+public record PayloadAccess(Show show, Set<String> roles, List<QueuePayloadMask> masks, Show keyLookup,
+		Set<String> keyLookupRoles) {
 
 	/** Creates a view of a queue's records for one user. */
 	Contents contents(String queue, @Nullable SecurityContext user, int window) {
@@ -29,19 +32,22 @@ public record PayloadAccess(Show show, Set<String> roles, List<QueuePayloadMask>
 		return user != null && this.show.isShown(user, this.roles);
 	}
 
+	boolean findsKeys(@Nullable SecurityContext user) {
+		return isShownTo(user) || (user != null && this.keyLookup.isShown(user, this.keyLookupRoles));
+	}
+
 	/**
 	 * Refuses conditions on what the user may not see, because the matches would reveal
 	 * it. Returns null if all are allowed.
 	 */
 	@Nullable Problem refusal(@Nullable SecurityContext user, Map<String, String> conditions) {
-		boolean revealing = StringUtils.hasText(conditions.get("key"))
+		boolean revealing = (StringUtils.hasText(conditions.get("key")) && !findsKeys(user))
 				|| StringUtils.hasText(conditions.get("contains"))
 				|| conditions.getOrDefault("header", "").contains("=");
-		return (!revealing || isShownTo(user)) ? null
-				: Problem.of("queue/payloads-hidden", "Payloads are hidden", 403,
-						"You may not see keys, headers and payloads, so you cannot search them by 'key', 'header' or "
-								+ "'contains'.",
-						"See kafka-queue.dlq.show-payloads. A header's name alone is allowed, such as header=tenant.");
+		return (!revealing || isShownTo(user)) ? null : Problem.of("queue/payloads-hidden", "Payloads are hidden", 403,
+				"You may not see keys, headers and payloads, so you cannot search them by "
+						+ (findsKeys(user) ? "" : "'key', ") + "'header' or 'contains'.",
+				"See kafka-queue.dlq.show-payloads and kafka-queue.dlq.key-lookup. A header's name alone is allowed, such as header=tenant.");
 	}
 
 }

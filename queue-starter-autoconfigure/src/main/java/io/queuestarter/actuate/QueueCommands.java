@@ -4,6 +4,7 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -46,7 +47,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	private static final String CONFIGURED = "configured";
 
 	private static final List<Action> OFFERED = List.of(Action.PAUSE, Action.RETRY, Action.DEAD_LETTER, Action.SKIP,
-			Action.END_SEARCH);
+			Action.END_SEARCH, Action.RETRY_ALL);
 
 	private static final List<String> ACTIONS = Stream.concat(Stream.of(RESUME), OFFERED.stream().map(Action::id))
 		.sorted()
@@ -84,7 +85,13 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		String reason = request.requiredReason();
 		Instant now = queue.time().now();
 		if (action == Action.END_SEARCH) {
-			return new WebEndpointResponse<>(answer.apply(endSearch(queue, request, now)));
+			return new WebEndpointResponse<>(answer.apply(onAll(queue, request.brief(action, Command.SEARCH, now),
+					"QUEUE_SEARCH_ENDED", "Partitions whose search has ended: %d.")));
+		}
+		if (action == Action.RETRY_ALL) {
+			return new WebEndpointResponse<>(
+					answer.apply(onAll(queue, request.brief(action, Command.RETRY_DELAYS, now), "QUEUE_ALL_RETRIED",
+							"Records in memory whose delay has ended: %d. Those that wait in Kafka follow.")));
 		}
 		if (action != Action.PAUSE) {
 			return onRecord(queue, new Command(action, place, now, now.plus(RECORD_LIFE), request.by(), reason),
@@ -97,20 +104,15 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		return new WebEndpointResponse<>(answer.apply(this.group.confirmed(queue, place, pause)));
 	}
 
-	private CommandResult endSearch(Queue queue, Request request, Instant now) {
-		if (!request.place().isEmpty()) {
-			throw new InvalidParameterException("target", request.place(), List.of("none, for the whole queue"));
-		}
-		Command command = new Command(Action.END_SEARCH, Command.SEARCH, now, now.plus(GroupCommands.BRIEF),
-				request.by(), request.requiredReason());
-		Runnable event = () -> this.audit.commanded("QUEUE_SEARCH_ENDED", queue.id(), "", command.by(),
-				command.reason(), null);
+	/** Gives a command that each instance carries out once. */
+	private CommandResult onAll(Queue queue, Command command, String eventType, String summary) {
+		Runnable event = () -> this.audit.commanded(eventType, queue.id(), "", command.by(), command.reason(), null);
 		Group asked = auditedIfUnconfirmed(() -> this.group.askAll(queue, command), event);
 		event.run();
 		boolean isComplete = asked.isComplete() && GroupCommands.haveAnswered(asked, command);
 		return new CommandResult(isComplete,
-				"Partitions whose search has ended: "
-						+ GroupCommands.results(asked, command).stream().mapToInt(Integer::intValue).sum() + "."
+				String.format(Locale.ROOT, summary,
+						GroupCommands.results(asked, command).stream().mapToInt(Integer::intValue).sum())
 						+ (isComplete ? "" : " " + GroupCommands.missing(asked)));
 	}
 
@@ -338,6 +340,14 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 
 		String place() {
 			return (this.target != null) ? this.target.trim() : "";
+		}
+
+		/** A command for the whole queue that instances must find soon. */
+		Command brief(Action action, String name, Instant now) {
+			if (!place().isEmpty()) {
+				throw new InvalidParameterException("target", place(), List.of("none, for the whole queue"));
+			}
+			return new Command(action, name, now, now.plus(GroupCommands.BRIEF), this.by, requiredReason());
 		}
 
 		String requiredReason() {

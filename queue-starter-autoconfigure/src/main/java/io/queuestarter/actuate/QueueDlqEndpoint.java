@@ -21,6 +21,7 @@ import org.springframework.lang.Nullable;
 
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.InvalidParameterException;
 import io.queuestarter.internal.control.browse.LetterFilter;
@@ -30,7 +31,10 @@ import io.queuestarter.internal.control.browse.LetterSource;
 import io.queuestarter.internal.control.browse.SearchSettings;
 import io.queuestarter.internal.control.browse.SourceOverview;
 import io.queuestarter.internal.control.browse.TopicOverview;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.view.search.RecordOutcomes;
+import io.queuestarter.internal.view.search.RecordStatus;
 
 /**
  * Endpoint {@code queuedlq}: the dead letters of this instance's queues. Reading commits
@@ -49,6 +53,8 @@ public class QueueDlqEndpoint {
 
 	private final PayloadAccess access;
 
+	private final RecordOutcomes outcomes;
+
 	private final DeadLetterActions actions;
 
 	/**
@@ -57,8 +63,11 @@ public class QueueDlqEndpoint {
 	 * @param browser reads the dead letters
 	 * @param access who may see payloads
 	 * @param actions merges, purges and replays the dead letters
+	 * @param outcomes tells what has become of their records
 	 */
-	public QueueDlqEndpoint(Queues queues, DeadLetterBrowser browser, PayloadAccess access, DeadLetterActions actions) {
+	public QueueDlqEndpoint(Queues queues, DeadLetterBrowser browser, PayloadAccess access, DeadLetterActions actions,
+			RecordOutcomes outcomes) {
+		this.outcomes = outcomes;
 		this.queues = queues;
 		this.browser = browser;
 		this.access = access;
@@ -99,7 +108,8 @@ public class QueueDlqEndpoint {
 	 * @param lane lane of the record
 	 * @param resolved {@code include} to show merged and purged ones, too
 	 * @param limit maximum number of dead letters in the response
-	 * @param cursor {@code nextCursor} of the previous response
+	 * @param cursor {@code nextCursor} of the previous response, or {@code newest} to go
+	 * back from the newest dead letter
 	 * @param securityContext the user
 	 * @return the dead letters, or a problem
 	 */
@@ -149,9 +159,9 @@ public class QueueDlqEndpoint {
 			}
 			TopicPartition place = new TopicPartition((chosen != null) ? chosen : topics.iterator().next(),
 					(int) number("partition", partition, 9));
-			Optional<LetterDetail> letter = this.browser.find(LetterSource.of(queue), place,
-					number("offset", offset, 18),
-					new LetterRenderer(this.access.contents(id, securityContext, LONG), rulesOf(queue)));
+			Optional<LetterDetail> letter = this.browser
+				.find(LetterSource.of(queue), place, number("offset", offset, 18), Map::entry)
+				.map((found) -> withOutcome(queue, found.getKey(), found.getValue(), securityContext));
 			return letter.<WebEndpointResponse<?>>map(WebEndpointResponse::new)
 				.orElseGet(() -> Problem
 					.of("queue/no-record", "No such dead letter", 404,
@@ -232,6 +242,13 @@ public class QueueDlqEndpoint {
 				.response();
 		}
 		return answer.apply(queue.get());
+	}
+
+	private LetterDetail withOutcome(Queue queue, DeadLetter letter, boolean isResolved, SecurityContext user) {
+		Origin origin = Origin.written(letter.record());
+		RecordStatus.State state = isResolved ? RecordStatus.State.RESOLVED : RecordStatus.State.DEAD_LETTERED;
+		return new LetterRenderer(this.access.contents(queue.id(), user, LONG), rulesOf(queue)).of(letter, isResolved,
+				this.outcomes.of(queue, Map.of(origin, state)).get(origin));
 	}
 
 	private static ContextRules rulesOf(Queue queue) {

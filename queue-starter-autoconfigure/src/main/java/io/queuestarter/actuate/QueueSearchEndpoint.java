@@ -18,10 +18,13 @@ import io.queuestarter.internal.control.browse.InvalidParameterException;
 import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.search.Hit;
 import io.queuestarter.internal.view.search.Query;
+import io.queuestarter.internal.view.search.RecordOutcome;
+import io.queuestarter.internal.view.search.RecordOutcomes;
 import io.queuestarter.internal.view.search.RecordSearch;
 import io.queuestarter.internal.view.search.RecordStatus;
 
@@ -78,7 +81,7 @@ public class QueueSearchEndpoint {
 		ActionParameters given = new ActionParameters(QueueDlqEndpoint.named("key", key, "contains", contains, "header",
 				header, "record", record, "scheduled", scheduled, "cursor", cursor));
 		Query query = new Query(LetterFilter.parse(content), (record != null) ? record.trim() : null,
-				given.flag("scheduled", false));
+				given.flag("scheduled", false), false);
 		if (content.isEmpty() && record == null && !query.isScheduled()) {
 			throw new InvalidParameterException("key", "",
 					List.of("one of key, contains, header, record and scheduled"));
@@ -86,17 +89,46 @@ public class QueueSearchEndpoint {
 		// Anybody can compute the id of a key or header.
 		boolean isIdSecret = queue.settings().inbox() != null && !IdentityRule.RECORD.equals(queue.settings().inbox());
 		Problem hidden = this.access.refusal(securityContext,
-				(isIdSecret && query.hasIdentity()) ? Map.of("key", "id") : content);
+				(isIdSecret && query.hasIdentity()) ? Map.of("contains", "id") : content);
 		if (hidden != null) {
 			return hidden.response();
 		}
-		Contents contents = this.access.contents(id, securityContext, LONGEST_CONTENT);
+		return step(queue, query, cursor, securityContext);
+	}
+
+	/**
+	 * Runs one step of a search for the records that wait for another attempt.
+	 * @param id id of the queue
+	 * @param list {@code retries}
+	 * @param cursor the {@code nextCursor} of the last step
+	 * @param securityContext the user
+	 * @return the records of this step, or a problem
+	 */
+	@ReadOperation
+	public WebEndpointResponse<?> list(@Selector String id, @Selector String list, @Nullable String cursor,
+			@Nullable SecurityContext securityContext) {
+		if (!list.equals("retries")) {
+			throw new InvalidParameterException("list", list, List.of("retries"));
+		}
+		Queue queue = this.queues.find(id).orElse(null);
+		return (queue != null) ? step(queue, new Query(LetterFilter.NONE, null, false, true), cursor, securityContext)
+				: Problem.unknownQueue(id, this.queues).response();
+	}
+
+	private WebEndpointResponse<Found> step(Queue queue, Query query, @Nullable String cursor,
+			@Nullable SecurityContext user) {
+		Contents contents = this.access.contents(queue.id(), user, LONGEST_CONTENT);
 		RecordSearch.Step step = RecordSearch.step(queue, query, cursor, this.reports, this.browser,
 				(found) -> new Hit.Excerpts(contents.of("key", found.key()).text(),
 						contents.of("payload", found.value()).text()));
-		return new WebEndpointResponse<>(
-				new Found(step.hits().stream().map((hit) -> FoundRecord.of(hit, contents)).toList(), step.matched(),
-						step.scanned(), step.toScan(), step.cursor() == null, step.cursor(), step.gaps()));
+		Map<Origin, RecordOutcome> outcomes = new RecordOutcomes(this.reports, this.browser).of(queue, step.hits());
+		return new WebEndpointResponse<>(new Found(
+				step.hits()
+					.stream()
+					.map((hit) -> FoundRecord.of(hit, contents,
+							outcomes.getOrDefault(hit.origin(), RecordOutcome.UNFINISHED)))
+					.toList(),
+				step.matched(), step.scanned(), step.toScan(), step.cursor() == null, step.cursor(), step.gaps()));
 	}
 
 	/**
@@ -129,17 +161,18 @@ public class QueueSearchEndpoint {
 	 * @param error error of its last attempt, or {@code null}
 	 * @param key its key, or {@code null}
 	 * @param payload its payload, or {@code null}
+	 * @param outcome whether its work was done
 	 */
 	public record FoundRecord(String position, String place, @Nullable String id, Instant timestamp,
 			RecordStatus.State state, @Nullable WaitReason waitsFor, @Nullable Instant until, @Nullable String instance,
-			@Nullable String error, @Nullable String key, @Nullable String payload) {
+			@Nullable String error, @Nullable String key, @Nullable String payload, RecordOutcome outcome) {
 
-		static FoundRecord of(Hit hit, Contents contents) {
+		static FoundRecord of(Hit hit, Contents contents, RecordOutcome outcome) {
 			RecordStatus fate = hit.fate();
 			Hit.Excerpts excerpts = hit.excerpts().get();
 			return new FoundRecord(hit.position(), hit.place(), contents.shown() ? hit.id() : null, hit.timestamp(),
 					fate.state(), fate.waitsFor(), fate.until(), fate.instance(), fate.error(), excerpts.key(),
-					excerpts.payload());
+					excerpts.payload(), outcome);
 		}
 
 	}

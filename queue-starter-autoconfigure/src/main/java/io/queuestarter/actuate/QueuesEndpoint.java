@@ -100,7 +100,7 @@ public class QueuesEndpoint {
 	 * hour of the queue.
 	 * @param id id of the queue
 	 * @param partition name of the partition, such as {@code trips-0}; or
-	 * {@code tenants}, or {@code history}
+	 * {@code tenants}, or {@code history}, or {@code access}
 	 * @param securityContext the user
 	 * @return the {@link PartitionRecords} or the {@code LastHour}; {@code null} if no
 	 * instance reports on the partition
@@ -110,6 +110,8 @@ public class QueuesEndpoint {
 			@Nullable SecurityContext securityContext) {
 		Contents contents = this.access.contents(id, securityContext, LONGEST_CONTENT);
 		return this.queues.find(id).map((queue) -> switch (partition) {
+			case "access" ->
+				new ContentRights(this.access.isShownTo(securityContext), this.access.findsKeys(securityContext));
 			case "history" -> this.reports.history(queue);
 			case "tenants" -> new TenantList(TenantDetail.largest(queue, this.reports.of(queue), contents));
 			default -> PartitionRecords.of(queue, partition, contents, this.reports.of(queue));
@@ -120,7 +122,7 @@ public class QueuesEndpoint {
 	 * Sends a command to a queue, on all instances of its consumer group.
 	 * @param id id of the queue
 	 * @param action {@code pause}, {@code resume}, {@code retry}, {@code dead-letter} or
-	 * {@code skip}; or {@code end-search}
+	 * {@code skip}; or {@code retry-all} or {@code end-search}
 	 * @param target a lane or partition to pause, or the record for the other actions
 	 * @param duration after this time a pause ends by itself, such as {@code 15m}
 	 * @param reason reason for the audit trail; required except for {@code resume}
@@ -196,6 +198,16 @@ public class QueuesEndpoint {
 	 * @param tenants the five with most slots, on all instances
 	 */
 	public record TenantList(List<TenantDetail> tenants) {
+
+	}
+
+	/**
+	 * What the user may learn about the content of records.
+	 *
+	 * @param payloads whether keys, headers and payloads are shown
+	 * @param keyLookup whether records can be found by their whole key
+	 */
+	public record ContentRights(boolean payloads, boolean keyLookup) {
 
 	}
 

@@ -111,10 +111,15 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Defau
 	 * @param mergeRate Default number of dead letters merged per second. With 0, there is
 	 * no limit.
 	 * @param search Limits of a search.
+	 * @param keyLookup Who may find records by their whole key without the right to see
+	 * payloads: 'never', 'when-authorized' or 'always'.
+	 * @param keyLookupRoles Roles that may do that with 'when-authorized'. If empty,
+	 * every authenticated user may.
 	 */
 	public record Dlq(@DefaultValue("never") ShowPayloads showPayloads, @DefaultValue Set<String> roles,
 			@DefaultValue("3") int maxMerges, @DefaultValue("1d") Duration warnAge, @DefaultValue("50") int mergeRate,
-			@DefaultValue Search search) {
+			@DefaultValue Search search, @DefaultValue("never") ShowPayloads keyLookup,
+			@DefaultValue Set<String> keyLookupRoles) {
 
 		MergeRules rules() {
 			require(this.maxMerges > 0, "dlq.max-merges", this.maxMerges, "Set a whole number above 0.");

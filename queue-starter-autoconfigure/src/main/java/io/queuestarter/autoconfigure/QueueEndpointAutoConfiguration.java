@@ -38,6 +38,7 @@ import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.QueuesHealth;
 import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.search.RecordOutcomes;
 
 /**
  * Auto-configuration of the actuator endpoints.
@@ -76,7 +77,8 @@ public final class QueueEndpointAutoConfiguration {
 			PayloadAccess access, DeadLetterJobs jobs, QueueAudit audit, Reports reports) {
 		Planner planner = new Planner(browser, jobs.rules());
 		return new QueueDlqEndpoint(queues, browser, access,
-				new DeadLetterActions(jobs, planner, audit, access, properties.dlq().validMergeRate(), reports));
+				new DeadLetterActions(jobs, planner, audit, access, properties.dlq().validMergeRate(), reports),
+				new RecordOutcomes(reports, browser));
 	}
 
 	@Bean
@@ -84,7 +86,7 @@ public final class QueueEndpointAutoConfiguration {
 	PayloadAccess queueStarterPayloadAccess(KafkaQueueProperties properties, ObjectProvider<QueuePayloadMask> masks) {
 		KafkaQueueProperties.Dlq settings = properties.dlq();
 		return new PayloadAccess(Show.valueOf(settings.showPayloads().name()), settings.roles(),
-				masks.orderedStream().toList());
+				masks.orderedStream().toList(), Show.valueOf(settings.keyLookup().name()), settings.keyLookupRoles());
 	}
 
 	@Bean

@@ -20,6 +20,7 @@ import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.spring.listener.CommitRelay;
 import io.queuestarter.internal.spring.push.PushHandler;
+import io.queuestarter.internal.view.report.JournalPage;
 import io.queuestarter.internal.view.report.LastHour;
 import io.queuestarter.internal.view.report.Sample;
 import io.queuestarter.internal.view.report.Status;
@@ -47,8 +48,8 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 			.forEach((type) -> hints.reflection()
 				.registerType(type, MemberCategory.INVOKE_PUBLIC_CONSTRUCTORS, MemberCategory.INVOKE_DECLARED_METHODS));
 		new BindingReflectionHintsRegistrar().registerReflectionHints(hints.reflection(), KafkaQueueProperties.class,
-				Status.class, Sample.class, JobView.class, LastHour.class, PartitionRecords.class,
-				QueuesEndpoint.TenantList.class, QueueSearchEndpoint.Found.class);
+				Status.class, Sample.class, JournalPage.class, JobView.class, LastHour.class, PartitionRecords.class,
+				QueuesEndpoint.TenantList.class, QueuesEndpoint.ContentRights.class, QueueSearchEndpoint.Found.class);
 		Stream.of(PrivateField.values()).forEach((field) -> field.find().ifPresent(hints.reflection()::registerField));
 		Stream.of("kotlinx.coroutines.Job", "kotlinx.coroutines.future.FutureKt")
 			.forEach((type) -> hints.reflection()

@@ -110,6 +110,7 @@ abstract class BrowserVisits {
 		page.setViewportSize(400, 800);
 		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name + ", narrow").isEmpty();
 		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + "-narrow.png")));
+		assertThat(page.evaluate("document.documentElement.scrollWidth")).as("width of " + name).isEqualTo(400);
 		page.setViewportSize(1200, 800);
 		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name).isEmpty();
 		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + ".png")));
@@ -124,6 +125,10 @@ abstract class BrowserVisits {
 		button(page, name).click();
 		page.getByLabel("Reason").fill("INC-7");
 		confirm(page, name);
+	}
+
+	static void sees(Page page, String text) {
+		PlaywrightAssertions.assertThat(page.getByText(text).first()).isVisible();
 	}
 
 }

@@ -83,7 +83,7 @@ class GroupPageTests extends BrowserVisits {
 				sees(page, "The instance that has the record has carried it out.");
 				link(page, "Overview").click();
 				sees(page, "2 instances");
-				sees(page, "All is well");
+				sees(page, "dead letters are unresolved");
 			});
 		}
 	}
@@ -156,10 +156,6 @@ class GroupPageTests extends BrowserVisits {
 			assertThat(future.status()).isEqualTo(404);
 			assertThat(Charges.findings(first)).isEmpty();
 		}
-	}
-
-	private static void sees(Page page, String text) {
-		PlaywrightAssertions.assertThat(page.getByText(text).first()).isVisible();
 	}
 
 	private static String port(QueueApp app) {

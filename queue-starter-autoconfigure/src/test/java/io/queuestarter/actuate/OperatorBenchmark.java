@@ -16,6 +16,8 @@ import java.util.stream.IntStream;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
 
+import com.microsoft.playwright.Page;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.annotation.KafkaListener;
@@ -43,6 +45,8 @@ class OperatorBenchmark extends BrowserVisits {
 	private static final Duration WATCH = Duration.ofSeconds(60);
 
 	private static final int QUEUES = 100;
+
+	private static final int LETTERS = 1_000_000;
 
 	@Test
 	void idleRequests() throws Exception {
@@ -115,19 +119,48 @@ class OperatorBenchmark extends BrowserVisits {
 			List<Long> millis = new ArrayList<>();
 			for (QueueApp app : List.of(second, third, second, third, second, third)) {
 
-				visit(app, "", null, (page) -> {
-					page.locator(".is-good").nth(QUEUES - 1).waitFor();
-					// Counts from the start of the navigation, without that of the
-					// browser's tab.
-					millis.add(((Number) page.evaluate("performance.now()")).longValue());
-				});
+				visit(app, "", null, (page) -> millis.add(millisUntil(page, ".is-good", QUEUES)));
 			}
-			assertThat(millis).hasSize(6);
-			Collections.sort(millis);
-			print("overview of " + QUEUES + " queues on 3 instances, with an empty browser cache",
-					"median %.1f s; %.1f to %.1f s in six looks".formatted((millis.get(2) + millis.get(3)) / 2e3,
-							millis.get(0) / 1e3, millis.get(5) / 1e3));
+			print("overview of " + QUEUES + " queues on 3 instances, with an empty browser cache", millis);
 		}
+	}
+
+	@Test
+	void newestOfAMillionDeadLetters() throws IOException {
+		String topic = Broker.newTopic("letters", 8);
+		try (QueueApp first = Checkout.app(topic).with("spring.kafka.producer.compression-type", "lz4").start();
+				QueueApp second = Checkout.app(topic).with("spring.kafka.producer.compression-type", "lz4").start()) {
+			Broker.sendAll(IntStream.range(0, LETTERS)
+				.mapToObj((number) -> new ProducerRecord<>(topic, Broker.bytes("order-" + number),
+						Broker.bytes("bad " + number))));
+			RigService.patiently()
+				.atMost(Duration.ofMinutes(10))
+				.until(() -> Broker.committedSum(topic, topic) == LETTERS);
+			List<Long> millis = new ArrayList<>();
+			for (QueueApp app : List.of(first, second, first, second, first, second)) {
+				String port = app.context().getEnvironment().getProperty("local.server.port");
+				visit("http://localhost:" + port + "/actuator/queueui/index.html#/letters/" + Charges.ID, null,
+						(page) -> millis.add(millisUntil(page, "[aria-label='Dead letters'] tbody tr", 20)));
+			}
+			print("newest page of 1,000,000 dead letters in 8 partitions, with an empty browser cache", millis);
+		}
+	}
+
+	/** Counts from the start of the navigation, without that of the browser's tab. */
+	private static long millisUntil(Page page, String selector, int count) {
+		page.locator(selector).nth(count - 1).waitFor();
+		long millis = ((Number) page.evaluate("performance.now()")).longValue();
+		LoggerFactory.getLogger(OperatorBenchmark.class)
+			.info("Loaded in {} ms: {}", millis, page.evaluate(
+					"performance.getEntriesByType('resource').map((each) => each.name.split('/').pop() + ' ' + Math.round(each.startTime) + '-' + Math.round(each.responseEnd))"));
+		return millis;
+	}
+
+	private static void print(String measured, List<Long> millis) throws IOException {
+		assertThat(millis).hasSize(6);
+		Collections.sort(millis);
+		print(measured, "median %.1f s; %.1f to %.1f s in six looks".formatted((millis.get(2) + millis.get(3)) / 2e3,
+				millis.get(0) / 1e3, millis.get(5) / 1e3));
 	}
 
 	private static QueueApp instance(List<String> topics) {

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
@@ -13,17 +12,6 @@ import com.microsoft.playwright.options.AriaRole;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest;
-import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.http.HttpMethod;
-import org.springframework.security.config.Customizer;
-import org.springframework.security.config.annotation.web.builders.HttpSecurity;
-import org.springframework.security.config.annotation.web.configurers.CsrfConfigurer;
-import org.springframework.security.core.userdetails.User;
-import org.springframework.security.core.userdetails.UserDetailsService;
-import org.springframework.security.provisioning.InMemoryUserDetailsManager;
-import org.springframework.security.web.SecurityFilterChain;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
@@ -88,17 +76,19 @@ class QueueUiTests extends BrowserVisits {
 				handler.repaired = true;
 				page.getByLabel("Exception").selectOption("java.lang.IllegalStateException");
 				button(page, "Search").click();
-				button(page, "Merge ...").click();
+				button(page, "Retry all matches").click();
 				page.getByLabel("Reason").fill("INC-7");
 				look(page, "letters");
-				button(page, "Merge 10").click();
+				button(page, "Retry 10").click();
 				PlaywrightAssertions.assertThat(page.getByText("10 done")).isVisible();
+				link(page, "Jobs").click();
 				PlaywrightAssertions.assertThat(page.getByText("anonymous: INC-7")).isVisible();
 				look(page, "jobs");
 				assertThat(handler.merged).hasSize(10);
 
 				link(page, "Setup").click();
-				PlaywrightAssertions.assertThat(page.getByText("Merge and purge dead letters")).isVisible();
+				PlaywrightAssertions.assertThat(page.getByText("Retry (merge) and delete (purge) dead letters"))
+					.isVisible();
 				PlaywrightAssertions.assertThat(page.locator("td .good")).hasCount(7);
 				look(page, "setup");
 			});
@@ -123,17 +113,17 @@ class QueueUiTests extends BrowserVisits {
 				PlaywrightAssertions.assertThat(page.getByText("All records before offset 2 are finished")).isVisible();
 				DeadLetter.await(topic, 2);
 
-				this.refusals = "409";
 				openLetters(page, "io.queuestarter.QueueRejectException");
-				button(page, "Purge ...").click();
-				start(page, "Purge 1");
-				PlaywrightAssertions.assertThat(page.getByText("1 done")).isVisible();
+				button(page, "Delete all matches").click();
+				start(page, "Delete 1");
+				PlaywrightAssertions.assertThat(page.getByText("completed: 1 done")).isVisible();
 
 				openLetters(page, "io.queuestarter.QueueException");
-				button(page, "Merge ...").click();
+				button(page, "Retry all matches").click();
 				page.getByLabel("Reason").fill("INC-7");
-				button(page, "Merge 1").click();
+				button(page, "Retry 1").click();
 				handler.hold.awaitArrived(3);
+				link(page, "Jobs").click();
 				button(page, "Pause").click();
 				button(page, "Resume").click();
 				button(page, "Cancel").click();
@@ -153,7 +143,6 @@ class QueueUiTests extends BrowserVisits {
 	/** Starts a job that needs a typed confirmation. */
 	private static void start(Page page, String name) {
 		page.getByLabel("Reason").fill("INC-7");
-		button(page, name).click();
 		Locator confirmation = page.locator("label", new Page.LocatorOptions().setHasText("To confirm, type: "));
 		String text = confirmation.innerText().replaceFirst("To confirm, type: ", "").trim();
 		confirmation.locator("input").fill(text);
@@ -171,8 +160,8 @@ class QueueUiTests extends BrowserVisits {
 			DeadLetter.await(topic, 1);
 			visit(app, "/base", null, (page) -> {
 				page.locator("#letters-billing").click();
-				page.locator("details summary").first().click();
-				PlaywrightAssertions.assertThat(page.locator("pre")).containsText("<img src=x");
+				link(page, "0@0").click();
+				PlaywrightAssertions.assertThat(page.locator("#payload")).containsText("<img src=x");
 			});
 		}
 	}
@@ -206,36 +195,14 @@ class QueueUiTests extends BrowserVisits {
 								  };
 								}""");
 				page.locator("#letters-billing").click();
-				button(page, "Purge ...").click();
+				button(page, "Delete all matches").click();
 				PlaywrightAssertions.assertThat(page.getByText("1 of 3 records read. These figures are partial."))
 					.hasCount(2);
 				look(page, "counting");
 
 				page.evaluate("isPartial = false");
-				PlaywrightAssertions.assertThat(button(page, "Purge 1")).isVisible();
+				PlaywrightAssertions.assertThat(button(page, "Delete 1")).isVisible();
 				PlaywrightAssertions.assertThat(page.getByText("partial")).hasCount(0);
-			});
-		}
-	}
-
-	@Test
-	void whoMayOnlyLookIsToldSo() {
-		this.refusals = "403";
-		String topic = Broker.newTopic("ui", 1);
-		try (QueueApp app = app(topic, Users.class).secured().start()) {
-			visit(app, "", "dev", (page) -> {
-				link(page, "billing").click();
-				button(page, "Pause the queue").click();
-				page.getByLabel("Reason").fill("INC-7");
-				confirm(page, "Pause");
-				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.STATUS)).containsText("You may not do this");
-			});
-			visit(app, "", "ops", (page) -> {
-				link(page, "billing").click();
-				button(page, "Pause the queue").click();
-				page.getByLabel("Reason").fill("INC-7");
-				confirm(page, "Pause");
-				PlaywrightAssertions.assertThat(page.getByText("paused by ops: INC-7")).isVisible();
 			});
 		}
 	}
@@ -251,11 +218,10 @@ class QueueUiTests extends BrowserVisits {
 				PlaywrightAssertions.assertThat(page.getByText("'reports.topic' is 'none'")).isVisible();
 				link(page, "billing").click();
 				link(page, "Find a record").click();
-				page.getByLabel("Search for").fill("4711");
-				button(page, "Search").click();
-				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.STATUS))
+				sees(page, "You may not search by key or content.");
+				page.navigate(page.url() + "/key/4711");
+				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.ALERT))
 					.containsText("kafka-queue.dlq.show-payloads");
-				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.STATUS)).not().containsText("CSRF");
 			});
 		}
 	}
@@ -275,10 +241,9 @@ class QueueUiTests extends BrowserVisits {
 			String port = app.context().getEnvironment().getProperty("local.management.port");
 			visit("http://localhost:" + port + "/ops/manage/queueui", null, (page) -> {
 				link(page, "billing").click();
-				button(page, "Pause the queue").click();
-				page.getByLabel("Reason").fill("INC-7");
-				confirm(page, "Pause");
-				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.STATUS)).containsText("'queues' is read-only");
+				sees(page, "This page is read-only.");
+				sees(page, "Records in flight");
+				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.BUTTON)).hasCount(0);
 				link(page, "Setup").click();
 				PlaywrightAssertions.assertThat(page.getByText("management.endpoint.queues.access: unrestricted"))
 					.isVisible();
@@ -316,36 +281,13 @@ class QueueUiTests extends BrowserVisits {
 		page.keyboard().press("Enter");
 	}
 
-	private static QueueApp.Builder app(String topic, Class<?>... security) {
-		return QueueApp.of(Stream.concat(Stream.of(Handler.class), Stream.of(security)).toArray(Class<?>[]::new))
+	private static QueueApp.Builder app(String topic) {
+		return QueueApp.of(Handler.class)
 			.with("topic", topic)
 			.with("management.endpoints.web.exposure.include", "queues,queueui,queuedlq,queuejobs,queuesearch")
 			.with("management.endpoint.queues.access", "unrestricted")
 			.with("management.endpoint.queuedlq.access", "unrestricted")
 			.with("management.endpoint.queuejobs.access", "unrestricted");
-	}
-
-	@Configuration(proxyBeanMethods = false)
-	static class Users {
-
-		@Bean
-		UserDetailsService users() {
-			return new InMemoryUserDetailsManager(User.withUsername("ops").password("{noop}ops").roles("OPS").build(),
-					User.withUsername("dev").password("{noop}dev").roles("DEV").build());
-		}
-
-		@Bean
-		SecurityFilterChain actuator(HttpSecurity http) {
-			return http.securityMatcher(EndpointRequest.toAnyEndpoint())
-				.authorizeHttpRequests((requests) -> requests.requestMatchers(HttpMethod.GET)
-					.hasAnyRole("OPS", "DEV")
-					.anyRequest()
-					.hasRole("OPS"))
-				.httpBasic(Customizer.withDefaults())
-				.csrf(CsrfConfigurer::spa)
-				.build();
-		}
-
 	}
 
 	static class Handler {

@@ -86,6 +86,8 @@ final class Accounts {
 		// late.
 		if (!run.isOver()) {
 			run.trip().successes++;
+			run.trip().succeeded = this.world.millis();
+			run.trip().processedBy = run.instance();
 			settled(run.trip(), run.instance());
 		}
 	}

@@ -22,7 +22,7 @@ import io.queuestarter.internal.view.report.Group;
 record ControlRules(World world, Rules rules) {
 
 	/** Time until a report topic is checked again, and an idle instance has written. */
-	private static final long REPORT_MILLIS = 16_000;
+	static final long REPORT_MILLIS = 16_000;
 
 	/** Checks a call that has just started. It is among those that run. */
 	void started(List<Handler.Run> call, List<Handler.Run> running) {
@@ -49,6 +49,9 @@ record ControlRules(World world, Rules rules) {
 			if (this.world.hasReports && millis > REPORT_MILLIS) {
 				requireReports(instance);
 			}
+		}
+		if (this.world.hasReports && millis > REPORT_MILLIS) {
+			this.rules.outcomes.calm();
 		}
 	}
 

@@ -12,7 +12,7 @@ enum Feature {
 
 	ORDERING, BATCHES, LANES, ZONES, CIRCUIT_KEYS, DELAY, SCHEDULE, PRIORITY, RATE, TENANTS, ADAPTIVE, ASYNCHRONOUS,
 	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT,
-	TENANT_LIMIT, LATE_COMMANDS, LIVE_LIMITS, REPORTS;
+	TENANT_LIMIT, LATE_COMMANDS, LIVE_LIMITS, REPORTS, BAD_PRODUCER, RETRY_ALL;
 
 	/** Whether startup refuses the combination. */
 	boolean excludes(Feature other) {
@@ -49,7 +49,7 @@ enum Feature {
 				(setup.keys.containsKey("dispatch.tenant-header") ? setup : CIRCUIT_KEYS.configure(setup, random))
 					.with("dispatch.tenant-max-in-flight", variant ? 3 : 12);
 			case SCHEDULE, ASYNCHRONOUS, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT,
-					LATE_COMMANDS, LIVE_LIMITS ->
+					LATE_COMMANDS, LIVE_LIMITS, BAD_PRODUCER, RETRY_ALL ->
 				setup;
 			case REPORTS -> setup.withReports();
 		};

@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.LongStream;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -18,6 +19,7 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.control.browse.LetterScanner;
 import io.queuestarter.internal.control.browse.SearchSettings;
 import io.queuestarter.internal.control.commands.Commands;
@@ -29,6 +31,7 @@ import io.queuestarter.internal.engine.consumer.ConsumerGate;
 import io.queuestarter.internal.engine.consumer.IntakeListener;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.handler.BatchHandlerRunner;
 import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
@@ -44,6 +47,12 @@ import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.DoctorSettings;
 import io.queuestarter.internal.view.report.GroupSummary;
 import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.search.Hit;
+import io.queuestarter.internal.view.search.Query;
+import io.queuestarter.internal.view.search.RecordOutcome;
+import io.queuestarter.internal.view.search.RecordOutcomes;
+import io.queuestarter.internal.view.search.RecordSearch;
+import io.queuestarter.internal.view.search.RecordStatus;
 import io.queuestarter.test.ManualTimer;
 import io.queuestarter.testkit.RunningContainer;
 
@@ -72,6 +81,8 @@ final class Instance {
 	Doctor doctor;
 
 	Reports reports;
+
+	private DeadLetterBrowser browser;
 
 	/** Until then it may not know the latest commands. */
 	long learnsUntil = -1;
@@ -133,10 +144,10 @@ final class Instance {
 	}
 
 	private void startView(BackgroundTasks tasks) {
-		DeadLetterBrowser browser = new DeadLetterBrowser(
-				(cluster) -> LetterScanner.open(cluster, this.world::nanoTime), SEARCH, this.world::nanoTime);
-		DeadLetterWatch letters = new DeadLetterWatch(this.queues, browser, Duration.ofSeconds(30), Duration.ofDays(7),
-				this.world);
+		this.browser = new DeadLetterBrowser((cluster) -> LetterScanner.open(cluster, this.world::nanoTime), SEARCH,
+				this.world::nanoTime);
+		DeadLetterWatch letters = new DeadLetterWatch(this.queues, this.browser, Duration.ofSeconds(30),
+				Duration.ofDays(7), this.world);
 		DeadLetterJobs jobs = new DeadLetterJobs(KafkaCluster::newConsumer, toString(),
 				new MergeRules(3, Duration.ofDays(1)), List.of(), this.world);
 		this.doctor = new Doctor(this.queues, DOCTOR, this.world);
@@ -148,6 +159,30 @@ final class Instance {
 	/** The queue on all instances, as this one shows it. */
 	GroupSummary summary() {
 		return GroupSummary.of(this.reports.of(this.queue), this.commands.pauses());
+	}
+
+	/** All steps of a search. */
+	List<Hit> search(Query query) {
+		List<Hit> hits = new ArrayList<>();
+		String cursor = null;
+		do {
+			RecordSearch.Step step = RecordSearch.step(this.queue, query, cursor, this.reports, this.browser,
+					(record) -> new Hit.Excerpts(null, null));
+			hits.addAll(step.hits());
+			cursor = step.cursor();
+		}
+		while (cursor != null);
+		return hits;
+	}
+
+	/** What the search says about a record. */
+	RecordOutcome outcomeOf(Trip trip) {
+		Hit hit = search(new Query(LetterFilter.NONE, trip.source() + "@" + trip.offset, false, false)).get(0);
+		return outcomes(Map.of(hit.origin(), hit.fate().state())).getOrDefault(hit.origin(), RecordOutcome.UNFINISHED);
+	}
+
+	Map<Origin, RecordOutcome> outcomes(Map<Origin, RecordStatus.State> states) {
+		return new RecordOutcomes(this.reports, this.browser).of(this.queue, states);
 	}
 
 	private void bind(LaneEngine engine) {

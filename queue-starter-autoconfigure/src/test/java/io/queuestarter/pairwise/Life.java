@@ -79,20 +79,38 @@ final class Life {
 			this.world.operator.isHeardAtOnce = !has(Feature.LATE_COMMANDS);
 			sometime(Feature.LATE_COMMANDS, () -> pause("", oneOf(500, 15_000)));
 			sometime(Feature.LIVE_LIMITS, () -> limit(LiveSetting.MAX_IN_FLIGHT, oneOf(8, 12, 300)));
+			sometime(Feature.BAD_PRODUCER, this::sendUnreadable);
+			sometime(Feature.RETRY_ALL, this.world.operator::retryAll);
 			this.world.later(600_000, this::giveUpPaused);
 			this.world.run(MILLIS);
 			this.world.runUntil(LONGEST_MILLIS, () -> this.world.millis() > this.faultsUntil);
-			this.world.finish(LONGEST_MILLIS);
+			finish();
 			if (this.world.trips.stream().anyMatch((trip) -> trip.letter != null)) {
 				send();
 				this.world.merge(anyInstance());
-				this.world.finish(LONGEST_MILLIS);
+				finish();
 			}
 		}
 		catch (RuntimeException | AssertionError ex) {
 			throw new AssertionError("%s%n-Dqueue.life=%d -Dqueue.last-feature=%s has %s%n%s%n%s".formatted(ex,
 					this.seed, this.last, this.features, this.setup, String.join("\n", this.story)), ex);
 		}
+	}
+
+	private void finish() {
+		this.world.finish(LONGEST_MILLIS);
+		if (this.world.hasReports) {
+			this.world.runUntil(LONGEST_MILLIS, () -> !this.world.kafka.refuses.test(World.REPORTS));
+			this.world.run(ControlRules.REPORT_MILLIS);
+			this.world.rules.outcomes.atRest();
+			this.world.rules.requireKept();
+		}
+	}
+
+	private void sendUnreadable() {
+		int count = oneOf(3, 15, 150);
+		note("%d records are unreadable", count);
+		this.world.send(count, (trip, number) -> trip.isUnreadable = true);
 	}
 
 	private void send() {

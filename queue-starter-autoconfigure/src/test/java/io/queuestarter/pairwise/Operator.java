@@ -19,6 +19,11 @@ final class Operator {
 	/** Time in which an idle instance reads the commands: how-it-works.md, "Threads". */
 	static final long LEARN_MILLIS = 6_500;
 
+	private static final long BRIEF_MILLIS = 15_000;
+
+	/** A retry delay that has begun before this time may end early. */
+	long retriesEndUntil = -1;
+
 	/** Whether all instances happen to read the commands right after each change. */
 	boolean isHeardAtOnce = true;
 
@@ -48,6 +53,13 @@ final class Operator {
 		trip.command = action;
 		Instant now = this.world.now();
 		give(new Command(action, trip.source() + "@" + trip.offset, now, now.plusSeconds(60), "operator", "test"));
+	}
+
+	void retryAll() {
+		Instant now = this.world.now();
+		this.retriesEndUntil = this.world.millis() + BRIEF_MILLIS;
+		give(new Command(Command.Action.RETRY_ALL, Command.RETRY_DELAYS, now, now.plusMillis(BRIEF_MILLIS), "operator",
+				"test"));
 	}
 
 	void give(Command command) {

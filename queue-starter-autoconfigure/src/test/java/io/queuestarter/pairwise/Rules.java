@@ -49,6 +49,8 @@ final class Rules {
 
 	final Accounts accounts;
 
+	final OutcomeRules outcomes;
+
 	private final ControlRules control;
 
 	private final World world;
@@ -76,6 +78,7 @@ final class Rules {
 	Rules(World world) {
 		this.world = world;
 		this.control = new ControlRules(world, this);
+		this.outcomes = new OutcomeRules(world, this);
 		this.accounts = new Accounts(world, this);
 	}
 
@@ -89,6 +92,11 @@ final class Rules {
 		this.running.stream().filter((run) -> run.instance() == instance).forEach((run) -> run.trip().interruptions++);
 		this.accounts.crashed(instance);
 		this.crashed = this.world.millis();
+	}
+
+	void left(Instance instance) {
+		this.outcomes.left(instance,
+				this.writesFailUntil < 0 || this.world.millis() > this.writesFailUntil + ControlRules.REPORT_MILLIS);
 	}
 
 	void killed() {
@@ -184,8 +192,8 @@ final class Rules {
 		require(now >= ((trip.sent > this.deployed) ? due(trip) : trip.due), "Never early: %s starts", trip);
 		boolean mayBeForgotten = trip.isDelayStored ? trip.causesToRepeat > 0
 				: trip.failed <= this.regrouped + RECOVERY_MILLIS || trip.sent <= this.crashed;
-		require(trip.failed == Trip.NEVER || mayBeForgotten || now >= trip.failed + trip.retryAfter,
-				"Never early: %s is retried", trip);
+		require(trip.failed == Trip.NEVER || mayBeForgotten || trip.failed <= this.world.operator.retriesEndUntil
+				|| now >= trip.failed + trip.retryAfter, "Never early: %s is retried", trip);
 		trip.failed = Trip.NEVER;
 	}
 

@@ -75,6 +75,14 @@ final class Trip {
 	/** Its latest dead letter, until that is merged. */
 	ConsumerRecord<byte[], byte[]> letter;
 
+	/** Time of its latest dead letter. */
+	long deadLettered = NEVER;
+
+	/** Time of the last success that counted, and its instance. */
+	long succeeded = Long.MIN_VALUE;
+
+	Instance processedBy;
+
 	boolean isMerged;
 
 	/** Time of the last request for a retry. */

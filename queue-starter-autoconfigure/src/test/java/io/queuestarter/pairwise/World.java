@@ -256,6 +256,7 @@ final class World implements TimeSource {
 
 	private void remove(Instance instance) {
 		instance.isGone = true;
+		this.rules.left(instance);
 		this.instances.remove(instance);
 		this.rules.regrouped();
 	}
@@ -270,6 +271,7 @@ final class World implements TimeSource {
 		for (Trip trip : dead) {
 			trip.letter = null;
 			trip.isPoison = false;
+			trip.isUnreadable = false;
 			trip.isMerged = true;
 			trip.failed = Trip.NEVER;
 		}
@@ -328,6 +330,7 @@ final class World implements TimeSource {
 	private void noteLetter(ConsumerRecord<byte[], byte[]> letter) {
 		Trip trip = tripOf(letter.value());
 		trip.letter = letter;
+		trip.deadLettered = millis();
 		this.rules.accounts.deadLettered(trip);
 	}
 

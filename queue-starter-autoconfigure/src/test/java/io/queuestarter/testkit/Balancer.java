@@ -51,7 +51,8 @@ public final class Balancer implements AutoCloseable {
 			.newBuilder(URI.create("http://localhost:" + port + exchange.getRequestURI()))
 			.method(exchange.getRequestMethod(),
 					HttpRequest.BodyPublishers.ofByteArray(exchange.getRequestBody().readAllBytes()));
-		for (String name : List.of("Accept", "Content-Type")) {
+		for (String name : List.of("Accept", "Content-Type", "Authorization", "Cookie", "X-XSRF-TOKEN",
+				"X-Requested-With")) {
 			exchange.getRequestHeaders().getOrDefault(name, List.of()).forEach((value) -> request.header(name, value));
 		}
 		try (exchange) {
@@ -60,7 +61,7 @@ public final class Balancer implements AutoCloseable {
 				exchange.sendResponseHeaders(502, -1);
 				return;
 			}
-			for (String name : List.of("Allow", "Content-Type")) {
+			for (String name : List.of("Content-Type", "WWW-Authenticate", "Set-Cookie")) {
 				response.headers().allValues(name).forEach((value) -> exchange.getResponseHeaders().add(name, value));
 			}
 			exchange.sendResponseHeaders(response.statusCode(), 0);

@@ -73,18 +73,23 @@ export async function get(parts, query = {}) {
  * @param {Record<string, string | boolean> | null} body null for DELETE
  */
 export async function send(parts, body) {
+  return answer(parts, await request(parts, { method: body ? 'POST' : 'DELETE', headers: headers(Boolean(body)), body: body && JSON.stringify(body) }), false);
+}
+
+/** @param {boolean} hasBody */
+function headers(hasBody) {
   const secret = token();
-  const headers = { Accept: 'application/json', ...(secret && { 'X-XSRF-TOKEN': decodeURIComponent(secret) }), ...(body && { 'Content-Type': 'application/json' }) };
-  return answer(parts, await request(parts, { method: body ? 'POST' : 'DELETE', headers, body: body && JSON.stringify(body) }), false);
+  return { Accept: 'application/json', ...(secret && { 'X-XSRF-TOKEN': decodeURIComponent(secret) }), ...(hasBody && { 'Content-Type': 'application/json' }) };
 }
 
 /**
- * Methods that a path accepts; none if its endpoint is not exposed.
- * @param {string[]} parts
+ * The status of an action that does nothing. Only a real request meets all rules, also those of a gateway.
+ * @param {string[]} parts of the path
  */
-export async function methods(parts) {
-  const response = await request(parts, { method: 'OPTIONS' });
-  return response.ok ? response.headers.get('Allow') ?? '' : '';
+export async function tryAction(parts) {
+  // With this header, Spring Security asks for no password if it refuses.
+  const response = await request(parts, { method: 'POST', redirect: 'manual', headers: { ...headers(true), 'X-Requested-With': 'XMLHttpRequest' }, body: '{"action":"check"}' });
+  return response.type === 'opaqueredirect' ? 401 : response.status;
 }
 
 /** @param {unknown} error */

@@ -3,6 +3,7 @@
 import { act, ask, say } from './actions.js';
 import { send } from './api.js';
 import { h, quiet, select, table } from './dom.js';
+import { may } from './rights.js';
 import { duration, number, seconds, some, time } from './words.js';
 
 /**
@@ -31,6 +32,9 @@ const lasting = (never) => ['Duration', select([['', never], ['5m', '5 minutes']
  * @param {string} target empty for the queue
  */
 export function pause(id, pauses, target) {
+  if (!may(id).control) {
+    return null;
+  }
   const what = target || 'the queue';
   /** @type {Record<string, string>} */
   const place = target ? { target } : {};
@@ -48,7 +52,7 @@ export function pause(id, pauses, target) {
  * @param {number} waiting
  */
 export function giveUp(id, waiting) {
-  return h('div', { className: 'panel' }, h('p', {}, `Waiting for the end of the outage: ${some(waiting, 'record')}. Dead-letter them only if the records themselves are bad.`),
+  return may(id).letters && h('div', { className: 'panel' }, h('p', {}, `Waiting for the end of the outage: ${some(waiting, 'record')}. Dead-letter them only if the records themselves are bad.`),
     h('button', { id: 'give-up', className: 'danger', onclick: () => act(async () => {
       const given = await ask('The waiting records of all instances are dead-lettered.', 'Dead-letter');
       if (!given) {
@@ -102,6 +106,33 @@ export function limits(id, all) {
     const reset = change && h('button', { id: `reset-${limit.lane}-${limit.setting}`, ariaLabel: 'Reset: ' + what,
       onclick: () => act(() => command([id, limit.setting], { ...place, value: 'configured' }, 'Reset')) }, 'Reset');
     return [what, h('span', { className: limit.value === limit.configured ? '' : 'changed' }, valueOf(limit, limit.value)), valueOf(limit, limit.configured),
-      change ? `by ${change.by}${change.until ? ' until ' + time(change.until) : ''}: ${change.reason}` : limit.value !== limit.configured && quiet('for the whole queue'), [edit, ' ', reset]];
+      change ? `by ${change.by}${change.until ? ' until ' + time(change.until) : ''}: ${change.reason}` : limit.value !== limit.configured && quiet('for the whole queue'), may(id).control && [edit, ' ', reset]];
   }));
 }
+
+const RECORD_ACTIONS = [
+  ['retry', 'Retry', 'Retried', 'It is processed again at once. A running handler is interrupted.'],
+  ['dead-letter', 'Dead-letter', 'Dead-lettered', 'It goes to the dead-letter topic, from where it can be merged. A running handler may still finish its work.'],
+  ['skip', 'Skip', 'Skipped', 'It is not processed again, and no dead letter is written. A running handler may still finish its work.']
+];
+
+/**
+ * The buttons for an unfinished record.
+ * @param {string} id
+ * @param {string} target
+ */
+export const recordControls = (id, target) => may(id).control && h('div', { className: 'buttons' }, RECORD_ACTIONS.map(([action, label, done, effect]) =>
+  h('button', { id: `${action}-${target}`, className: action === 'skip' ? 'danger' : '', onclick: () => act(async () => {
+    const given = await ask(`${label} ${target}? ${effect}`, label);
+    return given ? command([id], { action, target, ...given }, `${done} ${target}`) : '';
+  }) }, label)));
+
+/**
+ * @param {string} id
+ * @param {() => void} done
+ */
+export const retryAll = (id, done) => may(id).control && h('button', { id: 'retry-all', className: 'go', onclick: () => act(async () => {
+  const given = await ask('End the retry delay of all failed records, on all instances? Each uses up an attempt, so do it only if the cause is gone. '
+    + 'Rate limits, pauses and scheduled times still apply.', 'Retry all now');
+  return given ? command([id], { action: 'retry-all', ...given }, 'The records are retried').finally(done) : '';
+}) }, 'Retry all now');

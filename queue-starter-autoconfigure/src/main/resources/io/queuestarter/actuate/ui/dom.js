@@ -49,11 +49,12 @@ export const quiet = (...children) => h('p', { className: 'quiet' }, children);
 /**
  * A table. The name of a column of numbers starts with '#'.
  * @param {string} caption
- * @param {string[]} columns
+ * @param {string[]} all its columns; a last one named 'Control' is left out if it is empty
  * @param {Content[][]} rows
  * @param {string} empty shown instead of a table without rows
  */
-export function table(caption, columns, rows, empty = '') {
+export function table(caption, all, rows, empty = '') {
+  const columns = all.at(-1) === 'Control' && !rows.some((row) => row[all.length - 1]) ? all.slice(0, -1) : all;
   if (rows.length === 0) {
     return quiet(empty);
   }

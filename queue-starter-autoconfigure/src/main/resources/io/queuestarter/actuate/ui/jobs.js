@@ -4,6 +4,7 @@ import { act, say } from './actions.js';
 import { get, send } from './api.js';
 import { bar, h, quiet, show, table } from './dom.js';
 import { missing } from './parts.js';
+import { allows, statusOf } from './rights.js';
 import { duration, number, plain, time, upTo } from './words.js';
 
 /**
@@ -20,13 +21,13 @@ function control(job, label) {
 }
 
 /** @param {Job} job */
-function row(job) {
+async function row(job) {
   const stay = Object.values(job.skipped).reduce((sum, part) => sum + part, job.failed);
   return [[`${plain(job.action)} ${job.queue}`, quiet('on ' + job.instance)], time(job.created),
     [plain(job.status), job.waitsFor && quiet('Waits for ' + job.waitsFor), job.lastError && h('p', { className: 'bad' }, job.lastError)],
     [bar(`${number(job.scanned)} of ${number(job.toScan)} read`, [['done', job.scanned], ['rest', job.toScan - job.scanned]]), !job.ended && job.eta && quiet(duration(job.eta) + ' left')],
     [`${number(job.moved)} done`, job.failedAgain > 0 && `, but ${number(job.failedAgain)} of them failed again`, stay > 0 && `; ${number(stay)} stay`], [job.by, job.reason].filter(Boolean).join(': '),
-    !job.ended && h('div', { className: 'buttons' }, control(job, job.status === 'PAUSED' ? 'Resume' : 'Pause'), control(job, 'Cancel'))];
+    !job.ended && allows(await statusOf('queuejobs', job.id)) && h('div', { className: 'buttons' }, control(job, job.status === 'PAUSED' ? 'Resume' : 'Pause'), control(job, 'Cancel'))];
 }
 
 /** @returns {View} */
@@ -36,7 +37,7 @@ export function jobs() {
     /** @type {{ jobs: Job[], age: string, problem?: string | null }} */
     const list = await get(['queuejobs']);
     show(body, missing(list.problem),
-      table('Jobs', ['Job', 'Since', 'State', 'Progress', 'Result', 'By', 'Control'], list.jobs.map(row), list.problem ? 'This instance has no jobs.' : 'No jobs. Merge or purge dead letters to start one.'),
+      table('Jobs', ['Job', 'Since', 'State', 'Progress', 'Result', 'By', 'Control'], await Promise.all(list.jobs.map(row)), list.problem ? 'This instance has no jobs.' : 'No jobs. One starts when somebody retries or deletes dead letters.'),
       list.jobs.some((job) => !job.ended) && quiet(upTo(list.age)));
   } };
 }

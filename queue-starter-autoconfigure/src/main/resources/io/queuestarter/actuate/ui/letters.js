@@ -3,9 +3,11 @@
 import { act } from './actions.js';
 import { explain, get } from './api.js';
 import { h, quiet, select, show, table, withCommands } from './dom.js';
+import { letterList } from './letterlist.js';
 import { head } from './parts.js';
 import { counting, preview } from './plans.js';
-import { number, plain, time } from './words.js';
+import { may } from './rights.js';
+import { number, plain } from './words.js';
 
 /** The count of the exceptions beyond the limit. No filter finds them. */
 const OTHERS = '(others)';
@@ -47,26 +49,26 @@ async function causes(id, parent, choice, search) {
   } while (isPartial && parent.isConnected);
 }
 
-/** @param {Letter} letter */
-function row({ dlq, timestamp, origin, reason, exception, attempts, headers, masked, payload, payloadSize }) {
-  const content = [payload ?? (masked && 'Hidden. See kafka-queue.dlq.show-payloads.'), headers.map((header) => `${header.name}: ${header.value ?? ''}`).join('\n')];
-  return [dlq, time(timestamp), origin.topic && `${origin.topic}-${origin.partition}@${origin.offset}`, [reason, exception?.type, exception?.message].filter(Boolean).join(': '), number(attempts),
-    h('details', {}, h('summary', {}, `${number(payloadSize)} bytes`), h('pre', {}, content.filter(Boolean).join('\n\n')))];
-}
-
 /**
  * @param {string} id
+ * @param {string} [exception] the class of those to show
  * @returns {View}
  */
-export function letters(id) {
-  const [counted, results, plan] = [h('div', {}, quiet('Counting ...')), h('div'), h('div')];
+export function letters(id, exception) {
+  const [counted, plan] = [h('div', {}, quiet('Counting ...')), h('div')];
+  const dropPlan = () => plan.querySelector('.panel:not(.job)')?.remove();
+  const results = h('div', { onchange: dropPlan }, quiet('Loading ...'));
   const exceptions = select([['', 'any']]);
+  if (exception) {
+    exceptions.append(h('option', { value: exception, selected: true }, exception.replace(/.*\./, '')));
+  }
   /** @type {Record<string, Field>} */
   const fields = {
     exception: ['Exception', exceptions],
     deadLetterReason: ['Cause', select([['', 'any'], ...CAUSES.map((cause) => /** @type {[string, string]} */ ([cause, plain(cause)]))])],
-    contains: ['Text in the record', h('input')],
-    offsets: ['Dead letters, such as 0@17', h('input')],
+    ...(may(id).keyLookup && { key: ['Key', h('input', { size: 12 })] }),
+    ...(may(id).payloads && { contains: ['Text in the record', h('input', { size: 14 })] }),
+    offsets: ['Dead letters, such as 0@17', h('input', { size: 14 })],
     from: ['Since', h('input', { type: 'datetime-local' })],
     to: ['Before', h('input', { type: 'datetime-local' })]
   };
@@ -75,32 +77,41 @@ export function letters(id) {
     .map(([name, [, input]]) => [name, input.value && input.type === 'datetime-local' ? new Date(input.value).toISOString() : input.value.trim()])
     .filter(([, value]) => value));
 
-  /** @param {string | null} [cursor] */
-  const search = (cursor) => act(async () => {
-    plan.replaceChildren();
-    const { deadLetterReason, ...rest } = filter();
-    /** @type {{ records: Letter[], complete: boolean, nextCursor?: string | null }} */
-    const found = await get(['queuedlq', id], { ...rest, ...(deadLetterReason && { reason: deadLetterReason }), ...(cursor && { cursor }) });
-    show(results, table('Dead letters', ['Dead letter', 'Time', 'Source', 'Cause', '#Attempts', 'Record'], found.records.map(row),
-      found.complete ? 'No dead letters match.' : 'No match so far. The search is not complete.'), found.nextCursor && h('button', { onclick: () => search(found.nextCursor) }, 'Next'));
+  /**
+   * @param {string[]} cursors of the pages so far; the last one is shown
+   * @param {Record<string, string>} conditions
+   */
+  const search = (cursors = ['newest'], conditions = filter()) => act(async () => {
+    dropPlan();
+    const { deadLetterReason, ...rest } = conditions;
+    /** @type {{ records: Letter[], complete: boolean, nextCursor: Maybe<string> }} */
+    const { records, complete, nextCursor } = await get(['queuedlq', id], { ...rest, ...(deadLetterReason && { reason: deadLetterReason }), cursor: cursors[cursors.length - 1] })
+      .finally(() => show(results));
+    show(results, letterList(id, records, complete ? 'No dead letters match.' : 'No match so far. Older ones are not searched yet.',
+      (action, offsets) => preview({ id, request: { action, offsets }, chosen: 'the selected ones', isPicked: true }, plan, load)),
+    h('p', { className: 'buttons' }, cursors.length > 1 && h('button', { onclick: () => search(cursors.slice(0, -1), conditions) }, 'Newer'),
+      nextCursor && h('button', { onclick: () => search([...cursors, nextCursor], conditions) }, 'Older')));
     return '';
   });
 
   /** @param {string} action */
-  const prepare = (action) => act(async () => {
+  function prepare(action) {
     const chosen = Object.entries(filter()).map(([name, value]) => `${fields[name][0].replace(/,.*/, '').toLowerCase()} ${value}`).join(', ') || 'all of them';
-    await preview(id, action, filter(), chosen, plan);
-    return '';
-  });
+    preview({ id, request: { action, ...filter() }, chosen }, plan, load);
+  }
 
-  search();
-  causes(id, counted, exceptions, search).catch((error) => show(counted, h('p', { className: 'bad' }, explain(error))));
+  function load() {
+    search();
+    causes(id, counted, exceptions, search).catch((error) => show(counted, h('p', { className: 'bad' }, explain(error))));
+  }
+
+  load();
   return { content: [head(id, 'letters'), counted,
-    h('form', { oninput: () => plan.replaceChildren(), onsubmit: (event) => {
+    h('form', { oninput: dropPlan, onsubmit: (event) => {
       event.preventDefault();
       search();
     } }, Object.values(fields).map(([label, input]) => h('label', {}, label, input)), h('button', { className: 'go' }, 'Search'),
-    h('button', { type: 'button', id: 'merge', onclick: () => prepare('merge') }, 'Merge ...'),
-    h('button', { type: 'button', id: 'purge', className: 'danger', onclick: () => prepare('purge') }, 'Purge ...')),
+    may(id).letters && [h('button', { type: 'button', id: 'merge', onclick: () => prepare('merge') }, 'Retry all matches'),
+      h('button', { type: 'button', id: 'purge', className: 'danger', onclick: () => prepare('purge') }, 'Delete all matches')]),
     plan, results] };
 }

@@ -2,7 +2,8 @@
 
 import { get } from './api.js';
 import { bar, h, link, quiet, show, table } from './dom.js';
-import { missing, verdict } from './parts.js';
+import { keyForm, missing, verdict } from './parts.js';
+import { contentRights } from './rights.js';
 import { number, seconds, some, upTo } from './words.js';
 
 const ORDER = ['BAD', 'UNKNOWN', 'WAITING', 'GOOD'];
@@ -10,18 +11,36 @@ const ORDER = ['BAD', 'UNKNOWN', 'WAITING', 'GOOD'];
 /** @param {QueueSummary} queue */
 function row({ id, all }) {
   const { inFlight, limit, backlog, scheduled, perSecond } = all.load;
-  return [h('a', { href: link('queue', id), id: 'queue-' + id, className: 'name' }, id), verdict(id, all.verdict), number(perSecond), number(backlog),
+  return [h('a', { href: link('queue', id), id: 'queue-' + id, className: 'name' }, id), verdict(id, all), number(perSecond), number(backlog),
     [bar(`${inFlight} of ${limit} running`, [['busy', inFlight], ['rest', limit - inFlight]]), quiet(`${number(inFlight)} of ${number(limit)}`)],
     h('a', { href: link('scheduled', id), id: 'scheduled-' + id }, number(scheduled)),
     h('a', { href: link('letters', id), id: 'letters-' + id }, typeof all.deadLetters === 'number' ? number(all.deadLetters) : 'show'), number(all.instances)];
 }
 
+/**
+ * @param {string} id of any queue
+ * @param {HTMLElement} parent
+ */
+async function offerSearch(id, parent) {
+  if ((await contentRights(id)).keyLookup) {
+    const { form, input } = keyForm('');
+    parent.append(form);
+    if (document.activeElement?.matches('body, main') && !matchMedia('(pointer: coarse)').matches) {
+      input.focus({ preventScroll: true });
+    }
+  }
+}
+
 /** @returns {View} */
 export function overview() {
   const body = h('div');
-  return { content: [h('h1', {}, 'Queues'), body], update: async () => {
+  const top = h('div', { className: 'title' }, h('h1', {}, 'Queues'));
+  /** @type {Promise<void> | undefined} */
+  let offered;
+  return { content: [top, body], update: async () => {
     /** @type {{ queues: QueueSummary[] }} */
     const { queues } = await get(['queues']);
+    offered ??= queues[0] && offerSearch(queues[0].id, top);
     const sorted = [...queues].sort((one, other) => ORDER.indexOf(one.all.verdict.level) - ORDER.indexOf(other.all.verdict.level));
     const [oldest] = queues.map((queue) => queue.all.age).sort((one, other) => seconds(other) - seconds(one));
     show(body, missing(queues.find((queue) => queue.all.problem)?.all.problem),

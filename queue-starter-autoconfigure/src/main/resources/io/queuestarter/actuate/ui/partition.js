@@ -1,30 +1,13 @@
 // One partition: its offsets as a row of cells, and its first unfinished records.
 
-import { act, ask } from './actions.js';
 import { get } from './api.js';
-import { command, pause } from './controls.js';
+import { pause, recordControls } from './controls.js';
 import { h, legend, quiet, show, table } from './dom.js';
 import { content, describe, head } from './parts.js';
 import { number, some, time, upTo } from './words.js';
 
 /** @type {Record<string, string>} */
 const CELLS = { FINISHED: 'done', WAITING: 'rest', RUNNING: 'busy', FAILED: 'failed' };
-
-const ACTIONS = [
-  ['retry', 'Retry', 'Retried', 'It is processed again at once. A running handler is interrupted.'],
-  ['dead-letter', 'Dead-letter', 'Dead-lettered', 'It goes to the dead-letter topic, from where it can be merged.'],
-  ['skip', 'Skip', 'Skipped', 'It is not processed again, and no dead letter is written.']
-];
-
-/**
- * @param {string} id
- * @param {string} target
- */
-const controls = (id, target) => h('div', { className: 'buttons' }, ACTIONS.map(([action, label, done, effect]) =>
-  h('button', { id: `${action}-${target}`, className: action === 'skip' ? 'danger' : '', onclick: () => act(async () => {
-    const given = await ask(`${label} ${target}? ${effect}`, label);
-    return given ? command([id], { action, target, ...given }, `${done} ${target}`) : '';
-  }) }, label)));
 
 /** @param {PartitionRecords} found */
 function offsets({ cells, committed, next, end, records }) {
@@ -58,7 +41,7 @@ export function partition(id, name) {
     h('ul', { className: 'problems', ariaLabel: 'Problems' }, pauses.filter((each) => ['', name].includes(each.target)).map((each) => h('li', {},
       `${each.target || 'The queue'} is paused by ${each.by}${each.until ? ' until ' + time(each.until) : ''}: ${each.reason}`))),
     offsets(found), h('h2', {}, 'Unfinished records'),
-    table('Unfinished records', ['Record', 'Content', 'Control'], records.map(({ detail }) => [describe(detail, name), contents.get(detail.offset), controls(id, `${name}@${detail.offset}`)]),
+    table('Unfinished records', ['Record', 'Content', 'Control'], records.map(({ detail }) => [describe(detail, name), contents.get(detail.offset), recordControls(id, `${name}@${detail.offset}`)]),
       more > 0 ? `${some(more, 'record')} in Kafka: not read yet, or not due.` : 'None'),
     records.length > 0 && more > 0 && quiet(`And ${number(more)} more.`));
   } };

@@ -1,6 +1,7 @@
 // What several views show.
 
 import { h, link, quiet, withCommands } from './dom.js';
+import { onlyLooks } from './rights.js';
 import { duration, time, waits } from './words.js';
 
 /** The class of each level, and a sign for those who do not see its colour. */
@@ -9,13 +10,15 @@ const LEVELS = { GOOD: ['good', '✓'], WAITING: ['wait', '…'], UNKNOWN: ['unk
 /**
  * The sentence that says whether a queue is well.
  * @param {string} id
- * @param {Verdict} judged
+ * @param {QueueSummary['all']} all
  * @param {boolean} isLarge
  */
-export function verdict(id, judged, isLarge = false) {
+export function verdict(id, { verdict: judged, deadLetters }, isLarge = false) {
+  const letters = judged.exception ? link('letters', id, judged.exception) : Boolean(deadLetters) && link('letters', id);
   const [kind, sign] = LEVELS[judged.level];
   return h('p', { className: `verdict is-${kind}${isLarge ? ' large' : ''}` }, h('span', { className: 'sign', ariaHidden: 'true' }, sign),
-    h('span', {}, judged.text, judged.partition && [' ', h('a', { href: link('queue', id, judged.partition), id: 'held-' + id }, 'Show it')]));
+    h('span', {}, judged.text, judged.partition && [' ', h('a', { href: link('queue', id, judged.partition), id: 'held-' + id }, 'Show it')],
+      letters && [' ', h('a', { href: letters, id: 'failed-' + id }, 'Show the dead letters')]));
 }
 
 /**
@@ -31,9 +34,9 @@ export const missing = (problem) => problem && h('details', { id: 'missing', cla
  * @param {string} current name of the view
  */
 export function head(id, current) {
-  const tabs = { queue: 'Overview', search: 'Find a record', scheduled: 'Scheduled', letters: 'Dead letters' };
+  const tabs = { queue: 'Overview', search: 'Find a record', retries: 'Retries', scheduled: 'Scheduled', letters: 'Dead letters' };
   return [h('h1', {}, 'Queue ', h('a', { href: link('queue', id) }, id)), h('nav', { className: 'tabs', ariaLabel: 'Views of the queue' },
-    Object.entries(tabs).map(([view, name]) => h('a', { href: link(view, id), ariaCurrent: view === current ? 'page' : null }, name)))];
+    Object.entries(tabs).map(([view, name]) => h('a', { href: link(view, id), ariaCurrent: view === current ? 'page' : null }, name))), onlyLooks(id)];
 }
 
 /**
@@ -57,3 +60,26 @@ export function describe(record, place) {
  * @param {...(string | null | undefined)} parts
  */
 export const content = (...parts) => parts.includes('***') ? 'hidden' : parts.filter(Boolean).join(': ');
+
+/**
+ * Opens an address, also if it is the current one.
+ * @param {string} address
+ */
+export function go(address) {
+  if (location.hash === address) {
+    dispatchEvent(new Event('hashchange'));
+  }
+  location.hash = address;
+}
+
+/**
+ * The form that looks for a key in all queues.
+ * @param {string} key
+ */
+export function keyForm(key) {
+  const input = h('input', { required: true, type: 'search', value: key, size: 14, placeholder: 'order-4711' });
+  return { input, form: h('form', { role: 'search', className: 'find', onsubmit: (event) => {
+    event.preventDefault();
+    go(link('find', input.value.trim()));
+  } }, h('label', {}, 'Key of a record', input), h('button', { className: 'go' }, 'Find')) };
+}

@@ -1,9 +1,19 @@
-// Shows what a merge or purge would do, and starts it.
+// Shows what a merge, replay or purge would do, starts its job, and follows it.
 
 import { act } from './actions.js';
-import { Failure, send } from './api.js';
+import { explain, get, send } from './api.js';
 import { bar, h, show } from './dom.js';
 import { number, plain, some } from './words.js';
+
+/** @type {Record<string, [string, string]>} the button, and what it does */
+const ACTIONS = { merge: ['Retry', 'The handler gets each again (a merge).'], replay: ['Replay', 'The handler gets the changed record. The original counts as resolved.'],
+  purge: ['Delete', 'A deleted (purged) letter is never processed. This is final.'] };
+
+/** @type {Record<string, string>} */
+const STAYS = { max_merges: 'retried as often as kafka-queue.dlq.max-merges allows', no_value: 'the payload was too large to keep', refused: 'scheduled for later, or of a lane that is not served here' };
+
+/** Milliseconds between two looks at a job. */
+const LOOK = 500;
 
 /**
  * How far a count has come.
@@ -43,46 +53,64 @@ async function completePlan(id, request, parent) {
   }
 }
 
+/** @param {Record<string, number>} skipped */
+const staying = (skipped) => Object.entries(skipped).map(([why, how]) => h('p', { className: 'bad' }, `${number(how)} left as before: ${STAYS[why] ?? plain(why)}.`));
+
 /**
- * @param {string} id
- * @param {string} action merge or purge
- * @param {Record<string, string>} filter
- * @param {string} chosen the filter in words
+ * Shows a job until it has ended.
+ * @param {Job} started
  * @param {HTMLElement} parent
  */
-export async function preview(id, action, filter, chosen, parent) {
-  const planned = await completePlan(id, { action, ...filter }, parent);
-  if (!planned) {
-    return;
+async function follow(started, parent) {
+  const panel = h('div', { className: 'panel job', ariaLive: 'polite' });
+  show(parent, panel);
+  for (let job = started; panel.isConnected; job = await get(['queuejobs', job.id])) {
+    const { id, status, moved, failedAgain, failed, scanned, toScan, waitsFor, lastError, ended } = job;
+    show(panel, h('p', {}, h('a', { href: '#/jobs' }, 'Job ' + id), ` is ${plain(status)}: ${number(moved - failedAgain)} done`, failedAgain > 0 && [', ', h('strong', { className: 'bad' }, `${number(failedAgain)} failed again`)],
+      failed > 0 && `, ${number(failed)} not moved`, '.', waitsFor && ` It waits for: ${waitsFor}.`),
+    staying(job.skipped), lastError && h('p', { className: 'bad' }, lastError), !ended && bar(`${number(scanned)} of ${number(toScan)} read`, [['done', scanned], ['rest', toScan - scanned]]));
+    if (ended) {
+      return;
+    }
+    await new Promise((resolve) => setTimeout(resolve, LOOK));
   }
-  const { toMove, skipped, notDeleted, obstacles } = planned.plan;
-  const reason = h('input', { id: 'reason', required: true });
-  const confirm = h('input', { id: 'confirm' });
-  const question = h('span', {}, 'Confirmation');
-  const needed = h('label', { hidden: true }, question, confirm);
-  const start = () => act(async () => {
-    try {
-      await send(['queuedlq', id], { action, planId: planned.planId, dryRun: false, reason: reason.value, ...(confirm.value && { confirm: confirm.value }) });
-      location.hash = '#/jobs';
-      return '';
-    }
-    catch (error) {
-      if (error instanceof Failure && error.code === 409 && error.allowed) {
-        needed.hidden = false;
-        question.textContent = `To confirm, type: ${error.allowed[0]}`;
-        confirm.focus();
-        return action === 'purge' ? 'A purge is final. Please confirm it.' : 'This merges all dead letters. Please confirm it.';
-      }
-      throw error;
-    }
-  });
-  const purge = planned.deletes ? 'Delete for ever' : 'Mark as resolved, for good';
-  show(parent, h('div', { className: 'panel' },
-    h('p', {}, `${action === 'merge' ? 'Process again' : purge}: ${some(toMove, 'dead letter')} (${chosen}). `, Object.entries(skipped).map(([why, how]) => `${number(how)} stay: ${plain(why)}`).join('. ')),
-    notDeleted > 0 && h('p', {}, `${number(notDeleted)} of them are only marked as resolved, because other queues share the topic.`),
-    [...new Set(Object.values(obstacles))].map((obstacle) => h('p', { className: 'bad' }, obstacle)),
-    h('label', {}, 'Reason, for the audit log', reason), needed,
-    h('button', { id: 'start', className: action === 'merge' ? 'go' : 'danger', disabled: toMove === 0, onclick: start }, `${action === 'merge' ? 'Merge' : 'Purge'} ${number(toMove)}`),
-    h('button', { onclick: () => parent.replaceChildren() }, 'Cancel')));
-  reason.focus();
 }
+
+/**
+ * @param {PlanRequest} wanted
+ * @param {HTMLElement} parent
+ * @param {() => unknown} ended called after the job
+ */
+export const preview = ({ id, request, chosen, isPicked = false }, parent, ended) => act(async () => {
+  const planned = await completePlan(id, request, parent);
+  if (!planned) {
+    return '';
+  }
+  const { action } = request;
+  const [name, effect] = ACTIONS[action];
+  const { toMove, matched, old, skipped, notDeleted, obstacles } = planned.plan;
+  const reason = h('input', { id: 'reason', required: true, maxLength: 300 });
+  // Whoever has picked each letter knows what the action covers.
+  const confirm = h('input', { id: 'confirm', required: true, value: isPicked ? planned.confirm ?? '' : '' });
+  const button = h('button', { id: 'start', className: action === 'purge' ? 'danger' : 'go', disabled: toMove === 0 }, `${name} ${number(toMove)}`);
+  const start = async () => {
+    button.disabled = true;
+    const { job } = await send(['queuedlq', id], { action, planId: planned.planId, dryRun: false, reason: reason.value, ...(confirm.value && { confirm: confirm.value.trim() }) })
+      .finally(() => button.disabled = false);
+    follow(job, parent).catch((error) => show(parent, h('p', { className: 'bad' }, `Job ${job.id} has started, but cannot be shown. ${explain(error)}`))).then(() => parent.isConnected && ended());
+    return '';
+  };
+  show(parent, h('form', { className: 'panel', ariaLabel: 'Plan', onsubmit: (event) => {
+    event.preventDefault();
+    act(start);
+  } },
+  h('p', {}, h('strong', {}, `${name} ${some(toMove, 'dead letter')}`), ` (${chosen}). `, matched === 0 ? 'No unresolved dead letter matches.' : effect,
+    action === 'purge' && (planned.deletes ? ' Kafka erases it.' : ' It stays in the topic until its retention ends.')),
+  staying(skipped), old > 0 && h('p', { className: 'bad' }, `${number(old)} so old that other services may have forgotten their idempotency keys.`),
+  notDeleted > 0 && h('p', {}, `${number(notDeleted)} of them are only marked as resolved, because other queues share the topic.`),
+  [...new Set(Object.values(obstacles))].map((obstacle) => h('p', { className: 'bad' }, obstacle)),
+  h('label', {}, 'Reason, for the audit log', reason), planned.confirm && !isPicked && h('label', {}, `To confirm, type: ${planned.confirm}`, confirm),
+  button, h('button', { type: 'button', onclick: () => parent.replaceChildren() }, 'Cancel')));
+  reason.focus();
+  return '';
+});

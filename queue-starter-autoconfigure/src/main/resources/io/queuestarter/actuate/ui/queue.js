@@ -35,7 +35,7 @@ function freshFirst({ backlog, secondsLeft, ageSeconds }) {
 function figures({ pauses, summary: { id, all: { load, deadLetters, complete, verdict: { level, partition } } } }, { catchUp }) {
   const gone = catchUp && seconds(catchUp) > 0 ? `gone in about ${duration(catchUp)}` : 'not shrinking';
   const isSmall = load.backlog <= Math.max(load.inFlight, load.perSecond);
-  const isHeld = isSmall ? Boolean(partition) || level === 'BAD' : pauses.length > 0;
+  const isHeld = isSmall ? load.backlog > 0 && (Boolean(partition) || level === 'BAD') : pauses.length > 0;
   const trend = isSmall ? 'caught up' : gone;
   return h('dl', { className: 'figures' },
     figure('Processed', number(load.perSecond), 'records per second'),
@@ -48,7 +48,7 @@ function figures({ pauses, summary: { id, all: { load, deadLetters, complete, ve
 
 /** @param {QueueDetail} detail */
 function problems({ summary, all }) {
-  const others = all.problems.filter((problem) => problem.text.toLowerCase() + '.' !== summary.all.verdict.text.toLowerCase());
+  const others = all.problems.filter((problem) => !summary.all.verdict.text.toLowerCase().includes(problem.text.toLowerCase() + '.'));
   return h('ul', { className: 'problems', ariaLabel: 'Problems' }, others.map((problem) => h('li', {}, withCommands(problem.text),
     quiet([problem.since && 'Since ' + time(problem.since), problem.instances.length < summary.all.instances && 'On ' + problem.instances.join(', ')].filter(Boolean).join('. ')))));
 }
@@ -123,7 +123,7 @@ export function queue(id) {
       askAt = Date.now() + 10000;
       get(['queues', id], { group: 'true' }).then((found) => found.group, () => []).then((found) => committed = found);
     }
-    show(top, h('div', { className: 'lead' }, verdict(id, all.verdict, true), pause(id, detail.pauses, '')),
+    show(top, h('div', { className: 'lead' }, verdict(id, all, true), pause(id, detail.pauses, '')),
       quiet(`Group ${detail.summary.group}, ${some(all.instances, 'instance')}. ${upTo(all.age)}`),
       missing(all.problem), problems(detail),
       h('div', { className: 'buttons' }, detail.pauses.filter(({ target }) => target && !detail.all.lanes.some((lane) => lane.name === target)).map(({ target }) => pause(id, detail.pauses, target))),

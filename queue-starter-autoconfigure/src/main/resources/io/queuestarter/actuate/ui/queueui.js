@@ -4,19 +4,23 @@ import { say } from './actions.js';
 import { explain } from './api.js';
 import { show } from './dom.js';
 import { overview } from './overview.js';
+import { learnRights } from './rights.js';
 
 /** An idle instance reports every four seconds, so figures are at most five seconds old. */
 const REFRESH = 1000;
 
 /**
  * The other views are loaded when they are needed.
- * @type {Map<string, (id: string, part: string) => Promise<View>>}
+ * @type {Map<string, (id: string, part: string, more: string) => Promise<View>>}
  */
 const VIEWS = new Map([
   ['queue', async (id, part) => part ? (await import('./partition.js')).partition(id, part) : (await import('./queue.js')).queue(id)],
-  ['search', async (id) => (await import('./search.js')).search(id)],
+  ['find', async (key) => (await import('./search.js')).find(key)],
+  ['search', async (id, by, text) => (await import('./search.js')).search(id, by, text)],
+  ['retries', async (id) => (await import('./search.js')).retries(id)],
   ['scheduled', async (id) => (await import('./search.js')).scheduled(id)],
-  ['letters', async (id) => (await import('./letters.js')).letters(id)],
+  ['letters', async (id, exception) => (await import('./letters.js')).letters(id, exception)],
+  ['letter', async (id, place, mode) => (await import('./letter.js')).letter(id, place, mode === 'edit')],
   ['jobs', async () => (await import('./jobs.js')).jobs()],
   ['setup', async () => (await import('./setup.js')).setup()]
 ]);
@@ -55,7 +59,7 @@ async function update(isFirst) {
 
 async function open() {
   const address = location.hash;
-  const [name, id, part] = location.hash.replace(/^#\//, '').split('/').map(decodeURIComponent);
+  const [name, id, part, more] = location.hash.replace(/^#\//, '').split('/').map(decodeURIComponent);
   document.querySelectorAll('header a').forEach((entry) => {
     entry.ariaCurrent = entry.getAttribute('href') === (location.hash || '#/') ? 'page' : null;
   });
@@ -65,10 +69,14 @@ async function open() {
   view = { content: null };
   isFilled = false;
   show(main);
-  const opened = await (VIEWS.get(name)?.(id, part) ?? overview());
+  if (id && name !== 'find') {
+    await learnRights(id);
+  }
+  const opened = await (VIEWS.get(name)?.(id, part, more) ?? overview());
   if (address === location.hash) {
     view = opened;
     show(main, view.content);
+    view.focus?.focus();
     update(true);
   }
 }
@@ -81,4 +89,4 @@ addEventListener('hashchange', () => {
 });
 addEventListener('acted', () => update(false));
 ['pointerdown', 'pointerup', 'pointercancel'].forEach((type) => addEventListener(type, () => isPressed = type === 'pointerdown'));
-open();
+open().catch(() => say('This address is not valid.', true));

@@ -1,7 +1,8 @@
 // Which functions are on, and how to switch on the others.
 
-import { get, methods } from './api.js';
+import { Failure, get } from './api.js';
 import { h, quiet, show, table, withCommands } from './dom.js';
+import { allows, contentRights, statusOf } from './rights.js';
 
 const EXPOSE = 'management.endpoints.web.exposure.include: queues,queueui,queuedlq,queuejobs,queuesearch';
 
@@ -10,7 +11,7 @@ const FUNCTIONS = [
   ['Pause queues, change limits, and act on single records', 'queues', 'POST'],
   ['Find records', 'queuesearch', 'GET'],
   ['Search dead letters', 'queuedlq', 'GET'],
-  ['Merge and purge dead letters', 'queuedlq', 'POST'],
+  ['Retry (merge) and delete (purge) dead letters', 'queuedlq', 'POST'],
   ['See jobs', 'queuejobs', 'GET'],
   ['Pause and cancel jobs', 'queuejobs', 'POST']
 ];
@@ -21,20 +22,45 @@ const FUNCTIONS = [
  */
 const row = (what, fix) => [what, h('span', { className: fix ? 'bad' : 'good' }, fix ? 'no' : 'yes'), fix];
 
+/**
+ * Sends a request that changes nothing.
+ * @param {string} endpoint
+ * @param {string} method
+ * @param {string} id of a queue
+ * @returns {Promise<Content>} what is missing
+ */
+async function missingFor(endpoint, method, id) {
+  const path = endpoint === 'queuesearch' ? [endpoint, id, 'retries'] : [endpoint];
+  const status = await (method === 'POST' ? statusOf(endpoint, id) : get(path).then(() => 200, (error) => error instanceof Failure ? error.code : 0));
+  if (status === 404 || status === 405) {
+    return h('code', {}, method === 'GET' ? EXPOSE : `management.endpoint.${endpoint}.access: unrestricted`);
+  }
+  return !allows(status) && `You need a role that may ${method} to '${endpoint}'.`;
+}
+
+/**
+ * @param {string} id of a queue
+ * @returns {Promise<Content[][]>}
+ */
+async function functions(id) {
+  const { payloads, keyLookup } = await contentRights(id);
+  const setting = (/** @type {string} */ name, /** @type {string} */ roles) => [h('code', {}, 'kafka-queue.dlq.' + name), ', or one of the roles in ', h('code', {}, 'kafka-queue.dlq.' + roles)];
+  return [...await Promise.all(FUNCTIONS.map(async ([what, endpoint, method]) => row(what, await missingFor(endpoint, method, id)))),
+    row('See and search keys, headers and payloads', !payloads && setting('show-payloads', 'roles')), row('Find a record by its whole key', !keyLookup && setting('key-lookup', 'key-lookup-roles'))];
+}
+
 /** @returns {View} */
 export function setup() {
   const body = h('div');
+  /** @type {Content[][] | undefined} */
+  let rows;
   return { content: [h('h1', {}, 'Setup'), body], update: async () => {
     /** @type {{ instance: string, queues: QueueSummary[] }} */
     const { instance, queues } = await get(['queues']);
     const problem = queues.find((queue) => queue.all.problem)?.all.problem;
-    const rows = await Promise.all(FUNCTIONS.map(async ([what, endpoint, method]) => {
-      const allowed = await methods([endpoint, queues[0]?.id ?? 'none']);
-      return row(what, !allowed.includes(method) && h('code', {}, method === 'GET' ? EXPOSE : `management.endpoint.${endpoint}.access: unrestricted`));
-    }));
-    show(body, table('Functions', ['Function', 'Available', 'To switch it on'], [row('See all instances', problem && withCommands(problem)), ...rows]),
-      quiet('Keys and payloads are hidden, and cannot be searched, unless you set ', h('code', {}, 'kafka-queue.dlq.show-payloads'), '.'),
+    rows ??= queues[0] && await functions(queues[0].id);
+    show(body, table('Functions', ['Function', 'Available to you', 'What it needs'], [row('See all instances, and the outcomes of records', problem && withCommands(problem)), ...rows ?? []]),
       quiet(`Instance ${instance} has answered.`),
-      quiet('With Spring Security, actions need a role that may POST, and the cookie ', h('code', {}, 'XSRF-TOKEN'), '. The guide has an example under Endpoint access.'));
+      quiet('With Spring Security, actions also need the cookie ', h('code', {}, 'XSRF-TOKEN'), '. The guide has an example under Endpoint access.'));
   } };
 }

@@ -37,5 +37,5 @@ export async function tenants({ summary, settings, all: { lanes } }) {
       number(tenant.inFlight)];
   });
   return rows.length > 0 && [h('h2', {}, 'Tenants with most slots'), table('Tenants', ['Tenant', 'Share of the slots', '#Running'], rows),
-    largest.some(({ name }) => name === '***') && quiet('Names are hidden like other headers. See kafka-queue.dlq.show-payloads.')];
+    largest.some(({ name }) => name === '***') && quiet('Names are hidden like other headers, because you may not see the content of records.')];
 }

@@ -106,7 +106,10 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		 * Slow records hold most slots while quick ones wait, and no header names the
 		 * tenant.
 		 */
-		SLOW_RECORDS;
+		SLOW_RECORDS,
+
+		/** Many of the latest records have failed for good. */
+		RECORDS_FAILING;
 
 		/**
 		 * Value of the meter tag {@code kind}.

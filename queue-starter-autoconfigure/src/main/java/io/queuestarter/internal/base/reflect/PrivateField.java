@@ -27,6 +27,12 @@ public enum PrivateField {
 	/** Of a filtering adapter. */
 	LISTENER_FILTER("kafka.listener.adapter.AbstractFilteringMessageListener", "recordFilterStrategy"),
 
+	/** Of a filtering adapter. */
+	ACKS_DISCARDED("kafka.listener.adapter.FilteringMessageListenerAdapter", "ackDiscarded"),
+
+	/** Of a filtering adapter for batches. */
+	BATCH_ACKS_DISCARDED("kafka.listener.adapter.FilteringBatchMessageListenerAdapter", "ackDiscarded"),
+
 	/** Of an endpoint. */
 	LISTENER_ERROR_HANDLER("kafka.config.MethodKafkaListenerEndpoint", "errorHandler"),
 

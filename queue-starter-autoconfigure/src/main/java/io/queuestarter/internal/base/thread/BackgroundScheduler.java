@@ -63,8 +63,13 @@ public final class BackgroundScheduler implements AutoCloseable {
 			work.run();
 			return interval;
 		}, isOver, (interval.compareTo(RecurringTask.FAILURE_PAUSE) > 0) ? interval : RecurringTask.FAILURE_PAUSE);
+		start(name, interval, task);
+	}
+
+	/** Starts a task that sets its own intervals, and that nobody has woken yet. */
+	public void start(String name, Duration delay, RecurringTask task) {
 		add(name, task);
-		task.wakeAfter(interval);
+		task.wakeAfter(delay);
 	}
 
 	/** Interrupts the tasks, and waits briefly for them. */

@@ -162,6 +162,12 @@ public final class DeadLetter {
 				KafkaHeaders.DLT_KEY_EXCEPTION_MESSAGE, KafkaHeaders.KEY_EXCEPTION_MESSAGE);
 	}
 
+	/** Stack trace of the exception, or null. */
+	public @Nullable String stackTrace() {
+		return this.headers.text(KafkaHeaders.DLT_EXCEPTION_STACKTRACE, KafkaHeaders.EXCEPTION_STACKTRACE,
+				KafkaHeaders.DLT_KEY_EXCEPTION_STACKTRACE, KafkaHeaders.KEY_EXCEPTION_STACKTRACE);
+	}
+
 	/**
 	 * Exception class for statistics. A {@link QueueRejectException} is counted by its
 	 * cause, if it has one.

@@ -56,7 +56,8 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	}
 
 	/**
-	 * Searches dead letters, in offset order within a partition.
+	 * Searches dead letters, in offset order within a partition. With the cursor
+	 * {@code newest}, the newest come first.
 	 * @param <T> type of the results
 	 * @param source topics to search
 	 * @param search search conditions
@@ -66,6 +67,9 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	 * @throws QueueException if the broker timed out or returned an error
 	 */
 	public <T> LetterPage<T> search(LetterSource source, LetterSearch search, LetterView<T> view) {
+		if (BackwardCursor.isOne(search.cursor())) {
+			return searchBackward(source, search, view);
+		}
 		ToLongFunction<TopicPartition> cursor = (search.cursor() != null)
 				? LetterCursor.starts(search.cursor(), source.topics()) : (partition) -> 0;
 		return this.scanners.lend(source.cluster(), (scanner) -> {
@@ -96,6 +100,15 @@ public final class DeadLetterBrowser implements AutoCloseable {
 				}
 			}
 			return new LetterPage<>(found, scanned, true, null, StoppedBy.END);
+		});
+	}
+
+	private <T> LetterPage<T> searchBackward(LetterSource source, LetterSearch search, LetterView<T> view) {
+		return this.scanners.lend(source.cluster(), (scanner) -> {
+			ScanPlan plan = ScanPlan.of(logs(source, scanner), search, (partition) -> 0, scanner.get(),
+					this.scanners.deadline());
+			return new BackwardSearch<>(source, search, view, plan).run(scanner.get(), this.settings.maxScan(),
+					this.scanners.deadline());
 		});
 	}
 

@@ -26,6 +26,9 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 	/** The target of {@link Action#END_SEARCH}. */
 	public static final String SEARCH = "/crash-search";
 
+	/** The target of {@link Action#RETRY_ALL}. */
+	public static final String RETRY_DELAYS = "/retry-delays";
+
 	/**
 	 * Creates a command without a value.
 	 * @param action the action
@@ -120,7 +123,10 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		CANCEL_JOB("cancelled"),
 
 		/** Ends the searches for a record that kills the process. */
-		END_SEARCH("ended");
+		END_SEARCH("ended"),
+
+		/** Ends the retry delays of all records. */
+		RETRY_ALL("ended");
 
 		private final String done;
 

@@ -68,6 +68,10 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 
 	private static final String CUT = "...";
 
+	/** Actions that are stored as the cancellation of a job, by their target. */
+	private static final Map<String, Command.Action> DISGUISED = Map.of(Command.SEARCH, Command.Action.END_SEARCH,
+			Command.RETRY_DELAYS, Command.Action.RETRY_ALL);
+
 	/** A sheet with only a heading, which is older than any other. */
 	static CommandMetadata emptyOf(String queue) {
 		return new CommandMetadata(queue, null, Map.of(), List.of(), List.of());
@@ -132,8 +136,8 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		if (line.action() != Command.Action.RETRY || parts.length != 3) {
 			return null;
 		}
-		Command.Action action = (parts[0].equals(Command.Action.CANCEL_JOB.name()) && parts[2].equals(Command.SEARCH))
-				? Command.Action.END_SEARCH : Command.Action.valueOf(parts[0]);
+		Command.Action action = parts[0].equals(Command.Action.CANCEL_JOB.name())
+				? DISGUISED.getOrDefault(parts[2], Command.Action.CANCEL_JOB) : Command.Action.valueOf(parts[0]);
 		Command command = new Command(action, parts[2], line.since(), line.until(), line.by(), line.reason(),
 				parts[1].isEmpty() ? null : parts[1]);
 		return (isWrapped(command) && (command.action() != Command.Action.LIMIT || LiveSetting.isValid(command)))
@@ -174,7 +178,7 @@ record CommandMetadata(@Nullable String queue, @Nullable Source source, Map<Stri
 		if (isWrapped(command)) {
 			// Version 9 reports an unknown action, but ignores a command for an unknown
 			// job.
-			Command.Action action = (command.action() != Command.Action.END_SEARCH) ? command.action()
+			Command.Action action = !DISGUISED.containsValue(command.action()) ? command.action()
 					: Command.Action.CANCEL_JOB;
 			String target = action + " " + Objects.toString(command.value(), "") + " " + command.target();
 			return write(new Command(Command.Action.RETRY, target, command.since(), command.until(), command.by(),

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 import org.apache.kafka.common.TopicPartition;
@@ -14,6 +15,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.journal.OperatorAction;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.settle.RecordInterventions;
 
@@ -61,7 +63,8 @@ public final class OneTimeCommands {
 			if (result != null) {
 				this.results.put(command.id(), result);
 				if (result > 0 && (command.action().isForRecord() || command.action() == Command.Action.GIVE_UP
-						|| command.action() == Command.Action.END_SEARCH)) {
+						|| command.action() == Command.Action.END_SEARCH
+						|| command.action() == Command.Action.RETRY_ALL)) {
 					LOGGER.warn("Queue '{}': {}", this.queue.id(), command);
 				}
 			}
@@ -75,6 +78,7 @@ public final class OneTimeCommands {
 			case GIVE_UP -> this.queue.giveUpPaused(false);
 			case PAUSE_JOB, RESUME_JOB, CANCEL_JOB -> this.jobs.apply(command);
 			case END_SEARCH -> this.queue.endCrashSearches();
+			case RETRY_ALL -> retryAll();
 			case PAUSE, LIMIT -> null;
 		};
 	}
@@ -115,9 +119,35 @@ public final class OneTimeCommands {
 		return switch (command.action()) {
 			case RETRY -> interventions.retry(delivery, why);
 			case DEAD_LETTER -> letters != null && interventions.deadLetter(delivery, letters, why);
-			case SKIP -> interventions.skip(delivery, why);
+			case SKIP -> skip(command, delivery, interventions);
 			default -> throw new IllegalArgumentException("Not for a record: " + command);
 		};
+	}
+
+	private boolean skip(Command command, Delivery delivery, RecordInterventions interventions) {
+		boolean isSkipped = interventions.skip(delivery, command.toString());
+		if (isSkipped) {
+			this.queue.journal()
+				.skipped(delivery, new OperatorAction(command.since(), command.by(), command.reason(), null, null));
+		}
+		return isSkipped;
+	}
+
+	/**
+	 * Returns the number of records in memory whose wait has ended. Those in Kafka
+	 * follow.
+	 */
+	private int retryAll() {
+		AtomicInteger count = new AtomicInteger();
+		for (OpenRecords records : this.queue.records()) {
+			// An ordered queue keeps its retries in memory, and its schedule in order.
+			if (!this.queue.settings().properties().isOrdered()) {
+				records.endStoredRetryDelays();
+			}
+			records.forEach((delivery) -> count
+				.addAndGet(this.queue.interventionsFor(delivery).endRetryDelay(delivery) ? 1 : 0));
+		}
+		return count.get();
 	}
 
 }

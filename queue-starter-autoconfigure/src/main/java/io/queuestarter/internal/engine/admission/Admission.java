@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.base.log.LogLimit;
-import io.queuestarter.internal.engine.deadletter.CopyWriter;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole.Kind;
+import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.setting.QueueProperties;
 
@@ -33,7 +33,7 @@ public final class Admission {
 
 	private final Policy policy;
 
-	private final CopyWriter copies;
+	private final KafkaCopyWriter copies;
 
 	private final SurplusRule surplus;
 
@@ -65,6 +65,8 @@ public final class Admission {
 		if (policy.followsSchedules()) {
 			add(new ScheduleRule(isOrdered, time),                               Kind.SOURCE);
 		}
+		add(new RetryNowRule(true, time),                                        Kind.SCHEDULED);
+		add(new RetryNowRule(false, time),                                       Kind.SIDE);
 		add(new CountdownRule(isOrdered, time),                                  Kind.SCHEDULED);
 		add(new DueRule(isOrdered, time),                                        Kind.SIDE);
 		add(new DueRule(false, time),                                            Kind.SCHEDULED, Kind.DEAD_LETTER);
@@ -99,6 +101,9 @@ public final class Admission {
 			AdmissionDecision verdict = rule.check(delivery, record, lane);
 			if (verdict != null) {
 				this.skipped.add((verdict instanceof AdmissionDecision.Skip) ? 1 : 0);
+				if (verdict instanceof AdmissionDecision.Skip && rule instanceof ForeignRule) {
+					this.copies.journal().add(delivery, RecordEvent.Kind.OTHER_LANE);
+				}
 				verdict.apply(delivery, lane.room(), this.copies);
 				return false;
 			}

@@ -6,6 +6,10 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.journal.RecordEvent;
+import io.queuestarter.internal.engine.journal.RecordJournal;
+
 /**
  * Counts the records that one queue writes to other topics. <em>Thread-safe.</em>
  */
@@ -20,6 +24,8 @@ public abstract class CopyCounts {
 	private final AtomicInteger waiting = new AtomicInteger();
 
 	private final AtomicInteger moving = new AtomicInteger();
+
+	private final RecordJournal journal = new RecordJournal();
 
 	CopyCounts() {
 		for (DeadLetterReason reason : DeadLetterReason.values()) {
@@ -45,7 +51,26 @@ public abstract class CopyCounts {
 		Objects.requireNonNull(this.redirected.get(letter.destination().kind())).increment();
 		if (letter.isDead()) {
 			Objects.requireNonNull(this.published.get(letter.failure().reason())).increment();
+			noteDeadLetter(letter.delivery(), letter.failure());
 		}
+		else if (letter.destination().kind() == Destination.Kind.FORWARD) {
+			this.journal.add(letter.delivery(), RecordEvent.Kind.OTHER_LANE);
+		}
+	}
+
+	/** What an operator or a setting has asked for is no failure. */
+	private void noteDeadLetter(Delivery delivery, Failure failure) {
+		if (failure.reason() == DeadLetterReason.OPERATOR || failure.reason() == DeadLetterReason.FOREIGN_LANE) {
+			this.journal.add(delivery, RecordEvent.Kind.DEAD_LETTERED);
+		}
+		else {
+			this.journal.failed(delivery, RecordEvent.Kind.DEAD_LETTERED, failure.error());
+		}
+	}
+
+	/** The journal of the queue, which its lanes share. */
+	public RecordJournal journal() {
+		return this.journal;
 	}
 
 	/** A write failed. */

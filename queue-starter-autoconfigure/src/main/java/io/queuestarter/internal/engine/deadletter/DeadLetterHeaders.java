@@ -184,7 +184,8 @@ public final class DeadLetterHeaders {
 			if (message != null) {
 				ours.put(KafkaHeaders.DLT_EXCEPTION_MESSAGE, text(cut(message, MAX_MESSAGE)));
 			}
-			ours.put(KafkaHeaders.DLT_EXCEPTION_STACKTRACE, text(cut(stackTraceOf(error), MAX_STACK_TRACE)));
+			ours.put(KafkaHeaders.DLT_EXCEPTION_STACKTRACE,
+					text(StackTraceText.shortened(stackTraceOf(error), MAX_STACK_TRACE)));
 		}
 	}
 

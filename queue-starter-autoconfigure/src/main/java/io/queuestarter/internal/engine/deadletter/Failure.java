@@ -22,6 +22,10 @@ public record Failure(DeadLetterReason reason, int attempts, Throwable error, @N
 	public static final Failure NONE = new Failure(DeadLetterReason.REFUSED, 0,
 			new QueueException("Could not be moved to the side or schedule topic", null));
 
+	/** The same for a failed copy whose retry delay an operator has ended. */
+	public static final Failure DUE_NOW = new Failure(DeadLetterReason.REFUSED, 0,
+			new QueueException("Could not be moved to the side topic", null));
+
 	/**
 	 * Creates the failure of a dead letter.
 	 * @param reason why it was dead-lettered

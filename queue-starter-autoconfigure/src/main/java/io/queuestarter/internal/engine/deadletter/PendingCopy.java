@@ -1,5 +1,6 @@
 package io.queuestarter.internal.engine.deadletter;
 
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
@@ -10,6 +11,7 @@ import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.QueueSchedule;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.log.LogContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -17,6 +19,7 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.Provenance;
+import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 
@@ -60,7 +63,8 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 
 	/** Whether the record only changes the topic in which it waits. */
 	boolean isHealthy() {
-		return this.failure.equals(Failure.NONE) && this.destination.kind().isRead;
+		return (this.failure.equals(Failure.NONE) || this.failure.equals(Failure.DUE_NOW))
+				&& this.destination.kind().isRead;
 	}
 
 	/** Whether the record was settled, released or taken back. */
@@ -153,10 +157,14 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 		}
 		byte[] value = (form == Form.STUB) ? null : record.value();
 		return new ProducerRecord<>(this.destination.topic(), partition, null, record.key(), value,
-				headers(details, form, settings));
+				headers(details, form, settings, time));
 	}
 
-	private Headers headers(CopyDetails details, Form form, CopySettings settings) {
+	private Headers headers(CopyDetails details, Form form, CopySettings settings, TimeSource time) {
+		if (this.failure.equals(Failure.DUE_NOW)) {
+			return new RecordHeaders(RetryState.withoutDueTime(details.record())).add(QueueSchedule.HEADER,
+					Long.toString(time.now().toEpochMilli()).getBytes(StandardCharsets.UTF_8));
+		}
 		if (!isHealthy()) {
 			return DeadLetterHeaders.of(details, form, settings.listener(), settings.group());
 		}

@@ -19,6 +19,11 @@ public abstract class DeliveryHistory extends PolledRecord {
 	/** Volatile; whether filter and interceptors have let an attempt pass. */
 	private volatile boolean isWanted;
 
+	/**
+	 * Volatile; whether those of an adopted listener have dropped it in its last call.
+	 */
+	private volatile boolean isFiltered;
+
 	/** Volatile; null while no attempt has failed. */
 	private volatile @Nullable FailedAttempts failures;
 
@@ -105,6 +110,15 @@ public abstract class DeliveryHistory extends PolledRecord {
 	 */
 	public boolean isWanted() {
 		return this.isWanted;
+	}
+
+	/** Notes whether the call of an adopted listener leaves the record out. */
+	public void filtered(boolean isLeftOut) {
+		this.isFiltered = isLeftOut;
+	}
+
+	public boolean isFiltered() {
+		return this.isFiltered;
 	}
 
 	/**

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.PartialOutage;
@@ -33,6 +34,8 @@ public abstract class PolledRecord {
 	private final PartitionRange range;
 
 	private final TopicPartition source;
+
+	private final @Nullable Origin copiedFrom;
 
 	private final long offset;
 
@@ -70,7 +73,9 @@ public abstract class PolledRecord {
 	PolledRecord(PartitionRange range, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
 			long admittedNanos) {
 		this.range = range;
-		this.source = range.role().sourceOf(range.partition(), record);
+		this.copiedFrom = range.role().copiedFrom(record);
+		this.source = (this.copiedFrom != null) ? new TopicPartition(range.role().source(), this.copiedFrom.partition())
+				: range.partition();
 		this.history = range.role().history(record);
 		this.context = context;
 		this.admittedNanos = admittedNanos;
@@ -182,6 +187,11 @@ public abstract class PolledRecord {
 	 */
 	public TopicPartition source() {
 		return this.source;
+	}
+
+	/** Its place in the source topic, if it is a copy. */
+	public @Nullable Origin copiedFrom() {
+		return this.copiedFrom;
 	}
 
 	/**

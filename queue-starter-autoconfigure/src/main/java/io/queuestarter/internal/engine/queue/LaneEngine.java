@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.queue;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -82,7 +83,7 @@ public final class LaneEngine {
 
 	private final ConcurrencyLimit pace;
 
-	private final Outcomes outcomes = new Outcomes();
+	private final Outcomes outcomes;
 
 	private final ParkedRecords room;
 
@@ -123,6 +124,7 @@ public final class LaneEngine {
 				settings.limits().records() / 2, (worker) -> this.workers.execute(() -> runIn(group, worker)),
 				this::run, roomListener, order, batching(), tenancy());
 		this.rates = rates;
+		this.outcomes = new Outcomes(List.of(), deadLetters.journal());
 		this.limits = Limits.of(settings, runtime.shares());
 		this.refill = rates.limit(this.dispatcher, this.limits);
 		this.pace = new ConcurrencyLimit(this.dispatcher, settings.properties().dispatch().adaptive().enabled(),

@@ -19,6 +19,7 @@ import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.ByteBudget;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.journal.RecordJournal;
 import io.queuestarter.internal.engine.queue.limits.Rates;
 import io.queuestarter.internal.engine.settle.Outcomes;
 import io.queuestarter.internal.engine.settle.StuckHandlers;
@@ -319,6 +320,11 @@ public abstract class QueueFigures {
 	 */
 	public List<LaneEngine> engines() {
 		return lanes().engines();
+	}
+
+	/** How the latest records have ended. */
+	public RecordJournal journal() {
+		return deadLetters().journal();
 	}
 
 }

@@ -73,7 +73,7 @@ public final class QueueLanes {
 				new Policy(group, settings.properties(), routes(settings, sideTopics), this.rates::hasNoShare,
 						neighbours, defaultLane, settings.followsSchedules()),
 				deadLetters, runtime.time());
-		this.outcomes = new Outcomes(this.engines.stream().map(LaneEngine::outcomes).toList());
+		this.outcomes = new Outcomes(this.engines.stream().map(LaneEngine::outcomes).toList(), deadLetters.journal());
 	}
 
 	private static Routes routes(QueueSettings lane, SideTopics sideTopics) {

@@ -13,6 +13,7 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.handler.Failures;
+import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
 
@@ -92,7 +93,7 @@ public final class ListenerDecisions {
 		Throwable cause = Failures.unwrap(error);
 		this.applier.answer(attempt, () -> {
 			this.retries.tell(attempt, note(attempt, cause), cause, "the recoverer of its error handler has taken it");
-			this.outcomes.recovered();
+			this.outcomes.recovered(attempt, cause);
 			attempt.delivery().settle(DeliveryState.DECIDED);
 			attempt.concluded(AttemptOutcome.NACKED, cause);
 		});
@@ -144,7 +145,7 @@ public final class ListenerDecisions {
 	/** Settles a record that waits for the result of this attempt. */
 	public void succeededLater(Attempt attempt) {
 		if (isAwaited(attempt) && attempt.delivery().settle(DeliveryState.BACKOFF)) {
-			this.outcomes.acknowledged();
+			this.outcomes.acknowledged(attempt, RecordEvent.Kind.PROCESSED);
 			attempt.concluded(AttemptOutcome.ACKED, null);
 		}
 	}

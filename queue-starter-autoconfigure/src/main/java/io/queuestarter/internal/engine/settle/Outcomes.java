@@ -4,6 +4,10 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToLongFunction;
 
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.journal.RecordEvent;
+import io.queuestarter.internal.engine.journal.RecordJournal;
+
 /**
  * Counts the outcomes of attempts of one queue or lane since it was created.
  * <em>Thread-safe.</em>
@@ -26,26 +30,31 @@ public final class Outcomes {
 
 	private final List<Outcomes> parts;
 
+	private final RecordJournal journal;
+
 	/**
 	 * Creates counters that start at zero.
 	 */
 	public Outcomes() {
-		this(List.of());
+		this(List.of(), new RecordJournal());
 	}
 
 	/**
 	 * Creates counters that include the counts of others.
 	 * @param parts the others
+	 * @param journal learns how each record has ended
 	 */
-	public Outcomes(List<Outcomes> parts) {
+	public Outcomes(List<Outcomes> parts, RecordJournal journal) {
 		this.parts = parts;
+		this.journal = journal;
 	}
 
 	private long sum(LongAdder own, ToLongFunction<Outcomes> count) {
 		return own.sum() + this.parts.stream().mapToLong(count).sum();
 	}
 
-	void acknowledged() {
+	void acknowledged(Attempt attempt, RecordEvent.Kind how) {
+		this.journal.add(attempt.delivery(), attempt.delivery().isFiltered() ? RecordEvent.Kind.FILTERED : how);
 		this.acknowledged.increment();
 	}
 
@@ -61,11 +70,13 @@ public final class Outcomes {
 		this.timedOut.increment();
 	}
 
-	void recovered() {
+	void recovered(Attempt attempt, Throwable error) {
+		this.journal.failed(attempt.delivery(), RecordEvent.Kind.RECOVERED, error);
 		this.recovered.increment();
 	}
 
-	void late() {
+	void late(Attempt attempt) {
+		this.journal.add(attempt.delivery(), RecordEvent.Kind.LATE);
 		this.late.increment();
 	}
 

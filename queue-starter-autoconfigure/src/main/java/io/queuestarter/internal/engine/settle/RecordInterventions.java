@@ -205,6 +205,19 @@ public final class RecordInterventions {
 		return count;
 	}
 
+	/** Queues a record that waits for its next attempt. Returns false for any other. */
+	public boolean endRetryDelay(Delivery delivery) {
+		if (!(delivery.waitedFor(WaitReason.RETRY) || delivery.waitedFor(WaitReason.RETRY_AFTER))
+				|| !delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED)) {
+			return false;
+		}
+		delivery.cancelBackoff();
+		if (delivery.park(DeliveryState.DECIDED, WaitReason.RETRY, this.time.nanoTime())) {
+			this.room.dispatch(delivery);
+		}
+		return true;
+	}
+
 	private boolean write(Delivery delivery, Destination destination, Failure failure) {
 		return take(delivery, true, ANY, failure.error(), () -> publish(delivery, destination, failure));
 	}

@@ -30,6 +30,7 @@ import io.queuestarter.internal.engine.delivery.attempt.RequestState;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.handler.Failures;
+import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
@@ -136,9 +137,13 @@ public final class Settler implements AttemptResultListener {
 
 	@Override
 	public void handled(Attempt attempt) {
+		succeeded(attempt, RecordEvent.Kind.PROCESSED);
+	}
+
+	private void succeeded(Attempt attempt, RecordEvent.Kind how) {
 		if (attempt.delivery().settle(attempt)) {
 			this.decisions.conclude(attempt, () -> {
-				this.outcomes.acknowledged();
+				this.outcomes.acknowledged(attempt, how);
 				long now = this.time.nanoTime();
 				this.pace.succeeded(attempt.startedNanos(), now);
 				attempt.circuit().succeeded(attempt.startedNanos(), now);
@@ -148,21 +153,21 @@ public final class Settler implements AttemptResultListener {
 			});
 		}
 		else if (attempt.isCutOff()) {
-			this.outcomes.late();
+			this.outcomes.late(attempt);
 		}
 	}
 
 	@Override
 	public void duplicate(Attempt attempt) {
 		this.outcomes.duplicate();
-		handled(attempt);
+		succeeded(attempt, RecordEvent.Kind.DUPLICATE);
 	}
 
 	@Override
 	public void filtered(Attempt attempt) {
 		if (attempt.delivery().settle(attempt)) {
 			this.decisions.conclude(attempt, () -> {
-				this.outcomes.acknowledged();
+				this.outcomes.acknowledged(attempt, RecordEvent.Kind.FILTERED);
 				attempt.concluded(AttemptOutcome.ACKED, null);
 				this.room.tryNext(attempt.circuit());
 			});

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -72,6 +73,22 @@ final class Batch {
 			}
 		}
 		return -1;
+	}
+
+	/**
+	 * Notes that an interceptor or filter has dropped all other records. It may have
+	 * replaced these.
+	 */
+	void passed(List<ConsumerRecord<Object, Object>> kept) {
+		List<Attempt> attempts = this.call.attempts();
+		boolean areAll = kept.size() >= attempts.size();
+		Set<List<Object>> places = areAll ? Set.of() : kept.stream().map(Batch::placeOf).collect(Collectors.toSet());
+		attempts.forEach((attempt) -> attempt.delivery()
+			.filtered(!areAll && !places.contains(placeOf(Objects.requireNonNull(this.records.get(attempt))))));
+	}
+
+	private static List<Object> placeOf(ConsumerRecord<?, ?> record) {
+		return List.of(record.topic(), record.partition(), record.offset());
 	}
 
 }

@@ -31,6 +31,8 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 
 	private final PendingResults results;
 
+	private final BatchMessageListener<Object, Object> adapter;
+
 	private final CallGuard guard;
 
 	private final boolean isManual;
@@ -38,6 +40,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 	BatchCalls(PlainListener plain, LaneEngine lane) {
 		this.plain = plain;
 		this.lane = lane;
+		this.adapter = (BatchMessageListener<Object, Object>) WatchedFilter.in(plain.adapter());
 		this.guard = new CallGuard(plain, lane);
 		this.interceptor = Objects.requireNonNullElse((BatchInterceptor<Object, Object>) plain.interceptor(),
 				(records, consumer) -> records);
@@ -81,13 +84,15 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 	private ManualAcknowledgment.@Nullable Nack call(Batch batch, Consumer<Object, Object> consumer) {
 		ConsumerRecords<Object, Object> kept = this.interceptor.intercept(batch.polled(), consumer);
 		if (kept == null) {
+			batch.passed(List.of());
 			return null;
 		}
 		ManualAcknowledgment manual = this.isManual
 				? new ManualAcknowledgment(batch.call().attempts(), this.results, false) : null;
 		List<ConsumerRecord<Object, Object>> seen = new ArrayList<>();
 		kept.forEach(seen::add);
-		invoke(kept, new ArrayList<>(seen), manual, consumer);
+		batch.passed(seen);
+		WatchedFilter.during(() -> invoke(kept, new ArrayList<>(seen), manual, consumer), batch::passed);
 		if (manual == null) {
 			return null;
 		}
@@ -108,18 +113,17 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 
 	private void invoke(ConsumerRecords<Object, Object> records, List<ConsumerRecord<Object, Object>> list,
 			@Nullable Acknowledgment manual, Consumer<Object, Object> consumer) {
-		BatchMessageListener<Object, Object> adapter = (BatchMessageListener<Object, Object>) this.plain.adapter();
 		try {
-			if (adapter.wantsPollResult()) {
-				adapter.onMessage(records, manual, consumer);
+			if (this.adapter.wantsPollResult()) {
+				this.adapter.onMessage(records, manual, consumer);
 			}
 			else {
-				adapter.onMessage(list, manual, consumer);
+				this.adapter.onMessage(list, manual, consumer);
 			}
 		}
 		catch (Exception ex) {
 			// For ConsumerRecords, the container leaves the exception as it is.
-			RuntimeException error = (adapter.wantsPollResult() && ex instanceof RuntimeException same) ? same
+			RuntimeException error = (this.adapter.wantsPollResult() && ex instanceof RuntimeException same) ? same
 					: this.plain.decorate(ex);
 			RecordInterception.tell(() -> this.interceptor.failure(records, error, consumer));
 			throw error;

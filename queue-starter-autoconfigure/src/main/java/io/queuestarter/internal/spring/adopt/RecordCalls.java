@@ -61,7 +61,7 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		this.rule = rule;
 		this.lane = lane;
 		this.guard = new CallGuard(plain, lane);
-		this.adapter = (AcknowledgingConsumerAwareMessageListener<Object, Object>) plain.adapter();
+		this.adapter = (AcknowledgingConsumerAwareMessageListener<Object, Object>) WatchedFilter.in(plain.adapter());
 		this.interception = new RecordInterception((RecordInterceptor<Object, Object>) plain.interceptor());
 		this.results = new PendingResults(plain, lane.decisions());
 		this.isManual = plain.isManual();
@@ -129,13 +129,15 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		requireDecoded(record, record.value(), KafkaUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER);
 		requireDecoded(record, record.key(), KafkaUtils.KEY_DESERIALIZER_EXCEPTION_HEADER);
 		ConsumerRecord<Object, Object> kept = this.interception.intercept(record, consumer);
+		attempt.delivery().filtered(kept == null);
 		if (kept == null) {
 			return;
 		}
 		ManualAcknowledgment manual = this.isManual
 				? new ManualAcknowledgment(attempt.attempts(), this.results, this.acknowledgesEach) : null;
 		try {
-			this.adapter.onMessage(kept, manual, consumer);
+			WatchedFilter.during(() -> this.adapter.onMessage(kept, manual, consumer),
+					(passed) -> attempt.delivery().filtered(passed.isEmpty()));
 		}
 		catch (Exception ex) {
 			throw this.plain.decorate(ex);

@@ -52,7 +52,7 @@ public final class BackgroundTasks implements AutoCloseable {
 		this.scheduler.every("doctor", doctor.interval(), doctor::check);
 		this.scheduler.every("doctor", Duration.ofSeconds(1), doctor::checkNewGaps);
 		this.scheduler.every("doctor", Duration.ofSeconds(2), doctor::sampleDemand);
-		this.scheduler.every("dead-letter-watch", deadLetters.interval(), deadLetters::count);
+		this.scheduler.start("dead-letter-watch", deadLetters.interval(), deadLetters.countLetters());
 		reports.forEachCluster((cluster, writeReports) -> {
 			this.scheduler.add("reports", writeReports);
 			this.scheduler.every("reports", Duration.ofSeconds(2), () -> reports.readPausedEnds(cluster));

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -17,6 +19,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.UnreadableException;
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
@@ -40,6 +43,16 @@ public final class DeadLetterWatch {
 
 	/** Volatile; when a count was last complete. */
 	private volatile Instant counted = Instant.EPOCH;
+
+	private final RecurringTask task;
+
+	private final AtomicBoolean isUrgent = new AtomicBoolean();
+
+	/** Ids of the queues that have asked for their first count. */
+	private final Set<String> seen = ConcurrentHashMap.newKeySet();
+
+	/** By queue id; the start of the last count, if that has found nothing. */
+	private final Map<String, Long> emptyNanos = new ConcurrentHashMap<>();
 
 	private final InboxCheck inbox;
 
@@ -67,23 +80,64 @@ public final class DeadLetterWatch {
 		this.browser = browser;
 		this.interval = interval;
 		this.time = time;
-		queues.onRemoval((queue) -> this.depths.remove(queue.id()));
+		this.task = new RecurringTask(() -> {
+			count();
+			return interval;
+		}, () -> false);
+		queues.onRemoval((queue) -> Stream.of(this.depths.keySet(), this.emptyNanos.keySet(), this.seen)
+			.forEach((ids) -> ids.remove(queue.id())));
 	}
 
-	/** Time between two calls of {@link #count()}. */
+	/** Longest time between two counts. */
 	public Duration interval() {
 		return this.interval;
+	}
+
+	/** The task that counts for all queues. */
+	public RecurringTask countLetters() {
+		return this.task;
+	}
+
+	/**
+	 * Does not wait for the next interval, because the last count is misleading. Never
+	 * blocks.
+	 */
+	void countSoon() {
+		this.isUrgent.set(true);
+		this.task.wake();
+	}
+
+	/** The same when a queue first has its topics. */
+	void countIfNew(Queue queue) {
+		if (!this.seen.contains(queue.id()) && !queue.sourcePartitions().isEmpty()
+				&& queue.topics().writesDeadLetters()) {
+			this.seen.add(queue.id());
+			countSoon();
+		}
+	}
+
+	/**
+	 * Time since the start of the last count, if that has found no dead letter; otherwise
+	 * null.
+	 */
+	@Nullable Duration sinceEmpty(Queue queue) {
+		Long nanos = this.emptyNanos.get(queue.id());
+		return (nanos != null) ? Duration.ofNanos(this.time.nanoTime() - nanos) : null;
 	}
 
 	/** Counts for all queues. Waits for the broker. */
 	public void count() {
 		try {
-			boolean isCounting = !QueueControl.skips(this.queues.all(), "dead letters") || !this.failing.isEmpty();
+			boolean isCounting = this.isUrgent.getAndSet(false)
+					|| !QueueControl.skips(this.queues.all(), "dead letters") || !this.failing.isEmpty();
 			while (isCounting && !Thread.currentThread().isInterrupted()) {
+				long startNanos = this.time.nanoTime();
 				List<Queue> all = List.copyOf(this.queues.all());
 				List<SourceOverview> found = this.browser.overview(all.stream().map(LetterSource::of).toList(), true);
 				for (int index = 0; index < all.size(); index++) {
 					note(all.get(index), found.get(index));
+					boolean isEmpty = Long.valueOf(0).equals(depth(all.get(index)));
+					this.emptyNanos.compute(all.get(index).id(), (id, before) -> isEmpty ? startNanos : null);
 				}
 				isCounting = found.stream().anyMatch(SourceOverview::isCounting);
 			}

@@ -39,7 +39,7 @@ public record GroupSummary(Verdict verdict, int instances, boolean complete, Str
 			.min(Comparator.comparing((Report report) -> report.age().plus(report.status().deadLettersAge())))
 			.map((report) -> report.status().deadLetters())
 			.orElse(null);
-		return new GroupSummary(Verdict.of(group, load, pauses), fresh.size(), group.isComplete(),
+		return new GroupSummary(Verdict.of(group, load, pauses, deadLetters), fresh.size(), group.isComplete(),
 				Collections.max(fresh, Comparator.comparing(Report::age)).age().toString(), load, deadLetters,
 				group.problem());
 	}

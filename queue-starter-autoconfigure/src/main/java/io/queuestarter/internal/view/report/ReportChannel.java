@@ -139,17 +139,19 @@ final class ReportChannel {
 			Future<?> unused = this.producers.of(topic.name(), Compression.CONFIGURED)
 				.send(WriterLabel.internal(key.group())
 					.addTo(new ProducerRecord<>(topic.name(), key.kind().partition, key.bytes(), value)),
-						(written, error) -> answered(reporter, topic, sent, (error != null) ? null : written, error));
+						(written, error) -> answered(reporter, key, topic, sent, (error != null) ? null : written,
+								error));
 		}
 		catch (KafkaException | QueueException | IllegalStateException ex) {
-			answered(reporter, topic, sent, null, ex);
+			answered(reporter, key, topic, sent, null, ex);
 		}
 	}
 
-	private void answered(Reporter reporter, ReportTopic topic, Instant sent, @Nullable RecordMetadata written,
-			@Nullable Exception error) {
+	private void answered(Reporter reporter, ReportKey key, ReportTopic topic, Instant sent,
+			@Nullable RecordMetadata written, @Nullable Exception error) {
 		if (written != null) {
 			topic.written(sent, written.timestamp());
+			reporter.written(key);
 			reporter.queue().rates().reported();
 			if (written.partition() == Kind.STATUS.partition && topic.beganAgain(written.offset())) {
 				this.known.values().forEach(Reporter::failed);
@@ -182,6 +184,11 @@ final class ReportChannel {
 			.filter(Objects::nonNull)
 			.collect(Collectors.toSet());
 		return usable.isEmpty() ? null : this.reader.read(usable, kind);
+	}
+
+	/** Why the report topic of a queue cannot be used, or null. */
+	@Nullable String topicProblem(Reporter reporter) {
+		return (usableTopicOf(reporter) != null) ? null : problem(reporter);
 	}
 
 	/** Why a queue's reports are not exchanged, or null. */

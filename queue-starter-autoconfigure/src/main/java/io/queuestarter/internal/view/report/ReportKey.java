@@ -5,6 +5,8 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -27,6 +29,27 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 	private static final int FIELDS = 6;
 
 	private static final int LONGEST_RUN = 64;
+
+	/**
+	 * Stands for the queue in the key of a {@link JournalPage}. No queue has this id, so
+	 * readers of reports skip it.
+	 */
+	private static final String JOURNAL = "";
+
+	static ReportKey ofPage(Kind kind, String group, String writer, long number) {
+		return new ReportKey(kind, group, JOURNAL, writer, Long.toString(number));
+	}
+
+	/** Tells the keys of a group's pages, without parsing them. */
+	static Predicate<byte[]> pagesOf(String group) {
+		Pattern start = Pattern.compile(VERSION + " [A-Z]+ "
+				+ Pattern.quote(URLEncoder.encode(group, StandardCharsets.UTF_8) + " " + JOURNAL + " "));
+		return (key) -> start.matcher(new String(key, StandardCharsets.UTF_8)).lookingAt();
+	}
+
+	boolean isOfPage() {
+		return this.queue.equals(JOURNAL);
+	}
 
 	byte[] bytes() {
 		return Stream.of(VERSION, this.kind.name(), this.group, this.queue, this.run, this.item)
@@ -57,10 +80,10 @@ record ReportKey(Kind kind, String group, String queue, String run, String item)
 		/** A {@link Status}. */
 		STATUS(0, Duration.ofSeconds(15)),
 
-		/** A {@link Sample}. */
+		/** A {@link Sample}, or a page with the usual events. */
 		SAMPLE(1, Sample.HISTORY),
 
-		/** A job. */
+		/** A job, or a page with what operators have done, and what came of it. */
 		JOB(2, ReportTopic.RETENTION);
 
 		final int partition;

@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
+import io.queuestarter.internal.engine.journal.RecordEvent;
 
 /**
  * Lets instances of different versions read each other's enum constants.
@@ -21,14 +22,15 @@ final class ReportedConstants {
 	private static final Map<Enum<?>, Enum<?>> SUBSTITUTES = Map.of(WaitReason.UNKNOWN, WaitReason.SLOT,
 			Finding.Kind.PARTIAL_OUTAGE, Finding.Kind.WATERMARK_STUCK, Finding.Kind.SOURCE_REMOVED,
 			Finding.Kind.TOPIC_UNUSABLE, Finding.Kind.CUT_OFF, Finding.Kind.BROKER, WaitReason.TENANT, WaitReason.SLOT,
-			WaitReason.RESULT, WaitReason.SLOT, Finding.Kind.SLOW_RECORDS, Finding.Kind.WATERMARK_STUCK);
+			WaitReason.RESULT, WaitReason.SLOT, Finding.Kind.SLOW_RECORDS, Finding.Kind.WATERMARK_STUCK,
+			Finding.Kind.RECORDS_FAILING, Finding.Kind.TOPIC_UNUSABLE);
 
 	/**
 	 * What an unknown name is read as. The states of queues and jobs are not guessed,
 	 * because commands depend on them.
 	 */
 	private static final List<Enum<?>> FALLBACKS = List.of(Finding.Kind.STATE_UNREADABLE, WaitReason.UNKNOWN,
-			LimitReason.MAX_IN_FLIGHT);
+			LimitReason.MAX_IN_FLIGHT, RecordEvent.Kind.UNKNOWN);
 
 	/**
 	 * Ends the path of a constant's own name, if its property has that of a substitute.

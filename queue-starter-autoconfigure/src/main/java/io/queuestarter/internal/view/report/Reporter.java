@@ -2,11 +2,13 @@ package io.queuestarter.internal.view.report;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -22,10 +24,12 @@ import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.consumer.snapshot.BacklogFigures;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.journal.JournalBlock;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.limits.RateShare;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.observe.OutcomeWatch;
 import io.queuestarter.internal.view.observe.QueuesHealth;
 import io.queuestarter.internal.view.report.ReportKey.Kind;
 import io.queuestarter.outage.CircuitState;
@@ -49,6 +53,17 @@ final class Reporter {
 
 	private final Sampler sampler;
 
+	private final OutcomeWatch outcomes;
+
+	/** Tells its pages from those of other queues and instances. */
+	private final String pageWriter = UUID.randomUUID().toString();
+
+	/**
+	 * Operators may act days after a record, so their pages are apart, and are read
+	 * whole.
+	 */
+	private final Map<Kind, JournalPages> pages = Map.of(Kind.SAMPLE, new JournalPages(), Kind.JOB, new JournalPages());
+
 	private final AtomicReference<@Nullable Sample> unwritten = new AtomicReference<>();
 
 	private final AtomicBoolean isUrgent = new AtomicBoolean();
@@ -71,6 +86,7 @@ final class Reporter {
 		this.instance = instance;
 		this.board = new ReceivedReports(queue.time());
 		this.sampler = new Sampler(queue);
+		this.outcomes = new OutcomeWatch(queue, instance.deadLetters());
 	}
 
 	Queue queue() {
@@ -87,7 +103,32 @@ final class Reporter {
 		return (name != null) ? name.replace("{group}", this.queue.group().replaceAll("[^a-zA-Z0-9._-]", "_")) : null;
 	}
 
+	/** Moves the latest events from the queue's journal to the pages. */
+	private synchronized void collect() {
+		List<JournalBlock> blocks = this.queue.journal().take();
+		this.outcomes.add(blocks);
+		blocks.stream()
+			.sorted(Comparator.comparingLong((block) -> block.key().start()))
+			.collect(Collectors.groupingBy(
+					(block) -> (block.key().action() != null || block.key().isMerged()) ? Kind.JOB : Kind.SAMPLE))
+			.forEach((kind, some) -> Objects.requireNonNull(this.pages.get(kind)).add(some, this.queue.time().now()));
+	}
+
+	List<JournalPage> pagesInMemory() {
+		collect();
+		return this.pages.values().stream().flatMap((some) -> some.inMemory().stream()).toList();
+	}
+
+	/** The broker has acknowledged a record. */
+	void written(ReportKey key) {
+		if (key.isOfPage()) {
+			Objects.requireNonNull(this.pages.get(key.kind())).written(Long.parseLong(key.item()));
+		}
+	}
+
 	void sampleIfDue(Instant now) {
+		collect();
+		this.outcomes.look();
 		Sample sample = this.sampler.sampleIfDue(now);
 		if (sample != null) {
 			this.board.add(this.instance.run(), sample);
@@ -106,7 +147,9 @@ final class Reporter {
 				this.queue.partitions().stream().map(PartitionView::partition).toList());
 		boolean isLively = !unwritten(jobs).isEmpty()
 				|| this.rates.values().stream().anyMatch((use) -> use.lack() > 0 || !use.loans().isEmpty());
-		long seconds = isLively ? 1 : this.queue.isIdle() ? 4 : 2;
+		collect();
+		boolean isIdle = this.queue.isIdle() && this.pages.values().stream().noneMatch(JournalPages::hasUnwritten);
+		long seconds = isLively ? 1 : isIdle ? 4 : 2;
 		boolean isDue = this.isUrgent.getAndSet(false) || current != this.outline
 				|| now.getEpochSecond() / seconds != this.written / seconds;
 		this.outline = current;
@@ -138,6 +181,10 @@ final class Reporter {
 	Map<ReportKey, Record> take(List<JobView> jobs) {
 		Map<ReportKey, Record> reports = new LinkedHashMap<>();
 		reports.put(statusKey(), status());
+		collect();
+		this.pages.forEach((kind, some) -> some.unwritten()
+			.forEach((number, page) -> reports.put(ReportKey.ofPage(kind, this.queue.group(), this.pageWriter, number),
+					page)));
 		Sample sample = this.unwritten.getAndSet(null);
 		if (sample != null) {
 			reports.put(key(Kind.SAMPLE, this.instance.run(), Long.toString(sample.slot())), sample);
@@ -196,7 +243,7 @@ final class Reporter {
 				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
 						QueueControl.of(own).commands().oneTimeCommands().results(), own.giveUpPaused(true)),
 				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
-				TenantStatus.largest(own));
+				TenantStatus.largest(own), this.outcomes.recent());
 	}
 
 	private Status.Load load(List<PartitionView> views) {

@@ -2,6 +2,7 @@ package io.queuestarter.internal.view.report;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import io.queuestarter.internal.control.browse.Deadline;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.JobCommands;
 import io.queuestarter.internal.control.topics.LogBoundsReader;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
@@ -238,6 +240,12 @@ public final class Reports implements AutoCloseable {
 		return GroupJobs.of(this.jobs.all(),
 				all.stream().flatMap((queue) -> reporter(queue).board().jobs().stream()).toList(), problem,
 				this.time.now());
+	}
+
+	/** Prepares to look up what has happened to records. */
+	public JournalLookup journal(Queue queue, Collection<Origin> records) {
+		Reporter reporter = reporter(queue);
+		return new JournalLookup(reporter, () -> link(queue.cluster()).channel().topicProblem(reporter), records);
 	}
 
 	/** Returns why reports may be missing, by queue. */

@@ -12,6 +12,7 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.engine.queue.limits.RateShare;
+import io.queuestarter.internal.view.observe.RecentOutcomes;
 
 /**
  * What one instance reports on a queue. It holds no keys and no payloads.
@@ -33,12 +34,13 @@ import io.queuestarter.internal.engine.queue.limits.RateShare;
  * count
  * @param deadLettersAge age of that count
  * @param tenants its tenants with most slots
+ * @param recent how its latest records have ended
  */
 public record Status(String instance, QueueState state, Load load, LimitReason limitReason,
 		Map<WaitReason, Integer> waiting, List<Finding> findings, List<String> errors, List<String> outages,
 		Map<String, Integer> sources, List<PartitionStatus> partitions, List<Lane> lanes, Followed commands,
 		Map<String, RateShare.Use> rates, @Nullable Long deadLetters, Duration deadLettersAge,
-		List<TenantStatus> tenants) {
+		List<TenantStatus> tenants, RecentOutcomes recent) {
 
 	/**
 	 * Records of a queue, on one instance or on all.

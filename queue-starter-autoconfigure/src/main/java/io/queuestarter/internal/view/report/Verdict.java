@@ -18,15 +18,18 @@ import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.queue.QueueState;
+import io.queuestarter.internal.view.observe.RecentOutcomes;
 
 /**
- * Whether a queue is well, in one sentence. The most serious fact decides.
+ * Whether a queue is well. The most serious fact decides, and unresolved dead letters are
+ * added.
  *
  * @param level how serious it is
  * @param text the sentence
  * @param partition the partition that it is about, or {@code null}
+ * @param exception class of the exception whose dead letters it is about, or {@code null}
  */
-public record Verdict(Level level, String text, @Nullable String partition) {
+public record Verdict(Level level, String text, @Nullable String partition, @Nullable String exception) {
 
 	private static final Duration SLOW = Duration.ofSeconds(10);
 
@@ -39,17 +42,26 @@ public record Verdict(Level level, String text, @Nullable String partition) {
 			Finding.Kind.CRASH_SEARCH, Finding.Kind.HANDLERS_STUCK, Finding.Kind.PARTIAL_OUTAGE,
 			Finding.Kind.SOURCE_REMOVED, Finding.Kind.CUT_OFF);
 
-	static Verdict of(Group group, Status.Load load, List<Command> pauses) {
+	Verdict(Level level, String text, @Nullable String partition) {
+		this(level, text, partition, null);
+	}
+
+	static Verdict of(Group group, Status.Load load, List<Command> pauses, @Nullable Long deadLetters) {
 		List<Status> all = group.fresh().stream().map(Report::status).toList();
-		return Stream
-			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), outage(all, load), held(group),
-					unreported(group, all), paused(pauses),
-					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED, Level.WAITING), backlog(all, load))
+		OutcomeVerdicts outcomes = new OutcomeVerdicts(
+				all.stream().map(Status::recent).reduce(RecentOutcomes.NONE, RecentOutcomes::plus), deadLetters);
+		return outcomes.withLetters(Stream
+			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), outcomes.bad(group), outage(all, load),
+					held(group), unreported(group, all), paused(pauses),
+					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED, Level.WAITING), backlog(all, load),
+					outcomes.advice(load))
 			.flatMap(Function.identity())
 			.min(Comparator.comparing(Verdict::level))
-			.orElseGet(() -> new Verdict(Level.GOOD,
-					(load.backlog() > 0) ? "All is well: the queue keeps up." : "All is well: no record is due.",
-					null));
+			.orElseGet(() -> outcomes.good(load)));
+	}
+
+	static String count(long number, String noun) {
+		return String.format(Locale.ROOT, "%,d %s%s", number, noun, (number != 1) ? "s" : "");
 	}
 
 	/** Commits fail in any rebalance. If that lasts, there is a finding. */
@@ -137,8 +149,7 @@ public record Verdict(Level level, String text, @Nullable String partition) {
 		long later = all.stream().mapToLong((status) -> status.waiting().getOrDefault(WaitReason.RETRY_AFTER, 0)).sum();
 		// More than the slots hold, and more than the queue finishes in a short time.
 		boolean isBehind = load.backlog() - later > Math.max(load.inFlight(), load.perSecond() * SLOW.toSeconds());
-		String records = String.format(Locale.ROOT, (load.backlog() == 1) ? "%,d record" : "%,d records",
-				load.backlog());
+		String records = count(load.backlog(), "record");
 		return isBehind ? Stream.of(new Verdict(Level.WAITING,
 				"The queue is " + records + " behind" + (isLimited ? ", because of its rate limit." : "."), null))
 				: Stream.empty();

@@ -8,6 +8,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.function.SingletonSupplier;
 
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -16,14 +17,12 @@ import io.queuestarter.internal.engine.queue.Queue;
  * A record that was found.
  *
  * @param place where it is now, or the copy that stands for it
- * @param position where the queue first read it, such as {@code trips-0@1042}
+ * @param origin where the queue first read it
  * @param id its id as its handler sees it
- * @param timestamp its timestamp at that position
  * @param fate what has become of it
  * @param excerpts what is shown of its content
  */
-public record Hit(String place, String position, String id, Instant timestamp, RecordStatus fate,
-		Supplier<Excerpts> excerpts) {
+public record Hit(String place, Origin origin, String id, RecordStatus fate, Supplier<Excerpts> excerpts) {
 
 	/** A larger record is not kept, although most hits are never shown. */
 	private static final int KEPT_BYTES = 16 * 1024;
@@ -33,8 +32,17 @@ public record Hit(String place, String position, String id, Instant timestamp, R
 		ConsumerRecord<byte[], byte[]> original = role.original(record);
 		Supplier<Excerpts> excerpts = (RangeMemory.sizeOf(record) > KEPT_BYTES)
 				? SingletonSupplier.of(view.apply(record))::obtain : () -> view.apply(record);
-		return new Hit(positionOf(record), positionOf(original), idOf(record, role, queue),
-				Instant.ofEpochMilli(original.timestamp()), fate, excerpts);
+		return new Hit(positionOf(record), Origin.at(original), idOf(record, role, queue), fate, excerpts);
+	}
+
+	/** Its origin, such as {@code trips-0@1042}. */
+	public String position() {
+		return this.origin.topic() + "-" + this.origin.partition() + "@" + this.origin.offset();
+	}
+
+	/** Its timestamp at that position. */
+	public Instant timestamp() {
+		return Instant.ofEpochMilli(this.origin.timestamp());
 	}
 
 	static String positionOf(ConsumerRecord<?, ?> record) {

@@ -26,8 +26,9 @@ import io.queuestarter.internal.engine.queue.Queue;
  * @param id the id of a record as its handler sees it, or its first position such as
  * {@code trips-0@1042}; or {@code null}
  * @param isScheduled whether to find only records that are not due
+ * @param isRetrying whether to find only records that wait for another attempt
  */
-public record Query(LetterFilter content, @Nullable String id, boolean isScheduled) {
+public record Query(LetterFilter content, @Nullable String id, boolean isScheduled, boolean isRetrying) {
 
 	private static final Pattern POSITION = Pattern.compile("[a-zA-Z0-9._-]{1,249}-[0-9]{1,9}@[0-9]{1,18}");
 
@@ -46,6 +47,11 @@ public record Query(LetterFilter content, @Nullable String id, boolean isSchedul
 	 */
 	public boolean hasIdentity() {
 		return this.id != null && this.id.indexOf('@') < 0;
+	}
+
+	/** Whether no settled record can match. */
+	boolean isForWaiting() {
+		return this.isScheduled || this.isRetrying;
 	}
 
 	/** The part of a source partition that can hold a match. */
@@ -72,7 +78,7 @@ public record Query(LetterFilter content, @Nullable String id, boolean isSchedul
 
 	/** The same on each instance. */
 	int fingerprint() {
-		return Objects.hash(this.content.toString(), this.id, this.isScheduled);
+		return Objects.hash(this.content.toString(), this.id, this.isScheduled) + (this.isRetrying ? 1 : 0);
 	}
 
 }

@@ -32,6 +32,8 @@ import io.queuestarter.internal.control.browse.Scan;
 import io.queuestarter.internal.control.browse.ScanDecision;
 import io.queuestarter.internal.control.browse.StoppedBy;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Reports;
@@ -81,7 +83,7 @@ public final class RecordSearch {
 		this.query = query;
 		this.cursor = cursor;
 		this.statuses = statuses;
-		this.order = query.isScheduled()
+		this.order = query.isForWaiting()
 				? Comparator.comparing((Hit hit) -> Objects.requireNonNullElse(hit.fate().until(), Instant.MIN))
 				: Comparator.comparing(Hit::timestamp).reversed();
 	}
@@ -112,9 +114,16 @@ public final class RecordSearch {
 		scanner.spans(partitions(), timeout).forEach((partition, log) -> {
 			boolean isSource = this.queue.topics().consumes(partition.topic());
 			long open = Math.min(log.end(), Math.max(log.start(), this.statuses.committed(partition)));
-			LogSpan span = (isSource && !this.query.isScheduled()) ? log : new LogSpan(open, log.end());
+			// Only polled records of a source partition can have failed.
+			long end = (isSource && this.query.isRetrying())
+					? Math.max(open, Math.min(log.end(), this.statuses.polledTo(partition))) : log.end();
+			LogSpan span = (isSource && !this.query.isForWaiting()) ? log : new LogSpan(open, end);
 			(isSource ? sources : copies).put(partition, isSource ? this.query.narrow(partition, span) : span);
 		});
+		if (this.query.isRetrying() && !this.statuses.areComplete()) {
+			this.gaps.add(
+					"Records that wait in memory may be missing: a partition has no report, or more of them than a report lists.");
+		}
 		Map<TopicPartition, LetterLog> dead = deadLetters(letters);
 		dead.forEach((partition, log) -> copies.put(partition, log.span()));
 		long left = scanCopies(scanner, copies, dead);
@@ -145,7 +154,7 @@ public final class RecordSearch {
 
 	private Map<TopicPartition, LetterLog> deadLetters(Supplier<Map<TopicPartition, LetterLog>> letters) {
 		try {
-			return (this.query.isScheduled() || !this.queue.topics().writesDeadLetters()) ? Map.of() : letters.get();
+			return (this.query.isForWaiting() || !this.queue.topics().writesDeadLetters()) ? Map.of() : letters.get();
 		}
 		catch (QueueException ex) {
 			this.gaps.add("Dead letters are not searched. " + ex.getMessage());
@@ -220,16 +229,24 @@ public final class RecordSearch {
 		}
 		RecordStatus fate = this.statuses.of(record.partition(), record.record());
 		boolean isSource = this.queue.topics().consumes(record.partition().topic());
+		if (fate != null && this.query.isRetrying() && !isRetrying(fate, role.retryState(record.record()))) {
+			return;
+		}
 		if (fate != null) {
 			add(Hit.of(record.record(), role, this.queue, fate, this.view), !isSource);
 		}
-		else if (isSource && !this.query.isScheduled()
+		else if (isSource && !this.query.isForWaiting()
 				&& !this.cursor.copies.contains(Hit.positionOf(record.record()).hashCode())) {
 			boolean isSure = this.gaps.isEmpty() && this.cursor.copies.size() < SearchCursor.MOST_COPIES
 					&& !this.cursor.copies.contains(stubOf(record.record()));
 			add(Hit.of(record.record(), role, this.queue, RecordStatus.of(isSure ? State.PROCESSED : State.SETTLED),
 					this.view), false);
 		}
+	}
+
+	private static boolean isRetrying(RecordStatus fate, @Nullable RetryState stored) {
+		return fate.waitsFor() == WaitReason.RETRY || fate.waitsFor() == WaitReason.RETRY_AFTER
+				|| fate.waitsFor() == WaitReason.OUTAGE || (stored != null && fate.state() != State.RUNNING);
 	}
 
 	private void visitLetter(DeadLetter letter, boolean isResolved) {
@@ -254,7 +271,7 @@ public final class RecordSearch {
 		if (!isCopy && this.cursor.copies.contains(position)) {
 			return;
 		}
-		if (isCopy && !this.query.isScheduled() && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
+		if (isCopy && !this.query.isForWaiting() && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
 			this.cursor.copies.add(position);
 		}
 		this.matched += this.hits.containsKey(hit.position()) ? 0 : 1;

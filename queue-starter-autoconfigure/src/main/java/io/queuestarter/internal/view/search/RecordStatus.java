@@ -51,7 +51,11 @@ public record RecordStatus(State state, @Nullable WaitReason waitsFor, @Nullable
 		DEAD_LETTERED,
 
 		/** Its dead letter was merged or purged. */
-		RESOLVED
+		RESOLVED;
+
+		boolean isSettled() {
+			return compareTo(PROCESSED) >= 0;
+		}
 
 	}
 

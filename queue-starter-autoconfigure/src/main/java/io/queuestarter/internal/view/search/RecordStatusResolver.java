@@ -52,6 +52,18 @@ final class RecordStatusResolver {
 		return (commit != null) ? commit.offset() : 0;
 	}
 
+	/** The offset after the last record that the owner has polled, or 0. */
+	long polledTo(TopicPartition partition) {
+		Group.Owned owner = this.owned.get(partition.toString());
+		return (owner != null) ? owner.status().next() : 0;
+	}
+
+	/** Whether the reports list each polled record. */
+	boolean areComplete() {
+		return this.group.isComplete()
+				&& this.owned.values().stream().allMatch((owner) -> owner.status().listedTo() >= owner.status().next());
+	}
+
 	/** Returns null if the record is settled. */
 	@Nullable RecordStatus of(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
 		long offset = record.offset();

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -15,6 +16,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -28,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.KafkaHeaders;
 
@@ -74,6 +78,35 @@ class DeadLetterBrowserTests {
 		assertThat(page.complete()).isTrue();
 		assertThat(page.stoppedBy()).isEqualTo(StoppedBy.END);
 		assertThat(found).hasSize(25).doesNotHaveDuplicates();
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "1, 7, 1", "5, 3, 1", "5, 4, 40", "30, 50, 2" })
+	void newestComeFirstAcrossPartitionsAndPages(int partitions, int limit, int rarity) {
+		String topic = Broker.newTopic("browse-newest", partitions);
+		Random random = new Random(1);
+		long start = System.currentTimeMillis() - 1_000;
+		int count = 60 * rarity;
+		Broker.sendAll(IntStream.range(0, count)
+			.mapToObj((number) -> new ProducerRecord<>(topic,
+					Math.min(random.nextInt(partitions), random.nextInt(partitions)), start + number,
+					Broker.bytes((number % rarity == 0) ? "wanted" : "other"), Broker.bytes("x"))));
+
+		List<Long> found = new ArrayList<>();
+		String cursor = "newest";
+		while (cursor != null) {
+			LetterPage<Long> page = this.browser.search(source(topic),
+					new LetterSearch(LetterFilter.parse(Map.of("key", "wanted")), false, limit, cursor),
+					(letter, resolved) -> letter.record().timestamp() - start);
+			found.addAll(page.records());
+			cursor = page.nextCursor();
+			Broker.send(topic, "wanted", "arrives meanwhile");
+		}
+
+		assertThat(found)
+			.isEqualTo(LongStream.rangeClosed(1, 60).map((step) -> count - step * rarity).boxed().toList());
+		assertThatExceptionOfType(InvalidParameterException.class)
+			.isThrownBy(() -> search(topic, LetterFilter.NONE, limit, "newestAAAA"));
 	}
 
 	@Test

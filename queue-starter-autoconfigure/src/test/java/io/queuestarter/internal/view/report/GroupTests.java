@@ -126,6 +126,41 @@ class GroupTests {
 	}
 
 	@Test
+	void outcomesOutliveLettersAndInstancesButNotTheReportTopic() {
+		start(UnaryOperator.identity());
+		Stream.of("stuck", "fine").forEach((value) -> send(value, 1));
+		send("bad", 3);
+		DeadLetter.await(this.topic, 3);
+		this.apps.forEach((app) -> app.bean(Checkout.class).isRepaired = true);
+		skip(this.topic + "-" + this.partition + "@0");
+		this.other.runJob(Charges.ID, Map.of("action", "merge", "key", "bad-0", "reason", "repaired"));
+		this.other.runJob(Charges.ID, Map.of("action", "merge", "key", "bad-1", "target",
+				Broker.newTopic("elsewhere", 1), "reason", "theirs"));
+		this.other.runJob(Charges.ID,
+				Map.of("action", "purge", "confirm", "delete " + this.topic + "-dlq", "reason", "fraud"));
+		stop();
+
+		try (QueueApp next = Checkout.app(this.topic).start()) {
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(outcomes(next)).containsExactly("SKIPPED [INC-7]", "PROCESSED []",
+						"MERGED [repaired]", "SENT [theirs]", "PURGED [fraud]"));
+			Broker.await(Broker.admin().deleteTopics(List.of("queue-reports-" + this.topic)).all());
+		}
+		try (QueueApp last = Checkout.app(this.topic).start()) {
+			QueueApp.eventually().until(() -> Http.actuator(last).get(QUEUE).at("/summary/all/problem").isEmpty());
+			assertThat(outcomes(last)).containsOnly("UNKNOWN []");
+		}
+	}
+
+	private static List<String> outcomes(QueueApp app) {
+		return Stream.of("stuck-0", "fine-0", "bad-0", "bad-1", "bad-2")
+			.map((key) -> Http.actuator(app).get("queuesearch/charges?key=" + key).json().at("/records/0/outcome"))
+			.map((outcome) -> outcome.path("kind").asString("") + " "
+					+ outcome.findValues("reason").stream().filter(JsonNode::isString).map(JsonNode::asString).toList())
+			.toList();
+	}
+
+	@Test
 	void giveUpReachesTheOtherInstance() {
 		start((app) -> app.with("kafka-queue.defaults.retry.side-topic", "none"));
 		send("down", 80);

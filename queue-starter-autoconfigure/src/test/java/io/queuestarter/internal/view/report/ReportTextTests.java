@@ -21,6 +21,8 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.engine.queue.limits.RateShare;
+import io.queuestarter.internal.view.observe.OutcomeCounts;
+import io.queuestarter.internal.view.observe.RecentOutcomes;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Fuzz;
 
@@ -71,7 +73,8 @@ class ReportTextTests {
 						List.of(new PartitionStatus.Gap(0, 5)))),
 				List.of(), new Status.Followed(List.of(), Map.of(text, 0), 0),
 				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))), 0L, Duration.ZERO,
-				List.of(new TenantStatus("0a1b2c3d", "test", 235)));
+				List.of(new TenantStatus("0a1b2c3d", "test", 235)),
+				new RecentOutcomes(new OutcomeCounts(2, Map.of(text, 0.5), Map.of(), Map.of()), 1, 0, null, true));
 	}
 
 	@Test

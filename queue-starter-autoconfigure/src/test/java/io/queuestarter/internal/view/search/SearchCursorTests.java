@@ -15,7 +15,7 @@ class SearchCursorTests {
 
 	@Test
 	void damagedCursorNeverSkipsOtherRecords() {
-		Query query = new Query(LetterFilter.NONE, null, true);
+		Query query = new Query(LetterFilter.NONE, null, true, false);
 		Fuzz.check("search cursors", (fuzz) -> {
 			SearchCursor cursor = new SearchCursor(query, 100);
 			cursor.positions.putAll(fuzz.offsets());

@@ -167,7 +167,8 @@ public final class JobRun implements Runnable {
 		LetterSelector selector = new LetterSelector(this.queue, this.job.request(), this.rules, this.source);
 		this.job.running(this.job.time().now(), feed.positions(), ends);
 		try (Mover mover = mover()) {
-			LetterLoop loop = new LetterLoop(this.job, batch(), ownership::check, feed, resolved, mover, selector);
+			LetterLoop loop = new LetterLoop(this.job, batch(), ownership::check, feed, resolved, mover, selector,
+					JobJournal.of(this.job, this.queue.journal()));
 			try {
 				loop.run();
 			}

@@ -61,6 +61,8 @@ final class LetterLoop {
 
 	private final Mover mover;
 
+	private final JobJournal journal;
+
 	private final LetterSelector selector;
 
 	private final @Nullable RateLimiter limiter;
@@ -88,9 +90,11 @@ final class LetterLoop {
 	 * @param resolved stores which are resolved
 	 * @param mover moves them
 	 * @param selector decides which to skip
+	 * @param journal notes who has resolved them
 	 */
 	LetterLoop(Job job, int batch, Runnable lockCheck, LetterFeed feed, ResolvedLog resolved, Mover mover,
-			LetterSelector selector) {
+			LetterSelector selector, JobJournal journal) {
+		this.journal = journal;
 		this.time = job.time();
 		this.nextCommit = this.time.nanoTime();
 		this.nextLog = this.time.nanoTime() + LOG_INTERVAL.toNanos();
@@ -215,6 +219,7 @@ final class LetterLoop {
 			switch (result.end()) {
 				case DONE, FAILED_AGAIN -> {
 					this.failuresInARow = 0;
+					this.journal.resolved(letter);
 					this.resolved.resolved(letter.partition(), letter.offset());
 					this.job.moved(result.end() == MoveResult.End.FAILED_AGAIN);
 				}

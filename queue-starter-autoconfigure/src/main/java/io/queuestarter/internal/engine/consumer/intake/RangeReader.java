@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.consumer.intake;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -111,7 +112,10 @@ public final class RangeReader {
 
 	/** Time until the next record of a delayed topic may run, or 0. */
 	public long nanosUntilDue(TimeSource time) {
-		return this.pending.nanosUntilDue(this.range.role().delay(), time);
+		long nanos = this.pending.nanosUntilDue(this.range.role().delay(), time);
+		// Scheduled records make way for the retries behind them, and are written again.
+		return (nanos > 0 && this.range.ranges().hasEndedRetryDelays(Objects.requireNonNull(nextPending()))) ? 0
+				: nanos;
 	}
 
 	public PendingRecords pending() {

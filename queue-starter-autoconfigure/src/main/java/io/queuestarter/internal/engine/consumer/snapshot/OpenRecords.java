@@ -15,6 +15,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
@@ -167,6 +168,15 @@ public final class OpenRecords {
 	/** From this offset on, a settled record may still lack its acknowledgement. */
 	public long firstUnacknowledged() {
 		return this.ranges.unacknowledged().first();
+	}
+
+	/**
+	 * Ends the retry delays of the copies that the partition holds now, polled or not.
+	 */
+	public void endStoredRetryDelays() {
+		if (this.last.role().marks() == TopicRole.Marks.CURRENT) {
+			this.ranges.endRetryDelays(this.time.now().toEpochMilli());
+		}
 	}
 
 	/**

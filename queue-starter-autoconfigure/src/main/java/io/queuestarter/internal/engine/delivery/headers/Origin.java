@@ -55,7 +55,7 @@ public record Origin(String topic, int partition, long offset, long timestamp) {
 	}
 
 	/** Origin in the headers that the queue wrote when it moved the record. */
-	static Origin written(ConsumerRecord<?, ?> record) {
+	public static Origin written(ConsumerRecord<?, ?> record) {
 		ByteBuffer partition = number(record, KafkaHeaders.DLT_ORIGINAL_PARTITION, Integer.BYTES);
 		ByteBuffer offset = number(record, KafkaHeaders.DLT_ORIGINAL_OFFSET, Long.BYTES);
 		ByteBuffer timestamp = number(record, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP, Long.BYTES);

@@ -3,7 +3,6 @@ package io.queuestarter.internal.engine.delivery.headers;
 import java.time.Duration;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,9 +110,12 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 		return Origin.of(record, holdsCopies());
 	}
 
-	/** The source partition of a record of a partition of the topic. */
-	public TopicPartition sourceOf(TopicPartition partition, ConsumerRecord<?, ?> record) {
-		return holdsCopies() ? new TopicPartition(this.source, Origin.written(record).partition()) : partition;
+	/**
+	 * The place in the source topic from which a record was copied; null if it is still
+	 * there.
+	 */
+	public @Nullable Origin copiedFrom(ConsumerRecord<?, ?> record) {
+		return holdsCopies() ? Origin.written(record) : null;
 	}
 
 	/** Merged dead letters restart with 0 attempts. */

@@ -9,6 +9,7 @@ import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +42,9 @@ public final class PartitionRanges {
 	private final Suspects suspects;
 
 	private final UnacknowledgedOffsets unacknowledged = new UnacknowledgedOffsets();
+
+	/** Volatile; copies up to this timestamp do not wait for their retry. */
+	private volatile long retryDelaysEnded = Long.MIN_VALUE;
 
 	/** Volatile; in the order of their ends. */
 	private volatile List<PartitionRange> all = List.of();
@@ -187,6 +191,19 @@ public final class PartitionRanges {
 	/** Settled records that must not be committed yet. Thread-safe. */
 	public UnacknowledgedOffsets unacknowledged() {
 		return this.unacknowledged;
+	}
+
+	/** Ends the retry delays of the copies up to a timestamp. Thread-safe. */
+	public void endRetryDelays(long timestamp) {
+		this.retryDelaysEnded = timestamp;
+	}
+
+	/**
+	 * Whether an operator has ended the retry delays since a copy was written.
+	 * Thread-safe.
+	 */
+	public boolean hasEndedRetryDelays(ConsumerRecord<?, ?> copy) {
+		return copy.timestamp() <= this.retryDelaysEnded;
 	}
 
 	private Progress ofLedgers() {

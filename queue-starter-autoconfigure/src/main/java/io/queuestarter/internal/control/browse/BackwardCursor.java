@@ -1,0 +1,82 @@
+package io.queuestarter.internal.control.browse;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.Assert;
+
+/**
+ * How far back a search from the newest dead letter has come, as text: for each
+ * partition, the lowest offset that it has passed.
+ */
+final class BackwardCursor {
+
+	private static final int MOST_PARTITIONS = 100_000;
+
+	/** The cursor of the first page, and the start of all others. */
+	static final String NEWEST = "newest";
+
+	private BackwardCursor() {
+	}
+
+	/** A forward cursor has a slash after its topic. */
+	static boolean isOne(@Nullable String text) {
+		return text != null && text.startsWith(NEWEST) && !text.contains("/");
+	}
+
+	static String write(Map<TopicPartition, Long> ends) {
+		Map<String, Integer> sizes = new TreeMap<>();
+		ends.keySet().forEach((partition) -> sizes.merge(partition.topic(), partition.partition() + 1, Math::max));
+		ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+		try (DataOutputStream out = new DataOutputStream(new DeflaterOutputStream(bytes))) {
+			out.writeInt(sizes.size());
+			for (Map.Entry<String, Integer> topic : sizes.entrySet()) {
+				out.writeUTF(topic.getKey());
+				out.writeInt(topic.getValue());
+				for (int partition = 0; partition < topic.getValue(); partition++) {
+					out.writeLong(ends.getOrDefault(new TopicPartition(topic.getKey(), partition), 0L));
+				}
+			}
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
+		return NEWEST + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+	}
+
+	/** Partitions that it does not list are finished. */
+	static Map<TopicPartition, Long> read(String text, Set<String> topics) {
+		Map<TopicPartition, Long> ends = new HashMap<>();
+		try (DataInputStream in = new DataInputStream(new InflaterInputStream(
+				new ByteArrayInputStream(Base64.getUrlDecoder().decode(text.substring(NEWEST.length())))))) {
+			for (int left = Math.min(in.readInt(), topics.size()); left > 0; left--) {
+				String topic = in.readUTF();
+				int size = in.readInt();
+				Assert.isTrue(topics.contains(topic) && size <= MOST_PARTITIONS - ends.size(), "Another topic");
+				for (int partition = 0; partition < size; partition++) {
+					ends.put(new TopicPartition(topic, partition), in.readLong());
+				}
+			}
+			// The checksum is compared at the end.
+			Assert.isTrue(in.read() < 0, "Too long");
+			return ends;
+		}
+		catch (IOException | IllegalArgumentException ex) {
+			throw new InvalidParameterException("cursor", text, NEWEST, "the 'nextCursor' of a previous response");
+		}
+	}
+
+}

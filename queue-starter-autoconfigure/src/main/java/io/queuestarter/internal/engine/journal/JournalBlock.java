@@ -1,0 +1,104 @@
+package io.queuestarter.internal.engine.journal;
+
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+
+/**
+ * Neighbouring records of a source partition to which the same has happened.
+ * <em>Thread-safe.</em>
+ */
+public final class JournalBlock {
+
+	static final int OFFSETS = 1024;
+
+	private final Key key;
+
+	private final AtomicLongArray bits = new AtomicLongArray(OFFSETS / Long.SIZE);
+
+	private final AtomicLong earliest = new AtomicLong(Long.MAX_VALUE);
+
+	private final AtomicLong latest = new AtomicLong(Long.MIN_VALUE);
+
+	/** Volatile; set before the block is read. */
+	private volatile boolean isClosed;
+
+	JournalBlock(Key key) {
+		this.key = key;
+	}
+
+	/** Returns false if the reader may have missed the record. */
+	boolean add(long offset, long timestamp) {
+		if (timestamp < this.earliest.get()) {
+			this.earliest.accumulateAndGet(timestamp, Math::min);
+		}
+		if (timestamp > this.latest.get()) {
+			this.latest.accumulateAndGet(timestamp, Math::max);
+		}
+		int index = (int) (offset - this.key.start());
+		this.bits.accumulateAndGet(index / Long.SIZE, 1L << (index % Long.SIZE), (word, bit) -> word | bit);
+		return !this.isClosed;
+	}
+
+	void close() {
+		this.isClosed = true;
+	}
+
+	public Key key() {
+		return this.key;
+	}
+
+	public RecordEvent event() {
+		OperatorAction action = this.key.action();
+		return (action != null) ? new RecordEvent(this.key.kind(), action.at(), action.by(), action.reason(),
+				action.job(), action.target()) : new RecordEvent(this.key.kind(), null, null, null, null, null);
+	}
+
+	public OffsetRanges offsets() {
+		long[] words = new long[this.bits.length()];
+		Arrays.setAll(words, this.bits::get);
+		BitSet set = BitSet.valueOf(words);
+		OffsetRanges.Builder offsets = new OffsetRanges.Builder();
+		int first = set.nextSetBit(0);
+		while (first >= 0) {
+			int end = set.nextClearBit(first);
+			offsets.add(this.key.start() + first, this.key.start() + end - 1);
+			first = set.nextSetBit(end);
+		}
+		return offsets.build();
+	}
+
+	/** The lowest timestamp of the records. */
+	public long earliest() {
+		return this.earliest.get();
+	}
+
+	/** The highest timestamp of the records. */
+	public long latest() {
+		return this.latest.get();
+	}
+
+	/**
+	 * What the records of a block have in common.
+	 *
+	 * @param source their source partition
+	 * @param start lowest offset that the block can hold
+	 * @param assignment differs after the topic was created again or truncated
+	 * @param lane their lane; empty if a job noted them
+	 * @param kind what happened
+	 * @param cause class of the exception with which they failed, or {@code null}
+	 * @param action who wanted it, or {@code null}
+	 * @param isMerged whether they were dead letters before
+	 */
+	public record Key(TopicPartition source, long start, int assignment, String lane, RecordEvent.Kind kind,
+			@Nullable String cause, @Nullable OperatorAction action, boolean isMerged) {
+
+	}
+
+}

@@ -1,0 +1,85 @@
+package io.queuestarter.internal.engine.journal;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueRejectException;
+import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
+
+/**
+ * Collects the events of one queue's records until the reports take them. A record is
+ * named by its place in the source topic. If an event is lost, the outcome of its record
+ * is unknown; processing never depends on it. <em>Thread-safe; never blocks.</em>
+ */
+public final class RecordJournal {
+
+	/** About 10 MB, and far more than a queue fills in the second between two takes. */
+	private static final int MOST_BLOCKS = 32_000;
+
+	private final Map<JournalBlock.Key, JournalBlock> blocks = new ConcurrentHashMap<>();
+
+	public void add(Delivery delivery, RecordEvent.Kind kind) {
+		add(delivery, kind, null, null);
+	}
+
+	/**
+	 * Notes a record that has failed for good. A rejection counts under its cause, as in
+	 * the list of dead letters.
+	 */
+	public void failed(Delivery delivery, RecordEvent.Kind kind, Throwable error) {
+		Throwable cause = (error.getClass() == QueueRejectException.class) ? Errors.causeOf(error) : null;
+		add(delivery, kind, Objects.requireNonNullElse(cause, error).getClass().getName(), null);
+	}
+
+	public void skipped(Delivery delivery, OperatorAction action) {
+		add(delivery, RecordEvent.Kind.SKIPPED, null, action);
+	}
+
+	/** Notes what a job has done with the dead letter of a record. */
+	public void resolved(ConsumerRecord<?, ?> letter, RecordEvent.Kind kind, OperatorAction action) {
+		Origin origin = Origin.written(letter);
+		add(new JournalBlock.Key(new TopicPartition(origin.topic(), origin.partition()), startOf(origin.offset()), 0,
+				"", kind, null, action, true), origin.offset(), origin.timestamp());
+	}
+
+	private void add(Delivery delivery, RecordEvent.Kind kind, @Nullable String cause,
+			@Nullable OperatorAction action) {
+		Origin copied = delivery.copiedFrom();
+		TopicPartition source = (copied != null) ? new TopicPartition(copied.topic(), copied.partition())
+				: delivery.source();
+		long offset = (copied != null) ? copied.offset() : delivery.offset();
+		add(new JournalBlock.Key(source, startOf(offset), System.identityHashCode(delivery.range().ranges()),
+				delivery.context().lane(), kind, cause, action, delivery.history().merges() > 0), offset,
+				(copied != null) ? copied.timestamp() : delivery.timestamp());
+	}
+
+	private static long startOf(long offset) {
+		return offset - offset % JournalBlock.OFFSETS;
+	}
+
+	private void add(JournalBlock.Key key, long offset, long timestamp) {
+		JournalBlock block = this.blocks.get(key);
+		while ((block == null || !block.add(offset, timestamp)) && this.blocks.size() < MOST_BLOCKS) {
+			block = this.blocks.computeIfAbsent(key, JournalBlock::new);
+		}
+	}
+
+	/** Removes the events so far. One that is added meanwhile may be returned again. */
+	public List<JournalBlock> take() {
+		List<JournalBlock> taken = List.copyOf(this.blocks.values());
+		for (JournalBlock block : taken) {
+			this.blocks.remove(block.key(), block);
+			block.close();
+		}
+		return taken;
+	}
+
+}

@@ -1,0 +1,78 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.springframework.kafka.listener.BatchMessageListener;
+import org.springframework.kafka.listener.MessageListener;
+import org.springframework.kafka.listener.adapter.AbstractFilteringMessageListener;
+import org.springframework.kafka.listener.adapter.FilteringBatchMessageListenerAdapter;
+import org.springframework.kafka.listener.adapter.FilteringMessageListenerAdapter;
+import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
+
+import io.queuestarter.internal.base.reflect.PrivateField;
+
+/**
+ * The filter of an adopted listener. It runs inside Spring Kafka's adapter, which does
+ * not tell what it has dropped.
+ *
+ * @param delegate the application's filter
+ */
+record WatchedFilter(RecordFilterStrategy<Object, Object> delegate) implements RecordFilterStrategy<Object, Object> {
+
+	/** Set during a call; gets the records that have passed. */
+	private static final ThreadLocal<Consumer<List<ConsumerRecord<Object, Object>>>> WATCHER = new ThreadLocal<>();
+
+	/** The same adapter with its filter wrapped, if it has one. */
+	@SuppressWarnings("unchecked")
+	static Object in(Object adapter) {
+		if (!(adapter instanceof AbstractFilteringMessageListener<?, ?, ?> filtering)) {
+			return adapter;
+		}
+		WatchedFilter filter = new WatchedFilter(
+				(RecordFilterStrategy<Object, Object>) PrivateField.LISTENER_FILTER.required(adapter));
+		return (adapter instanceof FilteringBatchMessageListenerAdapter)
+				? new FilteringBatchMessageListenerAdapter<>(
+						(BatchMessageListener<Object, Object>) filtering.getDelegate(), filter,
+						(boolean) PrivateField.BATCH_ACKS_DISCARDED.required(adapter))
+				: new FilteringMessageListenerAdapter<>((MessageListener<Object, Object>) filtering.getDelegate(),
+						filter, (boolean) PrivateField.ACKS_DISCARDED.required(adapter));
+	}
+
+	/** Calls an adapter, and tells which records have passed its filter. */
+	static void during(Runnable call, Consumer<List<ConsumerRecord<Object, Object>>> passed) {
+		WATCHER.set(passed);
+		try {
+			call.run();
+		}
+		finally {
+			WATCHER.remove();
+		}
+	}
+
+	@Override
+	public boolean filter(ConsumerRecord<Object, Object> record) {
+		boolean drops = this.delegate.filter(record);
+		tell(drops ? List.of() : List.of(record));
+		return drops;
+	}
+
+	@Override
+	public List<ConsumerRecord<Object, Object>> filterBatch(List<ConsumerRecord<Object, Object>> records) {
+		List<ConsumerRecord<Object, Object>> passed = this.delegate.filterBatch(records);
+		tell(passed);
+		return passed;
+	}
+
+	@Override
+	public boolean ignoreEmptyBatch() {
+		return this.delegate.ignoreEmptyBatch();
+	}
+
+	private static void tell(List<ConsumerRecord<Object, Object>> passed) {
+		Optional.ofNullable(WATCHER.get()).ifPresent((watcher) -> watcher.accept(passed));
+	}
+
+}

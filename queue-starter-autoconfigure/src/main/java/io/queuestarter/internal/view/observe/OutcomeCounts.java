@@ -1,0 +1,139 @@
+package io.queuestarter.internal.view.observe;
+
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.engine.journal.JournalBlock;
+
+/**
+ * How some records have ended. Old records count in part, so the numbers have fractions.
+ *
+ * @param processed records whose handler succeeded
+ * @param deadLettered records that failed and have a dead letter, by exception
+ * @param dropped records that failed and have none, by what happened to them
+ * @param passed records that were meant to end without their handler, likewise
+ */
+public record OutcomeCounts(double processed, Map<String, Double> deadLettered, Map<String, Double> dropped,
+		Map<String, Double> passed) {
+
+	public static final OutcomeCounts NONE = new OutcomeCounts(0, Map.of(), Map.of(), Map.of());
+
+	/** Share of failed records from which somebody must act. The alert has it, too. */
+	public static final double BAD_SHARE = 0.25;
+
+	/** So many records say nothing about the queue. */
+	public static final int FEW = 10;
+
+	static OutcomeCounts of(JournalBlock block) {
+		JournalBlock.Key key = block.key();
+		double count = (double) block.offsets().count();
+		boolean hasNoLane = key.lane().equals(ContextRules.UNKNOWN_LANE);
+		return switch (key.kind()) {
+			case PROCESSED -> new OutcomeCounts(count, Map.of(), Map.of(), Map.of());
+			case DEAD_LETTERED -> (key.cause() != null || hasNoLane) ? new OutcomeCounts(0,
+					Map.of(Objects.requireNonNullElse(key.cause(), QueueException.class.getName()), count), Map.of(),
+					Map.of()) : passed("dead-lettered on purpose", count);
+			case RECOVERED -> dropped(
+					"taken by the listener's recoverer after " + ClassUtils.getShortName(String.valueOf(key.cause())),
+					count);
+			case OTHER_LANE -> hasNoLane ? dropped("passed over, because their header names no lane", count)
+					: passed("meant for another lane", count);
+			case FILTERED -> passed("dropped by a filter or interceptor", count);
+			case DUPLICATE -> passed("duplicates, according to the inbox", count);
+			case SKIPPED -> passed("skipped by an operator", count);
+			case LATE, MERGED, REPLAYED, PURGED, UNKNOWN -> NONE;
+		};
+	}
+
+	private static OutcomeCounts dropped(String how, double count) {
+		return new OutcomeCounts(0, Map.of(), Map.of(how, count), Map.of());
+	}
+
+	private static OutcomeCounts passed(String how, double count) {
+		return new OutcomeCounts(0, Map.of(), Map.of(), Map.of(how, count));
+	}
+
+	public OutcomeCounts plus(OutcomeCounts other) {
+		return plus(other, 1);
+	}
+
+	OutcomeCounts plus(OutcomeCounts other, double weight) {
+		return new OutcomeCounts(this.processed + weight * other.processed,
+				plus(this.deadLettered, other.deadLettered, weight), plus(this.dropped, other.dropped, weight),
+				plus(this.passed, other.passed, weight));
+	}
+
+	private static Map<String, Double> plus(Map<String, Double> one, Map<String, Double> other, double weight) {
+		if (other.isEmpty()) {
+			return one;
+		}
+		Map<String, Double> both = new TreeMap<>(one);
+		other.forEach((name, count) -> both.merge(name, weight * count, Double::sum));
+		return both;
+	}
+
+	OutcomeCounts withoutDeadLetters() {
+		return new OutcomeCounts(this.processed, Map.of(), this.dropped, this.passed);
+	}
+
+	public double failed() {
+		return sum(this.deadLettered) + sum(this.dropped);
+	}
+
+	/**
+	 * Records that were meant for the handler. A filter that drops most records must not
+	 * hide their failures.
+	 */
+	double tried() {
+		return this.processed + failed();
+	}
+
+	public double total() {
+		return tried() + sum(this.passed);
+	}
+
+	/** Whether more than a few records have failed, and at least a share of all. */
+	public boolean fails(double share) {
+		return Math.round(failed()) > FEW && failed() >= share * tried();
+	}
+
+	/** The exception of most dead letters, or null if most failed records have none. */
+	public @Nullable String leadingException() {
+		return (!this.deadLettered.isEmpty() && sum(this.deadLettered) >= sum(this.dropped))
+				? largest(this.deadLettered) : null;
+	}
+
+	/**
+	 * Describes the failures; there must be some.
+	 * @param place where the records are from, such as " of trips"
+	 */
+	public String failureText(String place) {
+		String exception = leadingException();
+		String share = (Math.round(failed()) > FEW) ? Math.round(100 * failed() / tried()) + " %"
+				: Long.toString((long) Math.ceil(failed()));
+		return share + " of the latest records" + place + " failed: "
+				+ ((exception != null) ? "dead-lettered" + ((this.deadLettered.size() > 1) ? ", most often" : "")
+						+ " with " + ClassUtils.getShortName(exception) : largest(this.dropped));
+	}
+
+	/** What has happened to most of the passed records; there must be some. */
+	public String passedText() {
+		return largest(this.passed);
+	}
+
+	private static String largest(Map<String, Double> counts) {
+		return Collections.max(counts.entrySet(), Map.Entry.comparingByValue()).getKey();
+	}
+
+	private static double sum(Map<String, Double> counts) {
+		return counts.isEmpty() ? 0 : counts.values().stream().mapToDouble(Double::doubleValue).sum();
+	}
+
+}

@@ -1,0 +1,216 @@
+package io.queuestarter.internal.view.observe;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
+import io.queuestarter.internal.engine.journal.JournalBlock;
+import io.queuestarter.internal.engine.journal.RecordEvent;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Watches how the records of one queue end on this instance, and reports a finding if
+ * many fail. Each topic and lane is judged alone, so that a busy one hides no other.
+ * <em>Thread-safe.</em>
+ */
+public final class OutcomeWatch {
+
+	/** The finding ends below this share, so that it does not come and go. */
+	private static final double RECOVERED_SHARE = 0.8 * OutcomeCounts.BAD_SHARE;
+
+	private static final int EXPIRED_SECONDS = 600;
+
+	private static final int RETRYING_SECONDS = 20;
+
+	private static final int RECOUNT_SECONDS = 5;
+
+	private static final int UNACKNOWLEDGED_SECONDS = 60;
+
+	private final Queue queue;
+
+	private final DeadLetterWatch deadLetters;
+
+	private final Map<Part, OutcomeWindow> windows = new HashMap<>();
+
+	private final CountSince expired = new CountSince();
+
+	private final CountSince retried = new CountSince();
+
+	/** The second since which each of these records holds a commit. */
+	private Map<String, Long> unacknowledged = Map.of();
+
+	private boolean isFailing;
+
+	/** Whether a job has resolved dead letters since the last count was asked for. */
+	private boolean hasResolved;
+
+	private long resolvedSecond;
+
+	/** The same for dead letters that this instance has written. */
+	private boolean hasNewLetters;
+
+	private long nextCount = Long.MIN_VALUE;
+
+	/** Volatile; the result of the last look. */
+	private volatile RecentOutcomes recent = RecentOutcomes.NONE;
+
+	public OutcomeWatch(Queue queue, DeadLetterWatch deadLetters) {
+		this.queue = queue;
+		this.deadLetters = deadLetters;
+	}
+
+	public RecentOutcomes recent() {
+		return this.recent;
+	}
+
+	public synchronized void add(List<JournalBlock> blocks) {
+		long now = second();
+		for (JournalBlock block : blocks) {
+			JournalBlock.Key key = block.key();
+			OutcomeCounts counts = OutcomeCounts.of(block);
+			if (counts.total() > 0) {
+				this.windows.computeIfAbsent(new Part(key.source().topic(), key.lane()), (part) -> new OutcomeWindow())
+					.add(now, counts);
+				this.retried.reset(this.queue.outcomes().retriedCount());
+			}
+			this.hasNewLetters |= key.kind() == RecordEvent.Kind.DEAD_LETTERED;
+			if (key.action() != null && key.action().job() != null) {
+				this.hasResolved = true;
+				this.resolvedSecond = now;
+			}
+		}
+	}
+
+	/** Call it every second. */
+	public synchronized void look() {
+		long now = second();
+		followDeadLetters(now);
+		Map<Part, OutcomeCounts> parts = new HashMap<>();
+		this.windows.forEach((part, window) -> parts.put(part, window.latest(now)));
+		parts.values().removeIf((counts) -> counts.total() == 0);
+		this.windows.keySet().retainAll(parts.keySet());
+		OutcomeCounts all = parts.values().stream().reduce(OutcomeCounts.NONE, OutcomeCounts::plus);
+		report(all, parts);
+		this.recent = new RecentOutcomes(all, expired(now), retriedInVain(now), unacknowledged(now),
+				this.queue.topics().writesDeadLetters() && this.deadLetters.depth(this.queue) == null);
+	}
+
+	/**
+	 * Asks for a count if the last one misleads. A job commits within a second, so a
+	 * count after two sees its work.
+	 */
+	private void followDeadLetters(long now) {
+		boolean isTooLow = this.hasNewLetters && now >= this.nextCount
+				&& (this.isFailing || Long.valueOf(0).equals(this.deadLetters.depth(this.queue)));
+		if (isTooLow || (this.hasResolved && now - this.resolvedSecond >= 2)) {
+			this.hasResolved &= now - this.resolvedSecond < 2;
+			this.hasNewLetters = false;
+			this.nextCount = now + RECOUNT_SECONDS;
+			this.deadLetters.countSoon();
+		}
+		this.deadLetters.countIfNew(this.queue);
+		Duration empty = this.deadLetters.sinceEmpty(this.queue);
+		if (empty != null) {
+			this.windows.values().forEach((window) -> window.forgetDeadLetters(now - empty.toSeconds() - 1));
+		}
+	}
+
+	private void report(OutcomeCounts all, Map<Part, OutcomeCounts> parts) {
+		double share = this.isFailing ? RECOVERED_SHARE : OutcomeCounts.BAD_SHARE;
+		Optional<String> text = parts.entrySet()
+			.stream()
+			// Records without a lane always fail, so only their share of all counts.
+			.filter((part) -> (this.queue.topics().sources().size() > 1 || !this.queue.servedLanes().isEmpty())
+					&& part.getValue().fails(share) && !part.getKey().lane().equals(ContextRules.UNKNOWN_LANE))
+			.max(Comparator.comparingDouble((part) -> part.getValue().failed()))
+			.map((part) -> part.getValue()
+				.failureText(" of " + part.getKey().topic()
+						+ (this.queue.servedLanes().isEmpty() ? "" : " in lane " + part.getKey().lane())))
+			.or(() -> all.fails(share) ? Optional.of(all.failureText("")) : Optional.empty());
+		this.isFailing = text.isPresent();
+		this.queue.findings()
+			.report("outcomes",
+					text.map((found) -> Finding.of(Finding.Kind.RECORDS_FAILING, null, this.queue.time().now(), found))
+						.stream()
+						.toList());
+	}
+
+	private long expired(long now) {
+		this.expired.follow(this.queue.intakeCounts().lostToRetention(), now);
+		if (now - this.expired.lastSecond > EXPIRED_SECONDS) {
+			this.expired.reset(this.expired.value);
+		}
+		return this.expired.count();
+	}
+
+	private long retriedInVain(long now) {
+		this.retried.follow(this.queue.outcomes().retriedCount(), now);
+		return (now - this.retried.firstSecond >= RETRYING_SECONDS) ? this.retried.count() : 0;
+	}
+
+	private @Nullable String unacknowledged(long now) {
+		Map<String, Long> current = new TreeMap<>();
+		for (OpenRecords records : (this.queue.settings().adopted() != null) ? this.queue.records()
+				: List.<OpenRecords>of()) {
+			long offset = records.firstUnacknowledged();
+			if (offset != Long.MAX_VALUE) {
+				String name = records.partition() + "@" + offset;
+				current.put(name, this.unacknowledged.getOrDefault(name, now));
+			}
+		}
+		this.unacknowledged = current;
+		return current.entrySet()
+			.stream()
+			.filter((held) -> now - held.getValue() >= UNACKNOWLEDGED_SECONDS)
+			.map(Map.Entry::getKey)
+			.findFirst()
+			.orElse(null);
+	}
+
+	private long second() {
+		return TimeUnit.NANOSECONDS.toSeconds(this.queue.time().nanoTime());
+	}
+
+	private record Part(String topic, String lane) {
+
+	}
+
+	/** By how much a counter has risen since a reset, and when. */
+	private static final class CountSince {
+
+		private long start;
+
+		private long value;
+
+		private long firstSecond;
+
+		private long lastSecond;
+
+		void reset(long current) {
+			this.start = current;
+			this.value = current;
+		}
+
+		void follow(long current, long now) {
+			this.firstSecond = (count() > 0) ? this.firstSecond : now;
+			this.lastSecond = (current > this.value) ? now : this.lastSecond;
+			this.value = current;
+		}
+
+		long count() {
+			return this.value - this.start;
+		}
+
+	}
+
+}

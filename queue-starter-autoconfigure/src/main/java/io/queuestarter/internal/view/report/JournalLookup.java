@@ -1,0 +1,180 @@
+package io.queuestarter.internal.view.report;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.control.browse.BrowseException;
+import io.queuestarter.internal.control.browse.Deadline;
+import io.queuestarter.internal.control.browse.LetterScanner;
+import io.queuestarter.internal.control.browse.LogSpan;
+import io.queuestarter.internal.control.browse.Scan;
+import io.queuestarter.internal.control.browse.ScanDecision;
+import io.queuestarter.internal.control.browse.StoppedBy;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.journal.RecordEvent;
+
+/**
+ * Finds the events of some records in the journals of all instances, past and present.
+ * <em>Not thread-safe.</em>
+ */
+public final class JournalLookup {
+
+	/**
+	 * By how much the clock of a producer may be ahead, before older pages must be read.
+	 */
+	private static final Duration EARLY = Duration.ofMinutes(1);
+
+	/**
+	 * Time to look for further events once each record has one. Only a repeated record
+	 * has any.
+	 */
+	private static final Duration FURTHER = Duration.ofSeconds(1);
+
+	/** Of this many records, only the last version of each page is parsed. */
+	private static final int CHUNK = 500;
+
+	private static final int MOST_UNPARSED = 50;
+
+	private final Reporter reporter;
+
+	private final Supplier<@Nullable String> topicProblem;
+
+	private final Map<Origin, Set<RecordEvent>> events = new HashMap<>();
+
+	private final Map<ByteBuffer, byte[]> unparsed = new HashMap<>();
+
+	private Map<TopicPartition, LogSpan> read = Map.of();
+
+	private long scanned;
+
+	private @Nullable String problem;
+
+	JournalLookup(Reporter reporter, Supplier<@Nullable String> topicProblem, Collection<Origin> records) {
+		this.reporter = reporter;
+		this.topicProblem = topicProblem;
+		records.forEach((record) -> this.events.put(record, new HashSet<>()));
+	}
+
+	public Set<RecordEvent> eventsOf(Origin record) {
+		return this.events.getOrDefault(record, Set.of());
+	}
+
+	/** Why events may be missing, or null. */
+	public @Nullable String problem() {
+		return this.problem;
+	}
+
+	/** Reads what is new since the last call. Waits for the broker. */
+	public void read(LetterScanner scanner, Duration timeout) {
+		this.reporter.pagesInMemory().forEach(this::add);
+		String topic = this.reporter.topic();
+		this.problem = (this.problem != null) ? this.problem : this.topicProblem.get();
+		if (topic == null || this.problem != null) {
+			return;
+		}
+		try {
+			read(scanner, topic, deadline(timeout));
+		}
+		catch (BrowseException ex) {
+			this.problem = ex.getMessage();
+		}
+	}
+
+	private void read(LetterScanner scanner, String topic, Deadline deadline) {
+		TopicPartition rare = new TopicPartition(topic, ReportKey.Kind.JOB.partition);
+		TopicPartition usual = new TopicPartition(topic, ReportKey.Kind.SAMPLE.partition);
+		Map<TopicPartition, LogSpan> before = this.read;
+		this.read = scanner.spans(List.of(rare, usual), deadline.remaining());
+		scan(scanner, rare, unread(rare, before), deadline, () -> false);
+		LogSpan span = unread(usual, before);
+		Instant oldest = Instant.ofEpochMilli(Math.max(0,
+				this.events.keySet().stream().mapToLong(Origin::timestamp).min().orElse(0) - EARLY.toMillis()));
+		long likely = Math.max(span.start(), Math.min(span.end(),
+				scanner.offsetsFrom(List.of(usual), oldest, deadline.remaining()).getOrDefault(usual, span.end())));
+		Deadline further = deadline(FURTHER);
+		scan(scanner, usual, new LogSpan(likely, span.end()), deadline,
+				() -> eachHas((event) -> further.isOver() || event.kind() == RecordEvent.Kind.PROCESSED));
+		scan(scanner, usual, new LogSpan(span.start(), likely), deadline, () -> eachHas((event) -> true));
+	}
+
+	private LogSpan unread(TopicPartition partition, Map<TopicPartition, LogSpan> before) {
+		LogSpan span = Objects.requireNonNull(this.read.get(partition));
+		LogSpan earlier = before.get(partition);
+		return (earlier != null) ? new LogSpan(earlier.end(), span.end()) : span;
+	}
+
+	private Deadline deadline(Duration time) {
+		return new Deadline(time, this.reporter.queue().time()::nanoTime);
+	}
+
+	private boolean eachHas(Predicate<RecordEvent> wanted) {
+		return this.events.values().stream().allMatch((found) -> found.stream().anyMatch(wanted));
+	}
+
+	private void scan(LetterScanner scanner, TopicPartition partition, LogSpan span, Deadline deadline,
+			BooleanSupplier isEnough) {
+		if (isEnough.getAsBoolean()) {
+			return;
+		}
+		Predicate<byte[]> isPage = ReportKey.pagesOf(this.reporter.queue().group());
+		Scan scan = scanner.scan(Map.of(partition, span.start()), Map.of(partition, span.end()), Long.MAX_VALUE,
+				deadline.remaining(), (found) -> {
+					ConsumerRecord<byte[], byte[]> record = found.record();
+					if (record.key() != null && record.value() != null && isPage.test(record.key())) {
+						this.unparsed.put(ByteBuffer.wrap(record.key()), record.value());
+					}
+					if (++this.scanned % CHUNK != 0 && this.unparsed.size() < MOST_UNPARSED) {
+						return ScanDecision.NEXT;
+					}
+					parse();
+					return isEnough.getAsBoolean() ? ScanDecision.STOP : ScanDecision.NEXT;
+				});
+		parse();
+		if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
+			this.problem = "Topic '" + partition.topic() + "' could not be read within kafka-queue.dlq.search.timeout.";
+		}
+	}
+
+	/**
+	 * Pages of the group's other queues count, too, because the id of a queue may change.
+	 */
+	private void parse() {
+		Set<String> topics = this.events.keySet().stream().map(Origin::topic).collect(Collectors.toSet());
+		for (byte[] value : this.unparsed.values()) {
+			try {
+				if (topics.stream().anyMatch(new String(value, StandardCharsets.UTF_8)::contains)) {
+					add(ReportText.read(value, JournalPage.class));
+				}
+			}
+			catch (IllegalArgumentException ex) {
+				this.problem = "A page of the journal is damaged.";
+			}
+		}
+		this.unparsed.clear();
+	}
+
+	private void add(JournalPage page) {
+		this.events.forEach((record, found) -> page.entries()
+			.stream()
+			.filter((entry) -> entry.covers(record))
+			.forEach((entry) -> found.add(entry.event())));
+	}
+
+}

@@ -1,0 +1,61 @@
+package io.queuestarter.internal.view.report;
+
+import java.util.List;
+import java.util.StringJoiner;
+
+import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.journal.RecordEvent;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+
+/**
+ * A part of an instance's journal, as it is stored in the report topic.
+ *
+ * @param entries its entries
+ */
+public record JournalPage(List<Entry> entries) {
+
+	/**
+	 * Records of one source partition that have had the same event.
+	 *
+	 * @param event the event
+	 * @param partition name of the partition
+	 * @param earliest lowest timestamp of the records
+	 * @param latest highest timestamp; both tell them from those of another topic with
+	 * that name
+	 * @param offsets numbers of offsets to pass over and to include, in turn; so
+	 * {@code 5 2 1 1} is 5, 6 and 8
+	 */
+	public record Entry(RecordEvent event, String partition, long earliest, long latest, String offsets) {
+
+		static String textOf(OffsetRanges ranges) {
+			StringJoiner text = new StringJoiner(" ");
+			long end = 0;
+			for (int range = 0; range < ranges.size(); range++) {
+				text.add(Long.toString(ranges.first(range) - end));
+				end = ranges.last(range) + 1;
+				text.add(Long.toString(end - ranges.first(range)));
+			}
+			return text.toString();
+		}
+
+		/** Throws an {@link IllegalArgumentException} if the offsets are damaged. */
+		boolean covers(Origin record) {
+			if (record.timestamp() < this.earliest || record.timestamp() > this.latest
+					|| !this.partition.equals(record.topic() + "-" + record.partition())) {
+				return false;
+			}
+			long end = 0;
+			boolean isIncluded = false;
+			for (String count : this.offsets.split(" ", -1)) {
+				end += Long.parseLong(count);
+				if (record.offset() < end) {
+					return isIncluded;
+				}
+				isIncluded = !isIncluded;
+			}
+			return false;
+		}
+
+	}
+
+}

@@ -1,0 +1,165 @@
+package io.queuestarter.internal.view.report;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.internal.engine.journal.JournalBlock;
+import io.queuestarter.internal.engine.journal.RecordEvent;
+import io.queuestarter.internal.engine.ledger.OffsetRanges;
+
+/**
+ * The pages of one queue's journal that this instance fills, until the report topic has
+ * them. <em>Thread-safe.</em>
+ */
+/*
+ * A page is written again whenever it has grown, under the same key. So compaction keeps
+ * one record for each page, and a healthy queue needs one page an hour.
+ */
+final class JournalPages {
+
+	private static final Duration LONGEST_OPEN = Duration.ofHours(1);
+
+	/** Ranges of offsets beyond the first of each entry; about 4 KB. */
+	private static final int MOST_RANGES = 1_000;
+
+	/** With this much text in its entries, a page is far below a broker's limit. */
+	private static final int MOST_CHARACTERS = 300_000;
+
+	private static final int ENTRY_CHARACTERS = 180;
+
+	/**
+	 * Of all pages in memory, which take up to four bytes for each. The oldest are
+	 * dropped first.
+	 */
+	private static final int MOST_KEPT_CHARACTERS = 4_000_000;
+
+	/** The oldest first; only the last one grows. */
+	@GuardedBy("this")
+	private final Deque<Draft> drafts = new ArrayDeque<>();
+
+	@GuardedBy("this")
+	private long count;
+
+	synchronized void add(List<JournalBlock> blocks, Instant now) {
+		for (JournalBlock block : blocks) {
+			if (this.drafts.isEmpty() || this.drafts.getLast().isFull(now)) {
+				this.drafts.removeIf((draft) -> !draft.isUnwritten());
+				while (this.drafts.stream().mapToInt(Draft::size).sum() > MOST_KEPT_CHARACTERS) {
+					this.drafts.remove();
+				}
+				this.drafts.add(new Draft(this.count++, now));
+			}
+			this.drafts.getLast().add(block);
+		}
+	}
+
+	synchronized boolean hasUnwritten() {
+		return this.drafts.stream().anyMatch(Draft::isUnwritten);
+	}
+
+	/**
+	 * The pages to write, by number. Each is returned again until it is
+	 * {@linkplain #written written}.
+	 */
+	synchronized Map<Long, JournalPage> unwritten() {
+		Map<Long, JournalPage> pages = new LinkedHashMap<>();
+		this.drafts.removeIf((draft) -> !draft.isUnwritten() && draft.number < this.count - 1);
+		this.drafts.stream().filter(Draft::isUnwritten).forEach((draft) -> {
+			draft.sent = draft.changes;
+			pages.put(draft.number, draft.page());
+		});
+		return pages;
+	}
+
+	synchronized void written(long number) {
+		this.drafts.stream().filter((draft) -> draft.number == number).forEach((draft) -> draft.written = draft.sent);
+	}
+
+	synchronized List<JournalPage> inMemory() {
+		return this.drafts.stream().map(Draft::page).toList();
+	}
+
+	private static final class Draft {
+
+		private final long number;
+
+		private final Instant opened;
+
+		private final Map<Subject, Records> entries = new LinkedHashMap<>();
+
+		private int ranges;
+
+		private int characters;
+
+		private long changes;
+
+		private long sent;
+
+		private long written;
+
+		Draft(long number, Instant opened) {
+			this.number = number;
+			this.opened = opened;
+		}
+
+		void add(JournalBlock block) {
+			Subject subject = new Subject(block.event(), block.key().source(), block.key().assignment());
+			Records before = this.entries.get(subject);
+			Records after = this.entries.merge(subject, new Records(block.offsets(), block.earliest(), block.latest()),
+					Records::plus);
+			this.ranges += after.offsets().size() - ((before != null) ? before.offsets().size() : 1);
+			this.characters += (before != null) ? 0 : subject.characters();
+			this.changes++;
+		}
+
+		boolean isFull(Instant now) {
+			return this.ranges > MOST_RANGES || this.characters > MOST_CHARACTERS
+					|| now.isAfter(this.opened.plus(LONGEST_OPEN));
+		}
+
+		boolean isUnwritten() {
+			return this.written != this.changes;
+		}
+
+		int size() {
+			return this.characters + 4 * this.ranges;
+		}
+
+		JournalPage page() {
+			List<JournalPage.Entry> all = new ArrayList<>();
+			this.entries.forEach(
+					(subject, records) -> all.add(new JournalPage.Entry(subject.event(), subject.source().toString(),
+							records.earliest(), records.latest(), JournalPage.Entry.textOf(records.offsets()))));
+			return new JournalPage(all);
+		}
+
+	}
+
+	private record Subject(RecordEvent event, TopicPartition source, int assignment) {
+
+		int characters() {
+			return ENTRY_CHARACTERS + this.source.topic().length()
+					+ ((this.event.at() != null) ? 2 * this.event.toString().length() : 0);
+		}
+
+	}
+
+	private record Records(OffsetRanges offsets, long earliest, long latest) {
+
+		Records plus(Records other) {
+			return new Records(OffsetRanges.union(List.of(this.offsets, other.offsets)),
+					Math.min(this.earliest, other.earliest), Math.max(this.latest, other.latest));
+		}
+
+	}
+
+}

@@ -1,0 +1,112 @@
+package io.queuestarter.internal.view.report;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.view.observe.OutcomeCounts;
+import io.queuestarter.internal.view.observe.RecentOutcomes;
+
+/**
+ * What the outcomes of the latest records say about a queue.
+ *
+ * @param recent these outcomes, on all instances
+ * @param deadLetters unresolved dead letters, or {@code null} without a count
+ */
+record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
+
+	/** Share of failed records that is worth a look. */
+	private static final double NOTABLE_SHARE = 0.05;
+
+	/**
+	 * Records are lost, or many fail: in the whole queue, or in one topic, lane or
+	 * instance.
+	 */
+	Stream<Verdict> bad(Group group) {
+		OutcomeCounts counts = this.recent.counts();
+		List<Verdict> found = new ArrayList<>();
+		if (this.recent.expired() > 0) {
+			found.add(new Verdict(Verdict.Level.BAD,
+					"The broker has deleted " + Verdict.count(this.recent.expired(), "record") + " that had not run.",
+					null));
+		}
+		if (counts.fails(OutcomeCounts.BAD_SHARE)) {
+			found.add(failures(Verdict.Level.BAD));
+		}
+		for (Report report : group.fresh()) {
+			report.status()
+				.findings()
+				.stream()
+				.filter((finding) -> finding.kind() == Finding.Kind.RECORDS_FAILING)
+				.forEach((finding) -> found
+					.add(new Verdict(Verdict.Level.BAD, "On " + group.nameOf(report) + ", " + finding.text() + ".",
+							null, report.status().recent().counts().leadingException())));
+		}
+		return found.stream();
+	}
+
+	/** Nobody needs to get up, but work is not done as usual. */
+	Stream<Verdict> advice(Status.Load load) {
+		OutcomeCounts counts = this.recent.counts();
+		if (counts.fails(NOTABLE_SHARE) || counts.failed() > counts.processed()) {
+			return Stream.of(failures(Verdict.Level.WAITING));
+		}
+		if (this.recent.unacknowledged() != null) {
+			return waiting("The listener has not acknowledged " + this.recent.unacknowledged()
+					+ " for over a minute, so it is not committed.");
+		}
+		if (this.recent.retriedInVain() > OutcomeCounts.FEW && load.perSecond() == 0
+				&& load.backlog() + load.scheduled() > 0) {
+			return waiting("The last " + Verdict.count(this.recent.retriedInVain(), "attempt")
+					+ " have all ended in a retry.");
+		}
+		if (counts.processed() == 0 && counts.total() > OutcomeCounts.FEW) {
+			return waiting("None of the latest records was processed. Most were " + counts.passedText() + ".");
+		}
+		return (counts.processed() == 0 && hasLetters()) ? waiting("No record was processed lately.") : Stream.empty();
+	}
+
+	private static Stream<Verdict> waiting(String text) {
+		return Stream.of(new Verdict(Verdict.Level.WAITING, text, null));
+	}
+
+	private Verdict failures(Verdict.Level level) {
+		return new Verdict(level, this.recent.counts().failureText("") + ".", null,
+				this.recent.counts().leadingException());
+	}
+
+	/** The verdict if nothing else is to be said. */
+	Verdict good(Status.Load load) {
+		String text = (load.backlog() > 0) ? "the queue keeps up." : "no record is due.";
+		if (!this.recent.counts().dropped().isEmpty()) {
+			return new Verdict(Verdict.Level.GOOD,
+					StringUtils.capitalize(text) + " " + this.recent.counts().failureText("") + ".", null);
+		}
+		return new Verdict(Verdict.Level.GOOD,
+				(hasLetters() || lacksCount())
+						? StringUtils.capitalize(text) + (lacksCount() ? " Dead letters are not counted." : "")
+						: "All is well: " + text,
+				null);
+	}
+
+	/** Adds the unresolved dead letters to any verdict. */
+	Verdict withLetters(Verdict verdict) {
+		long count = Objects.requireNonNullElse(this.deadLetters, 0L);
+		return hasLetters() ? new Verdict(verdict.level(), verdict.text() + " " + Verdict.count(count, "dead letter")
+				+ ((count > 1) ? " are" : " is") + " unresolved.", verdict.partition(), verdict.exception()) : verdict;
+	}
+
+	private boolean hasLetters() {
+		return this.deadLetters != null && this.deadLetters > 0;
+	}
+
+	private boolean lacksCount() {
+		return this.deadLetters == null && this.recent.lacksLetterCount();
+	}
+
+}

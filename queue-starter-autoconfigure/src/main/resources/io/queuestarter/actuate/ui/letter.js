@@ -1,0 +1,142 @@
+// One dead letter: why it has failed, its content, and what can be done with it.
+
+import { say } from './actions.js';
+import { explain, get } from './api.js';
+import { h, link, quiet, show, table } from './dom.js';
+import { indented, isJson } from './json.js';
+import { outcome } from './outcomes.js';
+import { head } from './parts.js';
+import { preview } from './plans.js';
+import { HIDDEN, may } from './rights.js';
+import { number, plain, some, time } from './words.js';
+
+/** @param {LetterHeader} header */
+const isTrace = ({ name, added }) => added && name.endsWith('exception-stacktrace');
+
+/** @param {Letter} found */
+const source = ({ origin }) => origin.topic && `${origin.topic}-${origin.partition}@${origin.offset}`;
+
+/**
+ * @param {Maybe<string>} text
+ * @param {Maybe<string>} encoding
+ */
+const value = (text, encoding) => text === '***' ? 'hidden' : [text, encoding && ` (${encoding})`];
+
+/** @param {Thrown} error */
+const thrown = ({ type, message }) => [h('strong', {}, type), message && message !== '***' && h('pre', {}, message)];
+
+/** @param {Letter} found */
+function failure({ exception, rootCause, headers }) {
+  const trace = headers.filter(isTrace).at(-1)?.value;
+  const first = rootCause ?? exception;
+  const isWrapped = exception && rootCause && (exception.type !== rootCause.type || exception.cause);
+  return first && [h('h2', {}, rootCause ? 'Root cause' : 'Exception'), h('div', { className: 'card cause' }, thrown(first),
+    isWrapped && [quiet('The handler threw it as:'), thrown(exception)], !rootCause && exception?.cause && quiet(`Caused by ${exception.cause}. The letter has no whole trace, so there may be deeper causes.`),
+    trace && trace !== '***' && h('details', { id: 'trace' }, h('summary', {}, 'Stack trace'), h('pre', {}, trace)))];
+}
+
+/** @param {Letter} found */
+function payloadOf({ payload, payloadSize, encoding, truncated, headers }) {
+  if (typeof payload !== 'string') {
+    const dropped = headers.filter(({ name }) => name === 'kafka_queue-dropped-bytes').at(-1)?.value;
+    return quiet(payloadSize >= 0 ? HIDDEN : dropped ? `It had ${dropped} bytes, too many for the dead-letter topic.` : 'The record has no value.');
+  }
+  return [h('pre', { className: 'card', id: 'payload' }, indented(payload)), quiet(some(payloadSize, 'byte'), encoding && ', shown as ' + encoding, truncated && '; only the beginning is shown')];
+}
+
+/**
+ * @param {string} id
+ * @param {Letter} found
+ */
+function details(id, found) {
+  const { key, keyEncoding, timestamp, reason, attempts, mergeCount, lane, traceId, headers, headersOmitted } = found;
+  const origin = source(found);
+  /** @type {Record<string, Content>} */
+  const facts = { Key: typeof key === 'string' ? value(key, keyEncoding) : 'none', 'Dead-lettered': time(timestamp), Cause: reason && plain(reason), Attempts: number(attempts),
+    'Retried before': mergeCount > 0 && some(mergeCount, 'time'), Source: origin && h('a', { href: link('search', id, 'record', origin) }, origin), Lane: lane !== 'default' && lane, 'Trace id': traceId };
+  const rows = (/** @type {boolean} */ added) => headers.filter((header) => Boolean(header.added) === added && !isTrace(header)).map((header) => [header.name, value(header.value, header.encoding)]);
+  return [h('dl', { className: 'card facts' }, Object.entries(facts).map(([name, fact]) => fact && h('div', {}, h('dt', {}, name), h('dd', {}, fact)))),
+    failure(found), h('h2', {}, 'Payload'), payloadOf(found), h('h2', {}, 'Headers'), table('Headers of the record', ['Name', 'Value'], rows(false), 'The record has none of its own.'),
+    headersOmitted > 0 && quiet(`And ${number(headersOmitted)} more.`),
+    h('details', { id: 'added' }, h('summary', {}, 'Headers that the queue has added'), table('Added headers', ['Name', 'Value'], rows(true), 'None'))];
+}
+
+/**
+ * A masked or shortened payload is never the start of an edit, because the handler would get it.
+ * @param {Letter} found
+ * @param {(changes: Record<string, string>, chosen: string) => void} plan
+ */
+function editor({ payload, verbatim }, plan) {
+  const text = h('textarea', { rows: 8, spellcheck: false, value: verbatim ? payload ?? '' : '' });
+  const headers = h('textarea', { rows: 2, spellcheck: false });
+  const before = text.value;
+  return h('form', { className: 'editor', onsubmit: (event) => {
+    event.preventDefault();
+    const changes = { ...(text.value !== before && { value: text.value }), ...(headers.value.trim() && { headers: headers.value }) };
+    const parts = ['value' in changes && (isJson(before) && !isJson(text.value) ? 'a new payload, which is no longer valid JSON' : 'a new payload'), 'headers' in changes && 'changed headers'].filter(Boolean);
+    return parts.length > 0 ? plan(changes, 'with ' + parts.join(' and ')) : say('Change the payload or a header first. To run the record as it is, use Retry.', true);
+  } }, h('label', {}, verbatim ? 'New payload' : 'New payload, as a whole: the old one is masked, long or no text. Leave this empty to keep it', text),
+  h('label', {}, 'Headers to change, one on each line: name=value sets one, and a name alone removes it', headers), h('button', { className: 'go' }, 'Show the plan'));
+}
+
+/**
+ * @param {string} id
+ * @param {string} place such as trips-dlq-0@17
+ * @param {boolean} isEdited whether to start with the editor
+ * @returns {View}
+ */
+export function letter(id, place, isEdited) {
+  const [, topic, partition, offset] = /^(.+)-(\d+)@(\d+)$/.exec(place) ?? [];
+  const [top, plan, body] = [h('div', {}, quiet('Loading ...')), h('div'), h('div')];
+  const edit = h('div', { oninput: () => plan.querySelector('form')?.remove() });
+
+  /**
+   * @param {Record<string, string>} request
+   * @param {string} chosen
+   */
+  const prepare = (request, chosen) => preview({ id, request: { ...request, offsets: place }, chosen, isPicked: true }, plan, () => load(false));
+
+  /** @param {Letter} found */
+  function startEdit(found) {
+    show(plan);
+    show(edit, editor(found, (changes, chosen) => prepare({ action: 'replay', ...changes }, chosen)));
+    edit.querySelector('textarea')?.focus();
+  }
+
+  /** @param {string} action */
+  function startUnchanged(action) {
+    show(edit);
+    prepare({ action }, 'this one, as it is');
+  }
+
+  /** @param {boolean} edits */
+  async function load(edits) {
+    try {
+      /** @type {Letter} */
+      const found = await get(['queuedlq', id, partition, offset], { topic });
+      const acts = !found.resolved && may(id).letters;
+      const origin = source(found);
+      const isUnclear = found.resolved && found.outcome?.kind === 'UNKNOWN';
+      show(top, h('div', { className: 'lead' }, outcome(found.outcome), acts && h('div', { className: 'buttons' },
+        h('button', { className: 'go', onclick: () => startUnchanged('merge') }, 'Retry'), may(id).payloads && h('button', { onclick: () => startEdit(found) }, 'Edit and replay'),
+        h('button', { className: 'danger', onclick: () => startUnchanged('purge') }, 'Delete'))),
+      isUnclear && origin && h('p', {}, 'It may still wait, or have a newer dead letter. ', h('a', { href: link('search', id, 'record', origin) }, 'See where the record is now')));
+      show(body, details(id, found));
+      show(edit);
+      if (edits && acts) {
+        startEdit(found);
+      }
+    }
+    catch (error) {
+      show(top, h('p', { className: 'bad', role: 'alert' }, explain(error)));
+    }
+  }
+
+  if (topic) {
+    load(isEdited);
+  }
+  else {
+    show(top, h('p', { className: 'bad' }, 'This address names no dead letter. It should end like trips-dlq-0@17.'));
+  }
+  return { content: [head(id, 'letters'), h('h2', {}, 'Dead letter ', place), top, edit, plan, body] };
+}

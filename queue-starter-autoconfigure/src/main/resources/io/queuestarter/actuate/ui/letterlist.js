@@ -1,0 +1,58 @@
+// A page of dead letters, and the actions for the selected ones.
+
+import { h, link, quiet, table } from './dom.js';
+import { go } from './parts.js';
+import { may } from './rights.js';
+import { number, plain, time } from './words.js';
+
+const LONGEST_MESSAGE = 160;
+
+/** @param {Letter} letter */
+const placeOf = ({ topic, dlq }) => `${topic}-${dlq}`;
+
+/** @param {string} text */
+const brief = (text) => text.length > LONGEST_MESSAGE ? text.slice(0, LONGEST_MESSAGE) + ' ...' : text;
+
+/**
+ * @param {string} id
+ * @param {Letter} letter
+ */
+function row(id, letter) {
+  const { dlq, key, timestamp, reason, attempts } = letter;
+  const { type, message } = letter.rootCause ?? letter.exception ?? {};
+  return [h('a', { href: link('letter', id, placeOf(letter)), className: 'name' }, dlq), key && h('p', {}, key === '***' ? 'hidden' : brief(key)), time(timestamp),
+    [type && h('p', {}, type.replace(/.*\./, '')), message && message !== '***' && quiet(brief(message))], reason && plain(reason), number(attempts)];
+}
+
+/**
+ * @param {string} id
+ * @param {Letter[]} letters
+ * @param {string} none shown without any
+ * @param {(action: string, offsets: string) => void} prepare shows the plan for the selected ones
+ */
+export function letterList(id, letters, none, prepare) {
+  const columns = ['Dead letter', 'Key', 'Time', 'Root cause', 'Cause', '#Attempts'];
+  if (!may(id).letters || letters.length === 0) {
+    return table('Dead letters', columns, letters.map((letter) => row(id, letter)), none);
+  }
+  const boxes = letters.map((letter) => h('input', { type: 'checkbox', value: placeOf(letter), ariaLabel: 'Select ' + letter.dlq, onchange: follow }));
+  const selected = () => boxes.filter((box) => box.checked).map((box) => box.value);
+  const all = h('input', { type: 'checkbox', onchange: () => {
+    boxes.forEach((box) => box.checked = all.checked);
+    follow();
+  } });
+  const retry = h('button', { className: 'go', onclick: () => prepare('merge', selected().join()) }, 'Retry selected');
+  const edit = h('button', { title: 'Select exactly one', onclick: () => go(link('letter', id, selected()[0], 'edit')) }, 'Edit and replay');
+  const purge = h('button', { className: 'danger', onclick: () => prepare('purge', selected().join()) }, 'Delete selected');
+
+  function follow() {
+    const count = selected().length;
+    all.checked = count === boxes.length;
+    retry.disabled = purge.disabled = count === 0;
+    edit.disabled = count !== 1;
+  }
+
+  follow();
+  return [h('div', { className: 'buttons selection' }, h('label', {}, all, `All ${letters.length} on this page`), retry, may(id).payloads && edit, purge),
+    table('Dead letters', ['Select', ...columns], letters.map((letter, index) => [boxes[index], ...row(id, letter)]))];
+}

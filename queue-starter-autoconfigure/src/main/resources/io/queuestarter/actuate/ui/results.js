@@ -1,0 +1,84 @@
+// Runs a search for records step by step, and shows what it has found so far.
+
+import { explain, get } from './api.js';
+import { bar, h, link, quiet, show, table } from './dom.js';
+import { outcome } from './outcomes.js';
+import { content } from './parts.js';
+import { number, some, time, waits } from './words.js';
+
+/** A search stops after this many records, until the user asks for more. */
+const BOUND = 1_000_000;
+
+const MOST_SHOWN = 50;
+
+/** @type {Record<string, string>} */
+const OPEN = { NOT_READ: 'not read yet', RUNNING: 'running', UNFINISHED: 'not finished' };
+
+/**
+ * @param {string} id
+ * @param {FoundRecord} record
+ */
+function row(id, { position, place, timestamp, state, waitsFor, until, instance, error, key, payload, outcome: ended }) {
+  const open = waitsFor ? waits(waitsFor) : OPEN[state];
+  const partition = instance && waitsFor !== 'SCHEDULE' ? h('a', { href: link('queue', id, place.replace(/@\d+$/, '')) }, place) : place;
+  const letter = ['DEAD_LETTERED', 'RESOLVED'].includes(state) && [h('a', { href: link('letter', id, place), className: 'name' }, 'Open the dead letter'), quiet(place)];
+  return [[position, quiet(time(timestamp))], [open ? h('strong', {}, open) : outcome(ended), until && h('p', {}, 'until ' + time(until)), error && quiet('Failed with ' + error)],
+    letter || [partition, instance && quiet(instance)], content(key, payload)];
+}
+
+/**
+ * Searches until the results leave the page.
+ * @param {RecordQuery} search
+ * @param {HTMLElement} parent
+ * @returns {Promise<boolean>} whether it is sure that nothing matches
+ */
+export function run({ id, list, query = {}, none = 'No record matches.', isByDueTime = false }, parent) {
+  const results = h('div', {}, quiet('Searching ...'));
+  /** @type {Map<string, FoundRecord>} */
+  const found = new Map();
+  let unlisted = 0;
+  let isStopped = false;
+  const due = (/** @type {FoundRecord} */ { until }) => until ? Date.parse(until) : 0;
+  /** @type {(one: FoundRecord, other: FoundRecord) => number} */
+  const order = isByDueTime ? (one, other) => due(one) - due(other) : (one, other) => Date.parse(other.timestamp) - Date.parse(one.timestamp);
+
+  /**
+   * @param {SearchStep} step
+   * @param {boolean} goesOn
+   */
+  function display({ complete, scanned, toScan, gaps, nextCursor }, goesOn) {
+    const text = `${number(scanned)} of ${some(toScan, 'record')} searched, the latest first.`;
+    const all = found.size + unlisted;
+    show(results, gaps.map((gap) => h('p', { className: 'bad' }, gap)),
+      table('Records of ' + id, ['Record', 'State', 'Now at', 'Content'], [...found.values()].sort(order).slice(0, MOST_SHOWN).map((record) => row(id, record)), complete ? none : 'No match so far.'),
+      all > MOST_SHOWN && quiet(isByDueTime ? `Of ${number(all)}, the ${MOST_SHOWN} that are due first.` : `The latest ${MOST_SHOWN}.`),
+      complete ? quiet(`Searched ${some(scanned, 'record')}.`) : h('div', { className: 'panel' }, h('p', {}, text), bar(text, [['done', scanned], ['rest', toScan - scanned]]),
+        h('button', { id: 'further-' + id, onclick: () => goesOn ? isStopped = true : steps(nextCursor, scanned + BOUND) }, goesOn ? 'Stop' : 'Search further')));
+  }
+
+  /**
+   * @param {Maybe<string>} cursor
+   * @param {number} bound
+   * @returns {Promise<boolean>}
+   */
+  async function steps(cursor, bound) {
+    try {
+      /** @type {SearchStep} */
+      const step = await get(['queuesearch', id, ...list ? [list] : []], cursor ? { ...query, cursor } : query);
+      // An unresolved letter or a waiting copy says more than an earlier letter or the original.
+      step.records.filter(({ position, state }) => !found.has(position) || !['RESOLVED', 'SETTLED'].includes(state)).forEach((record) => found.set(record.position, record));
+      unlisted += step.matched - step.records.length;
+      const goesOn = !step.complete && step.scanned < bound && !isStopped && results.isConnected;
+      isStopped = false;
+      display(step, goesOn);
+      return goesOn ? steps(step.nextCursor, bound) : step.complete && found.size + step.gaps.length === 0;
+    }
+    catch (error) {
+      show(results, h('p', { className: 'bad', role: 'alert' }, explain(error)));
+      return false;
+    }
+  }
+
+  show(parent, results);
+  return steps(null, BOUND);
+}
