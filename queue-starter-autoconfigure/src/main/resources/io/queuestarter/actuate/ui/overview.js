@@ -1,9 +1,9 @@
 // All queues, those that need attention first.
 
-import { get } from './api.js';
 import { bar, h, link, quiet, show, table } from './dom.js';
 import { keyForm, missing, verdict } from './parts.js';
 import { contentRights } from './rights.js';
+import { summaries } from './summaries.js';
 import { number, seconds, some, upTo } from './words.js';
 
 const ORDER = ['BAD', 'UNKNOWN', 'WAITING', 'GOOD'];
@@ -38,8 +38,7 @@ export function overview() {
   /** @type {Promise<void> | undefined} */
   let offered;
   return { content: [top, body], update: async () => {
-    /** @type {{ queues: QueueSummary[] }} */
-    const { queues } = await get(['queues']);
+    const { queues } = await summaries();
     offered ??= queues[0] && offerSearch(queues[0].id, top);
     const sorted = [...queues].sort((one, other) => ORDER.indexOf(one.all.verdict.level) - ORDER.indexOf(other.all.verdict.level));
     const [oldest] = queues.map((queue) => queue.all.age).sort((one, other) => seconds(other) - seconds(one));
