@@ -23,6 +23,7 @@ import io.queuestarter.internal.engine.journal.JournalBlock;
 public record OutcomeCounts(double processed, Map<String, Double> deadLettered, Map<String, Double> dropped,
 		Map<String, Double> passed) {
 
+	/** No records. */
 	public static final OutcomeCounts NONE = new OutcomeCounts(0, Map.of(), Map.of(), Map.of());
 
 	/** Share of failed records from which somebody must act. The alert has it, too. */

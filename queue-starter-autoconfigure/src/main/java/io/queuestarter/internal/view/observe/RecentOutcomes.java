@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 public record RecentOutcomes(OutcomeCounts counts, long expired, long retriedInVain, @Nullable String unacknowledged,
 		boolean lacksLetterCount) {
 
+	/** Before the first look, and of an earlier version. */
 	public static final RecentOutcomes NONE = new RecentOutcomes(OutcomeCounts.NONE, 0, 0, null, false);
 
 	public RecentOutcomes plus(RecentOutcomes other) {

@@ -22,6 +22,7 @@ import io.queuestarter.internal.engine.journal.RecordEvent;
  */
 public record RecordOutcome(Kind kind, String text, List<RecordEvent> events) {
 
+	/** Of each record that is not settled. */
 	public static final RecordOutcome UNFINISHED = new RecordOutcome(Kind.UNFINISHED, Kind.UNFINISHED.text, List.of());
 
 	/**
