@@ -11,7 +11,9 @@ import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.io.ClassPathResource;
 import org.springframework.kafka.support.KafkaHeaders;
+import org.springframework.util.ClassUtils;
 
 import io.queuestarter.actuate.LetterDetail.HeaderDetail;
 import io.queuestarter.actuate.LetterDetail.Origin;
@@ -103,13 +105,24 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 	private @Nullable Thrown rootCause(DeadLetter letter) {
 		String trace = letter.stackTrace();
 		StackTraceText.Root root = (trace != null) ? StackTraceText.rootOf(trace) : null;
-		if (root == null) {
+		if (root == null || !mayShow(root.type())) {
 			return null;
 		}
-		String text = (root.message() != null)
-				? this.contents.whole().of("header:" + KafkaHeaders.DLT_EXCEPTION_STACKTRACE, root.message()).text()
-				: null;
+		String text = (root.message() != null) ? inTrace(root.message()) : null;
 		return new Thrown(root.type(), null, message(text).text());
+	}
+
+	/**
+	 * A message can quote what looks like a cause, so an unknown class counts as content.
+	 */
+	private boolean mayShow(String type) {
+		return (type.equals(message(type).text()) && type.equals(inTrace(type)))
+				|| new ClassPathResource(ClassUtils.convertClassNameToResourcePath(type) + ClassUtils.CLASS_FILE_SUFFIX)
+					.exists();
+	}
+
+	private @Nullable String inTrace(String text) {
+		return this.contents.whole().of("header:" + KafkaHeaders.DLT_EXCEPTION_STACKTRACE, text).text();
 	}
 
 	private static Excerpt keep(List<Excerpt> parts, Excerpt part) {

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -34,6 +35,7 @@ import org.springframework.security.config.annotation.web.configurers.CsrfConfig
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.util.Assert;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueuePayloadMask;
@@ -236,6 +238,46 @@ class LetterPageTests extends BrowserVisits {
 		}
 	}
 
+	@Test
+	void messageThatLooksLikeACauseIsHiddenAndMasked() {
+		deadLetter("quoted", "quoted\nCaused by: card.4111111111111111: declined");
+		for (String user : List.of("support", "ops")) {
+			assertThat(http(user).get("queuedlq/billing?key=quoted").body()).contains("IllegalStateException")
+				.doesNotContain("4111111111111111");
+		}
+	}
+
+	@Test
+	void whoMayOnlyLookIsToldSoIfTheRightsWereUnknown() {
+		this.refusals = "403";
+		as("dev", (page) -> {
+			page.route("**/queues/billing", (route) -> {
+				if (String.valueOf(route.request().postData()).contains("check")) {
+					route.fulfill(new Route.FulfillOptions().setBody("{}"));
+				}
+				else {
+					route.resume();
+				}
+			});
+			link(page, "billing").click();
+			pause(page);
+			PlaywrightAssertions.assertThat(page.getByRole(AriaRole.STATUS)).containsText("You may not do this");
+		});
+		as("ops", (page) -> {
+			link(page, "billing").click();
+			pause(page);
+			sees(page, "paused by ops: INC-7");
+			button(page, "Resume").click();
+			button(page, "Pause the queue").waitFor();
+		});
+	}
+
+	private static void pause(Page page) {
+		button(page, "Pause the queue").click();
+		page.getByLabel("Reason").fill("INC-7");
+		confirm(page, "Pause");
+	}
+
 	private static void find(Page page, String key) {
 		link(page, "Queues").click();
 		page.getByLabel("Key of a record").fill(key);
@@ -318,6 +360,7 @@ class LetterPageTests extends BrowserVisits {
 
 		@QueueListener(id = "billing", topics = "${topic}", groupId = "${topic}")
 		void charge(String order) {
+			Assert.state(!order.startsWith("quoted"), order);
 			if (!this.isRepaired) {
 				throw order.startsWith("later") ? new QueueRetryException(Duration.ofHours(1)) : failureAtDepth(150);
 			}

@@ -90,6 +90,20 @@ class OutcomeTests {
 		assertThat(outcomesOf(this.world.trips.get(0))).containsOnly(RecordOutcome.Kind.OTHER_LANE);
 	}
 
+	@ParameterizedTest
+	@ValueSource(ints = { 0, 1 })
+	void earlierSuccessOnAnyInstanceDoesNotHideThatNothingIsProcessed(int partition) {
+		start(new Setup().withLanes().with("lanes.serve", "default").with("lanes.on-foreign", "skip"));
+		this.world.isWatched = false;
+		this.world.send(1, (trip, number) -> trip.partition = partition);
+		traffic(70, 5, (trip, number) -> {
+			trip.partition = 0;
+			trip.lane = "test";
+		});
+		assertThat(verdict().level()).isEqualTo(Verdict.Level.WAITING);
+		assertThat(verdict().text()).contains("meant for another lane");
+	}
+
 	@Test
 	void skipIsKnownAfterAllInstancesWereReplaced() {
 		Setup setup = start(new Setup());

@@ -101,7 +101,11 @@ public final class OutcomeWatch {
 		this.windows.keySet().retainAll(parts.keySet());
 		OutcomeCounts all = parts.values().stream().reduce(OutcomeCounts.NONE, OutcomeCounts::plus);
 		report(all, parts);
-		this.recent = new RecentOutcomes(all, expired(now), retriedInVain(now), unacknowledged(now),
+		OutcomeCounts lastMinute = this.windows.values()
+			.stream()
+			.map((window) -> window.lastMinute(now))
+			.reduce(OutcomeCounts.NONE, OutcomeCounts::plus);
+		this.recent = new RecentOutcomes(all, lastMinute, expired(now), retriedInVain(now), unacknowledged(now),
 				this.queue.topics().writesDeadLetters() && this.deadLetters.depth(this.queue) == null);
 	}
 

@@ -52,4 +52,11 @@ final class OutcomeWindow {
 		return sum;
 	}
 
+	OutcomeCounts lastMinute(long now) {
+		return this.seconds.headMap(now - MINUTE, false)
+			.values()
+			.stream()
+			.reduce(OutcomeCounts.NONE, OutcomeCounts::plus);
+	}
+
 }

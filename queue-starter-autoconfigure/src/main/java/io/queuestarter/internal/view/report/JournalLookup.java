@@ -41,10 +41,7 @@ public final class JournalLookup {
 	 */
 	private static final Duration EARLY = Duration.ofMinutes(1);
 
-	/**
-	 * Time to look for further events once each record has one. Only a repeated record
-	 * has any.
-	 */
+	/** Time to look for further events once each record has one. */
 	private static final Duration FURTHER = Duration.ofSeconds(1);
 
 	/** Of this many records, only the last version of each page is parsed. */
@@ -64,6 +61,9 @@ public final class JournalLookup {
 
 	private long scanned;
 
+	/** Whether pages were left unread that may hold a success. */
+	private boolean isCutShort;
+
 	private @Nullable String problem;
 
 	JournalLookup(Reporter reporter, Supplier<@Nullable String> topicProblem, Collection<Origin> records) {
@@ -78,7 +78,7 @@ public final class JournalLookup {
 
 	/** Why events may be missing, or null. */
 	public @Nullable String problem() {
-		return this.problem;
+		return (this.problem == null && this.isCutShort) ? "Only a part of the journal was read." : this.problem;
 	}
 
 	/** Reads what is new since the last call. Waits for the broker. */
@@ -111,6 +111,7 @@ public final class JournalLookup {
 		Deadline further = deadline(FURTHER);
 		scan(scanner, usual, new LogSpan(likely, span.end()), deadline,
 				() -> eachHas((event) -> further.isOver() || event.kind() == RecordEvent.Kind.PROCESSED));
+		this.isCutShort |= further.isOver() && eachHas((event) -> true);
 		scan(scanner, usual, new LogSpan(span.start(), likely), deadline, () -> eachHas((event) -> true));
 	}
 

@@ -65,8 +65,9 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 			return waiting("The last " + Verdict.count(this.recent.retriedInVain(), "attempt")
 					+ " have all ended in a retry.");
 		}
-		if (counts.processed() == 0 && counts.total() > OutcomeCounts.FEW) {
-			return waiting("None of the latest records was processed. Most were " + counts.passedText() + ".");
+		OutcomeCounts minute = this.recent.lastMinute();
+		if (minute.processed() == 0 && minute.total() - minute.failed() > OutcomeCounts.FEW) {
+			return waiting("None of the latest records was processed. Most were " + minute.passedText() + ".");
 		}
 		return (counts.processed() == 0 && hasLetters()) ? waiting("No record was processed lately.") : Stream.empty();
 	}

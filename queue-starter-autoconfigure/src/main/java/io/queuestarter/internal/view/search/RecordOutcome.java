@@ -49,7 +49,10 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events) {
 			text += " But its handler has also succeeded, so a retry would process it twice.";
 		}
 		else if (has(events, RecordEvent.Kind.LATE)) {
-			text += " One attempt returned without an error after it was cancelled, so that one may have had its effect.";
+			text += " At least one attempt returned without an error after it was cancelled, so it may have had its effect.";
+		}
+		if (problem != null && kind != Kind.UNKNOWN && !has(events, RecordEvent.Kind.PROCESSED)) {
+			text += " A success may be missing here. " + problem;
 		}
 		return new RecordOutcome(kind, text, events);
 	}
@@ -111,7 +114,7 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events) {
 		DEAD_LETTERED("Its dead letter is unresolved."),
 
 		/** Given up as a dead letter. */
-		PURGED("It was dead-lettered, and an operator purged it."),
+		PURGED("It was dead-lettered, and an operator purged it. If a crash has cut a merge short before that, it may have been processed."),
 
 		/** Given up while it waited or ran. */
 		SKIPPED("An operator skipped it. An attempt before that may have done a part of its work."),

@@ -51,8 +51,12 @@ class CommandMetadataTests {
 	private static Command command(Fuzz fuzz) {
 		Command.Action action = fuzz.oneOf(List.of(Command.Action.values()));
 		boolean isLimit = action == Command.Action.LIMIT;
-		String target = action.isForRecord() ? "trips-0@" + fuzz.number()
-				: isLimit ? "/rate" : (action != Command.Action.END_SEARCH) ? fuzz.text() : Command.SEARCH;
+		String target = action.isForRecord() ? "trips-0@" + fuzz.number() : switch (action) {
+			case LIMIT -> "/rate";
+			case END_SEARCH -> Command.SEARCH;
+			case RETRY_ALL -> Command.RETRY_DELAYS;
+			default -> fuzz.text();
+		};
 		Instant since = Instant.parse("2026-01-01T00:00:00Z").plusMillis(fuzz.number());
 		return new Command(action, target, since, fuzz.random().nextBoolean() ? since.plusNanos(1) : null, fuzz.text(),
 				fuzz.text(), isLimit ? "5" : null);
