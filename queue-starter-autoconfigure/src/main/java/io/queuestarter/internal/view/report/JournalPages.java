@@ -72,7 +72,8 @@ final class JournalPages {
 	 */
 	synchronized Map<Long, JournalPage> unwritten() {
 		Map<Long, JournalPage> pages = new LinkedHashMap<>();
-		this.drafts.removeIf((draft) -> !draft.isUnwritten() && draft.number < this.count - 1);
+		long open = this.count - 1;
+		this.drafts.removeIf((draft) -> !draft.isUnwritten() && draft.number < open);
 		this.drafts.stream().filter(Draft::isUnwritten).forEach((draft) -> {
 			draft.sent = draft.changes;
 			pages.put(draft.number, draft.page());
