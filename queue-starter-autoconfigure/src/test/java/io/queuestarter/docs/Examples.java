@@ -47,7 +47,6 @@ final class Examples {
 			import org.apache.kafka.clients.consumer.ConsumerRecord;
 			import org.apache.kafka.clients.producer.ProducerRecord;
 			import org.apache.kafka.common.header.Header;
-			import jakarta.servlet.DispatcherType;
 			import org.junit.jupiter.api.Test;
 			import org.springframework.beans.factory.annotation.Autowired;
 			import org.springframework.boot.ApplicationRunner;

@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -50,14 +51,25 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		List<Status> all = group.fresh().stream().map(Report::status).toList();
 		OutcomeVerdicts outcomes = new OutcomeVerdicts(
 				all.stream().map(Status::recent).reduce(RecentOutcomes.NONE, RecentOutcomes::plus), deadLetters);
-		return outcomes.withLetters(Stream
-			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), outcomes.bad(group), outage(all, load),
-					held(group), unreported(group, all), paused(pauses),
-					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED, Level.WAITING), backlog(all, load),
-					outcomes.advice(load))
+		Optional<Verdict> state = Stream
+			.of(errors(group), findings(all, SERIOUS::contains, Level.BAD), outage(all, load), held(group),
+					unreported(group, all), paused(pauses),
+					findings(all, (kind) -> kind != Finding.Kind.TOPIC_DRAINED && kind != Finding.Kind.RECORDS_FAILING,
+							Level.WAITING),
+					backlog(all, load))
 			.flatMap(Function.identity())
-			.min(Comparator.comparing(Verdict::level))
+			.min(Comparator.comparing(Verdict::level));
+		return outcomes.withLetters(outcomes.bad(group)
+			.findFirst()
+			.map((failures) -> state.map(failures::followedBy).orElse(failures))
+			.or(() -> state)
+			.or(() -> outcomes.advice(load).findFirst())
 			.orElseGet(() -> outcomes.good(load)));
+	}
+
+	/** Failures can stay for an hour, so they must not hide what holds the queue now. */
+	private Verdict followedBy(Verdict state) {
+		return new Verdict(this.level, this.text + " " + state.text, state.partition, this.exception);
 	}
 
 	static String count(long number, String noun) {
