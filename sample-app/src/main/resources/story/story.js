@@ -20,6 +20,9 @@ let scene = null;
 /** Whether the user has chosen another listener that is not running yet. */
 let starting = false;
 
+/** How often the user has changed each. An answer from before a change would undo it. */
+const changes = { listener: 0, freshFirst: 0 };
+
 /** Offsets of the dead letters' trips. */
 let dead = new Set();
 
@@ -159,9 +162,10 @@ async function carryOut(action, confirm) {
 let switching = false;
 
 async function showBacklog() {
+  const asked = changes.freshFirst;
   const [{ left, all, waited }, queue] = await Promise.all([call('/story/backlog'), call(BACKLOG_QUEUE)]);
   const { secondsLeft } = queue.summary.all.load.freshFirst;
-  if (!switching) {
+  if (!switching && asked === changes.freshFirst) {
     $('#backlog input').checked = queue.limits.find((limit) => limit.setting === 'fresh-first').value !== 'off';
   }
   $('#backlog button').disabled = left > 0;
@@ -202,8 +206,9 @@ async function refresh() {
   try {
     if (!document.hidden) {
       const before = scene;
+      const asked = changes.listener;
       const answer = await call('/story');
-      scene = starting ? null : answer;
+      scene = starting || asked !== changes.listener ? null : answer;
       document.body.classList.toggle('starting', !scene);
       await Promise.all([showLetters(), showBacklog()]);
       if (scene) {
@@ -227,12 +232,14 @@ async function refresh() {
 
 $('#designs').onchange = (change) => act(async () => {
   starting = true;
+  scene = null;
   event = 'providers';
   try {
     await call('/story/listener?design=' + change.target.value, 'POST');
   }
   finally {
     starting = false;
+    changes.listener++;
   }
 });
 $('#poison').onclick = () => act(async () => {
@@ -252,6 +259,7 @@ $('#backlog input').onchange = (change) => act(async () => {
   }
   finally {
     switching = false;
+    changes.freshFirst++;
   }
 });
 Object.keys(NAMES).forEach(addProvider);

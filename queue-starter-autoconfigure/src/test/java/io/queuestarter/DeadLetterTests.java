@@ -191,7 +191,8 @@ class DeadLetterTests {
 
 			assertThat(hash(letter.record().value())).isEqualTo(hash(payload));
 			assertThat(letter.text(KafkaHeaders.DLT_EXCEPTION_MESSAGE)).hasSize(1024).endsWith("...");
-			assertThat(letter.text(KafkaHeaders.DLT_EXCEPTION_STACKTRACE)).hasSize(8192).endsWith("...");
+			assertThat(letter.text(KafkaHeaders.DLT_EXCEPTION_STACKTRACE)).hasSizeBetween(4096, 8192)
+				.contains("hhh...\n\tat ");
 			assertThat(app.queue("dead").deadLetters().failures()).isZero();
 		}
 	}

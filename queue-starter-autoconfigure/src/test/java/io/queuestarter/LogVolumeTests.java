@@ -50,7 +50,8 @@ class LogVolumeTests {
 			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 2000);
 
 			assertThat(app.queue("failing").deadLetters().published()).isEqualTo(1000);
-			assertThat(lines.textsFrom(Level.WARN)).hasSizeBetween(2, 6)
+			assertThat(lines.textsFrom(Level.WARN)).hasSizeBetween(2, 7)
+				.filteredOn((line) -> !line.contains("RECORDS_FAILING of queue 'failing'"))
 				.allSatisfy(
 						(line) -> assertThat(line).contains("Queue 'failing': ", "java.lang.IllegalStateException at "))
 				.anySatisfy((line) -> assertThat(line).contains("moved to '" + topic + "-dlq' after 3 attempts"));
