@@ -232,6 +232,31 @@ tests:
         exp_samples:
           - { labels: '{alertname="QueueRecordsFail"}', value: 1 }
 
+  - name: the failures of a quiet queue add up over instances
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_latest_records{queue="billing", outcome="failed", instance="a"}', values: 6x80 }
+      - { series: 'kafka_queue_latest_records{queue="billing", outcome="failed", instance="b"}', values: 6x80 }
+      - { series: 'kafka_queue_latest_records{queue="billing", outcome="processed", instance="b"}', values: 36x80 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="QueueRecordsFail"}', value: 1 }
+
+  - name: less than a quarter of the latest records pages nobody, whatever the counters say
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="billing"}', values: 4x80 }
+      - { series: 'kafka_queue_latest_records{queue="billing", outcome="failed", instance="a"}', values: 12x80 }
+      - { series: 'kafka_queue_latest_records{queue="billing", outcome="processed", instance="a"}', values: 37x80 }
+      - { series: 'kafka_queue_records_total{queue="billing", outcome="dlq", reason="nack"}', values: 0+12x80 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []
+
   - name: a few bad records on a quiet queue page nobody
     interval: 1m
     input_series:

@@ -85,11 +85,14 @@ groups:
         annotations:
           summary: "Dead letters of {{ $labels.queue }} cannot be written"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
-      # The finding covers one instance and also judges a quiet queue. The counters add up all instances.
+      # As the verdict: the finding covers one instance, and the gauge adds up all. Earlier versions have only the counters.
       - alert: QueueRecordsFail
         expr: |
           sum by (queue) (kafka_queue_findings{kind="records_failing"}) > 0
+          or sum by (queue) (kafka_queue_latest_records{outcome="failed"}) >= 10.5
+            >= sum by (queue) (kafka_queue_latest_records) / 4
           or queue:failed_records:increase2m > 10
+            unless on (queue) kafka_queue_latest_records
             unless sum by (queue) (increase(kafka_queue_records_total{outcome="acked"}[2m])) > 3 * queue:failed_records:increase2m
         for: 0m
         labels:

@@ -18,6 +18,7 @@ import io.queuestarter.internal.spring.compat.DeprecatedMeters;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.QueueMeters;
+import io.queuestarter.internal.view.report.Reports;
 
 /**
  * Auto-configuration of the meters.
@@ -36,8 +37,9 @@ public final class QueueMetricsAutoConfiguration {
 	@Bean
 	@Order(0)
 	@ConditionalOnMissingBean
-	QueueMeters queueStarterMeters(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs) {
-		return new QueueMeters(queues, doctor, deadLetters, jobs);
+	QueueMeters queueStarterMeters(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
+			Reports reports) {
+		return new QueueMeters(queues, doctor, deadLetters, jobs, reports::latestOutcomes);
 	}
 
 	@Bean

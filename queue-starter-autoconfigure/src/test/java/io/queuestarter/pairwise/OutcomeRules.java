@@ -114,7 +114,7 @@ final class OutcomeRules {
 				verdict, letters);
 		this.rules.require(failed <= 10 || failed < processed / 2 || verdict.level() == Verdict.Level.BAD,
 				"Truth: %s hides %d failures", verdict, failed);
-		this.rules.require(verdict.level() != Verdict.Level.BAD || verdict.exception() == null
+		this.rules.require(verdict.level() != Verdict.Level.BAD || !verdict.text().contains("failed: dead-lettered")
 				|| this.world.trips.stream()
 					.filter((trip) -> trip.deadLettered != Trip.NEVER)
 					.mapToInt((trip) -> 1 + trip.causesToRepeat)

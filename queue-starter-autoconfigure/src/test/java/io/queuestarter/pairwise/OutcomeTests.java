@@ -65,6 +65,33 @@ class OutcomeTests {
 	}
 
 	@Test
+	void fewSuccessesDoNotHideLongRetriesAndARestartDoesNotEither() {
+		Setup setup = start(new Setup());
+		this.world.isWatched = false;
+
+		traffic(30, 20, (trip, number) -> trip.retryAfter = (number < 2) ? 0 : 3_600_000);
+		assertThat(verdict().level()).isEqualTo(Verdict.Level.WAITING);
+		assertThat(verdict().text()).startsWith("Most of the latest attempts have ended in a retry.");
+
+		this.world.deploy(setup, new SplittableRandom(1));
+		this.world.run(30_000);
+		assertThat(verdict().text()).contains("retry: 540 records").doesNotContain("All is well");
+	}
+
+	@Test
+	void renamedFieldThatThrowsInTheHandlerIsNamedBesideItsPause() {
+		start(new Setup());
+		this.world.isWatched = false;
+		traffic(30, 100, (trip, number) -> trip.isPoison = false);
+
+		traffic(10, 100, (trip, number) -> trip.isPoison = true);
+
+		assertThat(verdict().level()).isEqualTo(Verdict.Level.BAD);
+		assertThat(verdict().text()).contains("They fail with IllegalStateException.");
+		assertThat(verdict().exception()).isEqualTo(IllegalStateException.class.getName());
+	}
+
+	@Test
 	void busyTopicDoesNotHideOneThatFails() {
 		start(new Setup().withPriorities());
 
@@ -177,7 +204,8 @@ class OutcomeTests {
 		});
 		this.world.run(30_000);
 		assertThat(retries()).hasSize(40);
-		assertThat(verdict().text()).isEqualTo("The last 40 attempts have all ended in a retry.");
+		assertThat(verdict().text())
+			.isEqualTo("Most of the latest attempts have ended in a retry. Unfinished: 50 records.");
 
 		this.world.operator.retryAll();
 		this.world.run(15_000);

@@ -17,6 +17,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.journal.JournalBlock;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.outage.CircuitState;
 
 /**
  * Watches how the records of one queue end on this instance, and reports a finding if
@@ -31,6 +32,9 @@ public final class OutcomeWatch {
 	private static final int EXPIRED_SECONDS = 600;
 
 	private static final int RETRYING_SECONDS = 20;
+
+	/** More retries than this for each record that ends are unusual. */
+	private static final int MOST_RETRIES = 3;
 
 	private static final int RECOUNT_SECONDS = 5;
 
@@ -48,6 +52,9 @@ public final class OutcomeWatch {
 
 	/** The second since which each of these records holds a commit. */
 	private Map<String, Long> unacknowledged = Map.of();
+
+	/** Records that have ended since the retries are counted. */
+	private double endedBesideRetries;
 
 	private boolean isFailing;
 
@@ -81,7 +88,7 @@ public final class OutcomeWatch {
 			if (counts.total() > 0) {
 				this.windows.computeIfAbsent(new Part(key.source().topic(), key.lane()), (part) -> new OutcomeWindow())
 					.add(now, counts);
-				this.retried.reset(this.queue.outcomes().retriedCount());
+				this.endedBesideRetries += counts.total();
 			}
 			this.hasNewLetters |= key.kind() == RecordEvent.Kind.DEAD_LETTERED;
 			if (key.action() != null && key.action().job() != null) {
@@ -106,7 +113,7 @@ public final class OutcomeWatch {
 			.map((window) -> window.lastMinute(now))
 			.reduce(OutcomeCounts.NONE, OutcomeCounts::plus);
 		this.recent = new RecentOutcomes(all, lastMinute, expired(now), retriedInVain(now), unacknowledged(now),
-				this.queue.topics().writesDeadLetters() && this.deadLetters.depth(this.queue) == null);
+				this.queue.topics().writesDeadLetters() && this.deadLetters.depth(this.queue) == null, outageCause());
 	}
 
 	/**
@@ -159,6 +166,11 @@ public final class OutcomeWatch {
 
 	private long retriedInVain(long now) {
 		this.retried.follow(this.queue.outcomes().retriedCount(), now);
+		if (this.retried.count() <= MOST_RETRIES * this.endedBesideRetries
+				|| this.queue.partitions().stream().allMatch((view) -> view.unfinished() == 0)) {
+			this.retried.reset(this.retried.value);
+			this.endedBesideRetries = 0;
+		}
 		return (now - this.retried.firstSecond >= RETRYING_SECONDS) ? this.retried.count() : 0;
 	}
 
@@ -179,6 +191,15 @@ public final class OutcomeWatch {
 			.map(Map.Entry::getKey)
 			.findFirst()
 			.orElse(null);
+	}
+
+	private @Nullable String outageCause() {
+		for (CircuitState circuit : this.queue.circuitStates()) {
+			if (circuit.reason() != null) {
+				return circuit.reason().split("[ ,:]", 2)[0];
+			}
+		}
+		return null;
 	}
 
 	private long second() {

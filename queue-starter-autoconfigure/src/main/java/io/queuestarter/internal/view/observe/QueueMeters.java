@@ -3,6 +3,8 @@ package io.queuestarter.internal.view.observe;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Locale;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -28,6 +30,8 @@ import io.queuestarter.internal.engine.queue.QueueLane;
  * <li>{@value #RECORDS}: counter of settled records. The tag {@code outcome} is
  * {@code acked}, {@code dlq}, {@code side_topic}, {@code forwarded} or {@code skipped}.
  * The tag {@code reason} says why a record was dead-lettered, else {@code none}.</li>
+ * <li>{@value #LATEST_RECORDS}: gauge of the records that the verdict judges. The tag
+ * {@code outcome} is {@code processed} or {@code failed}.</li>
  * <li>{@value #WAITING}: gauge of polled records that wait, by {@code reason}.</li>
  * <li>{@value #FINDINGS}: gauge of current findings by {@code kind}.</li>
  * <li>{@value #WANTED_CONCURRENCY}: gauge of the records that should be in flight, so
@@ -47,6 +51,9 @@ public final class QueueMeters implements MeterBinder {
 	 * Counter of settled records.
 	 */
 	public static final String RECORDS = "kafka.queue.records";
+
+	/** Gauge of the records that the verdict judges. */
+	public static final String LATEST_RECORDS = "kafka.queue.latest.records";
 
 	/**
 	 * Gauge of polled records that wait.
@@ -96,14 +103,19 @@ public final class QueueMeters implements MeterBinder {
 
 	private final DeadLetterJobs jobs;
 
+	private final Function<Queue, OutcomeCounts> latest;
+
 	/**
 	 * Creates a binder.
 	 * @param queues the queues
 	 * @param doctor provides the findings
 	 * @param deadLetters provides the counts of unresolved dead letters
 	 * @param jobs the jobs on dead letters
+	 * @param latest provides the outcomes of the latest records
 	 */
-	public QueueMeters(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs) {
+	public QueueMeters(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
+			Function<Queue, OutcomeCounts> latest) {
+		this.latest = latest;
 		this.queues = queues;
 		this.doctor = doctor;
 		this.deadLetters = deadLetters;
@@ -158,6 +170,8 @@ public final class QueueMeters implements MeterBinder {
 				.tags("queue", queue.id(), "kind", kind.tag())
 				.register(registry);
 		}
+		bindLatest(queue, "processed", OutcomeCounts::processed, registry);
+		bindLatest(queue, "failed", OutcomeCounts::failed, registry);
 		bindJobs(queue.id(), registry);
 		queue.servedLanes().forEach((lane) -> bind(lane, tags.and("lane", lane.name()), registry));
 	}
@@ -166,6 +180,13 @@ public final class QueueMeters implements MeterBinder {
 		for (LaneMeter meter : LaneMeter.values()) {
 			meter.measure().register(lane, tags, registry);
 		}
+	}
+
+	private void bindLatest(Queue queue, String outcome, ToDoubleFunction<OutcomeCounts> count,
+			MeterRegistry registry) {
+		Gauge.builder(LATEST_RECORDS, queue, (current) -> count.applyAsDouble(this.latest.apply(current)))
+			.tags("queue", queue.id(), "outcome", outcome)
+			.register(registry);
 	}
 
 	private void bindJobs(String queue, MeterRegistry registry) {

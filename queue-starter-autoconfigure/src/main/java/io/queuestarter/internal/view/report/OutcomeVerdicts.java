@@ -60,10 +60,11 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 			return waiting("The listener has not acknowledged " + this.recent.unacknowledged()
 					+ " for over a minute, so it is not committed.");
 		}
-		if (this.recent.retriedInVain() > OutcomeCounts.FEW && load.perSecond() == 0
-				&& load.backlog() + load.scheduled() > 0) {
-			return waiting("The last " + Verdict.count(this.recent.retriedInVain(), "attempt")
-					+ " have all ended in a retry.");
+		long waiting = load.backlog() + load.scheduled();
+		if (this.recent.retriedInVain() > OutcomeCounts.FEW
+				&& waiting > ((load.perSecond() > 0) ? OutcomeCounts.FEW : 0)) {
+			return waiting("Most of the latest attempts have ended in a retry. Unfinished: "
+					+ Verdict.count(waiting, "record") + ".");
 		}
 		OutcomeCounts minute = this.recent.lastMinute();
 		if (minute.processed() == 0 && minute.total() - minute.failed() > OutcomeCounts.FEW) {
@@ -82,16 +83,16 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 	}
 
 	/** The verdict if nothing else is to be said. */
-	Verdict good(Status.Load load) {
-		String text = (load.backlog() > 0) ? "the queue keeps up." : "no record is due.";
-		if (!this.recent.counts().dropped().isEmpty()) {
-			return new Verdict(Verdict.Level.GOOD,
-					StringUtils.capitalize(text) + " " + this.recent.counts().failureText("") + ".", null);
-		}
+	Verdict good(Status.Load load, long delayedRetries) {
+		long later = load.scheduled() + delayedRetries;
+		String text = (load.backlog() > delayedRetries) ? "the queue keeps up." : "no record is due.";
+		OutcomeCounts counts = this.recent.counts();
+		// After a restart, nothing tells a long retry from a schedule.
+		String remarks = (counts.dropped().isEmpty() ? "" : " " + counts.failureText("") + ".") + ((later > 0)
+				? " Waiting for a schedule, delay or retry: " + Verdict.count(later, "record") + "." : "")
+				+ (lacksCount() ? " Dead letters are not counted." : "");
 		return new Verdict(Verdict.Level.GOOD,
-				(hasLetters() || lacksCount())
-						? StringUtils.capitalize(text) + (lacksCount() ? " Dead letters are not counted." : "")
-						: "All is well: " + text,
+				(remarks.isEmpty() && !hasLetters()) ? "All is well: " + text : StringUtils.capitalize(text) + remarks,
 				null);
 	}
 

@@ -29,6 +29,7 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.limits.RateShare;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.observe.OutcomeCounts;
 import io.queuestarter.internal.view.observe.OutcomeWatch;
 import io.queuestarter.internal.view.observe.QueuesHealth;
 import io.queuestarter.internal.view.report.ReportKey.Kind;
@@ -91,6 +92,10 @@ final class Reporter {
 
 	Queue queue() {
 		return this.queue;
+	}
+
+	OutcomeCounts latestOutcomes() {
+		return this.outcomes.recent().counts();
 	}
 
 	ReceivedReports board() {

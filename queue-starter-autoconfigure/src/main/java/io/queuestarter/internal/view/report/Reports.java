@@ -31,6 +31,7 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.observe.OutcomeCounts;
 import io.queuestarter.internal.view.report.ReportKey.Kind;
 
 /**
@@ -240,6 +241,12 @@ public final class Reports implements AutoCloseable {
 		return GroupJobs.of(this.jobs.all(),
 				all.stream().flatMap((queue) -> reporter(queue).board().jobs().stream()).toList(), problem,
 				this.time.now());
+	}
+
+	/** How the latest records of a queue have ended on this instance. Never blocks. */
+	public OutcomeCounts latestOutcomes(Queue queue) {
+		Reporter reporter = this.reporters.get(queue);
+		return (reporter != null) ? reporter.latestOutcomes() : OutcomeCounts.NONE;
 	}
 
 	/** Prepares to look up what has happened to records. */

@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.base.finding.Finding;
@@ -64,7 +65,7 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 			.map((failures) -> state.map(failures::followedBy).orElse(failures))
 			.or(() -> state)
 			.or(() -> outcomes.advice(load).findFirst())
-			.orElseGet(() -> outcomes.good(load)));
+			.orElseGet(() -> outcomes.good(load, delayedRetries(all))));
 	}
 
 	/** Failures can stay for an hour, so they must not hide what holds the queue now. */
@@ -104,10 +105,17 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 		return all.stream()
 			.filter((status) -> !status.outages().isEmpty())
 			.limit(1)
-			.map((status) -> (load.backlog() > 0)
-					? new Verdict(Level.BAD, "A service fails, so its records are paused until it is back.", null)
-					: new Verdict(Level.WAITING, "A service has failed; the next record will show whether it is back.",
-							null));
+			.map((status) -> (load.backlog() > 0) ? failing(status.recent()) : new Verdict(Level.WAITING,
+					"A service has failed; the next record will show whether it is back.", null));
+	}
+
+	/** A changed field in all records looks the same, so the exception is named. */
+	private static Verdict failing(RecentOutcomes recent) {
+		String cause = recent.outageCause();
+		return new Verdict(Level.BAD,
+				"A service fails, so its records are paused until it is back."
+						+ ((cause != null) ? " They fail with " + ClassUtils.getShortName(cause) + "." : ""),
+				null, (cause != null && recent.counts().deadLettered().containsKey(cause)) ? cause : null);
 	}
 
 	private static Stream<Verdict> paused(List<Command> pauses) {
@@ -158,13 +166,17 @@ public record Verdict(Level level, String text, @Nullable String partition, @Nul
 	private static Stream<Verdict> backlog(List<Status> all, Status.Load load) {
 		boolean isLimited = all.stream().anyMatch((status) -> status.waiting().containsKey(WaitReason.RATE));
 
-		long later = all.stream().mapToLong((status) -> status.waiting().getOrDefault(WaitReason.RETRY_AFTER, 0)).sum();
+		long later = delayedRetries(all);
 		// More than the slots hold, and more than the queue finishes in a short time.
 		boolean isBehind = load.backlog() - later > Math.max(load.inFlight(), load.perSecond() * SLOW.toSeconds());
 		String records = count(load.backlog(), "record");
 		return isBehind ? Stream.of(new Verdict(Level.WAITING,
 				"The queue is " + records + " behind" + (isLimited ? ", because of its rate limit." : "."), null))
 				: Stream.empty();
+	}
+
+	private static long delayedRetries(List<Status> all) {
+		return all.stream().mapToLong((status) -> status.waiting().getOrDefault(WaitReason.RETRY_AFTER, 0)).sum();
 	}
 
 	private static String sentence(String text) {

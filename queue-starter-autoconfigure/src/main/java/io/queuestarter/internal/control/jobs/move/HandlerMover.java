@@ -52,7 +52,7 @@ public final class HandlerMover implements Mover {
 			return null;
 		}
 		WaitReason reason = this.pending.get(0).delivery().waitsFor();
-		return (reason != null) ? reason.text() : null;
+		return (reason != null) ? reason.text() : "the handler, which is still running";
 	}
 
 	@Override
