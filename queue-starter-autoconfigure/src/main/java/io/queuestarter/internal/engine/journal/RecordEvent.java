@@ -23,8 +23,17 @@ public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, 
 		/** Its handler returned after the attempt had timed out or was cancelled. */
 		LATE,
 
+		/** An attempt got past filters and interceptors, and did not finish it. */
+		ATTEMPTED,
+
+		/** An adopted listener failed for its batch, perhaps after the work for it. */
+		BATCH_FAILED,
+
 		/** The broker acknowledged its dead letter. */
 		DEAD_LETTERED,
+
+		/** A merge or replay was about to pass its dead letter on. */
+		MERGE_BEGUN,
 
 		/** A job passed its dead letter to the handler or to a topic. */
 		MERGED,
@@ -41,7 +50,9 @@ public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, 
 		/** A filter or interceptor of the application dropped it. */
 		FILTERED,
 
-		/** It failed, and the recoverer of an adopted listener took it. */
+		/**
+		 * It failed, and an error handler or recoverer of an adopted listener took it.
+		 */
 		RECOVERED,
 
 		/** An operator skipped it. */
@@ -49,6 +60,14 @@ public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, 
 
 		/** The inbox already had its id. */
 		DUPLICATE,
+
+		/** An adopted listener returned without acknowledging it. */
+		UNACKNOWLEDGED,
+
+		/**
+		 * That listener acknowledged it afterwards. It is processed, and already counted.
+		 */
+		ACKNOWLEDGED,
 
 		/** Its handler succeeded. */
 		PROCESSED,

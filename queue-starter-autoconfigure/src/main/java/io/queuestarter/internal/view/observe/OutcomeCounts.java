@@ -37,7 +37,8 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 		double count = (double) block.offsets().count();
 		boolean hasNoLane = key.lane().equals(ContextRules.UNKNOWN_LANE);
 		return switch (key.kind()) {
-			case PROCESSED -> new OutcomeCounts(count, Map.of(), Map.of(), Map.of());
+			// A listener may acknowledge only every nth record.
+			case PROCESSED, UNACKNOWLEDGED -> new OutcomeCounts(count, Map.of(), Map.of(), Map.of());
 			case DEAD_LETTERED -> (key.cause() != null || hasNoLane) ? new OutcomeCounts(0,
 					Map.of(Objects.requireNonNullElse(key.cause(), QueueException.class.getName()), count), Map.of(),
 					Map.of()) : passed("dead-lettered on purpose", count);
@@ -49,7 +50,7 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 			case FILTERED -> passed("dropped by a filter or interceptor", count);
 			case DUPLICATE -> passed("duplicates, according to the inbox", count);
 			case SKIPPED -> passed("skipped by an operator", count);
-			case LATE, MERGED, REPLAYED, PURGED, UNKNOWN -> NONE;
+			case LATE, ATTEMPTED, BATCH_FAILED, ACKNOWLEDGED, MERGE_BEGUN, MERGED, REPLAYED, PURGED, UNKNOWN -> NONE;
 		};
 	}
 

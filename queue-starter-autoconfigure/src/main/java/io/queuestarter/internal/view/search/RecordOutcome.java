@@ -19,42 +19,98 @@ import io.queuestarter.internal.engine.journal.RecordEvent;
  * @param kind the answer
  * @param text the same in words
  * @param events what the journal has on the record
+ * @param mayHaveRun whether the handler may have had its effect, although the kind is no
+ * success
  */
-public record RecordOutcome(Kind kind, String text, List<RecordEvent> events) {
+public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, boolean mayHaveRun) {
 
 	/** Of each record that is not settled. */
-	public static final RecordOutcome UNFINISHED = new RecordOutcome(Kind.UNFINISHED, Kind.UNFINISHED.text, List.of());
+	public static final RecordOutcome UNFINISHED = new RecordOutcome(Kind.UNFINISHED, Kind.UNFINISHED.text, List.of(),
+			false);
 
 	/**
 	 * Outcomes that one event decides. If a record was delivered twice, the first of
 	 * these counts.
 	 */
 	private static final List<Kind> DECIDED = List.of(Kind.PROCESSED, Kind.DUPLICATE, Kind.SKIPPED, Kind.RECOVERED,
-			Kind.FILTERED, Kind.OTHER_LANE);
+			Kind.UNACKNOWLEDGED, Kind.FILTERED, Kind.OTHER_LANE);
+
+	/** After each of these, the work may be done. */
+	private static final Set<RecordEvent.Kind> POSSIBLE_EFFECTS = Set.of(RecordEvent.Kind.PROCESSED,
+			RecordEvent.Kind.LATE, RecordEvent.Kind.UNACKNOWLEDGED, RecordEvent.Kind.BATCH_FAILED,
+			RecordEvent.Kind.MERGE_BEGUN);
+
+	/**
+	 * If a filtered record has one of these, the filter has only dropped a later attempt.
+	 */
+	private static final Set<RecordEvent.Kind> ATTEMPTS = Set.of(RecordEvent.Kind.ATTEMPTED, RecordEvent.Kind.LATE,
+			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.DEAD_LETTERED);
 
 	/**
 	 * Judges a settled record.
 	 * @param problem why events may be missing, or {@code null}
 	 */
 	static RecordOutcome of(RecordStatus.State state, Set<RecordEvent> found, @Nullable String problem) {
-		List<RecordEvent> events = found.stream()
+		List<RecordEvent> events = shown(found);
+		List<RecordEvent> results = events.stream()
+			.filter((event) -> event.kind() != RecordEvent.Kind.MERGE_BEGUN)
+			.toList();
+		Kind kind = (state != RecordStatus.State.DEAD_LETTERED) ? kindOf(results) : Kind.DEAD_LETTERED;
+		String text = (kind != Kind.UNKNOWN) ? kind.text : whyUnknown(state, results, problem);
+		boolean ranBeforeFilter = kind == Kind.FILTERED
+				&& found.stream().map(RecordEvent::kind).anyMatch(ATTEMPTS::contains);
+		if (ranBeforeFilter) {
+			text = "An earlier attempt ran, and may have had its effect. A filter or interceptor then dropped the record.";
+		}
+		boolean isInDoubt = ranBeforeFilter || problem != null || kind == Kind.UNKNOWN
+				|| events.stream().map(RecordEvent::kind).anyMatch(POSSIBLE_EFFECTS::contains);
+		return new RecordOutcome(kind, text + warnings(kind, events, problem), events,
+				isInDoubt && kind != Kind.PROCESSED && kind != Kind.MERGED);
+	}
+
+	/** The events that tell an operator something, in their order. */
+	private static List<RecordEvent> shown(Set<RecordEvent> found) {
+		return found.stream()
+			.filter((event) -> event.kind() != RecordEvent.Kind.ATTEMPTED)
+			.filter((event) -> event.kind() != RecordEvent.Kind.MERGE_BEGUN || !hasResult(event, found))
+			.map((event) -> (event.kind() != RecordEvent.Kind.ACKNOWLEDGED) ? event
+					: new RecordEvent(RecordEvent.Kind.PROCESSED, null, null, null, null, null))
+			.distinct()
 			.sorted(Comparator
 				.comparing((RecordEvent event) -> Objects.requireNonNullElse(event.at(),
 						(event.kind().compareTo(RecordEvent.Kind.MERGED) < 0) ? Instant.MIN : Instant.MAX))
 				.thenComparing(RecordEvent::kind))
 			.toList();
-		Kind kind = (state != RecordStatus.State.DEAD_LETTERED) ? kindOf(events) : Kind.DEAD_LETTERED;
-		String text = (kind != Kind.UNKNOWN) ? kind.text : whyUnknown(state, events, problem);
-		if (kind == Kind.DEAD_LETTERED && has(events, RecordEvent.Kind.PROCESSED)) {
+	}
+
+	private static boolean hasResult(RecordEvent begun, Set<RecordEvent> found) {
+		return found.stream()
+			.filter((event) -> Objects.equals(event.job(), begun.job()))
+			.anyMatch((event) -> event.kind() == RecordEvent.Kind.MERGED || event.kind() == RecordEvent.Kind.REPLAYED);
+	}
+
+	private static String warnings(Kind kind, List<RecordEvent> events, @Nullable String problem) {
+		boolean hasSucceeded = has(events, RecordEvent.Kind.PROCESSED);
+		String text = "";
+		if (kind == Kind.DEAD_LETTERED && hasSucceeded) {
 			text += " But its handler has also succeeded, so a retry would process it twice.";
 		}
 		else if (has(events, RecordEvent.Kind.LATE)) {
 			text += " At least one attempt returned without an error after it was cancelled, so it may have had its effect.";
 		}
-		if (problem != null && kind != Kind.UNKNOWN && !has(events, RecordEvent.Kind.PROCESSED)) {
+		if (!hasSucceeded && has(events, RecordEvent.Kind.BATCH_FAILED)) {
+			text += " Its batch failed, and this record may have been processed before that.";
+		}
+		if (!hasSucceeded && kind != Kind.UNACKNOWLEDGED && has(events, RecordEvent.Kind.UNACKNOWLEDGED)) {
+			text += " One call of its listener returned without acknowledging it, and may have had its effect.";
+		}
+		if (has(events, RecordEvent.Kind.MERGE_BEGUN)) {
+			text += " A merge may have reached the record, and has left no result: it still runs, or was cut short.";
+		}
+		if (problem != null && kind != Kind.UNKNOWN && !hasSucceeded) {
 			text += " A success may be missing here. " + problem;
 		}
-		return new RecordOutcome(kind, text, events);
+		return text;
 	}
 
 	private static Kind kindOf(List<RecordEvent> events) {
@@ -114,13 +170,17 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events) {
 		DEAD_LETTERED("Its dead letter is unresolved."),
 
 		/** Given up as a dead letter. */
-		PURGED("It was dead-lettered, and an operator purged it. If a crash has cut a merge short before that, it may have been processed."),
+		PURGED("It was dead-lettered, and an operator purged it."),
 
 		/** Given up while it waited or ran. */
 		SKIPPED("An operator skipped it. An attempt before that may have done a part of its work."),
 
 		/** Left to the error handler of an adopted listener. */
-		RECOVERED("It failed, and the recoverer of the listener's error handler took it."),
+		RECOVERED("Its listener failed, and an error handler or recoverer took the record."),
+
+		/** Left to a later acknowledgement by an adopted listener. */
+		UNACKNOWLEDGED(
+				"Its listener returned without an error, but did not acknowledge it. It may have been processed."),
 
 		/** Unwanted by the application. */
 		FILTERED("A filter or interceptor dropped it before its handler."),

@@ -1,6 +1,9 @@
 package io.queuestarter.internal.view.search;
 
+import java.time.Instant;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -19,6 +22,48 @@ class RecordOutcomeTests {
 				"A page is damaged.");
 		assertThat(outcome.kind().name()).isEqualTo(kind.name());
 		assertThat(outcome.text().contains("A page is damaged.")).isEqualTo(warns);
+		assertThat(outcome.mayHaveRun()).isEqualTo(warns);
+	}
+
+	@ParameterizedTest
+	@CsvSource(textBlock = """
+			PURGED:2,                          PURGED,         false, 1, purged it.
+			MERGE_BEGUN:1 PURGED:2,            PURGED,         true,  2, cut short.
+			PURGED:1 MERGE_BEGUN:2,            PURGED,         true,  2, cut short.
+			MERGE_BEGUN:1 MERGED:1 PURGED:2,   PURGED,         false, 2, purged it.
+			MERGE_BEGUN:1 REPLAYED:1 PURGED:2, PURGED,         false, 2, purged it.
+			MERGE_BEGUN:1 MERGED:2 PURGED:3,   PURGED,         true,  3, cut short.
+			MERGE_BEGUN:1 PROCESSED,           PROCESSED,      false, 2, cut short.
+			MERGE_BEGUN:1,                     UNKNOWN,        true,  1, cut short.
+			LATE SKIPPED,                      SKIPPED,        true,  2, its effect.
+			FILTERED,                          FILTERED,       false, 1, before its handler.
+			ATTEMPTED FILTERED,                FILTERED,       true,  1, then dropped the record.
+			DEAD_LETTERED MERGED:1 FILTERED,   FILTERED,       true,  3, then dropped the record.
+			ATTEMPTED RECOVERED,               RECOVERED,      false, 1, took the record.
+			BATCH_FAILED PURGED:1,             PURGED,         true,  2, processed before that.
+			UNACKNOWLEDGED FILTERED,           UNACKNOWLEDGED, true,  2, may have been processed.
+			UNACKNOWLEDGED RECOVERED,          RECOVERED,      true,  2, its effect.
+			UNACKNOWLEDGED ACKNOWLEDGED,       PROCESSED,      false, 2, succeeded.
+			""")
+	void tellsWhetherTheHandlerMayHaveRun(String events, RecordOutcome.Kind kind, boolean mayHaveRun, int shown,
+			String end) {
+		RecordOutcome outcome = RecordOutcome.of(RecordStatus.State.SETTLED,
+				Stream.of(events.split(" ")).map(RecordOutcomeTests::event).collect(Collectors.toSet()), null);
+
+		assertThat(outcome.kind()).isEqualTo(kind);
+		assertThat(outcome.mayHaveRun()).isEqualTo(mayHaveRun);
+		assertThat(outcome.events()).hasSize(shown);
+		assertThat(outcome.text()).endsWith(end);
+	}
+
+	/** The number of a job follows the colon. */
+	private static RecordEvent event(String text) {
+		String[] parts = text.split(":");
+		RecordEvent.Kind kind = RecordEvent.Kind.valueOf(parts[0]);
+		return (parts.length > 1)
+				? new RecordEvent(kind, Instant.ofEpochSecond(Long.parseLong(parts[1])), "ana", null, parts[1],
+						(kind != RecordEvent.Kind.PURGED) ? "handler" : null)
+				: new RecordEvent(kind, null, null, null, null, null);
 	}
 
 }
