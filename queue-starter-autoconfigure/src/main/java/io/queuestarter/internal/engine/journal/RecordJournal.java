@@ -44,7 +44,7 @@ public final class RecordJournal {
 	}
 
 	/** Notes what a job has done with the dead letter of a record. */
-	public void resolved(ConsumerRecord<?, ?> letter, RecordEvent.Kind kind, OperatorAction action) {
+	public void ofJob(ConsumerRecord<?, ?> letter, RecordEvent.Kind kind, OperatorAction action) {
 		Origin origin = Origin.written(letter);
 		add(new JournalBlock.Key(new TopicPartition(origin.topic(), origin.partition()), startOf(origin.offset()), 0,
 				"", kind, null, action, true), origin.offset(), origin.timestamp());

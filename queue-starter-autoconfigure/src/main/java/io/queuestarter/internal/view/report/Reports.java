@@ -26,6 +26,7 @@ import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.Deadline;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.JobCommands;
+import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.control.topics.LogBoundsReader;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -48,6 +49,9 @@ public final class Reports implements AutoCloseable {
 	private static final Duration ANSWER = Duration.ofSeconds(10);
 
 	private static final Duration ANSWER_PAUSE = Duration.ofMillis(200);
+
+	/** An active job is reported every second. */
+	private static final Duration SILENT_JOB = Duration.ofSeconds(4);
 
 	private final Queues queues;
 
@@ -247,6 +251,22 @@ public final class Reports implements AutoCloseable {
 	public OutcomeCounts latestOutcomes(Queue queue) {
 		Reporter reporter = this.reporters.get(queue);
 		return (reporter != null) ? reporter.latestOutcomes() : OutcomeCounts.NONE;
+	}
+
+	/**
+	 * Reads the merges and replays of a queue whose instance has stopped reporting before
+	 * their end.
+	 */
+	public List<JobView> silentMerges(Queue queue) {
+		read(List.of(queue), Kind.JOB);
+		Instant now = this.time.now();
+		return reporter(queue).board()
+			.jobs()
+			.stream()
+			.filter((report) -> report.age(now).compareTo(SILENT_JOB) > 0)
+			.map(ReceivedReports.Dated::value)
+			.filter((job) -> job.target() != null && !job.status().isEnded() && this.jobs.find(job.id()).isEmpty())
+			.toList();
 	}
 
 	/** Prepares to look up what has happened to records. */

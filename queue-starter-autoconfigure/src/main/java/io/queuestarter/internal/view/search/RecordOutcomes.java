@@ -1,15 +1,26 @@
 package io.queuestarter.internal.view.search;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.Deadline;
 import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.JournalLookup;
 import io.queuestarter.internal.view.report.Reports;
@@ -27,6 +38,9 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 
 	private static final Duration PAUSE = Duration.ofMillis(500);
 
+	/** By how much the clock of a producer may be ahead. */
+	private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
+
 	public Map<Origin, RecordOutcome> of(Queue queue, List<Hit> hits) {
 		return of(queue, hits.stream().collect(Collectors.toMap(Hit::origin, (hit) -> hit.fate().state())));
 	}
@@ -37,6 +51,7 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 		settled.values().removeIf((state) -> !state.isSettled());
 		Map<Origin, RecordOutcome> outcomes = new HashMap<>();
 		JournalLookup journal = this.reports.journal(queue, settled.keySet());
+		SingletonSupplier<List<JobView>> silent = SingletonSupplier.of(() -> this.reports.silentMerges(queue));
 		Deadline written = new Deadline(NEXT_PAGE, queue.time()::nanoTime);
 		for (long pauses = NEXT_PAGE.dividedBy(PAUSE); !settled.isEmpty(); pauses--) {
 			boolean isLast = pauses == 0 || written.isOver();
@@ -44,8 +59,8 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 				journal.read(scanner, this.browser.settings().timeout());
 				return journal;
 			});
-			settled.forEach((record, state) -> outcomes.put(record,
-					RecordOutcome.of(state, journal.eventsOf(record), journal.problem())));
+			settled.forEach((record, state) -> outcomes.put(record, RecordOutcome.of(state,
+					withSilentMerges(record, state, journal.eventsOf(record), silent::obtain), journal.problem())));
 			if (isLast
 					|| outcomes.values().stream().noneMatch((outcome) -> outcome.kind() == RecordOutcome.Kind.UNKNOWN)
 					|| !hasOtherWriters(queue)) {
@@ -54,6 +69,32 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 			queue.time().sleep(PAUSE);
 		}
 		return outcomes;
+	}
+
+	/**
+	 * A crash takes the last second of a merge's journal along. So any letter that was
+	 * unresolved at its start may have run.
+	 */
+	private static Set<RecordEvent> withSilentMerges(Origin record, RecordStatus.State state, Set<RecordEvent> found,
+			Supplier<List<JobView>> silent) {
+		Optional<Instant> purged = found.stream()
+			.filter((event) -> event.kind() == RecordEvent.Kind.PURGED)
+			.flatMap((event) -> Stream.ofNullable(event.at()))
+			.max(Comparator.naturalOrder());
+		boolean isUnresolved = state == RecordStatus.State.DEAD_LETTERED;
+		if (!isUnresolved && purged.isEmpty()) {
+			return found;
+		}
+		Set<RecordEvent> events = new HashSet<>(found);
+		for (JobView job : silent.get()) {
+			if (record.timestamp() < job.created().plus(CLOCK_SKEW).toEpochMilli()
+					&& (isUnresolved || purged.filter(job.created()::isBefore).isPresent())
+					&& found.stream().noneMatch((event) -> job.id().equals(event.job()))) {
+				events.add(new RecordEvent(RecordEvent.Kind.MERGE_BEGUN, job.created(), job.by(), job.reason(),
+						job.id(), job.target()));
+			}
+		}
+		return events;
 	}
 
 	private boolean hasOtherWriters(Queue queue) {

@@ -13,6 +13,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.QueueListener;
+import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.search.RecordOutcomes;
+import io.queuestarter.internal.view.search.RecordStatus;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.ChildJvm;
@@ -54,6 +60,18 @@ class MergeKillTests {
 		List<String> before = MergeWorker.handled(folder, 0);
 		assertThat(before).as("handled by the first process").hasSizeLessThan(LETTERS);
 		assertThat(Broker.committed(topic + ".dlq", topic + "-dlq", 0).metadata()).startsWith("qs4");
+		try (QueueApp idle = QueueApp.of(Idle.class).with("topic", topic).start()) {
+			RecordOutcomes outcomes = new RecordOutcomes(idle.bean(Reports.class), idle.bean(DeadLetterBrowser.class));
+			Origin unnoted = new Origin(topic, 0, LETTERS * SPREAD, 1);
+			Origin later = new Origin(topic, 1, LETTERS * SPREAD, Long.MAX_VALUE);
+			ProcessTrial.eventually()
+				.untilAsserted(() -> assertThat(outcomes.of(idle.queue("worker"),
+						Map.of(unnoted, RecordStatus.State.DEAD_LETTERED, later, RecordStatus.State.DEAD_LETTERED)))
+					.hasEntrySatisfying(unnoted,
+							(outcome) -> assertThat(outcome.text()).contains("A merge may have reached"))
+					.hasEntrySatisfying(later, (outcome) -> assertThat(outcome.mayHaveRun()).isFalse()));
+		}
+
 		try (ChildJvm second = MergeWorker.start(Broker.bootstrap(), topic, folder, 1);
 				LetterDesk desk = LetterDesk.of(QueueApp.of(Charges.class).with("topic", topic))) {
 			ProcessTrial.eventually()
@@ -70,6 +88,16 @@ class MergeKillTests {
 				LETTERS - all.size(), repeats);
 		assertThat(all).as("handled at least once").hasSize(LETTERS);
 		assertThat(repeats).as("repeated").isLessThanOrEqualTo(MergeWorker.RATE);
+	}
+
+	/** Another instance of the worker, which starts no job. */
+	static class Idle {
+
+		@QueueListener(id = "worker", topics = "${topic}", groupId = "${topic}")
+		void handle(String value) {
+			throw new IllegalStateException("The source topic is empty, but has " + value);
+		}
+
 	}
 
 }

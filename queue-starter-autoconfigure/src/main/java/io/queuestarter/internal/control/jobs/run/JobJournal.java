@@ -33,8 +33,15 @@ record JobJournal(RecordJournal journal, RecordEvent.Kind kind, OperatorAction a
 				new OperatorAction(view.created(), view.by(), reason, view.id(), view.target()));
 	}
 
+	/** The handler may run although the job never learns the result. */
+	void begins(DeadLetter letter) {
+		if (this.kind != RecordEvent.Kind.PURGED) {
+			this.journal.ofJob(letter.record(), RecordEvent.Kind.MERGE_BEGUN, this.action);
+		}
+	}
+
 	void resolved(DeadLetter letter) {
-		this.journal.resolved(letter.record(), this.kind, this.action);
+		this.journal.ofJob(letter.record(), this.kind, this.action);
 	}
 
 }

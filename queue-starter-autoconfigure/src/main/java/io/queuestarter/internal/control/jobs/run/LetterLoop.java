@@ -194,6 +194,7 @@ final class LetterLoop {
 		if (moves) {
 			this.begun++;
 			warnIfOld(letter);
+			this.journal.begins(letter);
 			this.mover.move(letter);
 		}
 		return true;
