@@ -19,7 +19,7 @@
 		<spring-boot.version>3.5.16</spring-boot.version>
 		<kafka.version>3.9.2</kafka.version>
 		<!-- The smoke test of mvn -Pslow verify: the main job, and the JSON and health of this module -->
-		<boot3.tests>AdoptedListenerTests#failedResult*,AdoptionStartupTests,SameResultsTests,ExecutableJarTests,ExistingBeansTests,NeighbourTests#topicsStay*,PayloadTests,ReleasedApiTests#nothingIsRemoved,SignatureTableTests,StartupAdviceTests,TypedRecordTests</boot3.tests>
+		<boot3.tests>AdoptedListenerTests#failedResult*,AdoptionStartupTests,SameResultsTests,OutboxTestKitTests,ExecutableJarTests,ExistingBeansTests,NeighbourTests#topicsStay*,PayloadTests,ReleasedApiTests#nothingIsRemoved,SignatureTableTests,StartupAdviceTests,TypedRecordTests</boot3.tests>
 		<skipTests>true</skipTests>
 	</properties>
 
@@ -231,7 +231,7 @@
 				<skipTests>false</skipTests>
 				<test.excluded>slow,lincheck</test.excluded>
 				<test.jvms>4</test.jvms>
-				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommitMetadataTests,!ConsumerGateTests,!DocumentationTests,!FailureMatrixTests,!GroupPageTests,!GuideExamplesTests,!InboxTableTests,!IntakeTests,!JpaInboxTests,!LetterPageTests,!MariaDbInboxTests,!OnDemandMessageConverterTests,!OverflowTests,!PayloadAccessTests,!ReleasedApiTests#additionsAreListed,!QueueUiTests,!ReadAheadTests,!RequestPathTests#reactive*,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SurroundingsTests</boot3.tests>
+				<boot3.tests>*Tests,!PropertiesMetadataTests,!ArchitectureTests,!BatchOutOfOrderTests,!ClusterFaultTests,!CommitMetadataTests,!ConsumerGateTests,!DocumentationTests,!FailureMatrixTests,!GroupPageTests,!GuideExamplesTests,!InboxTableTests,!IntakeTests,!JpaInboxTests,!LetterPageTests,!MariaDbInboxTests,!MariaDbOutboxTests,!OnDemandMessageConverterTests,!OrderStoryTests,!OverflowTests,!PayloadAccessTests,!ReleasedApiTests#additionsAreListed,!QueueUiTests,!ReadAheadTests,!RequestPathTests#reactive*,!RollingUpgradeTests,!SecuredActionsTests,!SetBackTests,!SettlerTests,!SurroundingsTests</boot3.tests>
 			</properties>
 			<dependencies>
 				<dependency>

@@ -289,3 +289,22 @@ tests:
       - expr: *pages
         eval_time: 80m
         exp_samples: []
+
+  - name: a row stays in the outbox
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_outbox_oldest_age_seconds{job="shop"}', values: 0x10 0+60x70 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="QueueOutboxBehind"}', value: 1 }
+
+  - name: an outbox that catches up pages nobody
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_outbox_oldest_age_seconds{job="shop"}', values: 0x10 60 120 0x68 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []

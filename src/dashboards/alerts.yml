@@ -100,6 +100,17 @@ groups:
         annotations:
           summary: "At least a quarter of the records of {{ $labels.queue }} fail for good"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
+      # The age is NaN while the table cannot be read.
+      - alert: QueueOutboxBehind
+        expr: |
+          group by (job) (kafka_queue_outbox_oldest_age_seconds unless kafka_queue_outbox_oldest_age_seconds <= 60)
+          unless on () max_over_time(queue:cause{cause=~"broker"}[5m])
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "Committed records of {{ $labels.job }} wait in its outbox"
+          runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/outbox.md#operate-it
       - alert: QueueStuck
         expr: |
           max by (queue) (queue:cause{cause="stuck"})
@@ -157,7 +168,7 @@ groups:
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/broker-load.md
       - alert: QueueFinding
         expr: |
-          sum by (queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained|records_failing"}) > 0
+          sum by (queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained|records_failing|outbox_behind"}) > 0
           unless on (queue) max_over_time(queue:cause{cause=~"broker"}[5m])
         for: 10m
         labels:

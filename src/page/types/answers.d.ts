@@ -34,6 +34,8 @@ interface QueueSummary {
   all: { verdict: Verdict; instances: number; complete: boolean; age: string; load: Load; deadLetters: Maybe<number>; problem: Maybe<string> };
 }
 
+interface Outbox { due: Maybe<number>; oldestSeconds: Maybe<number>; refused: Maybe<number>; scheduled: Maybe<number>; behind: boolean; text: string }
+
 interface Command { target: string; until: Maybe<string>; by: string; reason: string }
 
 interface Limit { setting: string; lane: string; configured: Maybe<string>; value: Maybe<string>; change: Maybe<Command> }
@@ -99,7 +101,7 @@ interface Letter {
 
 interface Planned {
   planId: string; deletes: boolean; confirm: Maybe<string>;
-  plan: { complete: boolean; scanned: number; toScan: number; matched: number; old: number; toMove: number; notDeleted: number; skipped: Record<string, number>; obstacles: Record<string, string> };
+  plan: { complete: boolean; scanned: number; toScan: number; matched: number; old: number; unseenByListener: number; toMove: number; notDeleted: number; skipped: Record<string, number>; obstacles: Record<string, string> };
 }
 
 interface Job {

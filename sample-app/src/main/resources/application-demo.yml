@@ -10,6 +10,10 @@ demo:
   tick: 1s
   patience: 30s
 
+# --orders
+shop:
+  time-to-cancel: 8s
+
 # --outage
 outage:
   rate: 100

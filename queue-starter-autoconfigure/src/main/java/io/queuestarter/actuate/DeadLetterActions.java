@@ -321,7 +321,7 @@ public final class DeadLetterActions {
 					(request.action() != JobAction.PURGE) ? request.target().toString() : null, request.isPurgeOfAll(),
 					new Counts(plan.matched(), plan.toMove(), plan.notDeleted(), plan.scanned(), plan.toScan(),
 							plan.complete(), plan.perException(), plan.perTarget(), plan.old(), plan.skipped(),
-							plan.estimated(), plan.obstacles()),
+							plan.estimated(), plan.obstacles(), plan.unseenByListener()),
 					id, expires, confirm);
 		}
 
@@ -345,10 +345,12 @@ public final class DeadLetterActions {
 	 * @param skipped matching dead letters that would stay, by reason
 	 * @param estimated duration at the requested rate, or {@code null} without a rate
 	 * @param obstacles what prevents records from being deleted, by partition
+	 * @param unseenByListener letters that a purge of all would delete before the
+	 * dead-letter listener has finished them
 	 */
 	public record Counts(long matched, long toMove, long notDeleted, long scanned, long toScan, boolean complete,
 			Map<String, Long> perException, Map<String, Long> perTarget, long old, Map<String, Long> skipped,
-			@Nullable Duration estimated, Map<String, String> obstacles) {
+			@Nullable Duration estimated, Map<String, String> obstacles, long unseenByListener) {
 
 	}
 

@@ -16,6 +16,8 @@ import org.springframework.lang.Nullable;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.topics.GroupPartition;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.spring.outbox.OutboxStatus;
+import io.queuestarter.internal.spring.outbox.OutboxWatch;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.report.Group;
@@ -47,6 +49,8 @@ public class QueuesEndpoint {
 
 	private final Reports reports;
 
+	private final @Nullable OutboxWatch outbox;
+
 	/**
 	 * Creates the endpoint.
 	 * @param queues the queues
@@ -55,9 +59,11 @@ public class QueuesEndpoint {
 	 * @param audit publishes audit events
 	 * @param access who may see keys and payloads
 	 * @param reports the reports of all instances
+	 * @param outbox has the state of the outbox, or {@code null} without one
 	 */
 	public QueuesEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
-			PayloadAccess access, Reports reports) {
+			PayloadAccess access, Reports reports, @Nullable OutboxWatch outbox) {
+		this.outbox = outbox;
 		this.reports = reports;
 		this.queues = queues;
 		this.doctor = doctor;
@@ -75,9 +81,8 @@ public class QueuesEndpoint {
 		List<Queue> all = List.copyOf(this.queues.all());
 		List<Group> groups = this.reports.of(all);
 		return new QueueList(INSTANCE, "instance",
-				IntStream.range(0, all.size())
-					.mapToObj((index) -> summary(all.get(index), groups.get(index)))
-					.toList());
+				IntStream.range(0, all.size()).mapToObj((index) -> summary(all.get(index), groups.get(index))).toList(),
+				(this.outbox != null) ? this.outbox.status() : null);
 	}
 
 	/**
@@ -187,8 +192,9 @@ public class QueuesEndpoint {
 	 * @param scope always {@code instance}: except for {@code all}, the data covers this
 	 * instance only
 	 * @param queues the queues
+	 * @param outbox the outbox of the service, or {@code null} without one
 	 */
-	public record QueueList(String instance, String scope, List<QueueSummary> queues) {
+	public record QueueList(String instance, String scope, List<QueueSummary> queues, @Nullable OutboxStatus outbox) {
 
 	}
 

@@ -13,6 +13,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ReflectionUtils;
 
+import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueLaneListener;
 import io.queuestarter.QueueListener;
 
@@ -35,15 +36,16 @@ final class EagerQueueListeners implements BeanFactoryPostProcessor {
 	}
 
 	static boolean hasQueue(@Nullable Class<?> type) {
-		if (type == null
-				|| !AnnotationUtils.isCandidateClass(type, List.of(QueueListener.class, QueueLaneListener.class))) {
+		if (type == null || !AnnotationUtils.isCandidateClass(type,
+				List.of(QueueListener.class, QueueLaneListener.class, QueueDeadLetterListener.class))) {
 			return false;
 		}
 		try {
 			return AnnotatedElementUtils.hasAnnotation(type, QueueListener.class)
 					|| Arrays.stream(ReflectionUtils.getUniqueDeclaredMethods(type))
 						.anyMatch((method) -> AnnotatedElementUtils.hasAnnotation(method, QueueListener.class)
-								|| AnnotatedElementUtils.hasAnnotation(method, QueueLaneListener.class));
+								|| AnnotatedElementUtils.hasAnnotation(method, QueueLaneListener.class)
+								|| AnnotatedElementUtils.hasAnnotation(method, QueueDeadLetterListener.class));
 		}
 		catch (IllegalStateException | LinkageError ex) {
 			LOGGER.debug("{} stays lazy, because one of its methods uses a missing class", type, ex);

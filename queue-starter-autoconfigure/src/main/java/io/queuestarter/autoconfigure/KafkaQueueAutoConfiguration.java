@@ -14,6 +14,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Fallback;
@@ -51,6 +52,7 @@ import io.queuestarter.internal.spring.compat.DeprecatedAttributes;
 import io.queuestarter.internal.spring.compat.DeprecatedKeys;
 import io.queuestarter.internal.spring.compat.DeprecatedSettings;
 import io.queuestarter.internal.spring.compat.Deprecations;
+import io.queuestarter.internal.spring.letters.DeadLetterListeners;
 import io.queuestarter.internal.spring.listener.Expressions;
 import io.queuestarter.internal.spring.listener.QueueDefinitions;
 import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
@@ -247,6 +249,13 @@ public final class KafkaQueueAutoConfiguration {
 		tasks.startControl(queues, renewal);
 		tasks.startView(doctor, deadLetters, reports);
 		return tasks;
+	}
+
+	/** Comes before the check of the properties, which must know its queues. */
+	@Bean
+	DeadLetterListeners queueStarterDeadLetterListeners(ConfigurableApplicationContext context,
+			QueueDefinitions definitions, Expressions expressions) {
+		return new DeadLetterListeners(context, definitions, expressions);
 	}
 
 	@Bean

@@ -32,6 +32,7 @@ import io.queuestarter.setting.QueueProperties;
  * @param doctor Health checks of queues.
  * @param dlq Access to dead letters, and limits for searching and merging them.
  * @param inbox Table of processed records, for queues with an inbox.
+ * @param outbox Table of records that are sent with a transaction.
  * @param metrics Sampling and names of meters.
  * @param mdc Logging context of handlers.
  * @param propagation Headers of records sent by handlers.
@@ -41,7 +42,7 @@ import io.queuestarter.setting.QueueProperties;
 public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @DefaultValue List<String> adopt,
 		@NestedConfigurationProperty @Nullable QueueProperties defaults,
 		@Nullable Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
-		@DefaultValue Inbox inbox, @DefaultValue Metrics metrics, @DefaultValue Mdc mdc,
+		@DefaultValue Inbox inbox, @DefaultValue Outbox outbox, @DefaultValue Metrics metrics, @DefaultValue Mdc mdc,
 		@DefaultValue Propagation propagation, @NestedConfigurationProperty @DefaultValue Compatibility compatibility) {
 
 	@Nullable QueueProperties listener(String id) {
@@ -187,6 +188,28 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Defau
 			require(!this.retention.isNegative() && !this.retention.isZero(), "inbox.retention", this.retention,
 					"Set a duration above 0.");
 			return this.retention;
+		}
+
+	}
+
+	/**
+	 * Table of records that are sent with a transaction.
+	 *
+	 * @param enabled Whether the QueueOutbox bean exists, and this instance sends its
+	 * rows.
+	 * @param initializeSchema When to create the table 'kafka_queue_outbox'. With
+	 * 'embedded', only in an in-memory database.
+	 * @param service Name that keeps this service's rows apart from others in the table;
+	 * by default 'spring.application.name'. Rows under an earlier name are not sent.
+	 */
+	public record Outbox(@DefaultValue("false") boolean enabled,
+			@DefaultValue("embedded") InitializeSchema initializeSchema, @Nullable String service) {
+
+		String validService(String application) {
+			String name = ((this.service != null) ? this.service : application).strip();
+			require(!name.isEmpty() && name.length() <= 100, "outbox.service", "'" + name + "'",
+					"Set a name of 1 to 100 characters.");
+			return name;
 		}
 
 	}

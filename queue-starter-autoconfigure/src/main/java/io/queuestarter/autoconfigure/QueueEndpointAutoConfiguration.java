@@ -34,6 +34,7 @@ import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
 import io.queuestarter.internal.control.jobs.plan.Planner;
 import io.queuestarter.internal.spring.compat.HealthDetails;
+import io.queuestarter.internal.spring.outbox.OutboxWatch;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.QueuesHealth;
@@ -58,8 +59,9 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnMissingBean
 	@ConditionalOnAvailableEndpoint
 	QueuesEndpoint queueStarterEndpoint(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, QueueAudit audit,
-			PayloadAccess access, Reports reports) {
-		return new QueuesEndpoint(queues, doctor, deadLetters, audit, access, reports);
+			PayloadAccess access, Reports reports, ObjectProvider<OutboxWatch> outboxes) {
+
+		return new QueuesEndpoint(queues, doctor, deadLetters, audit, access, reports, outboxes.getIfAvailable());
 	}
 
 	@Bean

@@ -102,7 +102,7 @@ public final class QueueInboxAutoConfiguration {
 	 * Managers for JTA work with every database. Others unwrap a
 	 * {@code TransactionAwareDataSourceProxy}.
 	 */
-	private static boolean isFor(DataSource database, PlatformTransactionManager manager) {
+	static boolean isFor(DataSource database, PlatformTransactionManager manager) {
 		if (!PropertyAccessorFactory.forBeanPropertyAccess(manager).isReadableProperty("dataSource")) {
 			return manager instanceof JtaTransactionManager;
 		}
@@ -133,13 +133,15 @@ public final class QueueInboxAutoConfiguration {
 				throw new QueueConfigurationException("An inbox needs one DataSource, but there are several.",
 						"Mark one as @Primary, or define a QueueInbox bean.");
 			}
-			new InboxTable(database).prepare((script) -> {
-				DatabaseInitializationSettings settings = new DatabaseInitializationSettings();
-				settings.setSchemaLocations(List.of("classpath:" + script));
-				settings.setMode(DatabaseInitializationMode.valueOf(properties.inbox().initializeSchema().name()));
-				new DataSourceScriptDatabaseInitializer(database, settings).initializeDatabase();
-			});
+			new InboxTable(database).prepare((script) -> run(script, database, properties.inbox().initializeSchema()));
 			return new JdbcInbox(database);
+		}
+
+		static void run(String script, DataSource database, KafkaQueueProperties.InitializeSchema when) {
+			DatabaseInitializationSettings settings = new DatabaseInitializationSettings();
+			settings.setSchemaLocations(List.of("classpath:" + script));
+			settings.setMode(DatabaseInitializationMode.valueOf(when.name()));
+			new DataSourceScriptDatabaseInitializer(database, settings).initializeDatabase();
 		}
 
 		@Bean

@@ -36,7 +36,8 @@ final class QueueRuntimeHints implements RuntimeHintsRegistrar {
 			.registerPattern("io/queuestarter/actuate/ui/*")
 			.registerPattern("META-INF/resources/webjars/uplot/**")
 			.registerPattern("META-INF/maven/org.webjars.npm/uplot/pom.properties")
-			.registerPattern("io/queuestarter/inbox/*.sql");
+			.registerPattern("io/queuestarter/inbox/*.sql")
+			.registerPattern("io/queuestarter/outbox/*.sql");
 		hints.proxies()
 			.registerJdkProxy(Consumer.class)
 			.registerJdkProxy(Producer.class)

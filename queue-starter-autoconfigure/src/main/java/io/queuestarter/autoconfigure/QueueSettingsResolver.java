@@ -86,8 +86,15 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 			.orElse(definition.id());
 		SettingLookup lookup = new SettingLookup(definition, entry, this.properties, this.environment, this.resolver);
 		refuseBatchOfOne(lookup, definition);
+		LetterQueueSettings letters = lookup.letters();
+		if (letters != null) {
+			letters.refuseFixedKeys(lookup);
+		}
 		QueueSettings queue = settings(lookup, definition, definition.id(), lookup.origins());
 		checkQueue(lookup, queue);
+		if (letters != null) {
+			return letters.withLanes(queue);
+		}
 		QueueSettings resolved = queue.with(new LaneResolver(lookup, queue).resolve((name, lane) -> {
 			SettingLookup own = lookup.lane(name, lane);
 			refuseSettingsOfQueue(own);
@@ -141,7 +148,8 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		return new QueueSettings(definition.id(), values, lookup.laneThatSets("dispatch.rate."),
 				new OutageSettings(breaker, values.circuitBreaker().keyHeader(),
 						values.retry().rule() == QueueProperties.RetryRule.QUEUE),
-				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins, adopted);
+				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins, adopted,
+				definition.lettersOf() != null);
 	}
 
 	private static QueueSettings.@Nullable Adopted readRule(SettingLookup lookup) {
@@ -236,6 +244,9 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		boolean holdsConnection = !lookup.get("inbox", String.class).equals("none") || definition.isTransactional();
 		int connections = (holdsConnection && !definition.takesBatch()) ? this.pool.size() : Integer.MAX_VALUE;
 		String key = "dispatch.max-in-flight";
+		if (definition.lettersOf() != null) {
+			lookup.lowerDefault(key, LetterQueueSettings.slots(connections), "default for dead-letter listeners");
+		}
 		// One is left for handlers that need a second connection.
 		lookup.lowerDefault(key, Math.max(1, connections - 1), "size of the connection pool");
 		int slots = lookup.get(key, Integer.class);

@@ -224,6 +224,10 @@ final class SettingLookup {
 		return (listener != null) ? new AdoptedSettings(listener, this) : null;
 	}
 
+	@Nullable LetterQueueSettings letters() {
+		return (this.definition.lettersOf() != null) ? new LetterQueueSettings(this.definition.lettersOf()) : null;
+	}
+
 	/** Whether a key is set in {@code kafka-queue.listeners}. */
 	boolean isUnderId(String key) {
 		return keyOf(key).valueIn(this.laneProperties) != null || keyOf(key).valueIn(own()) != null;
@@ -236,6 +240,11 @@ final class SettingLookup {
 	}
 
 	private @Nullable Object set(Level level, SettingKey setting) {
+		LetterQueueSettings letters = letters();
+		if (letters != null && level.compareTo(Level.ANNOTATION) >= 0) {
+			return (level != Level.DEFAULTS) ? letters.valueOf(setting.name())
+					: LetterQueueSettings.inherits(setting.name()) ? setting.valueIn(this.properties.defaults()) : null;
+		}
 		AdoptedSettings adopted = adopted();
 		return switch (level) {
 			case LANE -> setting.valueIn(this.laneProperties);
@@ -251,7 +260,8 @@ final class SettingLookup {
 			case LANE -> source(laneName(setting.name()));
 			case QUEUE -> source(own(setting.name()));
 			case ANNOTATION -> (adopted() != null) ? "the adopted @KafkaListener on " + this.definition.methodName()
-					: placeOf(setting.definition().attribute());
+					: (letters() != null) ? "@QueueDeadLetterListener on " + this.definition.methodName()
+							: placeOf(setting.definition().attribute());
 			case DEFAULTS -> source(PREFIX.append("defaults").append(setting.name()));
 		};
 	}

@@ -21,6 +21,8 @@ final class AttemptJournal implements AttemptObserver {
 	/** Read and written under this object's lock. */
 	private final Map<String, List<AttemptOutcome>> outcomes = new HashMap<>();
 
+	private volatile @Nullable Attempt entered;
+
 	@Override
 	public Observed begin(String queue, String group, Attempt attempt) {
 		// A scheduled or moved record runs as a copy in another topic.
@@ -30,12 +32,12 @@ final class AttemptJournal implements AttemptObserver {
 
 			@Override
 			public void enter() {
-				// Only the end counts.
+				AttemptJournal.this.entered = attempt;
 			}
 
 			@Override
 			public void leave() {
-				// Only the end counts.
+				AttemptJournal.this.entered = null;
 			}
 
 			@Override
@@ -54,6 +56,13 @@ final class AttemptJournal implements AttemptObserver {
 
 	private static String key(TopicPartition partition, long offset) {
 		return partition + "@" + offset;
+	}
+
+	/**
+	 * The attempt whose handler runs, if one thread runs all. Batches are not observed.
+	 */
+	@Nullable Attempt running() {
+		return this.entered;
 	}
 
 }

@@ -4,27 +4,19 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
-import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.MockConsumer;
-import org.apache.kafka.clients.consumer.OffsetResetStrategy;
 import org.apache.kafka.clients.producer.MockProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Cluster;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Headers;
-import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -35,9 +27,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.support.GenericApplicationContext;
 
+import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.control.Queues;
-import io.queuestarter.internal.engine.consumer.IntakeListener;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.queue.Directives;
@@ -45,11 +37,13 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
-import io.queuestarter.internal.engine.waiting.Readers;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
 import io.queuestarter.internal.spring.listener.QueueSettingsSource;
+import io.queuestarter.internal.spring.outbox.Outbox;
+import io.queuestarter.internal.spring.send.LaneHeaders;
 import io.queuestarter.internal.spring.send.Payloads;
+import io.queuestarter.setting.QueueProperties;
 
 /**
  * Runs the queues of some beans without a broker, on the thread of the test. Time stands
@@ -82,24 +76,43 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private final TestBed bed = new SimulatedBed();
 
-	private final Map<String, Running> running = new HashMap<>();
+	private final Map<String, SimulatedConsumer> running = new HashMap<>();
 
 	private final ConfigurableApplicationContext context;
 
 	private final Payloads payloads;
 
+	private final SimulatedRows rows = new SimulatedRows(this.clock, this.journal);
+
+	private final SimulatedOutbox outbox;
+
+	/** Number of dead letters that their listeners have been given. */
+	private int forwarded;
+
 	private QueueSimulator(Object... beans) {
+		this.outbox = Stream.of(beans)
+			.filter(SimulatedOutbox.class::isInstance)
+			.map(SimulatedOutbox.class::cast)
+			.findFirst()
+			.orElseGet(SimulatedOutbox::new);
 		this.context = new SpringApplicationBuilder(Basics.class).web(WebApplicationType.NONE)
 			.lazyInitialization(true)
 			.properties("spring.main.banner-mode=off", "spring.main.log-startup-info=false")
 			.initializers((created) -> register((GenericApplicationContext) created, beans))
 			.run();
 		this.payloads = new Payloads(this.context.getBeanProvider(JsonPayloads.class).getIfUnique(), true);
+		KafkaQueueProperties properties = this.context.getBean(KafkaQueueProperties.class);
+		QueueProperties defaults = properties.defaults();
+		this.outbox.connect(new Outbox(this.rows, this.payloads,
+				new LaneHeaders(this.context.getBean(Queues.class), (defaults != null) ? defaults.lanes() : null),
+				properties.propagation().enabled(), (record) -> {
+				}, Long.MAX_VALUE));
 	}
 
 	/**
 	 * Starts the queues of some beans.
-	 * @param beans objects with {@code @QueueListener} methods
+	 * @param beans objects with {@code @QueueListener} or
+	 * {@code @QueueDeadLetterListener} methods, and any {@link SimulatedOutbox}
 	 * @return a simulator of their queues
 	 */
 	public static QueueSimulator of(Object... beans) {
@@ -146,8 +159,8 @@ public final class QueueSimulator implements AutoCloseable {
 	 * @return the record
 	 */
 	public TestRecord send(String queue, @Nullable String key, Object payload) {
-		Running target = this.running.computeIfAbsent(queue, this::start);
-		return send(target, QueueTester.recordOf(this.payloads, target.partition.topic(), key, payload));
+		SimulatedConsumer target = this.running.computeIfAbsent(queue, this::start);
+		return send(target, QueueTester.recordOf(this.payloads, target.firstPartition().topic(), key, payload));
 	}
 
 	/**
@@ -167,10 +180,10 @@ public final class QueueSimulator implements AutoCloseable {
 		return send(this.running.computeIfAbsent(queue.id(), this::start), record);
 	}
 
-	private TestRecord send(Running target, ProducerRecord<byte[], byte[]> record) {
+	private TestRecord send(SimulatedConsumer target, ProducerRecord<byte[], byte[]> record) {
 		long offset = target.send(record);
 		settle();
-		return new TestRecord(this.bed, target.partition, offset);
+		return new TestRecord(this.bed, target.firstPartition(), offset);
 	}
 
 	/**
@@ -181,14 +194,14 @@ public final class QueueSimulator implements AutoCloseable {
 		return this.clock.now();
 	}
 
-	private Running start(String id) {
+	private SimulatedConsumer start(String id) {
 		Queue queue = this.context.getBean(Queues.class)
 			.find(id)
 			.orElseThrow(() -> new IllegalArgumentException("There is no queue '" + id + "'; the ids are "
 					+ this.context.getBean(Queues.class).all().stream().map(Queue::id).toList()));
 		queue.follow(Directives.NONE);
 		queue.starting();
-		return new Running(queue, this.clock);
+		return new SimulatedConsumer(queue, this.clock);
 	}
 
 	/**
@@ -197,6 +210,7 @@ public final class QueueSimulator implements AutoCloseable {
 	 * @param duration how far to move it
 	 */
 	public void advance(Duration duration) {
+		settle();
 		Duration left = duration;
 		while (left.compareTo(Duration.ZERO) > 0) {
 			Duration step = (left.compareTo(STEP) < 0) ? left : STEP;
@@ -210,7 +224,7 @@ public final class QueueSimulator implements AutoCloseable {
 	private void settle() {
 		boolean goesOn = true;
 		while (goesOn) {
-			this.running.values().forEach(Running::poll);
+			this.running.values().forEach(SimulatedConsumer::poll);
 			this.timer.runDue();
 			goesOn = !this.workers.isEmpty();
 			while (!this.workers.isEmpty()) {
@@ -218,6 +232,30 @@ public final class QueueSimulator implements AutoCloseable {
 			}
 			// Observers of attempts that timed out run in this pool.
 			ForkJoinPool.commonPool().awaitQuiescence(1, TimeUnit.SECONDS);
+			goesOn |= forward();
+		}
+	}
+
+	/**
+	 * Gives due rows to their queues, and new dead letters to their listeners. Returns
+	 * whether there were any.
+	 */
+	private boolean forward() {
+		List<ProducerRecord<byte[], byte[]>> due = this.rows.takeDue();
+		due.forEach(this.outbox::left);
+		due.forEach((record) -> forward(record, (queue) -> true));
+		List<ProducerRecord<byte[], byte[]>> written = this.deadLetters.history();
+		List<ProducerRecord<byte[], byte[]>> letters = written.subList(this.forwarded, written.size());
+		this.forwarded = written.size();
+		letters.forEach((letter) -> forward(letter, (queue) -> queue.settings().readsLetters()));
+		return !due.isEmpty() || !letters.isEmpty();
+	}
+
+	private void forward(ProducerRecord<byte[], byte[]> record, Predicate<Queue> readers) {
+		for (Queue queue : this.context.getBean(Queues.class).all()) {
+			if (readers.test(queue) && queue.topics().subscription().contains(record.topic())) {
+				this.running.computeIfAbsent(queue.id(), this::start).send(record);
+			}
 		}
 	}
 
@@ -244,68 +282,6 @@ public final class QueueSimulator implements AutoCloseable {
 			while (!condition.getAsBoolean() && waited.compareTo(PATIENCE) < 0) {
 				advance(STEP);
 				waited = waited.plus(STEP);
-			}
-		}
-
-	}
-
-	/** A queue with one partition of its first topic. */
-	private static final class Running {
-
-		private final TopicPartition partition;
-
-		/** The other constructor requires Kafka 4. */
-		@SuppressWarnings("deprecation")
-		private final MockConsumer<byte[], byte[]> kafka = new MockConsumer<>(OffsetResetStrategy.EARLIEST);
-
-		private final Consumer<byte[], byte[]> consumer;
-
-		private final IntakeListener listener = new IntakeListener();
-
-		private final TimeSource clock;
-
-		private long next;
-
-		Running(Queue queue, TimeSource clock) {
-			this.clock = clock;
-			this.partition = new TopicPartition(queue.topics().subscription().get(0), 0);
-			this.consumer = queue.gate(this.kafka, Readers.NONE, false);
-			this.consumer.subscribe(List.of(this.partition.topic()), new ConsumerRebalanceListener() {
-
-				@Override
-				public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-					// Does not happen here.
-				}
-
-				@Override
-				public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-					// The queue's consumer has taken note.
-				}
-
-			});
-			this.kafka.rebalance(List.of(this.partition));
-			this.kafka.updateBeginningOffsets(Map.of(this.partition, 0L));
-		}
-
-		long send(ProducerRecord<byte[], byte[]> record) {
-			this.kafka.addRecord(new ConsumerRecord<>(this.partition.topic(), 0, this.next,
-					this.clock.now().toEpochMilli(), TimestampType.CREATE_TIME, sizeOf(record.key()),
-					sizeOf(record.value()), record.key(), record.value(), record.headers(), Optional.empty()));
-			return this.next++;
-		}
-
-		private static int sizeOf(byte @Nullable [] bytes) {
-			return (bytes != null) ? bytes.length : -1;
-		}
-
-		void poll() {
-			ConsumerRecords<byte[], byte[]> polled = this.consumer.poll(Duration.ZERO);
-			if (!polled.isEmpty()) {
-				this.listener.onMessage(polled, null, this.consumer);
-				// The first record waits for a commit: one poll sends it, and the next
-				// goes on.
-				poll();
-				poll();
 			}
 		}
 

@@ -31,6 +31,7 @@ import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.spring.outbox.OutboxWatch;
 import io.queuestarter.internal.spring.send.Payloads;
 
 /**
@@ -48,11 +49,15 @@ public final class QueueTester implements AutoCloseable {
 
 	private final TestBed bed;
 
+	private final @Nullable OutboxWatch outbox;
+
 	private final CopyProducers producers;
 
 	private final Consumer<byte[], byte[]> consumer;
 
-	QueueTester(Queues queues, QueueRuntime runtime, Payloads payloads, AttemptJournal journal) {
+	QueueTester(Queues queues, QueueRuntime runtime, Payloads payloads, AttemptJournal journal,
+			@Nullable OutboxWatch outbox) {
+		this.outbox = outbox;
 		this.queues = queues;
 		this.payloads = payloads;
 		KafkaCluster cluster = runtime.clusters().of(Map.of());
@@ -122,6 +127,40 @@ public final class QueueTester implements AutoCloseable {
 		catch (ExecutionException | TimeoutException ex) {
 			throw new IllegalStateException("Could not send to '" + record.topic() + "'", ex);
 		}
+	}
+
+	/**
+	 * Waits until the outbox has sent its due records, and all queues and dead-letter
+	 * listeners have finished theirs. Scheduled records do not count.
+	 * @throws AssertionError if work is left after 30 seconds
+	 */
+	public void awaitIdle() {
+		RemainingWork work = new RemainingWork(this.queues, () -> (this.outbox != null) ? this.outbox.countDue() : 0,
+				this.consumer);
+		List<String> left = new ArrayList<>();
+		this.bed.await(() -> {
+			left.clear();
+			synchronized (this.bed) {
+				return !left.addAll(work.find());
+			}
+		});
+		if (!left.isEmpty()) {
+			throw new AssertionError("The application is not idle: " + String.join("; ", left));
+		}
+	}
+
+	/**
+	 * Brings the time of the outbox's scheduled records forward, and
+	 * {@linkplain #awaitIdle waits} for those that become due.
+	 * @param duration by how much
+	 */
+	public void advanceOutbox(Duration duration) {
+		if (this.outbox == null) {
+			throw new IllegalStateException("The application has no outbox; set kafka-queue.outbox.enabled to true");
+		}
+		awaitIdle();
+		this.outbox.table().advance(duration);
+		awaitIdle();
 	}
 
 	@Override
@@ -200,8 +239,9 @@ public final class QueueTester implements AutoCloseable {
 
 		@Bean
 		QueueTester queueTester(Queues queues, QueueRuntime runtime, ObjectProvider<JsonPayloads> json,
-				AttemptJournal journal) {
-			return new QueueTester(queues, runtime, new Payloads(json.getIfUnique(), true), journal);
+				AttemptJournal journal, ObjectProvider<OutboxWatch> outboxes) {
+			return new QueueTester(queues, runtime, new Payloads(json.getIfUnique(), true), journal,
+					outboxes.getIfAvailable());
 		}
 
 	}

@@ -47,6 +47,7 @@ final class Examples {
 			import org.apache.kafka.clients.consumer.ConsumerRecord;
 			import org.apache.kafka.clients.producer.ProducerRecord;
 			import org.apache.kafka.common.header.Header;
+			import org.jspecify.annotations.Nullable;
 			import org.junit.jupiter.api.Test;
 			import org.springframework.beans.factory.annotation.Autowired;
 			import org.springframework.boot.ApplicationRunner;

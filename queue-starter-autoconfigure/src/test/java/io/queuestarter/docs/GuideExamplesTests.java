@@ -28,6 +28,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.web.client.RestClient;
 
 import io.queuestarter.QueueConfigurationException;
@@ -36,6 +37,7 @@ import io.queuestarter.docs.Examples.Example;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
+import io.queuestarter.internal.spring.outbox.OutboxWatch;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
@@ -122,11 +124,23 @@ class GuideExamplesTests {
 			builder.with("kafka-queue.defaults.lanes.header", "tenancy")
 				.with("kafka-queue.defaults.lanes.named.test.values", "test");
 		}
-		try (QueueApp app = builder.start()) {
+		boolean hasOutbox = example.code().contains("this.outbox");
+		try (QueueApp app = builder.with("kafka-queue.outbox.enabled", hasOutbox).start()) {
+			if (hasOutbox) {
+				Stream.of(types[0].getDeclaredMethods()).forEach((method) -> {
+					ReflectionUtils.makeAccessible(method);
+					ReflectionUtils.invokeMethod(method, app.bean(types[0]), new Shop.Trip("amex", 100));
+				});
+				QueueApp.eventually().until(() -> app.bean(OutboxWatch.class).countDue() == 0);
+			}
 			if (example.isStatements()) {
 				((Runnable) app.bean(types[0])).run();
 			}
-			app.bean(Queues.class).all().forEach((queue) -> requireProcessed(queue, app.bean(QueueTemplate.class)));
+			app.bean(Queues.class)
+				.all()
+				.stream()
+				.filter((queue) -> !queue.settings().readsLetters())
+				.forEach((queue) -> requireProcessed(queue, app.bean(QueueTemplate.class)));
 		}
 	}
 
@@ -162,8 +176,7 @@ class GuideExamplesTests {
 			JdbcClient db = JdbcClient.create(database);
 			Stream
 				.of("account (id text, card text, balance numeric)",
-						"charge (trip_id varchar primary key, amount numeric)",
-						"outbox (topic text, record_key text, payload text)")
+						"charge (trip_id varchar primary key, amount numeric)")
 				.forEach((table) -> db.sql("create table if not exists " + table).update());
 			return db;
 		}

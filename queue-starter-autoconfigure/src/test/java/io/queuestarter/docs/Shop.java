@@ -14,6 +14,7 @@ import org.springframework.util.Assert;
 import org.springframework.web.client.RestClient;
 
 import io.queuestarter.QueueListener;
+import io.queuestarter.QueueOutbox;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueTemplate;
 import io.queuestarter.testkit.KafkaBasics;
@@ -42,11 +43,12 @@ public abstract class Shop {
 	@Autowired
 	protected QueueTemplate queues;
 
+	@Autowired(required = false)
+	protected QueueOutbox outbox;
+
 	protected ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>("trips", 0, 0, null, null);
 
 	protected Trip trip = new Trip("visa", 2500);
-
-	protected String json = "{}";
 
 	/** A charge that is due. */
 	public record Trip(String card, int cents) {
@@ -78,6 +80,8 @@ public abstract class Shop {
 	public interface Accounts {
 
 		Map<Integer, Exception> book(List<Trip> trips);
+
+		void markFailed(String trip, String reason);
 
 	}
 

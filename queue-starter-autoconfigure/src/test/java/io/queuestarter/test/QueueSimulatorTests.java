@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 import org.springframework.messaging.MessageHeaders;
 
@@ -132,6 +133,21 @@ class QueueSimulatorTests {
 			queue.send("headers-first", "visa").awaitProcessed();
 
 			assertThat(handler.cards).containsExactly("visa");
+		}
+	}
+
+	@Test
+	void outboxAndDeadLetterListenerRunWithoutADatabase() {
+		SimulatedOutbox outbox = new SimulatedOutbox();
+		Orders orders = new Orders(outbox);
+		try (QueueSimulator queues = QueueSimulator.of(outbox, orders)) {
+			orders.place("good", "declined");
+			queues.advance(Duration.ZERO);
+			assertThat(orders.events).containsExactlyInAnyOrder("charged good", "failed declined: No funds");
+
+			queues.advance(Orders.LIFE);
+			assertThat(orders.events).hasSize(3).endsWith("expired declined");
+			assertThat(outbox.sent()).map(ProducerRecord::topic).containsExactly("charges", "charges", "expiries");
 		}
 	}
 

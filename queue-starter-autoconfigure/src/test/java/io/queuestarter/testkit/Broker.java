@@ -291,8 +291,13 @@ public final class Broker {
 
 	/** All records of a topic, up to its end at the time of the call. */
 	public static List<ConsumerRecord<byte[], byte[]>> records(String topic) {
+		return records(bootstrap(), topic);
+	}
+
+	/** The same on another broker. */
+	public static List<ConsumerRecord<byte[], byte[]>> records(String bootstrap, String topic) {
 		Map<String, Object> config = new HashMap<>();
-		config.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap());
+		config.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap);
 		// A consumer that closes waits for its last fetch.
 		config.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 10);
 		try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(),

@@ -1,5 +1,6 @@
 /**
- * Example service with a queue. Copy from here; the demos are in {@code demo}.
+ * Example service that takes orders from the commit to their charge or failure. Copy from
+ * here; the demos are in {@code demo}.
  */
 @NullMarked
 package io.queuestarter.sample;

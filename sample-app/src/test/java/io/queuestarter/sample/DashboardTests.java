@@ -18,6 +18,9 @@ import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.test.context.EmbeddedKafka;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 
+import io.queuestarter.sample.trips.PaymentProvider;
+import io.queuestarter.sample.trips.Trip;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**

@@ -1,10 +1,10 @@
 // All queues, those that need attention first.
 
 import { bar, h, link, quiet, show, table } from './dom.js';
-import { keyForm, missing, verdict } from './parts.js';
+import { keyForm, missing, signed, verdict } from './parts.js';
 import { contentRights } from './rights.js';
 import { summaries } from './summaries.js';
-import { number, seconds, some, upTo } from './words.js';
+import { duration, number, seconds, some, upTo } from './words.js';
 
 const ORDER = ['BAD', 'UNKNOWN', 'WAITING', 'GOOD'];
 
@@ -15,6 +15,14 @@ function row({ id, all }) {
     [bar(`${inFlight} of ${limit} running`, [['busy', inFlight], ['rest', limit - inFlight]]), quiet(`${number(inFlight)} of ${number(limit)}`)],
     h('a', { href: link('scheduled', id), id: 'scheduled-' + id }, number(scheduled)),
     h('a', { href: link('letters', id), id: 'letters-' + id }, typeof all.deadLetters === 'number' ? number(all.deadLetters) : 'show'), number(all.instances)];
+}
+
+/** @param {Outbox} outbox */
+function outboxTable({ due, oldestSeconds, refused, scheduled, behind, text }) {
+  const count = (/** @type {Maybe<number>} */ rows) => typeof rows === 'number' ? number(rows) : 'unknown';
+  const calm = typeof due === 'number' ? 'GOOD' : 'UNKNOWN';
+  return h('div', { id: 'outbox' }, table('Outbox', ['Outbox', '#Due', '#Oldest', '#Refused', '#Scheduled'],
+    [[signed(behind ? 'BAD' : refused ? 'WAITING' : calm, text), count(due), Boolean(due) && duration(`PT${oldestSeconds}S`), count(refused), count(scheduled)]]));
 }
 
 /**
@@ -38,11 +46,11 @@ export function overview() {
   /** @type {Promise<void> | undefined} */
   let offered;
   return { content: [top, body], update: async () => {
-    const { queues } = await summaries();
+    const { queues, outbox } = await summaries();
     offered ??= queues[0] && offerSearch(queues[0].id, top);
     const sorted = [...queues].sort((one, other) => ORDER.indexOf(one.all.verdict.level) - ORDER.indexOf(other.all.verdict.level));
     const [oldest] = queues.map((queue) => queue.all.age).sort((one, other) => seconds(other) - seconds(one));
-    show(body, missing(queues.find((queue) => queue.all.problem)?.all.problem),
+    show(body, missing(queues.find((queue) => queue.all.problem)?.all.problem), outbox && outboxTable(outbox),
       table('Queues', ['Queue', 'State', '#Per second', '#Backlog', 'Running', '#Scheduled', '#Dead letters', '#Instances'], sorted.map(row), 'This application has no queues.'),
       oldest && quiet(`${some(queues.length, 'queue')}. ${upTo(oldest)}`));
   } };

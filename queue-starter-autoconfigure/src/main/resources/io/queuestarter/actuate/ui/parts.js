@@ -8,6 +8,16 @@ import { duration, time, waits } from './words.js';
 const LEVELS = { GOOD: ['good', '✓'], WAITING: ['wait', '…'], UNKNOWN: ['unknown', '?'], BAD: ['bad', '!'] };
 
 /**
+ * @param {Verdict['level']} level
+ * @param {Content} text
+ * @param {boolean} isLarge
+ */
+export function signed(level, text, isLarge = false) {
+  const [kind, sign] = LEVELS[level];
+  return h('p', { className: `verdict is-${kind}${isLarge ? ' large' : ''}` }, h('span', { className: 'sign', ariaHidden: 'true' }, sign), h('span', {}, text));
+}
+
+/**
  * The sentence that says whether a queue is well.
  * @param {string} id
  * @param {QueueSummary['all']} all
@@ -15,10 +25,8 @@ const LEVELS = { GOOD: ['good', '✓'], WAITING: ['wait', '…'], UNKNOWN: ['unk
  */
 export function verdict(id, { verdict: judged, deadLetters }, isLarge = false) {
   const letters = judged.exception ? link('letters', id, judged.exception) : Boolean(deadLetters) && link('letters', id);
-  const [kind, sign] = LEVELS[judged.level];
-  return h('p', { className: `verdict is-${kind}${isLarge ? ' large' : ''}` }, h('span', { className: 'sign', ariaHidden: 'true' }, sign),
-    h('span', {}, judged.text, judged.partition && [' ', h('a', { href: link('queue', id, judged.partition), id: 'held-' + id }, 'Show it')],
-      letters && [' ', h('a', { href: letters, id: 'failed-' + id }, 'Show the dead letters')]));
+  return signed(judged.level, [judged.text, judged.partition && [' ', h('a', { href: link('queue', id, judged.partition), id: 'held-' + id }, 'Show it')],
+    letters && [' ', h('a', { href: letters, id: 'failed-' + id }, 'Show the dead letters')]], isLarge);
 }
 
 /**

@@ -88,7 +88,7 @@ export const preview = ({ id, request, chosen, isPicked = false }, parent, ended
   }
   const { action } = request;
   const [name, effect] = ACTIONS[action];
-  const { toMove, matched, old, skipped, notDeleted, obstacles } = planned.plan;
+  const { toMove, matched, old, skipped, notDeleted, obstacles, unseenByListener } = planned.plan;
   const reason = h('input', { id: 'reason', required: true, maxLength: 300 });
   // Whoever has picked each letter knows what the action covers.
   const confirm = h('input', { id: 'confirm', required: true, value: isPicked ? planned.confirm ?? '' : '' });
@@ -107,6 +107,7 @@ export const preview = ({ id, request, chosen, isPicked = false }, parent, ended
   h('p', {}, h('strong', {}, `${name} ${some(toMove, 'dead letter')}`), ` (${chosen}). `, matched === 0 ? 'No unresolved dead letter matches.' : effect,
     action === 'purge' && (planned.deletes ? ' Kafka erases it.' : ' It stays in the topic until its retention ends.')),
   staying(skipped), old > 0 && h('p', { className: 'bad' }, `${number(old)} so old that other services may have forgotten their idempotency keys.`),
+  unseenByListener > 0 && h('p', { className: 'bad' }, `The application's dead-letter listener has not finished ${number(unseenByListener)} of them, and may never get them.`),
   notDeleted > 0 && h('p', {}, `${number(notDeleted)} of them are only marked as resolved, because other queues share the topic.`),
   [...new Set(Object.values(obstacles))].map((obstacle) => h('p', { className: 'bad' }, obstacle)),
   h('label', {}, 'Reason, for the audit log', reason), planned.confirm && !isPicked && h('label', {}, `To confirm, type: ${planned.confirm}`, confirm),

@@ -5,7 +5,7 @@ import { get } from './api.js';
 /** If it fails, the next request reports why. */
 let early = location.hash.length <= 2 ? get(['queues']).catch(() => null) : null;
 
-/** @returns {Promise<{ queues: QueueSummary[] }>} */
+/** @returns {Promise<{ queues: QueueSummary[], outbox: Maybe<Outbox> }>} */
 export async function summaries() {
   const started = early;
   early = null;

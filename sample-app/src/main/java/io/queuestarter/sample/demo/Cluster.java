@@ -19,7 +19,7 @@ import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.KafkaAdmin;
 import tools.jackson.databind.json.JsonMapper;
 
-import io.queuestarter.sample.Trip;
+import io.queuestarter.sample.trips.Trip;
 
 /**
  * Reads offsets and records from the broker.

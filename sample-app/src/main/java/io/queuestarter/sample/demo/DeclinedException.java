@@ -1,6 +1,6 @@
 package io.queuestarter.sample.demo;
 
-import io.queuestarter.sample.Trip;
+import io.queuestarter.sample.trips.Trip;
 
 /**
  * A provider declines this trip, however often it is tried.

@@ -16,10 +16,10 @@ import org.springframework.context.ConfigurableApplicationContext;
 import io.queuestarter.sample.SampleApplication;
 
 /**
- * Plays a demo as soon as the example service has started: {@code --outage},
- * {@code --rush}, {@code --lanes}, {@code --page}, or else the comparison of three
- * listeners, after which the service keeps running unless there is {@code --once}. The
- * exit code is 0 if the demo succeeded.
+ * Plays a demo as soon as the example service has started: {@code --orders},
+ * {@code --outage}, {@code --rush}, {@code --lanes}, {@code --page}, or else the
+ * comparison of three listeners, after which the service keeps running unless there is
+ * {@code --once}. The exit code is 0 if the demo succeeded.
  * <p>
  * Registered in {@code META-INF/spring.factories}, so that the service does not know of
  * it. Does nothing in tests.
@@ -88,11 +88,18 @@ final class Demo implements SpringApplicationRunListener {
 				context.getBean(Narrator.class).inviteToPage(port);
 				return;
 			}
-			boolean good = context.getBean(Story.class).tell().good();
+			boolean orders = context.getEnvironment().containsProperty("orders");
+			boolean good = orders ? context.getBean(OrderStory.class).tell()
+					: context.getBean(Story.class).tell().good();
 			if (context.getEnvironment().containsProperty("once")) {
 				exit(context, good);
 			}
-			context.getBean(Narrator.class).invite(port);
+			if (orders) {
+				context.getBean(OrderStory.class).invite(port);
+			}
+			else {
+				context.getBean(Narrator.class).invite(port);
+			}
 		}
 		catch (Exception ex) {
 			// Ctrl+C closes the context while the demo runs

@@ -6,7 +6,7 @@ import org.springframework.stereotype.Component;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
-import io.queuestarter.sample.Trip;
+import io.queuestarter.sample.trips.Trip;
 
 /**
  * A queue whose topic production and a test build share. Each has its own lane. See

@@ -11,8 +11,8 @@ import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.kafka.annotation.KafkaListener;
 
-import io.queuestarter.sample.PaymentProvider;
-import io.queuestarter.sample.Trip;
+import io.queuestarter.sample.trips.PaymentProvider;
+import io.queuestarter.sample.trips.Trip;
 
 /**
  * What the queue is compared with. Both listeners do the same work as the queue.

@@ -9,8 +9,8 @@ import java.util.Objects;
 
 import org.springframework.context.annotation.Primary;
 
-import io.queuestarter.sample.PaymentProvider;
-import io.queuestarter.sample.Trip;
+import io.queuestarter.sample.trips.PaymentProvider;
+import io.queuestarter.sample.trips.Trip;
 
 /**
  * Replaces the payment provider by one stub per card, and counts charges.

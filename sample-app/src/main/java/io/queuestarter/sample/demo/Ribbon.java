@@ -7,7 +7,7 @@ import java.util.TreeMap;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import io.queuestarter.sample.Trip;
+import io.queuestarter.sample.trips.Trip;
 
 /**
  * The latest trips of a partition in the order of their offsets, and what has happened to

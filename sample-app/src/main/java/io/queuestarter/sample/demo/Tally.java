@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
-import io.queuestarter.sample.Trip;
+import io.queuestarter.sample.trips.Trip;
 
 /**
  * Counts trips sent and charged. Keeps a limited number of them. <em>Thread-safe.</em>

@@ -13,7 +13,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.kafka.core.KafkaTemplate;
 
-import io.queuestarter.sample.Trip;
+import io.queuestarter.sample.trips.Trip;
 
 /**
  * Sends the trips of each tenancy to one topic, at a steady rate. <em>Thread-safe.</em>

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.kafka.core.KafkaTemplate;
 
-import io.queuestarter.sample.Trip;
+import io.queuestarter.sample.trips.Trip;
 
 /**
  * Sends trips at a steady rate, paid with Visa and Mastercard in turn.

@@ -109,7 +109,10 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		SLOW_RECORDS,
 
 		/** Many of the latest records have failed for good. */
-		RECORDS_FAILING;
+		RECORDS_FAILING,
+
+		/** A record for the queue has been due in the outbox for over a minute. */
+		OUTBOX_BEHIND;
 
 		/**
 		 * Value of the meter tag {@code kind}.

@@ -35,7 +35,7 @@ public final class TakeoverCheck {
 
 	TakeoverCheck(Queue queue) {
 		this.queue = queue;
-		this.isDone = queue.settings().adopted() != null;
+		this.isDone = queue.settings().adopted() != null || queue.settings().readsLetters();
 	}
 
 	/**

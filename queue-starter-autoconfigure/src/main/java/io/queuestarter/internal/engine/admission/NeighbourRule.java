@@ -37,6 +37,9 @@ public final class NeighbourRule implements Rule {
 	/** Volatile; set before the start. Null if the queue names its topics. */
 	private volatile @Nullable Predicate<String> reads;
 
+	/** Volatile; set before the start. */
+	private volatile Predicate<ConsumerRecord<byte[], byte[]>> wanted = (record) -> true;
+
 	/**
 	 * Creates a rule that lets all records pass until it is enabled.
 	 * @param group consumer group of the queue
@@ -55,10 +58,18 @@ public final class NeighbourRule implements Rule {
 		this.reads = topics;
 	}
 
+	/**
+	 * Also skips the records that fail a test, such as the dead letters of others in a
+	 * shared topic.
+	 */
+	public void keepOnly(Predicate<ConsumerRecord<byte[], byte[]>> test) {
+		this.wanted = test;
+	}
+
 	@Override
 	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
 		if (skips(record)) {
-			if (this.skipped.add(record.topic())) {
+			if (this.reads != null && this.skipped.add(record.topic())) {
 				LOGGER.info(
 						"'{}' matches the topic pattern of group '{}', but a queue of another group writes to it; its records are skipped",
 						record.topic(), this.group);
@@ -78,10 +89,10 @@ public final class NeighbourRule implements Rule {
 	 * @return {@code false} for all copies of the queue's own group, which may be the
 	 * only ones
 	 */
-	public boolean skips(ConsumerRecord<?, ?> record) {
+	public boolean skips(ConsumerRecord<byte[], byte[]> record) {
 		Predicate<String> topics = this.reads;
 		if (topics == null) {
-			return false;
+			return !this.wanted.test(record);
 		}
 		WriterLabel label = WriterLabel.of(record.topic(), record.headers());
 		return label != null && !label.group().equals(this.group)

@@ -1,17 +1,21 @@
 package io.queuestarter.internal.engine.deadletter;
 
+import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
+import org.apache.kafka.common.header.Headers;
+
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.journal.RecordJournal;
 
 /**
- * Counts the records that one queue writes to other topics. <em>Thread-safe.</em>
+ * Counts and notes the records that one queue writes to other topics.
+ * <em>Thread-safe.</em>
  */
 public abstract class CopyCounts {
 
@@ -26,6 +30,9 @@ public abstract class CopyCounts {
 	private final AtomicInteger moving = new AtomicInteger();
 
 	private final RecordJournal journal = new RecordJournal();
+
+	/** Volatile; set before the queue starts. */
+	private volatile boolean hasListener;
 
 	CopyCounts() {
 		for (DeadLetterReason reason : DeadLetterReason.values()) {
@@ -65,6 +72,22 @@ public abstract class CopyCounts {
 		}
 		else {
 			this.journal.failed(delivery, RecordEvent.Kind.DEAD_LETTERED, failure.error());
+		}
+	}
+
+	/** Notes that the queue has a dead-letter listener. */
+	public void listened() {
+		this.hasListener = true;
+	}
+
+	public boolean hasListener() {
+		return this.hasListener;
+	}
+
+	void markIfListened(PendingCopy letter, Headers headers) {
+		if (this.hasListener && letter.isDead()) {
+			headers.remove(DeadLetterHeaders.NOTIFY)
+				.add(DeadLetterHeaders.NOTIFY, "true".getBytes(StandardCharsets.UTF_8));
 		}
 	}
 

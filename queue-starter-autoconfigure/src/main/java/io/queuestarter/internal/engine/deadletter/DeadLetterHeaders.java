@@ -59,6 +59,12 @@ public final class DeadLetterHeaders {
 	public static final String DROPPED_BYTES = "kafka_queue-dropped-bytes";
 
 	/**
+	 * The text {@code true} if the queue had a dead-letter listener when it wrote the
+	 * letter.
+	 */
+	public static final String NOTIFY = "kafka_queue-notify";
+
+	/**
 	 * Number of writes to retry topics; only in format version 1.
 	 */
 	public static final String RETRIES = "kafka_queue-retries";
@@ -74,7 +80,7 @@ public final class DeadLetterHeaders {
 			KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, MERGES, LISTENER,
 			REASON, ATTEMPTS, KafkaHeaders.DLT_EXCEPTION_FQCN, KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN,
 			KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.DLT_EXCEPTION_STACKTRACE, DROPPED_BYTES, RETRIES, TIMEOUTS,
-			RetryState.HEADER, RetryState.RETRIES, CopyFormat.HEADER, WriterLabel.HEADER);
+			RetryState.HEADER, RetryState.RETRIES, CopyFormat.HEADER, WriterLabel.HEADER, NOTIFY);
 
 	private static final byte[] NOTHING = {};
 

@@ -205,6 +205,7 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 			Producer<byte[], byte[]> producer = this.producers.of(topic, compression);
 			ProducerRecord<byte[], byte[]> written = letter.write(record, form, this.settings,
 					() -> producer.partitionsFor(topic).size(), this.time);
+			markIfListened(letter, written.headers());
 			write(producer, written, letter, form, compression);
 		}
 		catch (Throwable ex) {

@@ -156,7 +156,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 
 	/** Interceptors may change the lists. Kafka 3 knows no next offsets. */
 	@SuppressWarnings({ "deprecation", "removal" })
-	private static ConsumerRecords<Object, Object> polled(ConsumerRecord<Object, Object> record) {
+	public static ConsumerRecords<Object, Object> polled(ConsumerRecord<Object, Object> record) {
 		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
 		Map<TopicPartition, List<ConsumerRecord<Object, Object>>> one = new HashMap<>(
 				Map.of(partition, new ArrayList<>(List.of(record))));

@@ -93,6 +93,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		if (call != null && !(call instanceof PlainCall) && !transaction.isReadOnly()) {
 			HiddenRollback.checkCurrent();
 		}
+		AfterCommit.committing(transaction);
 	}
 
 	@Override

@@ -308,7 +308,9 @@ public final class Queue extends QueueFigures {
 	 * @return the rule
 	 */
 	public IdentityRule identities(String lane) {
-		return new IdentityRule(this.group, Objects.requireNonNullElse(this.settings.inbox(), IdentityRule.RECORD),
+		return new IdentityRule(this.group,
+				this.settings.readsLetters() ? IdentityRule.LETTER
+						: Objects.requireNonNullElse(this.settings.inbox(), IdentityRule.RECORD),
 				this.settings.lanes().isImplied(lane) ? "" : lane);
 	}
 

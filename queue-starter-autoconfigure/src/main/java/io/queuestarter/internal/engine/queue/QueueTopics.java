@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -247,8 +248,21 @@ public final class QueueTopics {
 	 * @param record a record of a source topic
 	 * @return {@code true} if the queue skips it
 	 */
-	public boolean isOfNeighbour(ConsumerRecord<?, ?> record) {
+	public boolean isOfNeighbour(ConsumerRecord<byte[], byte[]> record) {
 		return this.neighbours.skips(record);
+	}
+
+	/**
+	 * Takes the records that fail a test for those of neighbours. Call it before the
+	 * start.
+	 */
+	public void keepOnly(Predicate<ConsumerRecord<byte[], byte[]>> test) {
+		this.neighbours.keepOnly(test);
+	}
+
+	/** The dead-letter topics that a source would have. */
+	public List<String> deadLettersOf(String source) {
+		return this.lanes.deadLetterTopics(source).toList();
 	}
 
 	/** Uses a target as far as its permissions allow. */

@@ -49,6 +49,14 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 		return isUndecodable ? DeadLetterReason.UNDECODABLE : DeadLetterReason.UNPROCESSABLE;
 	}
 
+	/**
+	 * Whether an exception from before the call of a handler blames the record, and not a
+	 * service such as a schema registry.
+	 */
+	public boolean isOfRecord(Throwable error) {
+		return !Failures.isOutOfMemory(error) && reasonOf(Failures.unwrap(error), false) != DeadLetterReason.OUTAGE;
+	}
+
 	/** Whether a resource was busy, and the application has not decided otherwise. */
 	boolean isRefusal(Throwable error) {
 		return BusyResources.isCancelledScope(error) || (!Retries.isWish(error) && BusyResources.isAmongCauses(error)

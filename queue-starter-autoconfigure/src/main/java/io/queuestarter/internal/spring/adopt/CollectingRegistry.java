@@ -11,6 +11,7 @@ import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.internal.spring.listener.SuppliedContainerFactory;
 
 /**
  * Stands in for the application's registry while Spring Kafka registers the endpoints of

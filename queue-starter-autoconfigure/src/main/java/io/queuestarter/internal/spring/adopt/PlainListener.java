@@ -128,7 +128,8 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 				new AdoptedListener(Objects.toString(this.container.getGroupId(), ""),
 						properties().getTopicPattern() != null, this.container.getConcurrency(), takesBatch(),
 						number(ConsumerConfig.MAX_POLL_RECORDS_CONFIG),
-						Duration.ofMillis(number(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG))));
+						Duration.ofMillis(number(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG))),
+				null);
 	}
 
 	MethodKafkaListenerEndpoint<?, ?> subscription() {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 import io.queuestarter.internal.base.thread.BackgroundScheduler;
+import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.renewal.CommitRenewal;
@@ -66,6 +67,14 @@ public final class BackgroundTasks implements AutoCloseable {
 	 */
 	public void startInbox(Inbox inbox) {
 		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.removeOldIds());
+	}
+
+	public void startOutbox(RecurringTask relay) {
+		this.scheduler.startUninterrupted("outbox", Duration.ofSeconds(1), relay);
+	}
+
+	public void startOutboxWatch(RecurringTask count) {
+		this.scheduler.startUninterrupted("outbox-watch", Duration.ofSeconds(1), count);
 	}
 
 	@Override

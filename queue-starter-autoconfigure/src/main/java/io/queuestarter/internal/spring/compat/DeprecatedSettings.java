@@ -63,6 +63,9 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 	@Override
 	public QueueSettings settingsOf(QueueDefinition definition) {
 		QueueSettings queue = this.current.settingsOf(definition);
+		if (queue.readsLetters()) {
+			return queue;
+		}
 		Map<String, String> queues = this.keys.queues();
 		List<String> scopes = before(
 				Names.keyOf(queue.id(), queues.keySet(), this.ids.get()).map(queues::get).orElse(null),

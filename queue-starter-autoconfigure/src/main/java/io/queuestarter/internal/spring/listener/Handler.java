@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
+import org.apache.kafka.clients.consumer.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
@@ -56,6 +57,11 @@ public interface Handler {
 	/** The order in which it gets the records of a batch. */
 	default List<TaskInSlot<Delivery>> arrange(List<TaskInSlot<Delivery>> batch) {
 		return batch;
+	}
+
+	/** Wraps each consumer that joins the queue's group. */
+	default Consumer<byte[], byte[]> wrap(Consumer<byte[], byte[]> consumer) {
+		return consumer;
 	}
 
 }

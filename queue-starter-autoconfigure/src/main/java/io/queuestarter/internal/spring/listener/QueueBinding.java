@@ -1,11 +1,14 @@
 package io.queuestarter.internal.spring.listener;
 
 import java.util.List;
+import java.util.Set;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.listener.RecordInterceptor;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueSchedule;
@@ -37,6 +40,7 @@ final class QueueBinding implements AutoCloseable {
 			@Nullable RecordInterceptor<Object, Object> interceptor) {
 		this.consumers = consumers;
 		this.application = application;
+		consumers.wrapWith(handler::wrap);
 		this.screening = new RecordFiltering(consumers.interceptors().isEmpty() ? null : consumers.interceptors(),
 				new RecordInterception(interceptor), handler.filter(), readBefore(queue().settings().inbox()));
 		queue().engines().forEach((engine) -> bind(engine, handler));
@@ -50,6 +54,13 @@ final class QueueBinding implements AutoCloseable {
 
 	Queue queue() {
 		return this.consumers.queue();
+	}
+
+	BoundQueue describe(MessageListenerContainer container, @Nullable RecordMessageConverter converter,
+			Set<String> ownLanes) {
+		return new BoundQueue(queue(), container, this.application,
+				(converter != null) ? converter : this.application.converter(), this.consumers.decoders()::of,
+				this.consumers.interceptors(), ownLanes);
 	}
 
 	int fetchMinBytes() {
@@ -67,7 +78,8 @@ final class QueueBinding implements AutoCloseable {
 		Queue queue = queue();
 		Object adapter = handler.adapter();
 		RecordDecoder strict = this.consumers.decoders().of(engine.lane(), handler.needsBytes());
-		RecordDecoder decoder = handler.decidesFailures() ? strict.plain() : strict;
+		RecordDecoder decoder = (handler.decidesFailures() || queue.settings().readsLetters()) ? strict.plain()
+				: strict;
 		engine.decisions().decidesFailures(handler.decidesFailures());
 		String id = queue.id();
 		AttemptObserver observer = this.application.observer();

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.config.KafkaListenerEndpoint;
@@ -14,6 +15,7 @@ import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.MessageListenerContainer;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.base.cluster.ConsumerOverrides;
@@ -41,6 +43,8 @@ public final class QueueBuilder {
 	private final Queues queues;
 
 	private final Map<String, QueueBinding> bound = new HashMap<>();
+
+	private final Map<String, MessageListenerContainer> containers = new HashMap<>();
 
 	private final Map<LaneHandler, Handler> laneAdapters = new HashMap<>();
 
@@ -78,7 +82,8 @@ public final class QueueBuilder {
 			endpoint.setTopics(TopicNames.of(endpoint.getTopics(), definition));
 		}
 		QueueChecks checks = new QueueChecks(definition, endpoint, beans.consumers().getConfigurationProperties());
-		String group = checks.group(queueSettings, beans.compatibility()) + queueSettings.lanes().groupSuffix();
+		String group = checks.group(queueSettings, beans.compatibility())
+				+ (queueSettings.readsLetters() ? "" : queueSettings.lanes().groupSuffix());
 		checks.consumer(queueSettings);
 		ConsumerOverrides overrides = new ConsumerOverrides(beans.isOwnFactory() ? beans.consumers() : null,
 				checks.listenerProperties());
@@ -121,6 +126,7 @@ public final class QueueBuilder {
 	void add(QueueBinding binding, MessageListenerContainer container) {
 		Queue queue = binding.queue();
 		this.bound.put(queue.id(), binding);
+		this.containers.put(queue.id(), container);
 		queue.bind(container, binding.fetchMinBytes());
 		this.queues.add(queue);
 		this.laneAdapters.forEach(this::bindLane);
@@ -145,11 +151,24 @@ public final class QueueBuilder {
 		return container;
 	}
 
+	/** Returns null if there is no such queue. */
+	@Nullable BoundQueue find(String id, @Nullable RecordMessageConverter converter) {
+		QueueBinding binding = this.bound.get(id);
+		Set<String> ownLanes = this.laneAdapters.keySet()
+			.stream()
+			.filter((handler) -> handler.queue().equals(id))
+			.map(LaneHandler::lane)
+			.collect(Collectors.toSet());
+		return (binding != null)
+				? binding.describe(Objects.requireNonNull(this.containers.get(id)), converter, ownLanes) : null;
+	}
+
 	void remove(Queue queue) {
 		QueueBinding binding = this.bound.remove(queue.id());
 		if (binding != null) {
 			binding.close();
 		}
+		this.containers.remove(queue.id());
 		this.queues.remove(queue);
 	}
 

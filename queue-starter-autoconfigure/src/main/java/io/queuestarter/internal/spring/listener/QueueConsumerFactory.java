@@ -5,6 +5,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -51,6 +52,9 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 
 	private final Interceptors interceptors;
 
+	/** Volatile; set before the queue starts. */
+	private volatile UnaryOperator<Consumer<byte[], byte[]>> wrapper = UnaryOperator.identity();
+
 	QueueConsumerFactory(ApplicationBeans beans, Queue queue, QueueRuntime runtime, @Nullable Properties listener) {
 		this.runtime = runtime;
 		this.isolationLevel = beans.isolationLevel();
@@ -71,6 +75,10 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	/** An adopted listener keeps Kafka's defaults, and its place in the group. */
 	private boolean isAdopted() {
 		return this.queue.settings().adopted() != null;
+	}
+
+	void wrapWith(UnaryOperator<Consumer<byte[], byte[]>> other) {
+		this.wrapper = other;
 	}
 
 	Decoders decoders() {
@@ -160,13 +168,15 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		String instanceId = instanceId(settings, clientIdSuffix);
 		if (instanceId == null) {
 			return this.queue.gate(
-					bytes(properties).createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties), readers,
-					latest);
+					this.wrapper
+						.apply(bytes(properties).createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties)),
+					readers, latest);
 		}
 		properties.setProperty(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, instanceId);
-		return this.queue.gate(this.queue.staticMembers()
-			.member(instanceId,
-					() -> bytes(properties).createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties)),
+		return this.queue.gate(
+				this.queue.staticMembers()
+					.member(instanceId, () -> this.wrapper
+						.apply(bytes(properties).createConsumer(groupId, clientIdPrefix, clientIdSuffix, properties))),
 				readers, latest);
 	}
 

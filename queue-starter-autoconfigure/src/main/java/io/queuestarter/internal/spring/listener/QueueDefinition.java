@@ -13,6 +13,7 @@ import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueueListener;
+import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * A method or class annotated with {@link QueueListener}.
@@ -24,9 +25,11 @@ import io.queuestarter.QueueListener;
  * @param factory the container factory that the annotation names, or {@code null}
  * @param adopted the plain listener whose methods these are, or {@code null}; the
  * annotation then has only defaults
+ * @param lettersOf the queue whose dead letters the methods get, or {@code null}; the
+ * annotation then has only defaults, too
  */
 public record QueueDefinition(String id, QueueListener annotation, List<Method> methods, @Nullable Class<?> type,
-		@Nullable ApplicationFactory factory, @Nullable AdoptedListener adopted) {
+		@Nullable ApplicationFactory factory, @Nullable AdoptedListener adopted, @Nullable Queue lettersOf) {
 
 	private static final AnnotationTransactionAttributeSource TRANSACTIONS = new AnnotationTransactionAttributeSource(
 			false);
@@ -38,7 +41,7 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 	 * @param method its method
 	 */
 	public QueueDefinition(String id, QueueListener annotation, Method method) {
-		this(id, annotation, List.of(method), null, null, null);
+		this(id, annotation, List.of(method), null, null, null, null);
 	}
 
 	/**
@@ -47,8 +50,8 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 	 * @return {@code false} if it takes single records
 	 */
 	public boolean takesBatch() {
-		return (this.adopted != null) ? this.adopted.takesBatch()
-				: this.type == null && takesBatch(this.methods.get(0), this.annotation.batch());
+		return (this.adopted != null) ? this.adopted.takesBatch() : this.lettersOf == null && this.type == null
+				&& takesBatch(this.methods.get(0), this.annotation.batch());
 	}
 
 	static boolean takesBatch(Method method, String batch) {
@@ -94,7 +97,7 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 			.orElse(TransactionDefinition.ISOLATION_DEFAULT);
 	}
 
-	static String nameOf(Method method) {
+	public static String nameOf(Method method) {
 		return method.getDeclaringClass().getSimpleName() + "." + method.getName();
 	}
 

@@ -94,12 +94,12 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 			MethodChecks.check(method, annotation.batch());
 			definition = new QueueDefinition(id.isBlank()
 					? ClassUtils.getShortNameAsProperty(method.getDeclaringClass()) + "-" + method.getName() : id,
-					annotation, List.of(method), null, factory, null);
+					annotation, List.of(method), null, factory, null, null);
 		}
 		else {
 			Class<?> type = ClassUtils.getUserClass((Class<?>) element);
 			definition = new QueueDefinition(id.isBlank() ? ClassUtils.getShortNameAsProperty(type) : id, annotation,
-					MethodChecks.handlersOf(type, annotation.batch()), type, factory, null);
+					MethodChecks.handlersOf(type, annotation.batch()), type, factory, null, null);
 		}
 		add(definition);
 		refuseSecondHeir(definition);

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 
@@ -89,6 +90,13 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 
 	public QueueBuilder builder() {
 		return this.builder;
+	}
+
+	/** Finds a queue whose container was created. */
+	public synchronized Optional<BoundQueue> find(String id) {
+		QueueDefinition definition = this.definitions.find(id);
+		boolean hasOwnFactory = definition != null && (definition.factory() != null || definition.adopted() != null);
+		return Optional.ofNullable(this.builder.find(id, hasOwnFactory ? null : this.converter));
 	}
 
 	@Override

@@ -1,15 +1,19 @@
 package io.queuestarter.internal.spring.send;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 
 import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.base.context.RecordContext;
+import io.queuestarter.internal.base.context.TypedHeaders;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.setting.QueueProperties.Lane;
@@ -23,7 +27,7 @@ import io.queuestarter.setting.QueueProperties.Lanes;
  */
 public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 
-	Header of(String topic, String lane) {
+	public Header of(String topic, String lane) {
 		List<Queue> laned = this.queues.all().stream().filter((queue) -> lanesOf(queue).header() != null).toList();
 		for (Queue queue : laned) {
 			if (queue.topics().subscription().contains(topic)) {
@@ -38,6 +42,28 @@ public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 					+ topic + "'; set kafka-queue.defaults.lanes.header, or call header(name, value)");
 		}
 		return header(known.get(0), lane);
+	}
+
+	/**
+	 * The lane that headers name; empty for the default one. Without a queue that knows
+	 * the lane, it is the header's value.
+	 */
+	public String laneOf(String topic, Headers headers) {
+		Queue queue = this.queues.all()
+			.stream()
+			.filter((each) -> lanesOf(each).header() != null
+					&& TypedHeaders.last(headers, Objects.toString(lanesOf(each).header())) != null)
+			.max(Comparator.comparing((each) -> each.topics().consumes(topic)))
+			.orElse(null);
+		Lanes lanes = (queue != null) ? lanesOf(queue) : this.defaults;
+		if (lanes == null || lanes.header() == null) {
+			return "";
+		}
+		String known = (queue != null) ? queue.settings().lanes().rules().of(headers).lane()
+				: ContextRules.UNKNOWN_LANE;
+		String lane = known.equals(ContextRules.UNKNOWN_LANE)
+				? Objects.toString(TypedHeaders.text(headers, lanes.header().strip()), "") : known;
+		return lane.equals(Objects.requireNonNullElse(lanes.defaultLane(), RecordContext.DEFAULT_LANE)) ? "" : lane;
 	}
 
 	private static Lanes lanesOf(Queue queue) {

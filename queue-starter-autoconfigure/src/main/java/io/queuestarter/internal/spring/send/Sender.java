@@ -1,16 +1,12 @@
 package io.queuestarter.internal.spring.send;
 
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.KafkaTemplate;
@@ -51,7 +47,7 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 		this.threads = threads;
 		this.lanes = lanes;
 		this.kafka = SingletonSupplier.of(() -> {
-			DefaultKafkaProducerFactory<String, Object> own = copy(application.get(), json);
+			DefaultKafkaProducerFactory<String, Object> own = ProducerCopies.of(application.get(), "-queues", json);
 			this.producers = own;
 			KafkaTemplate<String, Object> template = new KafkaTemplate<>(own);
 			LoggingProducerListener<String, Object> failures = new LoggingProducerListener<>();
@@ -60,24 +56,6 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 			preparation.accept(template);
 			return template;
 		});
-	}
-
-	@SuppressWarnings("unchecked")
-	private static DefaultKafkaProducerFactory<String, Object> copy(ProducerFactory<?, ?> factory,
-			@Nullable JsonPayloads json) {
-		ProducerFactory<String, Object> application = (ProducerFactory<String, Object>) factory;
-		Map<String, Object> properties = new HashMap<>(application.getConfigurationProperties());
-		properties.remove(ProducerConfig.TRANSACTIONAL_ID_CONFIG);
-		properties.computeIfPresent(ProducerConfig.CLIENT_ID_CONFIG, (name, id) -> id + "-queues");
-		// With 0, the result would complete without the broker's answer.
-		properties.computeIfPresent(ProducerConfig.ACKS_CONFIG,
-				(name, acks) -> acks.toString().strip().equals("0") ? "all" : acks);
-		boolean namesTypes = !String.valueOf(properties.get("spring.json.add.type.headers")).equalsIgnoreCase("false");
-		DefaultKafkaProducerFactory<String, Object> own = new DefaultKafkaProducerFactory<>(properties,
-				new StringSerializer(), new Payloads(json, namesTypes));
-		application.getListeners().forEach(own::addListener);
-		application.getPostProcessors().forEach(own::addPostProcessor);
-		return own;
 	}
 
 	@Override

@@ -23,7 +23,8 @@ final class ReportedConstants {
 			Finding.Kind.PARTIAL_OUTAGE, Finding.Kind.WATERMARK_STUCK, Finding.Kind.SOURCE_REMOVED,
 			Finding.Kind.TOPIC_UNUSABLE, Finding.Kind.CUT_OFF, Finding.Kind.BROKER, WaitReason.TENANT, WaitReason.SLOT,
 			WaitReason.RESULT, WaitReason.SLOT, Finding.Kind.SLOW_RECORDS, Finding.Kind.WATERMARK_STUCK,
-			Finding.Kind.RECORDS_FAILING, Finding.Kind.TOPIC_UNUSABLE);
+			Finding.Kind.RECORDS_FAILING, Finding.Kind.TOPIC_UNUSABLE, Finding.Kind.OUTBOX_BEHIND,
+			Finding.Kind.TOPIC_UNUSABLE);
 
 	/**
 	 * What an unknown name is read as. The states of queues and jobs are not guessed,

@@ -3,6 +3,7 @@ package io.queuestarter.internal.spring.inbox;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
@@ -10,27 +11,32 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueListener;
+import io.queuestarter.QueueOutbox;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * An inbox in the transactions of JPA.
+ * An inbox and an outbox in the transactions of JPA.
  */
 @Tag("slow")
 class JpaInboxTests {
@@ -52,6 +58,32 @@ class JpaInboxTests {
 				assertThat(app.bean(Payments.class).calls).hasValue((time == 0) ? 3 : 0);
 			}
 			Broker.await(Broker.admin().deleteConsumerGroups(List.of(topic)).all());
+		}
+	}
+
+	@Test
+	void entityAndOutboxAreCommittedTogether() {
+		String topic = Broker.newTopic("payments", 1);
+		try (QueueApp app = QueueApp.of(Jpa.class)
+			.with("url", Database.h2())
+			.with("kafka-queue.outbox.enabled", "true")
+			.start()) {
+			Consumer<String> pay = (text) -> new TransactionTemplate(app.bean(JpaTransactionManager.class))
+				.executeWithoutResult((status) -> {
+					app.bean(QueueOutbox.class).send(topic, "key", text);
+					Payment payment = new Payment();
+					payment.name = text.substring(0, 1);
+					SharedEntityManagerCreator.createSharedEntityManager(app.bean(EntityManagerFactory.class))
+						.persist(payment);
+				});
+
+			pay.accept("1");
+			assertThatExceptionOfType(DataAccessException.class).isThrownBy(() -> pay.accept("1 again"));
+			pay.accept("2");
+
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(Broker.records(topic)).map(ConsumerRecord::value)
+					.containsExactly(Broker.bytes("1"), Broker.bytes("2")));
 		}
 	}
 

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 import org.apache.kafka.common.TopicPartition;
 
@@ -29,6 +30,8 @@ final class PlanCount {
 
 	private final LetterPass pass;
 
+	private final Predicate<DeadLetter> awaitsListener;
+
 	private final Map<String, Long> perException = new HashMap<>();
 
 	private final Map<String, Long> perTarget = new HashMap<>();
@@ -50,7 +53,10 @@ final class PlanCount {
 
 	private long old;
 
-	PlanCount(JobRequest request, LetterSelector selector) {
+	private long unseen;
+
+	PlanCount(JobRequest request, LetterSelector selector, Predicate<DeadLetter> awaitsListener) {
+		this.awaitsListener = awaitsListener;
 		this.request = request;
 		this.selector = selector;
 		this.pass = new LetterPass(request.filter(), request.isPurgeOfAll(), this::add);
@@ -62,6 +68,7 @@ final class PlanCount {
 
 	private void add(DeadLetter letter, boolean isResolved) {
 		boolean isKept = this.selector.keeps(letter);
+		this.unseen += (!isKept && this.awaitsListener.test(letter)) ? 1 : 0;
 		if (isResolved || !this.selector.selects(letter)) {
 			return;
 		}
@@ -100,7 +107,7 @@ final class PlanCount {
 				this.pass.scanned() + this.pass.left(), this.pass.left() == 0, new TreeMap<>(this.perException),
 				new TreeMap<>(this.perTarget), this.old, new TreeMap<>(this.skipped),
 				(this.request.rate() > 0) ? Duration.ofSeconds(-Math.floorDiv(-this.moves, this.request.rate())) : null,
-				obstacles);
+				obstacles, this.unseen);
 	}
 
 }

@@ -6,9 +6,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 
+import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.ListenerProgress;
 import io.queuestarter.internal.control.jobs.model.JobRequest;
 import io.queuestarter.internal.control.jobs.model.MergeRules;
 import io.queuestarter.internal.control.jobs.run.LetterSelector;
@@ -57,7 +60,8 @@ public final class Planner {
 		Unfinished earlier = this.unfinished.remove(key);
 		PlanCount count = (earlier != null) ? earlier.count() : null;
 		if (count == null || !this.browser.advance(source, count.pass())) {
-			count = new PlanCount(request, new LetterSelector(queue, request, this.rules, source));
+			count = new PlanCount(request, new LetterSelector(queue, request, this.rules, source),
+					awaitsListener(queue, request));
 			this.browser.advance(source, count.pass());
 		}
 		Map<String, String> obstacles = new TreeMap<>();
@@ -70,6 +74,14 @@ public final class Planner {
 			this.unfinished.put(key, new Unfinished(count, queue.time().now().plus(PATIENCE)));
 		}
 		return plan;
+	}
+
+	/** Only a purge of all takes letters away from a dead-letter listener. */
+	private static Predicate<DeadLetter> awaitsListener(Queue queue, JobRequest request) {
+		LetterSource source = LetterSource.of(queue);
+		ListenerProgress progress = (request.isPurgeOfAll() && queue.deadLetters().hasListener())
+				? new ListenerProgress(source) : null;
+		return (letter) -> progress != null && source.owns(letter) && !progress.hasFinished(letter);
 	}
 
 	private record Unfinished(PlanCount count, Instant expires) {

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.delivery.attempt;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.util.HexFormat;
 import java.util.UUID;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -11,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.context.TypedHeaders;
 import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 
 /**
@@ -44,6 +47,18 @@ public record IdentityRule(String group, String part, String lane) {
 	public static final String HEADER = "header:";
 
 	/**
+	 * A dead letter: its record, and how often that was merged. A crash can write the
+	 * same letter twice.
+	 */
+	public static final String LETTER = "letter";
+
+	/**
+	 * Header with the UUID of an outbox's record, which takes the place of its origin.
+	 * The relay can send a record twice.
+	 */
+	public static final String OUTBOX_ID = "kafka_queue-outbox-id";
+
+	/**
 	 * Creates the rule of a group's main lane.
 	 * @param group the consumer group
 	 * @param part what identifies a record
@@ -67,7 +82,12 @@ public record IdentityRule(String group, String part, String lane) {
 	 * @return {@code true} if its identity is that of the whole record instead
 	 */
 	public boolean isMissingIn(AttemptContext attempt) {
-		return !this.part.equals(RECORD) && named(attempt.record()) == null;
+		return !this.part.equals(RECORD) && !this.part.equals(LETTER) && needsValue(attempt.record());
+	}
+
+	/** Whether the identity of a record depends on its value. */
+	public boolean needsValue(ConsumerRecord<byte[], byte[]> record) {
+		return named(record) == null;
 	}
 
 	/**
@@ -77,10 +97,20 @@ public record IdentityRule(String group, String part, String lane) {
 	 * @return a UUID
 	 */
 	public String of(ConsumerRecord<byte[], byte[]> record, TopicRole role) {
+		if (this.part.equals(LETTER)) {
+			return hash(sourceOf(record, Origin.of(record, true)) + "\n"
+					+ HeaderHistory.number(record, HeaderHistory.MERGES), record.key(), record.value());
+		}
 		byte[] named = named(record);
 		return (named != null)
 				? hash(this.part + "\n" + role.source() + (this.lane.isEmpty() ? "" : "\n" + this.lane), named, null)
-				: hash(role.origin(record).text(), record.key(), record.value());
+				: hash(sourceOf(record, role.origin(record)), record.key(), record.value());
+	}
+
+	private static String sourceOf(ConsumerRecord<?, ?> record, Origin origin) {
+		Header id = record.headers().lastHeader(OUTBOX_ID);
+		return (id != null && id.value() != null && id.value().length > 0)
+				? origin.topic() + " outbox " + HexFormat.of().formatHex(id.value()) : origin.text();
 	}
 
 	private byte @Nullable [] named(ConsumerRecord<byte[], byte[]> record) {

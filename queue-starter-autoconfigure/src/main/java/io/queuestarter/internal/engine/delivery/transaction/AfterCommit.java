@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.delivery.transaction;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.TransactionExecution;
@@ -64,7 +65,7 @@ public final class AfterCommit {
 	 * @param transaction the transaction
 	 */
 	public static void begun(TransactionExecution transaction) {
-		OPEN.get().push(new Open(transaction, new ArrayList<>()));
+		OPEN.get().push(new Open(transaction, new ArrayList<>(), new AtomicBoolean()));
 	}
 
 	/**
@@ -111,7 +112,29 @@ public final class AfterCommit {
 		return innermost;
 	}
 
-	private record Open(TransactionExecution transaction, List<Consequence> consequences) {
+	/** A transaction of this thread begins its commit. */
+	public static void committing(TransactionExecution transaction) {
+		Open innermost = innermost();
+		if (innermost != null && innermost.transaction == transaction) {
+			innermost.isCommitting.set(true);
+		}
+	}
+
+	/**
+	 * Whether the caller is an {@code afterCommit} callback of this thread's transaction,
+	 * which Spring still shows as active. Only the stack tells that from the last flush
+	 * of JPA.
+	 */
+	public static boolean isOver() {
+		Open innermost = innermost();
+		return innermost != null && innermost.isCommitting.get()
+				&& StackWalker.getInstance()
+					.walk((frames) -> frames.map(StackWalker.StackFrame::getMethodName)
+						.takeWhile((method) -> !method.equals("processCommit"))
+						.anyMatch("invokeAfterCommit"::equals));
+	}
+
+	private record Open(TransactionExecution transaction, List<Consequence> consequences, AtomicBoolean isCommitting) {
 
 	}
 

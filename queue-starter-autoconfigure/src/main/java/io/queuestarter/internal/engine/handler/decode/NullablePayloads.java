@@ -41,7 +41,7 @@ public final class NullablePayloads {
 
 	/** Spring 6 does not know annotations of types, such as JSpecify's. */
 	@SuppressWarnings("deprecation")
-	private static boolean isNullable(MethodParameter parameter) {
+	public static boolean isNullable(MethodParameter parameter) {
 		return (parameter.isOptional() && parameter.getParameterType() != Optional.class)
 				|| Stream.of(parameter.getParameter().getAnnotatedType().getAnnotations())
 					.anyMatch((annotation) -> annotation.annotationType().getSimpleName().equals("Nullable"));

@@ -4,6 +4,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
@@ -40,11 +41,15 @@ public final class RecordDecoder {
 	 * was sent, also if it has waited in another topic since.
 	 */
 	public ConsumerRecord<Object, Object> decode(Attempt attempt) {
-		ConsumerRecord<byte[], byte[]> record = asSent(attempt);
+		return decode(asSent(attempt), this.isPlain ? null : attempt);
+	}
+
+	/** Deserializes any record. Its schedule is checked only for an attempt. */
+	public ConsumerRecord<Object, Object> decode(ConsumerRecord<byte[], byte[]> record, @Nullable Attempt attempt) {
 		Headers headers = new RecordHeaders();
 		// toArray() is cheap for records without headers.
 		for (Header header : record.headers().toArray()) {
-			if (!this.isPlain) {
+			if (attempt != null) {
 				Schedule.check(header, attempt);
 			}
 			headers.add(header);

@@ -21,6 +21,7 @@ import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.Payload;
 
 import io.queuestarter.QueueContext;
+import io.queuestarter.QueueDeadLetter;
 
 /**
  * The types in which a handler method takes its values. Spring Kafka's own inference
@@ -107,7 +108,8 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 		if (raw == Message.class) {
 			return (argument(type, 0) != Object.class) ? argument(type, 0) : null;
 		}
-		return (raw == QueueContext.class || INFRASTRUCTURE.matcher(raw.getName()).matches()) ? null : type;
+		return (raw == QueueContext.class || raw == QueueDeadLetter.class
+				|| INFRASTRUCTURE.matcher(raw.getName()).matches()) ? null : type;
 	}
 
 	private Type argument(Type type, int index) {

@@ -26,9 +26,10 @@ import io.queuestarter.setting.QueueProperties;
  * @param origins value and source of every setting, by key
  * @param adopted further limits of an adopted listener, or {@code null} for any other
  * queue
+ * @param readsLetters whether its records are the dead letters of another queue
  */
 public record QueueSettings(String id, QueueProperties properties, String rateOwner, OutageSettings outage, Retry retry,
-		LaneSettings lanes, Map<String, Origin> origins, @Nullable Adopted adopted) {
+		LaneSettings lanes, Map<String, Origin> origins, @Nullable Adopted adopted, boolean readsLetters) {
 
 	/**
 	 * Whether this Java version has virtual threads.
@@ -42,7 +43,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	 */
 	public QueueSettings with(LaneSettings others) {
 		return new QueueSettings(this.id, this.properties, this.rateOwner, this.outage, this.retry, others,
-				this.origins, this.adopted);
+				this.origins, this.adopted, this.readsLetters);
 	}
 
 	/**
@@ -53,7 +54,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 	 */
 	public QueueSettings with(OutageSettings otherOutage, Retry otherRetry) {
 		return new QueueSettings(this.id, this.properties, this.rateOwner, otherOutage, otherRetry, this.lanes,
-				this.origins, this.adopted);
+				this.origins, this.adopted, this.readsLetters);
 	}
 
 	/**
@@ -121,7 +122,7 @@ public record QueueSettings(String id, QueueProperties properties, String rateOw
 
 	/** Whether the header of a schedule counts. A plain listener does not know it. */
 	public boolean followsSchedules() {
-		return this.adopted == null || this.retry.sideTopic() != null;
+		return !this.readsLetters && (this.adopted == null || this.retry.sideTopic() != null);
 	}
 
 	/**

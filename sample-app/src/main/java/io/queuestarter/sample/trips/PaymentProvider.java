@@ -1,4 +1,4 @@
-package io.queuestarter.sample;
+package io.queuestarter.sample.trips;
 
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.service.annotation.HttpExchange;

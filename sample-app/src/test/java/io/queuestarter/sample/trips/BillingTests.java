@@ -1,4 +1,4 @@
-package io.queuestarter.sample;
+package io.queuestarter.sample.trips;
 
 import java.time.Instant;
 

@@ -1,4 +1,4 @@
-package io.queuestarter.internal.spring.adopt;
+package io.queuestarter.internal.spring.listener;
 
 import java.util.function.Supplier;
 
@@ -9,11 +9,11 @@ import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 /**
  * Hands a container to Spring Kafka's registry, which only takes factories.
  */
-final class SuppliedContainerFactory extends ConcurrentKafkaListenerContainerFactory<Object, Object> {
+public final class SuppliedContainerFactory extends ConcurrentKafkaListenerContainerFactory<Object, Object> {
 
 	private final Supplier<ConcurrentMessageListenerContainer<?, ?>> container;
 
-	SuppliedContainerFactory(Supplier<ConcurrentMessageListenerContainer<?, ?>> container) {
+	public SuppliedContainerFactory(Supplier<ConcurrentMessageListenerContainer<?, ?>> container) {
 		this.container = container;
 	}
 

@@ -1,0 +1,44 @@
+package io.queuestarter;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Marks a bean method that runs at least once for each dead letter of a queue, after the
+ * broker has stored it. It takes a {@link QueueDeadLetter}, and optionally the payload.
+ * That must be {@code @Nullable}, because it may be unreadable.
+ * <p>
+ * The method runs in a queue of its own, {@code <id>-letters}, and is retried until it
+ * succeeds. It resolves no letter.
+ *
+ * @since 0.1.0
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.METHOD)
+public @interface QueueDeadLetterListener {
+
+	/**
+	 * Id of the queue.
+	 * @return the id; may contain placeholders
+	 */
+	String queue();
+
+	/**
+	 * The lane whose letters the method gets. By default, it gets those of each lane that
+	 * has neither such a method nor a {@link QueueLaneListener}.
+	 * @return name of the lane; may contain placeholders
+	 */
+	String lane() default "";
+
+	/**
+	 * Whether the first deployment also gets the letters that exist already, including
+	 * merged and purged ones. All methods of a queue must agree.
+	 * @return {@code true} to include them
+	 */
+	boolean includeOld() default false;
+
+}

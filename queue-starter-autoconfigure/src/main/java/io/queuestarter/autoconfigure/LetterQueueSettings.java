@@ -1,0 +1,81 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.context.Foreign;
+import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.control.browse.ListenerProgress;
+import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+import io.queuestarter.internal.engine.outage.OutageSettings;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.settings.LaneSettings;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * The settings of the queue that runs dead-letter listeners.
+ *
+ * @param first the queue whose letters it reads
+ */
+record LetterQueueSettings(Queue first) {
+
+	/** The other defaults would delay, reorder or limit the letters. */
+	private static final Pattern COMMON = Pattern.compile(
+			"(buffer|ledger|shutdown)\\..*|(max-)?timeout|dispatch.(mode|grace)|retry.(.*-interval|multiplier|outage-for|crash-search)");
+
+	private static final int MOST_SLOTS = 16;
+
+	/** Whether a key of {@code kafka-queue.defaults} applies. */
+	static boolean inherits(String key) {
+		return COMMON.matcher(key).matches();
+	}
+
+	/** A flood of letters must leave the connections to the first queue. */
+	static int slots(int connections) {
+		return Math.max(1, Math.min(MOST_SLOTS, connections / 4));
+	}
+
+	/** Returns null if a key has its usual default. */
+	@Nullable Object valueOf(String key) {
+		QueueProperties values = this.first.settings().properties();
+		return switch (key) {
+			case "group" -> ListenerProgress.groupOf(this.first.group());
+			case "dlq.enabled" -> Boolean.FALSE;
+			case "retry.side-topic" -> "none";
+			case "inbox" -> (this.first.settings().inbox() != null) ? IdentityRule.RECORD : "none";
+			case "reports.topic" -> values.reports().topic().replace("{group}", TopicState.legal(this.first.group()));
+			case "zone.header" -> values.zone().header();
+			case "zone.own" -> values.zone().own();
+			case "zone.mode" -> QueueProperties.ZoneMode.PREFER;
+			default -> null;
+		};
+	}
+
+	void refuseFixedKeys(SettingLookup lookup) {
+		for (String key : List.of("group", "dlq.enabled", "dlq.topic", "retry.side-topic", "retry.max-attempts",
+				"retry.give-up-after", "retry.dlq-for", "lanes.header", "lanes.serve", "lanes.named")) {
+			if (lookup.isUnderId(key)) {
+				lookup.find(key);
+				throw lookup.superfluous(key, "a dead-letter listener follows the group and lanes of queue '"
+						+ this.first.id() + "', and is retried without end", "Remove the setting.");
+			}
+		}
+	}
+
+	/** The lanes of the first queue, without their limits. */
+	QueueSettings withLanes(QueueSettings own) {
+		LaneSettings lanes = this.first.settings().lanes();
+		Map<String, QueueSettings> served = new LinkedHashMap<>();
+		lanes.served()
+			.keySet()
+			.forEach((lane) -> served.put(lane,
+					own.with(new OutageSettings(own.id() + "-" + lane, own.outage().keyHeader(), true), own.retry())));
+		return own.with(new LaneSettings(lanes.rules(), lanes.defaultLane(), served, Foreign.SKIP, null));
+	}
+
+}

@@ -1,0 +1,194 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.Optional;
+import java.util.function.Consumer;
+
+import javax.sql.DataSource;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.observation.ObservationRegistry;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigureOrder;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.kafka.support.micrometer.KafkaRecordSenderContext;
+import org.springframework.kafka.support.micrometer.KafkaTemplateObservation;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.util.function.SingletonSupplier;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueOutbox;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+import io.queuestarter.internal.spring.background.BackgroundTasks;
+import io.queuestarter.internal.spring.outbox.CallerTransaction;
+import io.queuestarter.internal.spring.outbox.JdbcOutboxStore;
+import io.queuestarter.internal.spring.outbox.Outbox;
+import io.queuestarter.internal.spring.outbox.OutboxProducer;
+import io.queuestarter.internal.spring.outbox.OutboxRelay;
+import io.queuestarter.internal.spring.outbox.OutboxTable;
+import io.queuestarter.internal.spring.outbox.OutboxWatch;
+import io.queuestarter.internal.spring.send.LaneHeaders;
+import io.queuestarter.internal.spring.send.ProducerCopies;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * Auto-configuration of the {@link QueueOutbox}.
+ *
+ * @since 0.1.0
+ */
+@AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
+@AutoConfiguration(after = KafkaQueueAutoConfiguration.class)
+@ConditionalOnBean(KafkaQueueProperties.class)
+@ConditionalOnProperty(name = "kafka-queue.outbox.enabled", havingValue = "true")
+public final class QueueOutboxAutoConfiguration {
+
+	private static final String PRODUCERS = "QueueOutbox needs a ProducerFactory bean";
+
+	QueueOutboxAutoConfiguration() {
+	}
+
+	@Bean
+	@Lazy(false)
+	@ConditionalOnMissingBean(QueueOutbox.class)
+	QueueOutbox queueStarterMissingOutbox() {
+		throw noDatabase();
+	}
+
+	private static QueueConfigurationException noDatabase() {
+		return new QueueConfigurationException(
+				"kafka-queue.outbox.enabled is true, but the application has no DataSource, or several.",
+				"Add spring-boot-starter-jdbc or spring-boot-starter-data-jpa and a DataSource, or mark one as @Primary.");
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
+	static class Jdbc {
+
+		private final DataSource database;
+
+		private final KafkaQueueProperties properties;
+
+		Jdbc(ObjectProvider<DataSource> databases, KafkaQueueProperties properties) {
+			this.database = Optional.ofNullable(databases.getIfUnique())
+				.orElseThrow(QueueOutboxAutoConfiguration::noDatabase);
+			this.properties = properties;
+		}
+
+		@Bean
+		OutboxTable queueStarterOutboxTable(Environment environment) {
+			return new OutboxTable(this.database, this.properties.outbox()
+				.validService(environment.getProperty("spring.application.name", "application")));
+		}
+
+		/** Runs after the application's migrations. */
+		@Bean
+		SmartInitializingSingleton queueStarterOutboxSchema(OutboxTable table) {
+			KafkaQueueProperties.InitializeSchema when = this.properties.outbox().initializeSchema();
+			return () -> table.prepare((script) -> QueueInboxAutoConfiguration.Jdbc.run(script, this.database, when),
+					when == KafkaQueueProperties.InitializeSchema.ALWAYS);
+		}
+
+		@Bean
+		OutboxProducer queueStarterOutboxProducer(ObjectProvider<ProducerFactory<?, ?>> factories,
+				QueueRuntime runtime) {
+			return new OutboxProducer(ApplicationLookup.required(factories, PRODUCERS), runtime.time());
+		}
+
+		@Bean
+		OutboxRelay queueStarterOutboxRelay(OutboxTable table, OutboxProducer producer, QueueRuntime runtime,
+				BackgroundTasks tasks) {
+			OutboxRelay relay = new OutboxRelay(table, producer, runtime.time());
+			tasks.startOutbox(relay.task());
+			return relay;
+		}
+
+		@Bean
+		@Lazy(false)
+		OutboxWatch queueStarterOutboxWatch(OutboxTable table, OutboxRelay relay, Queues queues, QueueRuntime runtime,
+				BackgroundTasks tasks) {
+			OutboxWatch watch = new OutboxWatch(table, queues, runtime.time(), relay::isRunning);
+			tasks.startOutboxWatch(watch.task());
+			return watch;
+		}
+
+		@Bean
+		@ConditionalOnMissingBean
+		QueueOutbox queueStarterOutbox(OutboxTable table, OutboxRelay relay, OutboxProducer producer,
+				ObjectProvider<ProducerFactory<?, ?>> factories, Queues queues, ApplicationContext context) {
+			CallerTransaction caller = new CallerTransaction(this.database,
+					() -> context.getBeanProvider(PlatformTransactionManager.class)
+						.orderedStream()
+						.filter((manager) -> QueueInboxAutoConfiguration.isFor(this.database, manager)));
+			QueueProperties defaults = this.properties.defaults();
+			return new Outbox(new JdbcOutboxStore(table, caller, relay.task()::wake),
+					ProducerCopies.payloads(ApplicationLookup.required(factories, PRODUCERS),
+							context.getBeanProvider(JsonPayloads.class).getIfUnique()),
+					new LaneHeaders(queues, (defaults != null) ? defaults.lanes() : null),
+					this.properties.propagation().enabled(), tracing(context), producer.mostBytes());
+		}
+
+		/**
+		 * Observes a record as a {@code KafkaTemplate} would, which adds the headers of
+		 * the trace.
+		 */
+		private static Consumer<ProducerRecord<?, ?>> tracing(ApplicationContext context) {
+			boolean isEnabled = context.getEnvironment()
+				.getProperty("spring.kafka.template.observation-enabled", Boolean.class, false);
+			ObservationRegistry registry = isEnabled
+					? context.getBeanProvider(ObservationRegistry.class).getIfUnique(() -> ObservationRegistry.NOOP)
+					: ObservationRegistry.NOOP;
+			return (record) -> KafkaTemplateObservation.TEMPLATE_OBSERVATION
+				.observation(null, KafkaTemplateObservation.DefaultKafkaTemplateObservationConvention.INSTANCE,
+						() -> new KafkaRecordSenderContext(record, "queueOutbox", () -> ""), registry)
+				.start()
+				.stop();
+		}
+
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(MeterRegistry.class)
+	static class Meters {
+
+		/**
+		 * The watch is looked up late, because producers and pools may need the registry.
+		 */
+		@Bean
+		MeterBinder queueStarterOutboxMeters(ObjectProvider<OutboxWatch> watches) {
+			SingletonSupplier<OutboxWatch> watch = SingletonSupplier.of(watches::getObject);
+			return (registry) -> {
+				Gauge.builder("kafka.queue.outbox.due", () -> known(watch.obtain().status().due())).register(registry);
+				Gauge.builder("kafka.queue.outbox.scheduled", () -> known(watch.obtain().status().scheduled()))
+					.register(registry);
+				Gauge.builder("kafka.queue.outbox.oldest.age", () -> known(watch.obtain().status().oldestSeconds()))
+					.baseUnit("seconds")
+					.register(registry);
+			};
+		}
+
+		private static Number known(@Nullable Number value) {
+			return (value != null) ? value : Double.NaN;
+		}
+
+	}
+
+}

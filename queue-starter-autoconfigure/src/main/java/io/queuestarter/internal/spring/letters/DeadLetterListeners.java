@@ -1,0 +1,158 @@
+package io.queuestarter.internal.spring.letters;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeSet;
+
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.kafka.config.KafkaListenerConfigUtils;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
+import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
+import org.springframework.kafka.event.ConsumerStartedEvent;
+import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
+import org.springframework.kafka.listener.MessageListenerContainer;
+
+import io.queuestarter.QueueListener;
+import io.queuestarter.internal.base.names.Spelling;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueTopics;
+import io.queuestarter.internal.spring.listener.BoundQueue;
+import io.queuestarter.internal.spring.listener.Expressions;
+import io.queuestarter.internal.spring.listener.QueueDefinition;
+import io.queuestarter.internal.spring.listener.QueueDefinitions;
+import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
+import io.queuestarter.internal.spring.listener.SuppliedContainerFactory;
+
+/**
+ * Adds a second queue to each one that has dead-letter listeners, once all queues exist.
+ */
+public final class DeadLetterListeners implements SmartInitializingSingleton {
+
+	private static final String BYTES = ByteArrayDeserializer.class.getName();
+
+	/**
+	 * The letters are fetched as they are; the first queue's deserializers and
+	 * interceptors get the records in them.
+	 */
+	private static final Map<String, String> CONSUMER = Map.of(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, BYTES,
+			ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, BYTES, ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, "",
+			ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest", ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG,
+			"false");
+
+	private final ConfigurableApplicationContext context;
+
+	private final QueueDefinitions definitions;
+
+	private final Expressions expressions;
+
+	public DeadLetterListeners(ConfigurableApplicationContext context, QueueDefinitions definitions,
+			Expressions expressions) {
+		this.context = context;
+		this.definitions = definitions;
+		this.expressions = expressions;
+	}
+
+	@Override
+	public void afterSingletonsInstantiated() {
+		new LetterMethods(this.context.getBeanFactory(), this.expressions).byQueue().values().forEach(this::add);
+	}
+
+	private void add(List<LetterMethod> methods) {
+		LetterMethod any = methods.get(0);
+		QueueListenerContainerFactory queues = this.context.getBean(QueueListener.CONTAINER_FACTORY,
+				QueueListenerContainerFactory.class);
+		Collection<String> ids = this.definitions.ids();
+		BoundQueue first = queues.find(any.queue())
+			.orElseThrow(() -> any.refusal("names queue '" + any.queue() + "', which does not exist.",
+					"Use the id of a @QueueListener or of an adopted listener: " + ids + "."
+							+ Spelling.suggestion(any.queue(), ids)));
+		String id = any.queue() + "-letters";
+		if (ids.contains(id)) {
+			throw any.refusal("runs in a queue with the id '" + id + "', which another queue has.",
+					"Give that one another id.");
+		}
+		MethodKafkaListenerEndpoint<?, ?> subscription = new MethodKafkaListenerEndpoint<>();
+		subscription.setId(id);
+		subscription.setTopics(topicsOf(first.queue(), any).toArray(String[]::new));
+		subscription.setConsumerProperties(consumerProperties(first));
+		LetterHandler handler = new LetterHandler(first, methods);
+		QueueDefinition definition = new QueueDefinition(id, AnnotationUtils.synthesizeAnnotation(QueueListener.class),
+				handler.methods(), null, null, null, first.queue());
+		ConcurrentMessageListenerContainer<?, ?> container = queues.builder()
+			.adopt(definition, queues.builder().settingsOf(definition), subscription, first.beans().consumers(),
+					handler, (queue, created) -> {
+						queue.topics().keepOnly(handler::wants);
+						configure(created, queue, first);
+					});
+		first.queue().deadLetters().listened();
+		this.context
+			.getBean(KafkaListenerConfigUtils.KAFKA_LISTENER_ENDPOINT_REGISTRY_BEAN_NAME,
+					KafkaListenerEndpointRegistry.class)
+			.registerListenerContainer(subscription, new SuppliedContainerFactory(() -> container));
+	}
+
+	private static Set<String> topicsOf(Queue first, LetterMethod method) {
+		QueueTopics topics = first.topics();
+		if (!topics.writesDeadLetters()) {
+			throw method.refusal("names queue '" + first.id() + "', which has no dead-letter topic.",
+					"Give the queue one with 'dlq', or remove the method.");
+		}
+		if (!topics.hasPattern()) {
+			return new TreeSet<>(topics.deadLetters());
+		}
+		if (!topics.deadLettersOf("one").equals(topics.deadLettersOf("other"))) {
+			throw method.refusal(
+					"names queue '" + first.id()
+							+ "', which has a topic pattern and a dead-letter topic for each source.",
+					"Set kafka-queue.listeners." + first.id() + ".dlq.topic to a name without {topic}.");
+		}
+		return new TreeSet<>(topics.deadLettersOf(""));
+	}
+
+	private static Properties consumerProperties(BoundQueue first) {
+		Properties given = first.container().getContainerProperties().getKafkaConsumerProperties();
+		Properties properties = new Properties();
+		given.stringPropertyNames().forEach((name) -> properties.put(name, given.getProperty(name)));
+		properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
+		properties.putAll(CONSUMER);
+		return properties;
+	}
+
+	private void configure(ConcurrentMessageListenerContainer<?, ?> container, Queue queue, BoundQueue first) {
+		container.setBeanName(queue.id());
+		container.setApplicationContext(this.context);
+		container.setApplicationEventPublisher(this.context);
+		container.getContainerProperties().setGroupId(queue.group());
+		container.getContainerProperties().setKafkaConsumerProperties(consumerProperties(first));
+		Object clientId = first.beans().consumers().getConfigurationProperties().get(ConsumerConfig.CLIENT_ID_CONFIG);
+		if (clientId != null) {
+			container.getContainerProperties().setClientId(clientId + "-" + queue.id());
+		}
+		container.setAutoStartup(first.container().isAutoStartup());
+		if (!container.isAutoStartup()) {
+			this.context.addApplicationListener(new LateStart(first.container(), container));
+		}
+	}
+
+	/** Starts the listener when the application starts its queue. */
+	private record LateStart(MessageListenerContainer first,
+			MessageListenerContainer letters) implements ApplicationListener<ConsumerStartedEvent> {
+
+		@Override
+		public void onApplicationEvent(ConsumerStartedEvent event) {
+			if (this.first.equals(event.getContainer(Object.class)) && this.first.isRunning()) {
+				this.letters.start();
+			}
+		}
+
+	}
+
+}

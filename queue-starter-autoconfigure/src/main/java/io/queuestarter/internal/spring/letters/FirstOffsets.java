@@ -1,0 +1,117 @@
+package io.queuestarter.internal.spring.letters;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.LetterScanner;
+import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.Scan;
+import io.queuestarter.internal.control.browse.ScanDecision;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Decides where a dead-letter listener starts in partitions for which its group has no
+ * offset. <em>Consumer thread only.</em>
+ */
+/*
+ * Such a group is new, or its offsets have expired. The letters tell which: a queue with
+ * a listener marks those that it writes. So a partition starts at its first marked
+ * letter, or at the first since this instance started, or else at its end. The queue need
+ * not wait for that.
+ */
+final class FirstOffsets {
+
+	private static final Duration STEP = Duration.ofSeconds(3);
+
+	private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+	private final Queue first;
+
+	private final Instant started;
+
+	/** How far each partition of an unfinished search holds only old letters. */
+	private final Map<TopicPartition, Long> passed = new HashMap<>();
+
+	FirstOffsets(Queue first, Instant started) {
+		this.first = first;
+		this.started = started;
+	}
+
+	/**
+	 * Commits the missing offsets, and moves the consumer there. After a Kafka exception,
+	 * the caller asks again.
+	 */
+	Map<TopicPartition, OffsetAndMetadata> committed(Consumer<?, ?> consumer, Set<TopicPartition> partitions) {
+		Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>(consumer.committed(partitions, TIMEOUT));
+		List<TopicPartition> missing = partitions.stream()
+			.filter((partition) -> commits.get(partition) == null)
+			.toList();
+		if (!missing.isEmpty()) {
+			Map<TopicPartition, OffsetAndMetadata> starts = find(missing);
+			// First, because a commit may succeed although it throws.
+			starts.forEach(consumer::seek);
+			consumer.commitSync(starts, TIMEOUT);
+			commits.putAll(starts);
+			missing.forEach(this.passed::remove);
+		}
+		return commits;
+	}
+
+	private Map<TopicPartition, OffsetAndMetadata> find(List<TopicPartition> partitions) {
+		Map<TopicPartition, OffsetAndMetadata> starts = new HashMap<>();
+		try (LetterScanner scanner = LetterScanner.open(this.first.cluster(), this.first.time()::nanoTime)) {
+			Map<TopicPartition, Long> ends = new HashMap<>();
+			scanner.spans(partitions, TIMEOUT).forEach((partition, span) -> {
+				this.passed.merge(partition, span.start(), Math::max);
+				ends.put(partition, span.end());
+			});
+			passOld(scanner, ends);
+		}
+		catch (QueueException ex) {
+			throw new TimeoutException("The old dead letters could not be read: " + ex.getMessage(), ex);
+		}
+		partitions.forEach(
+				(partition) -> starts.put(partition, new OffsetAndMetadata(this.passed.getOrDefault(partition, 0L))));
+		return starts;
+	}
+
+	private void passOld(LetterScanner scanner, Map<TopicPartition, Long> ends) {
+		LetterSource source = LetterSource.of(this.first);
+		Map<TopicPartition, Long> positions = new HashMap<>(this.passed);
+		positions.keySet().retainAll(ends.keySet());
+		Map<TopicPartition, Long> firstNew = new HashMap<>();
+		Scan scan = scanner.scan(positions, ends, Long.MAX_VALUE, STEP, (letter) -> {
+			if (isNew(letter) && source.owns(letter)) {
+				firstNew.putIfAbsent(letter.partition(), letter.offset());
+			}
+			return (firstNew.size() < ends.size()) ? ScanDecision.NEXT : ScanDecision.STOP;
+		});
+		this.passed.putAll(scan.next());
+		this.passed.putAll(firstNew);
+		if (ends.entrySet()
+			.stream()
+			.anyMatch((end) -> !firstNew.containsKey(end.getKey())
+					&& this.passed.getOrDefault(end.getKey(), 0L) < end.getValue())) {
+			throw new TimeoutException(
+					"The dead-letter listener is still passing over the letters from before its first deployment");
+		}
+	}
+
+	private boolean isNew(DeadLetter letter) {
+		return letter.record().headers().lastHeader(DeadLetterHeaders.NOTIFY) != null
+				|| !letter.timestamp().isBefore(this.started);
+	}
+
+}

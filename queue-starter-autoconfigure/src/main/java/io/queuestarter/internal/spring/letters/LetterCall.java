@@ -1,0 +1,150 @@
+package io.queuestarter.internal.spring.letters;
+
+import java.lang.reflect.Type;
+import java.util.Iterator;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.listener.ListenerExecutionFailedException;
+import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
+
+import io.queuestarter.QueueDeadLetter;
+import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
+import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
+import io.queuestarter.internal.engine.handler.RecordFiltering;
+import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
+import io.queuestarter.internal.engine.handler.decode.PortableConverter;
+import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
+import io.queuestarter.internal.spring.listener.BoundQueue;
+import io.queuestarter.internal.spring.listener.QueueDefinition;
+
+/**
+ * Reads a dead letter as its queue read the record, and calls one method.
+ * <em>Thread-safe.</em>
+ */
+final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Object, Object> {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(LetterCall.class);
+
+	private final BoundQueue first;
+
+	private final InvocableHandlerMethod method;
+
+	private final @Nullable Type payload;
+
+	private final RecordDecoder decoder;
+
+	private final LogLimit unreadable;
+
+	/**
+	 * For headers alone; the application's converter may refuse a record without a value.
+	 */
+	private final RecordMessageConverter headers = new OnDemandMessageConverter(null);
+
+	LetterCall(LetterMethod listener, BoundQueue first, String lane) {
+		this.first = first;
+		this.payload = listener.signature().payload();
+		this.decoder = first.decoders()
+			.apply("letters of " + lane,
+					listener.signature().isBinary() && first.converter() instanceof OnDemandMessageConverter);
+		this.method = new AnsweringHandlerMethodFactory(first.beans().handlerMethods(), first.beans().transactions(),
+				(any) -> null)
+			.createInvocableHandlerMethod(listener.bean(), listener.invocable());
+		this.unreadable = new LogLimit(first.queue().time()::nanoTime);
+	}
+
+	@Override
+	public void onMessage(ConsumerRecord<Object, Object> bytes, @Nullable Acknowledgment acknowledgment,
+			@Nullable Consumer<?, ?> consumer) {
+		Attempt attempt = (Attempt) Objects.requireNonNull(acknowledgment);
+		try {
+			call(attempt, DeadLetter.of(attempt.record()));
+		}
+		catch (Exception ex) {
+			throw new ListenerExecutionFailedException("Dead-letter listener failed", ex);
+		}
+	}
+
+	private void call(Attempt attempt, DeadLetter letter) throws Exception {
+		// Decoding may be what has killed the process.
+		boolean isSafe = !DeadLetterReason.CRASH.tag().equals(letter.reason());
+		ConsumerRecord<byte[], byte[]> bare = original(letter, null);
+		QueueDeadLetter facts = StoredLetter.of(letter, isSafe ? keyOf(bare, attempt, letter) : null, attempt.lane(),
+				this.first.queue());
+		if (isSafe && this.payload != null && letter.record().value() != null) {
+			try {
+				this.method.invoke(withPayload(letter), facts, attempt);
+				return;
+			}
+			catch (Exception ex) {
+				if (!isUnreadable(ex, attempt, letter)) {
+					throw ex;
+				}
+			}
+		}
+		this.method.invoke(PortableConverter.call(this.headers, bare, null, null, null), facts, attempt);
+	}
+
+	private @Nullable Object keyOf(ConsumerRecord<byte[], byte[]> bare, Attempt attempt, DeadLetter letter) {
+		try {
+			return this.decoder.decode(bare, null).key();
+		}
+		catch (RuntimeException ex) {
+			if (!isUnreadable(ex, attempt, letter)) {
+				throw ex;
+			}
+			return null;
+		}
+	}
+
+	private Message<?> withPayload(DeadLetter letter) {
+		ConsumerRecord<Object, Object> decoded = this.decoder.decode(original(letter, letter.record().value()), null);
+		Iterator<ConsumerRecord<Object, Object>> changed = this.first.interceptors()
+			.apply(RecordFiltering.polled(decoded), false)
+			.iterator();
+		return PortableConverter.call(this.first.converter(), changed.hasNext() ? changed.next() : decoded, null, null,
+				this.payload);
+	}
+
+	/**
+	 * If the queue's own handler could read the record, the method probably takes the
+	 * wrong type.
+	 */
+	private boolean isUnreadable(Throwable error, Attempt attempt, DeadLetter letter) {
+		if (attempt.isCalled() || attempt.isDecided()
+				|| !this.first.queue().settings().retry().rule().isOfRecord(error)) {
+			return false;
+		}
+		if (Stream.of(DeadLetterReason.UNDECODABLE, DeadLetterReason.UNPROCESSABLE)
+			.noneMatch((reason) -> reason.tag().equals(letter.reason()))) {
+			this.unreadable.warn(LOGGER, "{} gets no payload for {}: {}",
+					QueueDefinition.nameOf(this.method.getMethod()), attempt.delivery(), Errors.describe(error));
+		}
+		return true;
+	}
+
+	/** A schema registry may need the original topic. */
+	@SuppressWarnings("NullAway")
+	private static ConsumerRecord<byte[], byte[]> original(DeadLetter letter, byte @Nullable [] value) {
+		ConsumerRecord<byte[], byte[]> record = Origin.restore(letter.record());
+		return new ConsumerRecord<>(Objects.requireNonNullElse(letter.originTopic(), record.topic()),
+				record.partition(), record.offset(), record.timestamp(), record.timestampType(),
+				record.serializedKeySize(), (value != null) ? value.length : -1, record.key(), value, record.headers(),
+				record.leaderEpoch());
+	}
+
+}

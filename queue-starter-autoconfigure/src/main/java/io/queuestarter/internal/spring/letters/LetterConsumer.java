@@ -1,0 +1,95 @@
+package io.queuestarter.internal.spring.letters;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.util.ReflectionUtils;
+
+import io.queuestarter.internal.base.cluster.ClusterException;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * The consumer of a dead-letter listener. It joins its group once a dead-letter topic
+ * exists, and passes over old letters. <em>Consumer thread only.</em>
+ */
+final class LetterConsumer implements InvocationHandler {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(LetterConsumer.class);
+
+	private static final Duration PAUSE = Duration.ofMillis(100);
+
+	private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+	private final Consumer<byte[], byte[]> kafka;
+
+	private final Queue first;
+
+	private final @Nullable FirstOffsets start;
+
+	private long pauseNanos;
+
+	private long askedNanos;
+
+	private boolean hasTopic;
+
+	private LetterConsumer(Consumer<byte[], byte[]> kafka, Queue first, @Nullable FirstOffsets start) {
+		this.kafka = kafka;
+		this.first = first;
+		this.start = start;
+		this.askedNanos = first.time().nanoTime();
+	}
+
+	/** Without a start, it reads the old letters, too. */
+	@SuppressWarnings("unchecked")
+	static Consumer<byte[], byte[]> of(Consumer<byte[], byte[]> kafka, Queue first, @Nullable FirstOffsets start) {
+		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(Consumer.class.getClassLoader(),
+				new Class<?>[] { Consumer.class }, new LetterConsumer(kafka, first, start));
+	}
+
+	@Override
+	@SuppressWarnings("unchecked")
+	public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) {
+		if (method.getName().equals("poll") && !hasTopic()) {
+			this.first.time().sleep(PAUSE);
+			return ConsumerRecords.empty();
+		}
+		if (method.getName().equals("committed") && this.start != null) {
+			return this.start.committed(this.kafka, (Set<TopicPartition>) arguments[0]);
+		}
+		return ReflectionUtils.invokeMethod(method, this.kafka, arguments);
+	}
+
+	/**
+	 * The first queue creates it soon after its start. Until then, each poll would log a
+	 * warning.
+	 */
+	private boolean hasTopic() {
+		if (!this.hasTopic && this.first.time().nanoTime() - this.askedNanos >= this.pauseNanos) {
+			try {
+				this.hasTopic = !this.first.cluster()
+					.topics()
+					.quietly()
+					.partitions(this.kafka.subscription())
+					.isEmpty();
+			}
+			catch (ClusterException ex) {
+				LOGGER.debug("The consumer polls anyway, and reports a missing broker or permission itself", ex);
+				this.hasTopic = true;
+			}
+			this.askedNanos = this.first.time().nanoTime();
+			this.pauseNanos = Math.min(this.pauseNanos + PAUSE.toNanos(), LONGEST_PAUSE_NANOS);
+		}
+		return this.hasTopic;
+	}
+
+}

@@ -1,0 +1,115 @@
+package io.queuestarter.internal.spring.letters;
+
+import java.lang.reflect.Method;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
+import org.springframework.util.function.SingletonSupplier;
+
+import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.base.names.Spelling;
+import io.queuestarter.internal.control.browse.DeadLetter;
+import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.queue.LaneEngine;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.spring.listener.BoundQueue;
+import io.queuestarter.internal.spring.listener.Handler;
+
+/**
+ * The dead-letter listeners of one queue, and which letters each gets.
+ * <em>Thread-safe.</em>
+ */
+final class LetterHandler implements Handler {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(LetterHandler.class);
+
+	private final Queue first;
+
+	private final List<LetterMethod> methods;
+
+	/** By served lane. */
+	private final Map<String, LetterCall> calls = new HashMap<>();
+
+	private final SingletonSupplier<LetterSource> source;
+
+	private final Instant created;
+
+	LetterHandler(BoundQueue bound, List<LetterMethod> methods) {
+		this.created = bound.queue().time().now();
+		this.first = bound.queue();
+		this.methods = methods;
+		this.source = SingletonSupplier.of(() -> LetterSource.of(this.first));
+		Map<String, LetterMethod> byLane = new HashMap<>();
+		methods.forEach((method) -> check(method, byLane.put(method.lane(), method)));
+		for (LaneEngine engine : this.first.engines()) {
+			String lane = engine.lane();
+			LetterMethod method = byLane.get((byLane.containsKey(lane) || bound.ownLanes().contains(lane)) ? lane : "");
+			if (method != null) {
+				this.calls.put(lane, new LetterCall(method, bound, lane));
+			}
+			else {
+				LOGGER.warn(
+						"No method gets the dead letters of lane '{}' of queue '{}'. To get them, add a @QueueDeadLetterListener with lane = \"{}\"",
+						lane, this.first.id(), lane);
+			}
+		}
+	}
+
+	private void check(LetterMethod method, @Nullable LetterMethod rival) {
+		ContextRules rules = this.first.settings().lanes().rules();
+		if (rival != null) {
+			throw method.refusal("gets the same letters of queue '" + method.queue() + "' as " + rival.name() + ".",
+					"Remove one, or give it a 'lane'.");
+		}
+		if (!method.lane().isEmpty() && !rules.knows(method.lane())) {
+			throw method.refusal(
+					"names lane '" + method.lane() + "', which queue '" + method.queue() + "' does not have.",
+					"Use one of " + rules.lanes() + "." + Spelling.suggestion(method.lane(), rules.lanes()));
+		}
+		if (method.includesOld() != this.methods.get(0).includesOld()) {
+			throw method.refusal("and " + this.methods.get(0).name() + " differ in 'includeOld'.",
+					"Set it alike, because they share their offsets.");
+		}
+	}
+
+	/**
+	 * Whether a record of a dead-letter topic is for one of the methods. A letter without
+	 * a group must at least name a source of the queue.
+	 */
+	boolean wants(ConsumerRecord<byte[], byte[]> record) {
+		DeadLetter letter = DeadLetter.of(record);
+		String origin = letter.originTopic();
+		return this.source.obtain().owns(letter)
+				&& (letter.group() != null || (origin != null && this.first.topics().consumes(origin)))
+				&& this.calls.containsKey(this.first.settings().lanes().rules().of(record.headers()).lane());
+	}
+
+	@Override
+	public AcknowledgingConsumerAwareMessageListener<Object, Object> adapter() {
+		return (record, attempt, consumer) -> Objects
+			.requireNonNull(this.calls.get(((Attempt) Objects.requireNonNull(attempt)).lane()))
+			.onMessage(record, attempt, consumer);
+	}
+
+	@Override
+	public List<Method> methods() {
+		return this.methods.stream().map(LetterMethod::method).toList();
+	}
+
+	@Override
+	public Consumer<byte[], byte[]> wrap(Consumer<byte[], byte[]> consumer) {
+		return LetterConsumer.of(consumer, this.first,
+				this.methods.get(0).includesOld() ? null : new FirstOffsets(this.first, this.created));
+	}
+
+}

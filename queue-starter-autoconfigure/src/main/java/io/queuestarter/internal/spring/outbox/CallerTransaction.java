@@ -1,0 +1,77 @@
+package io.queuestarter.internal.spring.outbox;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.function.SingletonSupplier;
+
+import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
+
+/**
+ * Checks that a row would commit and roll back with the caller's work.
+ * <em>Thread-safe.</em>
+ */
+public final class CallerTransaction {
+
+	private static final TransactionDefinition EXISTING = new DefaultTransactionDefinition(
+			TransactionDefinition.PROPAGATION_MANDATORY);
+
+	private final Supplier<List<PlatformTransactionManager>> managers;
+
+	/**
+	 * Creates the check.
+	 * @param beans returns the application's transaction managers for the database
+	 */
+	public CallerTransaction(DataSource database, Supplier<Stream<PlatformTransactionManager>> beans) {
+		// The last one also sees the transactions of a manager that is no bean.
+		this.managers = SingletonSupplier
+			.of(() -> Stream.concat(beans.get(), Stream.of(new DataSourceTransactionManager(database)))
+				.toList())::obtain;
+	}
+
+	void require(String topic) {
+		String problem = problem();
+		if (problem != null) {
+			throw new IllegalTransactionStateException(
+					"QueueOutbox has done nothing for '" + topic + "', because " + problem);
+		}
+	}
+
+	private @Nullable String problem() {
+		if (!TransactionSynchronizationManager.isActualTransactionActive()) {
+			return "this thread has no database transaction. Call it within @Transactional, or use the QueueTemplate to send at once";
+		}
+		if (!TransactionSynchronizationManager.isSynchronizationActive() || AfterCommit.isOver()) {
+			return "the transaction has already ended. Call it before the commit, for example with TransactionPhase.BEFORE_COMMIT";
+		}
+		if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+			return "the transaction "
+					+ Objects.toString(TransactionSynchronizationManager.getCurrentTransactionName(), "of this thread")
+					+ " is read-only. Remove readOnly";
+		}
+		return this.managers.get().stream().anyMatch(CallerTransaction::hasTransaction) ? null
+				: "the transaction is not on the DataSource of its table. Use the transaction manager of the primary DataSource";
+	}
+
+	/** Joining a transaction changes nothing, so there is nothing to complete. */
+	private static boolean hasTransaction(PlatformTransactionManager manager) {
+		try {
+			return manager.getTransaction(EXISTING).hasTransaction();
+		}
+		catch (IllegalTransactionStateException ex) {
+			return false;
+		}
+	}
+
+}

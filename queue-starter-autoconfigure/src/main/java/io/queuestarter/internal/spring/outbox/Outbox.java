@@ -1,0 +1,133 @@
+package io.queuestarter.internal.spring.outbox;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.QueueContext;
+import io.queuestarter.QueueOutbox;
+import io.queuestarter.internal.base.context.CurrentContext;
+import io.queuestarter.internal.base.log.Text;
+import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+import io.queuestarter.internal.spring.send.LaneHeaders;
+import io.queuestarter.internal.spring.send.Payloads;
+
+/**
+ * Completes and checks records on the caller's thread, which alone knows their lane, zone
+ * and trace. <em>Thread-safe.</em>
+ */
+public final class Outbox implements QueueOutbox {
+
+	private static final Pattern TOPIC = Pattern.compile("(?!\\.{1,2}$)[a-zA-Z0-9._-]{1,249}");
+
+	/**
+	 * Upper bounds of what Kafka adds to a record in a batch of its own, and to a header.
+	 */
+	private static final int RECORD_OVERHEAD = 100;
+
+	private static final int HEADER_OVERHEAD = 10;
+
+	private final OutboxStore store;
+
+	private final Payloads payloads;
+
+	private final LaneHeaders lanes;
+
+	private final boolean propagates;
+
+	private final Consumer<ProducerRecord<?, ?>> tracing;
+
+	private final long mostBytes;
+
+	/**
+	 * Creates an outbox.
+	 * @param propagates whether the records of a handler inherit its lane and zone
+	 * @param tracing adds the headers of the current trace
+	 * @param mostBytes size of the largest record that the producer accepts
+	 */
+	public Outbox(OutboxStore store, Payloads payloads, LaneHeaders lanes, boolean propagates,
+			Consumer<ProducerRecord<?, ?>> tracing, long mostBytes) {
+		this.store = store;
+		this.payloads = payloads;
+		this.lanes = lanes;
+		this.propagates = propagates;
+		this.tracing = tracing;
+		this.mostBytes = mostBytes;
+	}
+
+	@Override
+	public QueueOutbox.Draft to(String topic) {
+		if (!TOPIC.matcher(Objects.requireNonNull(topic, "'topic' must not be null")).matches()) {
+			throw new IllegalArgumentException("'" + Text.printable(topic)
+					+ "' is no topic name; use up to 249 letters, digits, '.', '_' and '-'");
+		}
+		return new OutboxDraft(this, topic, null, null, null, List.of());
+	}
+
+	LaneHeaders lanes() {
+		return this.lanes;
+	}
+
+	// Kafka's types do not say that key and value are optional.
+	@SuppressWarnings("NullAway")
+	void send(OutboxDraft draft, @Nullable Object payload) {
+		Headers headers = headersOf(draft);
+		byte[] value = this.payloads.serialize(draft.topic(), headers, payload);
+		headers.remove(IdentityRule.OUTBOX_ID)
+			.add(IdentityRule.OUTBOX_ID, UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8));
+		ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(draft.topic(), null,
+				this.payloads.serialize(draft.topic(), draft.key()), value, headers);
+		this.tracing.accept(record);
+		long size = sizeOf(record);
+		if (size > this.mostBytes) {
+			throw new IllegalArgumentException("The record for '" + draft.topic() + "' has " + size
+					+ " bytes, but the producer accepts " + this.mostBytes
+					+ ". Send less, or raise the producer's max.request.size and the topic's max.message.bytes");
+		}
+		this.store.add(record, (draft.name() != null) ? nameOf(draft, headers) : null, draft.due());
+	}
+
+	boolean cancel(OutboxDraft draft) {
+		return this.store.cancel(nameOf(draft, headersOf(draft)));
+	}
+
+	private Headers headersOf(OutboxDraft draft) {
+		Headers headers = new RecordHeaders(draft.headers());
+		QueueContext current = CurrentContext.get();
+		if (current != null && this.propagates) {
+			current.copyTo(headers);
+		}
+		return headers;
+	}
+
+	private OutboxStore.Name nameOf(OutboxDraft draft, Headers headers) {
+		String name = draft.name();
+		if (name == null) {
+			throw new IllegalStateException("Only a named record can be cancelled; call name(...) first");
+		}
+		return new OutboxStore.Name(draft.topic(), this.lanes.laneOf(draft.topic(), headers), name);
+	}
+
+	static long sizeOf(ProducerRecord<byte[], byte[]> record) {
+		long size = RECORD_OVERHEAD + lengthOf(record.key()) + lengthOf(record.value());
+		for (Header header : record.headers()) {
+			size += HEADER_OVERHEAD + lengthOf(header.key().getBytes(StandardCharsets.UTF_8))
+					+ lengthOf(header.value());
+		}
+		return size;
+	}
+
+	private static long lengthOf(byte @Nullable [] bytes) {
+		return (bytes != null) ? bytes.length : 0;
+	}
+
+}

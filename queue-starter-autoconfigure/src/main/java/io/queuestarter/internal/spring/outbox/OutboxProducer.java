@@ -1,0 +1,130 @@
+package io.queuestarter.internal.spring.outbox;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.springframework.kafka.core.DefaultKafkaProducerFactory;
+import org.springframework.kafka.core.ProducerFactory;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.spring.send.ProducerCopies;
+
+/**
+ * Hands rows to a producer of its own. A topic that is missing or denied delays the
+ * others only once. <em>Relay thread only</em>, except {@link #close()}.
+ */
+public final class OutboxProducer implements AutoCloseable {
+
+	/** Time for the first connection, or for a new topic. */
+	private static final long FIRST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+	private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+	/**
+	 * A round lasts as long as its slowest send, and failed rows are sent again anyway.
+	 */
+	private static final Map<String, Object> FORCED = Map.of(ProducerConfig.ACKS_CONFIG, "all",
+			ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true, ProducerConfig.RETRIES_CONFIG, Integer.MAX_VALUE,
+			ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1, ProducerConfig.MAX_BLOCK_MS_CONFIG, 50,
+			ProducerConfig.LINGER_MS_CONFIG, 0, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 10_000,
+			ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 15_000);
+
+	private final DefaultKafkaProducerFactory<String, Object> factory;
+
+	private final TimeSource time;
+
+	private final Map<String, Unavailable> unavailable = new HashMap<>();
+
+	public OutboxProducer(ProducerFactory<?, ?> application, TimeSource time) {
+		this.time = time;
+		this.factory = ProducerCopies.of(application, "-outbox", null);
+		this.factory.updateConfigs(FORCED);
+		this.factory.setPhysicalCloseTimeout(1);
+	}
+
+	/** Size of the largest record that the producer accepts. */
+	public long mostBytes() {
+		return Math.min(number(ProducerConfig.MAX_REQUEST_SIZE_CONFIG), number(ProducerConfig.BUFFER_MEMORY_CONFIG));
+	}
+
+	private long number(String name) {
+		return Long.parseLong(
+				String
+					.valueOf(this.factory.getConfigurationProperties()
+						.getOrDefault(name, ProducerConfig.configDef().defaultValues().get(name)))
+					.strip());
+	}
+
+	/** The result is empty once the broker has the record, or else has the error. */
+	CompletableFuture<Optional<Exception>> send(OutboxRow row) {
+		CompletableFuture<Optional<Exception>> result = new CompletableFuture<>();
+		try {
+			Producer<String, Object> producer = this.factory.createProducer();
+			requireTopic(producer, row.topic());
+			Future<?> unused = producer.send(row.record(),
+					(written, error) -> result.complete(Optional.ofNullable(error)));
+		}
+		catch (RuntimeException ex) {
+			result.complete(Optional.of(ex));
+		}
+		return result;
+	}
+
+	private void requireTopic(Producer<?, ?> producer, String topic) {
+		long start = this.time.nanoTime();
+		Unavailable known = this.unavailable.get(topic);
+		if (known != null && start - known.nanos() < ASK_AGAIN_NANOS) {
+			throw known.error();
+		}
+		while (true) {
+			try {
+				producer.partitionsFor(topic);
+				this.unavailable.remove(topic);
+				return;
+			}
+			catch (KafkaException ex) {
+				boolean isSilent = ex instanceof RetriableException;
+				if (!isSilent || known != null || this.time.nanoTime() - start > FIRST_WAIT_NANOS) {
+					RuntimeException error = isSilent
+							? new QueueException("Topic '" + topic + "' does not exist, or no broker answers", ex) : ex;
+					this.unavailable.put(topic, new Unavailable(error, this.time.nanoTime()));
+					throw error;
+				}
+			}
+		}
+	}
+
+	/** Call it between rounds. After some errors, a producer refuses all records. */
+	void recoverFrom(Exception error) {
+		if (error instanceof ClusterAuthorizationException
+				|| error.getCause() instanceof ClusterAuthorizationException) {
+			// Some services deny idempotence. One row of a key is in flight, so its order
+			// holds.
+			this.factory.updateConfigs(Map.of(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, false));
+			this.factory.reset();
+		}
+		else if (error.getClass() == KafkaException.class || error instanceof IllegalStateException) {
+			this.factory.reset();
+		}
+	}
+
+	@Override
+	public void close() {
+		this.factory.destroy();
+	}
+
+	private record Unavailable(RuntimeException error, long nanos) {
+
+	}
+
+}

@@ -1,0 +1,19 @@
+package io.queuestarter.internal.spring.outbox;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows of a service's outbox. All instances see the same ones.
+ *
+ * @param due rows that should have been sent, or {@code null} if unknown
+ * @param oldestSeconds time since the oldest of them became due, or {@code null} if
+ * unknown
+ * @param refused how many of them have failed, or {@code null} if unknown
+ * @param scheduled rows that are not due, or {@code null} if unknown
+ * @param behind whether a row has been due for over a minute, or the table cannot be read
+ * @param text the state in a sentence
+ */
+public record OutboxStatus(@Nullable Long due, @Nullable Double oldestSeconds, @Nullable Long refused,
+		@Nullable Long scheduled, boolean behind, String text) {
+
+}

@@ -1,0 +1,202 @@
+package io.queuestarter.internal.spring.outbox;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.dao.DataAccessException;
+import org.springframework.transaction.TransactionException;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.QueueException;
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.base.thread.RecurringTask;
+import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.engine.queue.Queue;
+
+/**
+ * Counts the rows of the outbox, and reports when it falls behind. <em>Thread-safe.</em>
+ */
+public final class OutboxWatch implements AutoCloseable {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(OutboxWatch.class);
+
+	private static final Duration INTERVAL = Duration.ofSeconds(2);
+
+	private static final long BEHIND_MILLIS = 60_000;
+
+	/** Counting reads each row. The pause after a count is this many times as long. */
+	private static final int REST_AFTER_DUE = 10;
+
+	private static final int REST_AFTER_SCHEDULED = 200;
+
+	private static final long LONGEST_REST_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+	private final OutboxTable table;
+
+	private final Queues queues;
+
+	private final TimeSource time;
+
+	private final BooleanSupplier isStarted;
+
+	private volatile OutboxStatus status = new OutboxStatus(null, null, null, null, false,
+			"The rows are not counted yet.");
+
+	private volatile boolean isClosed;
+
+	/** Confined to the task; -1 before the first count. */
+	private long scheduled = -1;
+
+	/** Confined to the task. */
+	private long nextScheduledNanos;
+
+	public OutboxWatch(OutboxTable table, Queues queues, TimeSource time, BooleanSupplier isStarted) {
+		this.table = table;
+		this.queues = queues;
+		this.time = time;
+		this.isStarted = isStarted;
+		this.nextScheduledNanos = time.nanoTime();
+	}
+
+	public OutboxTable table() {
+		return this.table;
+	}
+
+	public OutboxStatus status() {
+		return this.status;
+	}
+
+	public RecurringTask task() {
+		return new RecurringTask(() -> this.isStarted.getAsBoolean() ? look() : INTERVAL, () -> this.isClosed);
+	}
+
+	/** The number of due rows now. Waits for the database. */
+	public long countDue() {
+		return this.table.inTransaction(this::due).stream().mapToLong(Due::rows).sum();
+	}
+
+	private Duration look() {
+		try {
+			countScheduledIfDue();
+			long start = this.time.nanoTime();
+			report(this.table.inTransaction(this::due));
+			return INTERVAL
+				.plusNanos(Math.min(REST_AFTER_DUE * (this.time.nanoTime() - start), LONGEST_REST_NANOS / 4));
+		}
+		catch (DataAccessException | TransactionException | QueueException ex) {
+			// The relay logs it.
+			this.status = new OutboxStatus(null, null, null, null, true, "The table cannot be read: "
+					+ NestedExceptionUtils.getMostSpecificCause(ex).getClass().getName() + ".");
+			return INTERVAL;
+		}
+	}
+
+	/** A refused row is due, although its next attempt is not. */
+	private List<Due> due() {
+		long now = this.table.now();
+		String select = "SELECT topic, COUNT(*), MIN(due_at), COUNT(last_error), MAX(last_error) FROM kafka_queue_outbox WHERE ";
+		List<Due> parts = this.table.jdbc()
+			.query(select + "service = ? AND send_at <= ? GROUP BY topic UNION ALL " + select
+					+ "held_key IS NOT NULL AND CONCAT(service, '') = ? AND send_at + 0 > ? GROUP BY topic",
+					(row, number) -> new Due(row.getString(1), row.getLong(2), Math.max(0, now - row.getLong(3)),
+							row.getLong(4), row.getString(5)),
+					this.table.service(), now, this.table.service(), now);
+		return List
+			.copyOf(parts.stream().collect(Collectors.toMap(Due::topic, Function.identity(), Due::plus)).values());
+	}
+
+	private void countScheduledIfDue() {
+		long start = this.time.nanoTime();
+		if (start - this.nextScheduledNanos >= 0) {
+			if (this.scheduled < 0) {
+				warnOfStrandedRows();
+			}
+			this.scheduled = this.table.inTransaction(() -> this.table.number(
+					"SELECT COUNT(*) FROM kafka_queue_outbox WHERE service = ? AND send_at > ? AND attempts = 0",
+					this.table.service(), this.table.now()));
+			this.nextScheduledNanos = start
+					+ Math.min(REST_AFTER_SCHEDULED * (this.time.nanoTime() - start), LONGEST_REST_NANOS);
+		}
+	}
+
+	/**
+	 * A renamed service no longer sends its old rows. It has no lease yet under its new
+	 * name.
+	 */
+	private void warnOfStrandedRows() {
+		List<String> others = this.table.inTransaction(() -> {
+			boolean isNew = this.table.number("SELECT COUNT(*) FROM kafka_queue_outbox WHERE id = ?",
+					this.table.idOf("lease")) == 0;
+			return this.table.jdbc()
+				.query("SELECT DISTINCT service FROM kafka_queue_outbox WHERE service <> ? AND send_at IS NOT NULL AND due_at < ?",
+						(row, number) -> row.getString(1), this.table.service(),
+						isNew ? Long.MAX_VALUE : this.table.now() - BEHIND_MILLIS);
+		});
+		if (!others.isEmpty()) {
+			LOGGER.warn(
+					"The outbox of service '{}' does not send the waiting rows of {}. If this service had such a name before, set kafka-queue.outbox.service to it",
+					this.table.service(), others);
+		}
+	}
+
+	private void report(List<Due> all) {
+		Comparator<Due> byAge = Comparator.comparingLong(Due::ageMillis);
+		Optional<Due> late = all.stream().filter(Due::isLate).max(byAge);
+		boolean isLogged = this.status.behind();
+		for (Queue queue : this.queues.all()) {
+			List<Finding> found = all.stream()
+				.filter((due) -> due.isLate() && queue.topics().consumes(due.topic()))
+				.max(byAge)
+				.map((due) -> Finding.of(Finding.Kind.OUTBOX_BEHIND, null, this.time.now(), due.text()))
+				.stream()
+				.toList();
+			queue.findings().report("outbox", found);
+			isLogged |= !found.isEmpty();
+		}
+		if (late.isPresent() && !isLogged) {
+			LOGGER.warn("{}: {}", Finding.Kind.OUTBOX_BEHIND, late.get().text());
+		}
+		String text = late.or(() -> all.stream().filter((due) -> due.refused() > 0).max(byAge))
+			.map(Due::text)
+			.orElse("the outbox keeps up.");
+		this.status = new OutboxStatus(all.stream().mapToLong(Due::rows).sum(),
+				all.stream().mapToLong(Due::ageMillis).max().orElse(0) / 1000.0,
+				all.stream().mapToLong(Due::refused).sum(), this.scheduled, late.isPresent(),
+				StringUtils.capitalize(text));
+	}
+
+	@Override
+	public void close() {
+		this.isClosed = true;
+	}
+
+	private record Due(String topic, long rows, long ageMillis, long refused, @Nullable String error) {
+
+		Due plus(Due other) {
+			return new Due(this.topic, this.rows + other.rows, Math.max(this.ageMillis, other.ageMillis),
+					this.refused + other.refused, (this.error != null) ? this.error : other.error);
+		}
+
+		boolean isLate() {
+			return this.ageMillis > BEHIND_MILLIS;
+		}
+
+		String text() {
+			return "a record for '" + this.topic + "' has been due in the outbox for " + this.ageMillis / 1000 + " s."
+					+ ((this.error != null) ? " Its error: " + this.error : "");
+		}
+
+	}
+
+}

@@ -1,0 +1,90 @@
+package io.queuestarter.test;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.MockConsumer;
+import org.apache.kafka.clients.consumer.OffsetResetStrategy;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.TimestampType;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.consumer.IntakeListener;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.waiting.Readers;
+
+/** Feeds a queue from one partition of each of its topics. <em>Not thread-safe.</em> */
+final class SimulatedConsumer {
+
+	/** The next offset of each partition, in the order of the subscription. */
+	private final Map<TopicPartition, Long> ends = new LinkedHashMap<>();
+
+	/** The other constructor requires Kafka 4. */
+	@SuppressWarnings("deprecation")
+	private final MockConsumer<byte[], byte[]> kafka = new MockConsumer<>(OffsetResetStrategy.EARLIEST);
+
+	private final Consumer<byte[], byte[]> consumer;
+
+	private final IntakeListener listener = new IntakeListener();
+
+	private final TimeSource clock;
+
+	SimulatedConsumer(Queue queue, TimeSource clock) {
+		this.clock = clock;
+		queue.topics().subscription().forEach((topic) -> this.ends.put(new TopicPartition(topic, 0), 0L));
+		this.consumer = queue.gate(this.kafka, Readers.NONE, false);
+		this.consumer.subscribe(queue.topics().subscription(), new ConsumerRebalanceListener() {
+
+			@Override
+			public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+				// Does not happen here.
+			}
+
+			@Override
+			public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+				// The queue's consumer has taken note.
+			}
+
+		});
+		this.kafka.rebalance(List.copyOf(this.ends.keySet()));
+		this.kafka.updateBeginningOffsets(Map.copyOf(this.ends));
+	}
+
+	TopicPartition firstPartition() {
+		return this.ends.keySet().iterator().next();
+	}
+
+	long send(ProducerRecord<byte[], byte[]> record) {
+		long offset = this.ends.merge(new TopicPartition(record.topic(), 0), 1L, Long::sum) - 1;
+		this.kafka.addRecord(new ConsumerRecord<>(record.topic(), 0, offset, this.clock.now().toEpochMilli(),
+				TimestampType.CREATE_TIME, sizeOf(record.key()), sizeOf(record.value()), record.key(), record.value(),
+				record.headers(), Optional.empty()));
+		return offset;
+	}
+
+	private static int sizeOf(byte @Nullable [] bytes) {
+		return (bytes != null) ? bytes.length : -1;
+	}
+
+	void poll() {
+		ConsumerRecords<byte[], byte[]> polled = this.consumer.poll(Duration.ZERO);
+		if (!polled.isEmpty()) {
+			this.listener.onMessage(polled, null, this.consumer);
+			// The first record waits for a commit: one poll sends it, and the next
+			// goes on.
+			poll();
+			poll();
+		}
+	}
+
+}

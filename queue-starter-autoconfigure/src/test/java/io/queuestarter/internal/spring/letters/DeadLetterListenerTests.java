@@ -1,0 +1,249 @@
+package io.queuestarter.internal.spring.letters;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import io.queuestarter.QueueContext;
+import io.queuestarter.QueueDeadLetter;
+import io.queuestarter.QueueDeadLetterListener;
+import io.queuestarter.QueueLaneListener;
+import io.queuestarter.QueueListener;
+import io.queuestarter.QueueOutbox;
+import io.queuestarter.QueueRejectException;
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.control.jobs.model.JobAction;
+import io.queuestarter.internal.control.jobs.model.JobTarget;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.CompanyRig;
+import io.queuestarter.testkit.Database;
+import io.queuestarter.testkit.DeadLetter;
+import io.queuestarter.testkit.Http;
+import io.queuestarter.testkit.LetterDesk;
+import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.RigService;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Which letters a dead-letter listener gets, on a broker. */
+@Tag("slow")
+class DeadLetterListenerTests {
+
+	private final String topic = Broker.newTopic("letters", 1);
+
+	private final String letters = this.topic + "-dlq";
+
+	@Test
+	void firstDeploymentSkipsOldLettersAndNoLaterOneDoes() {
+		failWithoutListener("old", 1);
+		try (QueueApp app = app(Failures.class).start()) {
+			Broker.send(this.topic, null, "new");
+			assertThat(callsOf(app, 2)).containsExactly("nack new 0");
+		}
+
+		failWithoutListener("during a rollback", 3);
+		try (QueueApp app = app(Failures.class).start()) {
+			assertThat(callsOf(app, 3)).containsExactly("nack during a rollback 0");
+		}
+
+		Broker.await(Broker.admin().deleteConsumerGroups(List.of(this.topic + ".letters")).all());
+		try (QueueApp app = app(Failures.class).start()) {
+			assertThat(callsOf(app, 3)).as("after the offsets have expired")
+				.containsExactlyInAnyOrder("nack new 0", "nack during a rollback 0");
+		}
+	}
+
+	@Test
+	void attributeIncludesOldLettersAndTheListenerStartsWithItsQueue() {
+		failWithoutListener("old", 1);
+		try (QueueApp app = app(AllFailures.class).with("starts", "false").start()) {
+			assertThat(app.queue(Charges.ID + "-letters").isStarted()).isFalse();
+			app.bean(KafkaListenerEndpointRegistry.class).getListenerContainer(Charges.ID).start();
+
+			assertThat(callsOf(app, 1)).containsExactly("nack old 0");
+		}
+	}
+
+	@Test
+	void eachOwnLetterCallsItOnceWithAnInboxAndNoLetterOfOthers() {
+		try (QueueApp app = app(Failures.class, Database.Beans.class).with("url", Database.h2())
+			.with("kafka-queue.defaults.inbox", "record")
+			.start(); QueueApp neighbour = app(Failures.class).with("group", this.topic + "-mail").start()) {
+			Broker.send(this.topic, null, "trip");
+			assertThat(callsOf(app, 2)).containsExactly("nack trip 0");
+			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(1);
+			DeadLetter.await(this.topic, 3).forEach((letter) -> Broker.send(copyOf(letter)));
+			Broker.send(this.letters, null, "of an unknown program");
+
+			assertThat(callsOf(app, 7)).containsExactly("nack trip 0", "nack trip 1");
+			assertThat(callsOf(neighbour, 7)).as("without an inbox").containsExactly("nack trip 0", "nack trip 0");
+		}
+	}
+
+	@Test
+	void eachReasonCallsItAndNoDefaultDelaysIt() {
+		try (QueueApp app = app(Failures.class).with("kafka-queue.defaults.delay", "1h")
+			.with("kafka-queue.listeners.charges.delay", "0s")
+			.start()) {
+			Broker.send(this.topic, null, "trip");
+			DeadLetter first = DeadLetter.awaitOne(this.topic);
+			List<String> expected = new ArrayList<>(List.of("nack trip 0"));
+			for (DeadLetterReason reason : DeadLetterReason.values()) {
+				ProducerRecord<byte[], byte[]> copy = copyOf(first);
+				copy.headers()
+					.remove(DeadLetterHeaders.REASON)
+					.add(DeadLetterHeaders.REASON, Broker.bytes(reason.tag()));
+				Broker.send(copy);
+				expected.add(reason.tag() + ((reason != DeadLetterReason.CRASH) ? " trip 0" : " null 0"));
+			}
+
+			assertThat(callsOf(app, expected.size())).containsExactlyInAnyOrderElementsOf(expected);
+		}
+	}
+
+	@Test
+	void lettersOfAForeignLaneOrOfOneWithItsOwnHandlerStayAway() {
+		QueueApp.Builder builder = app(Failures.class, Lanes.class).with("kafka-queue.defaults.lanes.header", "lane")
+			.with("kafka-queue.defaults.lanes.serve", "default,test,canary")
+			.with("kafka-queue.defaults.lanes.on-foreign", "dead-letter")
+			.with("kafka-queue.defaults.dlq.topic", this.letters);
+		Stream.of("test", "canary", "foreign")
+			.forEach((lane) -> builder.with("kafka-queue.defaults.lanes.named." + lane + ".values", lane));
+		try (QueueApp app = builder.start()) {
+			Stream.of("test", "canary", "foreign")
+				.forEach((lane) -> Broker.send(new ProducerRecord<>(this.topic, 0, null, null, Broker.bytes(lane),
+						List.of(new RecordHeader("lane", Broker.bytes(lane))))));
+			Broker.send(this.topic, null, "live");
+
+			assertThat(callsOf(app, 4)).containsExactly("nack live 0");
+			assertThat(app.bean(Lanes.class).seen).containsExactly("canary canary");
+		}
+	}
+
+	@Test
+	void planOfAPurgeCountsTheLettersThatItHasNotSeen() {
+		try (LetterDesk desk = LetterDesk.of(app(Failures.class))) {
+			Broker.send(this.topic, null, "seen");
+			callsOf(desk.app(), 1);
+			desk.app().bean(KafkaListenerEndpointRegistry.class).getListenerContainer(Charges.ID + "-letters").stop();
+			Broker.send(this.topic, null, "unseen");
+			DeadLetter.await(this.topic, 2);
+
+			assertThat(Http.actuator(desk.app())
+				.post("queuedlq/" + Charges.ID, Map.of("action", "purge"))
+				.at("/plan/unseenByListener")).isEqualTo("1");
+		}
+	}
+
+	private QueueApp.Builder app(Class<?>... beans) {
+		return QueueApp.of(Stream.concat(Stream.of(beans), Stream.of(Declining.class)).toArray(Class<?>[]::new))
+			.with("topic", this.topic);
+	}
+
+	private void failWithoutListener(String value, int count) {
+		try (QueueApp app = app().start()) {
+			Broker.send(this.topic, null, value);
+			QueueApp.eventually()
+				.until(() -> Broker.committedOffset(app.queue(Charges.ID).group(), this.topic, 0) == count);
+		}
+	}
+
+	private ProducerRecord<byte[], byte[]> copyOf(DeadLetter letter) {
+		return new ProducerRecord<>(this.letters, 0, letter.record().key(), letter.record().value(),
+				letter.record().headers());
+	}
+
+	private List<String> callsOf(QueueApp app, int committed) {
+		QueueApp.eventually()
+			.untilAsserted(
+					() -> assertThat(Broker.committedSum(app.queue(Charges.ID).group() + ".letters", this.letters))
+						.isEqualTo(committed));
+		return app.bean(Failures.class).calls;
+	}
+
+	@Test
+	void outboxAndListenerNeedOnlyThePermissionsOfTheGuideAndAMissingOneIsNamed() {
+		RigService service = RigService.on(CompanyRig.standard())
+			.grant((resource, operation) -> !resource.endsWith(".letters"));
+		QueueApp.Builder builder = app(Failures.class, Database.Beans.class).with("url", Database.h2())
+			.with("kafka-queue.outbox.enabled", "true");
+		service.properties().forEach(builder::with);
+		try (QueueApp app = builder.start()) {
+			new TransactionTemplate(app.bean(PlatformTransactionManager.class))
+				.executeWithoutResult((status) -> app.bean(QueueOutbox.class).send(service.name(), "trip"));
+			service.awaitCommitted(1);
+			RigService.patiently()
+				.untilAsserted(() -> assertThat(app.bean(Doctor.class).findings(app.queue(Charges.ID + "-letters")))
+					.anyMatch((finding) -> finding.kind() == Finding.Kind.PERMISSION_MISSING
+							&& finding.text().contains(service.name() + ".letters")));
+
+			service.grantAll();
+
+			RigService.patiently()
+				.untilAsserted(() -> assertThat(app.bean(Failures.class).calls).containsExactly("nack trip 0"));
+		}
+	}
+
+	static class Declining {
+
+		@QueueListener(id = Charges.ID, topics = "${topic}", groupId = "${group:${topic}}",
+				autoStartup = "${starts:true}")
+		void charge(String trip) {
+			throw new QueueRejectException("Declined");
+		}
+
+	}
+
+	static class Failures {
+
+		final List<String> calls = new CopyOnWriteArrayList<>();
+
+		@QueueDeadLetterListener(queue = Charges.ID)
+		void failed(QueueDeadLetter letter, @Nullable String trip) {
+			this.calls.add(letter.reason() + " " + trip + " " + letter.mergeCount());
+		}
+
+	}
+
+	static class AllFailures extends Failures {
+
+		@Override
+		@QueueDeadLetterListener(queue = Charges.ID, includeOld = true)
+		void failed(QueueDeadLetter letter, @Nullable String trip) {
+			super.failed(letter, trip);
+		}
+
+	}
+
+	static class Lanes {
+
+		final List<String> seen = new CopyOnWriteArrayList<>();
+
+		@QueueLaneListener(queue = Charges.ID, lane = "test")
+		void pretend(String trip) {
+			throw new QueueRejectException("Declined");
+		}
+
+		@QueueDeadLetterListener(queue = Charges.ID, lane = "canary")
+		void failed(QueueDeadLetter letter, QueueContext context) {
+			this.seen.add(letter.lane() + " " + context.lane());
+		}
+
+	}
+
+}

@@ -1,0 +1,197 @@
+package io.queuestarter.internal.spring.outbox;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Phaser;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.QueueApp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** What the outbox promises on each database, with two instances. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class AbstractOutboxTests {
+
+	private static final Duration DAYS = Duration.ofDays(90);
+
+	private final ExecutorService threads = Executors.newCachedThreadPool();
+
+	private OutboxApp one;
+
+	private OutboxApp other;
+
+	private String topic;
+
+	abstract String newDatabase();
+
+	@BeforeAll
+	void start() {
+		String url = newDatabase();
+		this.one = new OutboxApp(OutboxApp.on(url).start());
+		this.other = new OutboxApp(OutboxApp.on(url).start());
+	}
+
+	@BeforeEach
+	void createTopic() {
+		this.topic = Broker.newTopic("outbox", 1, Map.of("max.message.bytes", "50000"));
+	}
+
+	@AfterAll
+	void stop() {
+		this.threads.shutdownNow();
+		this.other.close();
+		this.one.close();
+	}
+
+	@Test
+	void onlyCommittedRecordsAreSentAndAnOpenTransactionHoldsNoOthers() {
+		this.one.rollBack((outbox) -> outbox.send(this.topic, "rolled back"));
+		this.one.commit((outbox) -> {
+			outbox.send(this.topic, "slow");
+			inParallel(1, (thread) -> {
+				this.other.commit((quick) -> quick.send(this.topic, "quick"));
+				assertThat(this.other.sentTo(this.topic)).containsExactly("quick");
+			});
+		});
+
+		assertThat(this.one.sentTo(this.topic)).containsExactly("quick", "slow");
+	}
+
+	@Test
+	void keysHeadersAndTombstonesArriveAsTheyWereGiven() {
+		String text = "'; DROP TABLE x; -- \u0000 ü€\uD83D\uDE00=%\n";
+
+		this.one.commit((outbox) -> outbox.to(this.topic)
+			.key(text)
+			.header(text, text)
+			.header("empty", "")
+			.at(Instant.EPOCH)
+			.send(null));
+
+		QueueApp.eventually().until(() -> this.one.rowsOf(this.topic) == 0);
+		assertThat(Broker.records(this.topic)).singleElement().satisfies((record) -> {
+			assertThat(record.key()).isEqualTo(Broker.bytes(text)).isEqualTo(record.headers().lastHeader(text).value());
+			assertThat(record.headers().lastHeader("empty").value()).isEmpty();
+			assertThat(record.value()).isNull();
+			assertThat(record.timestamp()).isGreaterThan(System.currentTimeMillis() - 600_000);
+		});
+	}
+
+	@Test
+	void recordsOfAKeyKeepTheirOrderOverInstances() {
+		inParallel(4, (key) -> IntStream.range(0, 40)
+			.forEach((number) -> ((number % 2 != 0) ? this.one : this.other).commit((outbox) -> {
+				outbox.send(this.topic, "key" + key, key + ":" + (2 * number));
+				outbox.send(this.topic, "key" + key, key + ":" + (2 * number + 1));
+			})));
+
+		assertThat(this.one.sentTo(this.topic)
+			.stream()
+			.collect(Collectors.groupingBy((value) -> value.charAt(0),
+					Collectors.mapping((value) -> Integer.valueOf(value.substring(2)), Collectors.toList())))
+			.values()).hasSize(4).containsOnly(IntStream.range(0, 80).boxed().toList());
+	}
+
+	@Test
+	void nameReplacesAndCancelsExactlyItsRecord() {
+		Stream.of("a", "A", "a ", "ä")
+			.forEach((name) -> this.one.commit((outbox) -> outbox.to(this.topic).name(name).after(DAYS).send(name)));
+		this.other.commit((outbox) -> outbox.to(this.topic).name("A").after(DAYS.multipliedBy(2)).send("replaced"));
+		this.other.rollBack((outbox) -> assertThat(outbox.cancel(this.topic, "ä")).isTrue());
+
+		assertThat(List.of(this.other.cancel(this.topic, "a"), this.other.cancel(this.topic, "a"),
+				this.other.cancel("other", "A")))
+			.containsExactly(true, false, false);
+		this.one.advance(DAYS);
+		QueueApp.eventually().until(() -> this.one.rowsOf(this.topic) == 1);
+		assertThat(OutboxApp.valuesOf(this.topic)).containsExactlyInAnyOrder("a ", "ä");
+		this.one.advance(DAYS);
+		assertThat(this.one.sentTo(this.topic)).hasSize(3).endsWith("replaced");
+		assertThat(this.one.cancel(this.topic, "A")).isFalse();
+	}
+
+	@Test
+	void recordIsSentExactlyIfItsCancelCameTooLate() {
+		Set<String> tooLate = ConcurrentHashMap.newKeySet();
+
+		inParallel(6, (thread) -> IntStream.range(0, Effort.of(40, 1_000)).forEach((number) -> {
+			String name = thread + "-" + number;
+			this.one
+				.commit((outbox) -> outbox.to(this.topic).name(name).after(Duration.ofMillis(number % 3)).send(name));
+			LockSupport.parkNanos(number % 20 * 1_000_000);
+			if (!this.other.cancel(this.topic, name)) {
+				tooLate.add(name);
+			}
+		}));
+
+		assertThat(this.one.sentTo(this.topic)).containsExactlyInAnyOrderElementsOf(tooLate);
+	}
+
+	@Test
+	void cancelsOfMissingNamesDoNotDeadlockWithSends() {
+		Phaser together = new Phaser(4);
+
+		inParallel(4, (thread) -> this.one.commit((outbox) -> {
+			assertThat(outbox.cancel(this.topic, "name" + thread)).isFalse();
+			together.arriveAndAwaitAdvance();
+			outbox.to(this.topic).name("name" + thread).send("named");
+			outbox.send(this.topic, "plain");
+		}));
+
+		assertThat(this.one.sentTo(this.topic)).hasSize(8);
+	}
+
+	@Test
+	void refusedRowHoldsOnlyItsKeyUntilTheBrokerTakesIt() {
+		String large = "x".repeat(60_000);
+		List<String> later = IntStream.range(0, 520).mapToObj(Integer::toString).toList();
+		this.one.commit((outbox) -> {
+			outbox.send(this.topic, "held", large);
+			later.forEach((value) -> outbox.send(this.topic, "held", value));
+			outbox.send(this.topic, "free", "free");
+		});
+
+		QueueApp.eventually().until(() -> Long.valueOf(521).equals(this.other.status().due()));
+		assertThat(this.other.status().refused()).isEqualTo(1);
+		assertThat(this.other.status().text()).contains(this.topic, "RecordTooLargeException");
+		assertThat(OutboxApp.valuesOf(this.topic)).containsExactly("free");
+
+		this.one.jdbc()
+			.update("DELETE FROM kafka_queue_outbox WHERE send_at < 0 AND bytes > ?", this.one.jdbc()
+				.queryForObject("SELECT MIN(bytes) FROM kafka_queue_outbox WHERE send_at < 0", Long.class));
+		Broker.await(Broker.admin()
+			.incrementalAlterConfigs(Broker.topicConfig(this.topic, Map.of("max.message.bytes", "100000")))
+			.all());
+		this.one.advance(Duration.ofMinutes(1));
+		assertThat(this.one.sentTo(this.topic)).hasSize(12)
+			.startsWith("free", large)
+			.containsSequence(later.subList(0, 10));
+	}
+
+	private void inParallel(int count, IntConsumer work) {
+		IntStream.range(0, count)
+			.mapToObj((thread) -> this.threads.submit(() -> work.accept(thread)))
+			.toList()
+			.forEach(Broker::await);
+	}
+
+}
