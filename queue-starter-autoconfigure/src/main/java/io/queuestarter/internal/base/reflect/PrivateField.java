@@ -33,6 +33,9 @@ public enum PrivateField {
 	/** Of a filtering adapter for batches. */
 	BATCH_ACKS_DISCARDED("kafka.listener.adapter.FilteringBatchMessageListenerAdapter", "ackDiscarded"),
 
+	/** Of an adapter for batches. */
+	BATCH_TO_RECORD("kafka.listener.adapter.BatchMessagingMessageListenerAdapter", "batchToRecordAdapter"),
+
 	/** Of an endpoint. */
 	LISTENER_ERROR_HANDLER("kafka.config.MethodKafkaListenerEndpoint", "errorHandler"),
 

@@ -20,9 +20,9 @@ public abstract class DeliveryHistory extends PolledRecord {
 	private volatile boolean isWanted;
 
 	/**
-	 * Volatile; whether those of an adopted listener have dropped it in its last call.
+	 * Volatile; the same for those of an adopted listener's container, which come later.
 	 */
-	private volatile boolean isFiltered;
+	private volatile boolean hasReachedListener;
 
 	/** Volatile; null while no attempt has failed. */
 	private volatile @Nullable FailedAttempts failures;
@@ -112,13 +112,13 @@ public abstract class DeliveryHistory extends PolledRecord {
 		return this.isWanted;
 	}
 
-	/** Notes whether the call of an adopted listener leaves the record out. */
-	public void filtered(boolean isLeftOut) {
-		this.isFiltered = isLeftOut;
+	/** Notes that an adopted listener gets the record. */
+	public void reachedListener() {
+		this.hasReachedListener = true;
 	}
 
-	public boolean isFiltered() {
-		return this.isFiltered;
+	public boolean hasReachedListener() {
+		return this.hasReachedListener;
 	}
 
 	/**

@@ -47,6 +47,7 @@ public final class ListenerDecisions {
 		this.deadLetters = deadLetters;
 		this.room = room;
 		this.outcomes = outcomes;
+		applier.onUnfinished(outcomes::unfinished);
 	}
 
 	/**
@@ -131,6 +132,7 @@ public final class ListenerDecisions {
 	 */
 	public void awaitResult(Attempt attempt, Runnable onEnd) {
 		Runnable ended = () -> {
+			this.outcomes.unfinished(attempt);
 			attempt.concluded(AttemptOutcome.CANCELLED, null);
 			onEnd.run();
 		};
@@ -157,6 +159,20 @@ public final class ListenerDecisions {
 			attempt.delivery().failed().countNothing();
 			this.room.dispatch(attempt.delivery());
 		}
+	}
+
+	/**
+	 * Tells the journal of a record's own acknowledgement after its call has returned.
+	 */
+	public void acknowledgedLater(Attempt attempt) {
+		this.outcomes.acknowledgedLater(attempt);
+	}
+
+	/**
+	 * Tells the journal that a record is given up for a failure that may be another's.
+	 */
+	public void failedInBatch(Attempt attempt) {
+		this.outcomes.failedInBatch(attempt);
 	}
 
 	private static boolean isAwaited(Attempt attempt) {

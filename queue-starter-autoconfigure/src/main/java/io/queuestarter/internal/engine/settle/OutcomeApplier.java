@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.settle;
 import java.util.function.Consumer;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
@@ -16,6 +17,10 @@ final class OutcomeApplier {
 	private final Dispatcher<Delivery> dispatcher;
 
 	private final Consumer<Throwable> fatal;
+
+	/** Set before the queue starts. */
+	private Consumer<Attempt> unfinished = (attempt) -> {
+	};
 
 	OutcomeApplier(Dispatcher<Delivery> dispatcher, Consumer<Throwable> fatal) {
 		this.dispatcher = dispatcher;
@@ -44,6 +49,9 @@ final class OutcomeApplier {
 	void conclude(Attempt attempt, Runnable consequence) {
 		try {
 			consequence.run();
+			if (attempt.delivery().state() != DeliveryState.SETTLED && !attempt.delivery().awaitsResult()) {
+				this.unfinished.accept(attempt);
+			}
 		}
 		catch (Throwable ex) {
 			// The decision may be applied only in part, so the record's state is unknown.
@@ -65,6 +73,11 @@ final class OutcomeApplier {
 		finally {
 			delivery.letGo();
 		}
+	}
+
+	/** Sets who learns of each attempt that has failed or was cancelled. */
+	void onUnfinished(Consumer<Attempt> listener) {
+		this.unfinished = listener;
 	}
 
 }

@@ -4,7 +4,11 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToLongFunction;
 
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.journal.RecordJournal;
 
@@ -54,8 +58,58 @@ public final class Outcomes {
 	}
 
 	void acknowledged(Attempt attempt, RecordEvent.Kind how) {
-		this.journal.add(attempt.delivery(), attempt.delivery().isFiltered() ? RecordEvent.Kind.FILTERED : how);
+		if (how == RecordEvent.Kind.FILTERED) {
+			filtered(attempt);
+		}
+		else if (how == RecordEvent.Kind.PROCESSED && attempt.hasNotes()) {
+			adoptedCallEnded(attempt, attempt.notes().swallowed());
+		}
+		else {
+			this.journal.add(attempt.delivery(), how);
+		}
 		this.acknowledged.increment();
+	}
+
+	private void adoptedCallEnded(Attempt attempt, @Nullable Throwable error) {
+		if (attempt.notes().isFiltered()) {
+			filtered(attempt);
+		}
+		else if (error != null) {
+			this.journal.failed(attempt.delivery(), RecordEvent.Kind.RECOVERED, Failures.unwrap(error));
+		}
+		else {
+			this.journal.add(attempt.delivery(),
+					attempt.notes().endUnacknowledged() ? RecordEvent.Kind.UNACKNOWLEDGED : RecordEvent.Kind.PROCESSED);
+		}
+	}
+
+	private void filtered(Attempt attempt) {
+		Delivery delivery = attempt.delivery();
+		if (hasPassedFilters(attempt) || delivery.history().attempts() > 0) {
+			this.journal.add(delivery, RecordEvent.Kind.ATTEMPTED);
+		}
+		this.journal.add(delivery, RecordEvent.Kind.FILTERED);
+	}
+
+	/** A filter may drop the record's next delivery, also on another instance. */
+	void unfinished(Attempt attempt) {
+		if (hasPassedFilters(attempt)) {
+			this.journal.add(attempt.delivery(), RecordEvent.Kind.ATTEMPTED);
+		}
+	}
+
+	private static boolean hasPassedFilters(Attempt attempt) {
+		return attempt.hasNotes() ? attempt.delivery().hasReachedListener() : attempt.delivery().isWanted();
+	}
+
+	void failedInBatch(Attempt attempt) {
+		this.journal.add(attempt.delivery(), RecordEvent.Kind.BATCH_FAILED);
+	}
+
+	void acknowledgedLater(Attempt attempt) {
+		if (attempt.notes().acknowledge()) {
+			this.journal.add(attempt.delivery(), RecordEvent.Kind.ACKNOWLEDGED);
+		}
 	}
 
 	void retried() {
@@ -71,7 +125,7 @@ public final class Outcomes {
 	}
 
 	void recovered(Attempt attempt, Throwable error) {
-		this.journal.failed(attempt.delivery(), RecordEvent.Kind.RECOVERED, error);
+		adoptedCallEnded(attempt, error);
 		this.recovered.increment();
 	}
 

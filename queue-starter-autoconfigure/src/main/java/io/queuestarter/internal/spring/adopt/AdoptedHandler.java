@@ -20,9 +20,10 @@ import io.queuestarter.internal.spring.listener.Handler;
  * around each call.
  *
  * @param plain the listener
+ * @param watched its adapter
  * @param rule follows its error handler; {@code null} for the queue's rule
  */
-record AdoptedHandler(PlainListener plain, @Nullable ErrorHandlerRule rule) implements Handler {
+record AdoptedHandler(PlainListener plain, WatchedAdapter watched, @Nullable ErrorHandlerRule rule) implements Handler {
 
 	@Override
 	public Object adapter() {
@@ -42,13 +43,13 @@ record AdoptedHandler(PlainListener plain, @Nullable ErrorHandlerRule rule) impl
 	@Override
 	public AcknowledgingConsumerAwareMessageListener<Object, Object> records(LaneEngine lane,
 			UnaryOperator<AcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
-		return new RecordCalls(this.plain, this.rule, lane, inbox);
+		return new RecordCalls(this.plain, this.watched, this.rule, lane, inbox);
 	}
 
 	@Override
 	public BatchAcknowledgingConsumerAwareMessageListener<Object, Object> batches(LaneEngine lane,
 			UnaryOperator<BatchAcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
-		BatchCalls calls = new BatchCalls(this.plain, lane);
+		BatchCalls calls = new BatchCalls(this.plain, this.watched, lane);
 		BatchAcknowledgingConsumerAwareMessageListener<Object, Object> guarded = inbox.apply(calls);
 		boolean isAtomic = lane.settings().inbox() != null || this.plain.definition().hasAnyTransaction();
 		return calls.withThreadState(

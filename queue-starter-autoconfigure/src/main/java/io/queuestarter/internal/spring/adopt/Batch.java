@@ -17,6 +17,7 @@ import org.springframework.kafka.support.Acknowledgment;
 
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
+import io.queuestarter.internal.engine.settle.ListenerDecisions;
 
 /**
  * The records of a call that are not finished yet. <em>Worker thread only.</em>
@@ -26,6 +27,9 @@ final class Batch {
 	private final HandlerCall call;
 
 	private final Map<Attempt, ConsumerRecord<Object, Object>> records = new HashMap<>();
+
+	/** Volatile; created on first use. A merged record has the place of its original. */
+	private volatile @Nullable Map<List<Object>, List<Attempt>> byPlace;
 
 	Batch(List<ConsumerRecord<Object, Object>> all, @Nullable Acknowledgment acknowledgment) {
 		this.call = (HandlerCall) Objects.requireNonNull(acknowledgment);
@@ -79,12 +83,63 @@ final class Batch {
 	 * Notes that an interceptor or filter has dropped all other records. It may have
 	 * replaced these.
 	 */
-	void passed(List<ConsumerRecord<Object, Object>> kept) {
+	void kept(List<ConsumerRecord<Object, Object>> kept) {
 		List<Attempt> attempts = this.call.attempts();
 		boolean areAll = kept.size() >= attempts.size();
 		Set<List<Object>> places = areAll ? Set.of() : kept.stream().map(Batch::placeOf).collect(Collectors.toSet());
-		attempts.forEach((attempt) -> attempt.delivery()
+		attempts.forEach((attempt) -> attempt.notes()
 			.filtered(!areAll && !places.contains(placeOf(Objects.requireNonNull(this.records.get(attempt))))));
+	}
+
+	/** The same for the records that reach the listener. */
+	void passed(List<ConsumerRecord<Object, Object>> passed) {
+		kept(passed);
+		for (Attempt attempt : this.call.attempts()) {
+			if (!attempt.notes().isFiltered()) {
+				attempt.delivery().reachedListener();
+			}
+		}
+	}
+
+	void forgetLastCall() {
+		for (Attempt attempt : this.call.attempts()) {
+			attempt.notes().filtered(false);
+			attempt.notes().swallowed(null);
+		}
+	}
+
+	/** If the listener has got several records, it may have processed any of them. */
+	void failedAsWhole(ListenerDecisions decisions) {
+		List<Attempt> reached = this.call.attempts()
+			.stream()
+			.filter((attempt) -> attempt.delivery().hasReachedListener())
+			.toList();
+		if (reached.size() > 1) {
+			reached.forEach(decisions::failedInBatch);
+		}
+	}
+
+	/**
+	 * Whether the listener has seen the record at another index, because earlier ones
+	 * were dropped.
+	 */
+	boolean isShifted(int index) {
+		List<Attempt> attempts = this.call.attempts();
+		return attempts.get(index).delivery().hasReachedListener()
+				&& attempts.subList(0, index).stream().anyMatch((attempt) -> attempt.notes().isFiltered());
+	}
+
+	/** The attempts with the place of a record. Any thread may ask. */
+	List<Attempt> attemptsOf(ConsumerRecord<?, ?> record) {
+		Map<List<Object>, List<Attempt>> known = this.byPlace;
+		if (known == null) {
+			known = this.records.keySet()
+				.stream()
+				.collect(
+						Collectors.groupingBy((attempt) -> placeOf(Objects.requireNonNull(this.records.get(attempt)))));
+			this.byPlace = known;
+		}
+		return known.getOrDefault(placeOf(record), List.of());
 	}
 
 	private static List<Object> placeOf(ConsumerRecord<?, ?> record) {

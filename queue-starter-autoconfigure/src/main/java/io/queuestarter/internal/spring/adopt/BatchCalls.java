@@ -35,12 +35,15 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 
 	private final CallGuard guard;
 
+	private final boolean hasFilter;
+
 	private final boolean isManual;
 
-	BatchCalls(PlainListener plain, LaneEngine lane) {
+	BatchCalls(PlainListener plain, WatchedAdapter watched, LaneEngine lane) {
 		this.plain = plain;
 		this.lane = lane;
-		this.adapter = (BatchMessageListener<Object, Object>) WatchedFilter.in(plain.adapter());
+		this.adapter = (BatchMessageListener<Object, Object>) watched.listener();
+		this.hasFilter = watched.hasFilter();
 		this.guard = new CallGuard(plain, lane);
 		this.interceptor = Objects.requireNonNullElse((BatchInterceptor<Object, Object>) plain.interceptor(),
 				(records, consumer) -> records);
@@ -82,6 +85,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 	}
 
 	private ManualAcknowledgment.@Nullable Nack call(Batch batch, Consumer<Object, Object> consumer) {
+		batch.forgetLastCall();
 		ConsumerRecords<Object, Object> kept = this.interceptor.intercept(batch.polled(), consumer);
 		if (kept == null) {
 			batch.passed(List.of());
@@ -91,8 +95,18 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 				? new ManualAcknowledgment(batch.call().attempts(), this.results, false) : null;
 		List<ConsumerRecord<Object, Object>> seen = new ArrayList<>();
 		kept.forEach(seen::add);
-		batch.passed(seen);
-		WatchedFilter.during(() -> invoke(kept, new ArrayList<>(seen), manual, consumer), batch::passed);
+		if (this.hasFilter) {
+			batch.kept(seen);
+		}
+		else {
+			batch.passed(seen);
+		}
+		Throwable swallowed = new WatchedCall(batch::passed, batch::attemptsOf)
+			.run(() -> invoke(kept, new ArrayList<>(seen), manual, consumer));
+		if (swallowed != null) {
+			batch.call().attempts().forEach((attempt) -> attempt.notes().swallowed(swallowed));
+			batch.failedAsWhole(this.lane.decisions());
+		}
 		if (manual == null) {
 			return null;
 		}

@@ -91,6 +91,9 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 		this.rule.listeners().forEach((each) -> each.failedDelivery(batch.polled(), error, 1));
 		Attempt attempt = batch.call().attempts().get(index);
 		ConsumerRecord<?, ?> record = batch.list().get(index);
+		if (batch.isShifted(index)) {
+			this.lane.decisions().failedInBatch(attempt);
+		}
 		batch.finish(this.isAtomic ? 0 : index);
 		Duration delay = this.rule.handle(attempt, record, error, consumer, this.lane.decisions());
 		if (delay == null) {
@@ -144,6 +147,7 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 			return Duration.ZERO;
 		}
 		if (error != null) {
+			batch.failedAsWhole(this.lane.decisions());
 			batch.call()
 				.attempts()
 				.forEach((attempt) -> this.rule.end(attempt, error, this.rule.hasRecoverer(), calls.get(),

@@ -102,6 +102,7 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 				.setMessageHandlerMethodFactory(
 						(bean, method) -> new AsyncResultMethod(methods.createInvocableHandlerMethod(bean, method)));
 		}
+		WatchedAdapter.watchErrorHandler(listener.ofMethod());
 		PlainListener plain = new PlainListener(id, listener,
 				(ConcurrentMessageListenerContainer<?, ?>) listener.factory()
 					.createListenerContainer(listener.endpoint()));
@@ -124,7 +125,7 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 			try {
 				return queues.builder()
 					.adopt(definition, settings, plain.subscription(), plain.consumers(),
-							new AdoptedHandler(plain, rule), (queue, container) -> {
+							new AdoptedHandler(plain, WatchedAdapter.of(plain.adapter()), rule), (queue, container) -> {
 								plain.configure(container, queue, this.context);
 								// The test kit keeps all queues stopped.
 								container.setAutoStartup(plain.container().isAutoStartup()

@@ -61,6 +61,9 @@ final class ManualAcknowledgment implements Acknowledgment {
 		Objects.checkIndex(index, this.attempts.size());
 		List<Attempt> covering = this.isIndividual ? List.of() : this.attempts.subList(0, index + 1);
 		synchronized (this) {
+			if (this.hasReturned) {
+				covering.forEach(this.results::acknowledgedLater);
+			}
 			this.acknowledged = Math.max(this.acknowledged, index + 1);
 			covering.forEach((attempt) -> offsetsOf(attempt).acknowledge(attempt.delivery().offset()));
 		}
@@ -100,8 +103,8 @@ final class ManualAcknowledgment implements Acknowledgment {
 	}
 
 	/**
-	 * The call has returned normally and without a nack. Records that stay undecided
-	 * count as processed.
+	 * The call has returned normally and without a nack. Records that stay undecided are
+	 * settled.
 	 */
 	void returned() {
 		List<Attempt> awaited = new ArrayList<>();
@@ -109,6 +112,9 @@ final class ManualAcknowledgment implements Acknowledgment {
 			this.hasReturned = true;
 			for (Attempt attempt : this.attempts.subList(this.isIndividual ? 0 : this.acknowledged,
 					this.attempts.size())) {
+				if (!this.isIndividual) {
+					attempt.notes().unacknowledged();
+				}
 				// No commit of its source partition holds a merged or moved record back.
 				if (this.isIndividual || !attempt.delivery().range().partition().equals(attempt.delivery().source())) {
 					awaited.add(attempt);

@@ -71,6 +71,10 @@ final class PendingResults {
 		}
 	}
 
+	void acknowledgedLater(Attempt attempt) {
+		this.decisions.acknowledgedLater(attempt);
+	}
+
 	private synchronized void forget(Attempt attempt) {
 		this.pending.remove(attempt);
 		this.failures.remove(attempt.delivery());

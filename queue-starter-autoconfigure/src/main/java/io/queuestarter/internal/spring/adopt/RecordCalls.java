@@ -47,6 +47,8 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 
 	private final CallGuard guard;
 
+	private final boolean hasFilter;
+
 	private final boolean isManual;
 
 	private final boolean acknowledgesEach;
@@ -55,13 +57,14 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 	private final boolean needsNoAcknowledgment;
 
 	@SuppressWarnings("unchecked")
-	RecordCalls(PlainListener plain, @Nullable ErrorHandlerRule rule, LaneEngine lane,
+	RecordCalls(PlainListener plain, WatchedAdapter watched, @Nullable ErrorHandlerRule rule, LaneEngine lane,
 			UnaryOperator<AcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
 		this.plain = plain;
 		this.rule = rule;
 		this.lane = lane;
 		this.guard = new CallGuard(plain, lane);
-		this.adapter = (AcknowledgingConsumerAwareMessageListener<Object, Object>) WatchedFilter.in(plain.adapter());
+		this.adapter = (AcknowledgingConsumerAwareMessageListener<Object, Object>) watched.listener();
+		this.hasFilter = watched.hasFilter();
 		this.interception = new RecordInterception((RecordInterceptor<Object, Object>) plain.interceptor());
 		this.results = new PendingResults(plain, lane.decisions());
 		this.isManual = plain.isManual();
@@ -129,21 +132,32 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		requireDecoded(record, record.value(), KafkaUtils.VALUE_DESERIALIZER_EXCEPTION_HEADER);
 		requireDecoded(record, record.key(), KafkaUtils.KEY_DESERIALIZER_EXCEPTION_HEADER);
 		ConsumerRecord<Object, Object> kept = this.interception.intercept(record, consumer);
-		attempt.delivery().filtered(kept == null);
 		if (kept == null) {
+			passed(attempt, false);
 			return;
+		}
+		if (!this.hasFilter) {
+			passed(attempt, true);
 		}
 		ManualAcknowledgment manual = this.isManual
 				? new ManualAcknowledgment(attempt.attempts(), this.results, this.acknowledgesEach) : null;
 		try {
-			WatchedFilter.during(() -> this.adapter.onMessage(kept, manual, consumer),
-					(passed) -> attempt.delivery().filtered(passed.isEmpty()));
+			WatchedCall call = new WatchedCall((records) -> passed(attempt, !records.isEmpty()),
+					(same) -> attempt.attempts());
+			attempt.notes().swallowed(call.run(() -> this.adapter.onMessage(kept, manual, consumer)));
 		}
 		catch (Exception ex) {
 			throw this.plain.decorate(ex);
 		}
 		if (manual != null) {
 			returned(attempt, manual);
+		}
+	}
+
+	private static void passed(Attempt attempt, boolean hasPassed) {
+		attempt.notes().filtered(!hasPassed);
+		if (hasPassed) {
+			attempt.delivery().reachedListener();
 		}
 	}
 

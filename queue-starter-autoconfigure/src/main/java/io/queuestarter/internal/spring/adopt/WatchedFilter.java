@@ -1,8 +1,6 @@
 package io.queuestarter.internal.spring.adopt;
 
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Consumer;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.springframework.kafka.listener.BatchMessageListener;
@@ -22,9 +20,6 @@ import io.queuestarter.internal.base.reflect.PrivateField;
  */
 record WatchedFilter(RecordFilterStrategy<Object, Object> delegate) implements RecordFilterStrategy<Object, Object> {
 
-	/** Set during a call; gets the records that have passed. */
-	private static final ThreadLocal<Consumer<List<ConsumerRecord<Object, Object>>>> WATCHER = new ThreadLocal<>();
-
 	/** The same adapter with its filter wrapped, if it has one. */
 	@SuppressWarnings("unchecked")
 	static Object in(Object adapter) {
@@ -39,17 +34,6 @@ record WatchedFilter(RecordFilterStrategy<Object, Object> delegate) implements R
 						(boolean) PrivateField.BATCH_ACKS_DISCARDED.required(adapter))
 				: new FilteringMessageListenerAdapter<>((MessageListener<Object, Object>) filtering.getDelegate(),
 						filter, (boolean) PrivateField.ACKS_DISCARDED.required(adapter));
-	}
-
-	/** Calls an adapter, and tells which records have passed its filter. */
-	static void during(Runnable call, Consumer<List<ConsumerRecord<Object, Object>>> passed) {
-		WATCHER.set(passed);
-		try {
-			call.run();
-		}
-		finally {
-			WATCHER.remove();
-		}
 	}
 
 	@Override
@@ -72,7 +56,7 @@ record WatchedFilter(RecordFilterStrategy<Object, Object> delegate) implements R
 	}
 
 	private static void tell(List<ConsumerRecord<Object, Object>> passed) {
-		Optional.ofNullable(WATCHER.get()).ifPresent((watcher) -> watcher.accept(passed));
+		WatchedCall.current().ifPresent((call) -> call.passed(passed));
 	}
 
 }

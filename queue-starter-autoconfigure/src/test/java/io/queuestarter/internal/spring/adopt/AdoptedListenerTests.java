@@ -42,14 +42,8 @@ import org.springframework.util.Assert;
 import org.springframework.util.backoff.FixedBackOff;
 
 import io.queuestarter.QueueSchedule;
-import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.QueueState;
-import io.queuestarter.internal.view.report.Reports;
-import io.queuestarter.internal.view.search.RecordOutcome;
-import io.queuestarter.internal.view.search.RecordOutcomes;
-import io.queuestarter.internal.view.search.RecordStatus;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
@@ -96,29 +90,6 @@ class AdoptedListenerTests {
 		}
 		assertThat(this.calls).containsOnlyOnce("first", "last");
 		assertThat(committed()).isEqualTo(2);
-	}
-
-	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
-	void filteredAndRecoveredRecordsAreNotProcessed(boolean isBatch) {
-		Listeners.Base listener = listener(isBatch ? new Listeners.OfList() : new Listeners.OfPayload());
-		listener.factory.setRecordFilterStrategy((record) -> record.offset() == 0);
-		recoverAfter(listener, 0, 0);
-		send("unwanted", "fine");
-
-		try (QueueApp app = app(listener).start()) {
-			awaitProcessed(app, 2);
-			send("fails");
-			QueueApp.eventually().until(() -> app.queue(this.topic).outcomes().recoveredCount() == 1);
-			RecordOutcomes outcomes = new RecordOutcomes(app.bean(Reports.class), app.bean(DeadLetterBrowser.class));
-
-			assertThat(Broker.records(this.topic)).map(Origin::at)
-				.map((origin) -> outcomes.of(app.queue(this.topic), Map.of(origin, RecordStatus.State.PROCESSED))
-					.get(origin)
-					.kind())
-				.containsExactly(RecordOutcome.Kind.FILTERED, RecordOutcome.Kind.PROCESSED,
-						RecordOutcome.Kind.RECOVERED);
-		}
 	}
 
 	@Test

@@ -19,6 +19,7 @@ import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.kafka.listener.ContainerProperties.AckMode;
+import org.springframework.kafka.listener.KafkaListenerErrorHandler;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.kafka.support.serializer.ErrorHandlingDeserializer;
@@ -104,6 +105,21 @@ public final class Listeners {
 				containerFactory = "#{__listener.factory}")
 		void listen(String value) throws Exception {
 			this.code.run(List.of(value), null);
+		}
+
+	}
+
+	/** Its error handler swallows every exception. */
+	public static class WithErrorHandler extends Base {
+
+		public KafkaListenerErrorHandler getErrorHandler() {
+			return (message, error) -> null;
+		}
+
+		@KafkaListener(id = "#{__listener.id}", topics = "#{__listener.topic}",
+				containerFactory = "#{__listener.factory}", errorHandler = "#{__listener.errorHandler}")
+		void listen(String values) throws Exception {
+			this.code.run(List.of(values.split(",")), null);
 		}
 
 	}

@@ -66,6 +66,9 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/** Volatile; set once the method and its result have ended. */
 	private volatile boolean unacknowledged;
 
+	/** Volatile; null unless the listener is adopted. */
+	private volatile @Nullable CallNotes notes;
+
 	public Attempt(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number, AttemptResultListener answers,
 			int slot, TimeSource time, long timeoutNanos, Circuit circuit) {
 		super(delivery, record, number, time, timeoutNanos);
@@ -346,6 +349,22 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	@Override
 	public void reject(String reason) {
 		run(() -> this.answers.rejected(this, reason));
+	}
+
+	/**
+	 * The notes of an adopted listener's call. The worker creates them by the first use.
+	 */
+	public CallNotes notes() {
+		CallNotes current = this.notes;
+		if (current == null) {
+			current = new CallNotes();
+			this.notes = current;
+		}
+		return current;
+	}
+
+	public boolean hasNotes() {
+		return this.notes != null;
 	}
 
 }

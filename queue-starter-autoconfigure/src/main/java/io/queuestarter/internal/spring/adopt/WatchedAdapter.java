@@ -1,0 +1,115 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.target.SingletonTargetSource;
+import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
+import org.springframework.kafka.listener.DelegatingMessageListener;
+import org.springframework.kafka.listener.KafkaListenerErrorHandler;
+import org.springframework.kafka.listener.ListenerExecutionFailedException;
+import org.springframework.kafka.listener.adapter.AbstractFilteringMessageListener;
+import org.springframework.kafka.listener.adapter.BatchMessagingMessageListenerAdapter;
+import org.springframework.kafka.listener.adapter.BatchToRecordAdapter;
+import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.messaging.Message;
+
+import io.queuestarter.internal.base.reflect.PrivateField;
+
+/**
+ * Spring Kafka's adapter, with a wrapper around each part that can drop a record or
+ * swallow a failure. The wrappers report to the {@link WatchedCall}, and change nothing.
+ *
+ * @param listener the adapter to call
+ * @param hasFilter whether a filter reports the records that pass
+ */
+record WatchedAdapter(Object listener, boolean hasFilter) {
+
+	/** Call it before the endpoint creates its adapter. */
+	static void watchErrorHandler(MethodKafkaListenerEndpoint<?, ?> endpoint) {
+		if (PrivateField.LISTENER_ERROR_HANDLER.of(endpoint) instanceof KafkaListenerErrorHandler handler) {
+			endpoint.setErrorHandler(new WatchedErrorHandler(handler));
+		}
+	}
+
+	/** Call it once for each adapter. */
+	static WatchedAdapter of(Object adapter) {
+		Object target = AopProxyUtils.getSingletonTarget(adapter);
+		if (target != null && adapter instanceof Advised advised && !advised.isFrozen()) {
+			WatchedAdapter inner = of(target);
+			advised.setTargetSource(new SingletonTargetSource(inner.listener));
+			advised.addAdvice((MethodInterceptor) WatchedAdapter::proceed);
+			return new WatchedAdapter(adapter, inner.hasFilter);
+		}
+		watchBatchToRecord(adapter);
+		return new WatchedAdapter(WatchedFilter.in(adapter), adapter instanceof AbstractFilteringMessageListener);
+	}
+
+	/** Runs inside the container's advice chain, which may retry or recover. */
+	private static @Nullable Object proceed(MethodInvocation invocation) throws Throwable {
+		Optional<WatchedCall> current = WatchedCall.current();
+		current.ifPresent((call) -> call.failed(null));
+		try {
+			return invocation.proceed();
+		}
+		catch (Throwable ex) {
+			current.ifPresent((call) -> call.failed(ex));
+			throw ex;
+		}
+	}
+
+	@SuppressWarnings("unchecked")
+	private static void watchBatchToRecord(Object adapter) {
+		if (adapter instanceof DelegatingMessageListener<?> outer) {
+			watchBatchToRecord(outer.getDelegate());
+		}
+		else if (adapter instanceof BatchMessagingMessageListenerAdapter
+				&& PrivateField.BATCH_TO_RECORD.of(adapter) instanceof BatchToRecordAdapter<?, ?> own) {
+			((BatchMessagingMessageListenerAdapter<Object, Object>) adapter)
+				.setBatchToRecordAdapter(watched((BatchToRecordAdapter<Object, Object>) own));
+		}
+	}
+
+	private static BatchToRecordAdapter<Object, Object> watched(BatchToRecordAdapter<Object, Object> own) {
+		return (messages, records, acknowledgment, consumer, callback) -> {
+			WatchedCall call = WatchedCall.current().orElse(null);
+			if (call == null) {
+				own.adapt(messages, records, acknowledgment, consumer, callback);
+				return;
+			}
+			Set<ConsumerRecord<Object, Object>> called = ConcurrentHashMap.newKeySet();
+			own.adapt(messages, records, acknowledgment, consumer, (record, manual, client, message) -> {
+				called.add(record);
+				call.runFor(record, () -> callback.invoke(record, manual, client, message));
+			});
+			call.passed(List.copyOf(called));
+		};
+	}
+
+	private record WatchedErrorHandler(KafkaListenerErrorHandler delegate) implements KafkaListenerErrorHandler {
+
+		@Override
+		public Object handleError(Message<?> message, ListenerExecutionFailedException error) {
+			return this.delegate.handleError(message, error);
+		}
+
+		/** The adapter calls only this one. */
+		@Override
+		public @Nullable Object handleError(Message<?> message, ListenerExecutionFailedException error,
+				@Nullable Consumer<?, ?> consumer, @Nullable Acknowledgment acknowledgment) {
+			WatchedCall.current().ifPresent((call) -> call.failed(error));
+			return this.delegate.handleError(message, error, consumer, acknowledgment);
+		}
+
+	}
+
+}

@@ -1,0 +1,87 @@
+package io.queuestarter.internal.spring.adopt;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+
+/**
+ * One call of Spring Kafka's adapter, which does not tell what it has dropped or caught.
+ * The wrappers in a {@link WatchedAdapter} report that here. <em>Calling thread
+ * only.</em>
+ */
+final class WatchedCall {
+
+	private static final ThreadLocal<WatchedCall> CURRENT = new ThreadLocal<>();
+
+	private final Consumer<List<ConsumerRecord<Object, Object>>> passed;
+
+	private final Function<ConsumerRecord<?, ?>, List<Attempt>> attempts;
+
+	private @Nullable Throwable failure;
+
+	/**
+	 * Creates a call.
+	 * @param passed gets the records that have passed the filter
+	 * @param attempts finds the attempts for a record
+	 */
+	WatchedCall(Consumer<List<ConsumerRecord<Object, Object>>> passed,
+			Function<ConsumerRecord<?, ?>, List<Attempt>> attempts) {
+		this.passed = passed;
+		this.attempts = attempts;
+	}
+
+	/** Empty if the listener has stayed plain. */
+	static Optional<WatchedCall> current() {
+		return Optional.ofNullable(CURRENT.get());
+	}
+
+	/**
+	 * Returns the failure of the listener that the application has swallowed, or null.
+	 */
+	@Nullable Throwable run(Runnable code) {
+		WatchedCall outer = CURRENT.get();
+		CURRENT.set(this);
+		try {
+			code.run();
+			return this.failure;
+		}
+		finally {
+			CURRENT.set(outer);
+		}
+	}
+
+	/**
+	 * Runs the listener for one record of the batch, on any thread. Its last run counts.
+	 */
+	void runFor(ConsumerRecord<?, ?> record, Runnable code) {
+		WatchedCall part = new WatchedCall(this.passed, this.attempts);
+		try {
+			part.run(code);
+		}
+		catch (RuntimeException | Error ex) {
+			part.failed(ex);
+			throw ex;
+		}
+		finally {
+			for (Attempt attempt : this.attempts.apply(record)) {
+				attempt.notes().swallowed(part.failure);
+			}
+		}
+	}
+
+	void passed(List<ConsumerRecord<Object, Object>> records) {
+		this.passed.accept(records);
+	}
+
+	/** Notes the failure of the listener, or with null that it runs again. */
+	void failed(@Nullable Throwable error) {
+		this.failure = error;
+	}
+
+}
