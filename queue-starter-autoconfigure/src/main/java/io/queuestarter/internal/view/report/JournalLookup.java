@@ -49,6 +49,13 @@ public final class JournalLookup {
 
 	private static final int MOST_UNPARSED = 50;
 
+	private static final Set<RecordEvent.Kind> SUCCESSES = Set.of(RecordEvent.Kind.PROCESSED,
+			RecordEvent.Kind.ACKNOWLEDGED);
+
+	/** These do not end a record. */
+	private static final Set<RecordEvent.Kind> STEPS = Set.of(RecordEvent.Kind.ATTEMPTED, RecordEvent.Kind.BATCH_FAILED,
+			RecordEvent.Kind.MERGE_BEGUN, RecordEvent.Kind.LATE);
+
 	private final Reporter reporter;
 
 	private final Supplier<@Nullable String> topicProblem;
@@ -109,10 +116,10 @@ public final class JournalLookup {
 		long likely = Math.max(span.start(), Math.min(span.end(),
 				scanner.offsetsFrom(List.of(usual), oldest, deadline.remaining()).getOrDefault(usual, span.end())));
 		Deadline further = deadline(FURTHER);
-		scan(scanner, usual, new LogSpan(likely, span.end()), deadline,
-				() -> eachHas((event) -> further.isOver() || event.kind() == RecordEvent.Kind.PROCESSED));
-		this.isCutShort |= further.isOver() && eachHas((event) -> true);
-		scan(scanner, usual, new LogSpan(span.start(), likely), deadline, () -> eachHas((event) -> true));
+		boolean isRead = scan(scanner, usual, new LogSpan(likely, span.end()), deadline,
+				() -> eachHas((event) -> SUCCESSES.contains(event.kind()) || (further.isOver() && isEnd(event))));
+		this.isCutShort |= !isRead && !eachHas((event) -> SUCCESSES.contains(event.kind()));
+		scan(scanner, usual, new LogSpan(span.start(), likely), deadline, () -> eachHas(JournalLookup::isEnd));
 	}
 
 	private LogSpan unread(TopicPartition partition, Map<TopicPartition, LogSpan> before) {
@@ -129,10 +136,15 @@ public final class JournalLookup {
 		return this.events.values().stream().allMatch((found) -> found.stream().anyMatch(wanted));
 	}
 
-	private void scan(LetterScanner scanner, TopicPartition partition, LogSpan span, Deadline deadline,
+	private static boolean isEnd(RecordEvent event) {
+		return !STEPS.contains(event.kind());
+	}
+
+	/** Returns whether it has read all of the span. */
+	private boolean scan(LetterScanner scanner, TopicPartition partition, LogSpan span, Deadline deadline,
 			BooleanSupplier isEnough) {
 		if (isEnough.getAsBoolean()) {
-			return;
+			return span.start() >= span.end();
 		}
 		Predicate<byte[]> isPage = ReportKey.pagesOf(this.reporter.queue().group());
 		Scan scan = scanner.scan(Map.of(partition, span.start()), Map.of(partition, span.end()), Long.MAX_VALUE,
@@ -151,6 +163,7 @@ public final class JournalLookup {
 		if (scan.stoppedBy() == StoppedBy.TIMEOUT) {
 			this.problem = "Topic '" + partition.topic() + "' could not be read within kafka-queue.dlq.search.timeout.";
 		}
+		return scan.stoppedBy() == StoppedBy.END;
 	}
 
 	/**
