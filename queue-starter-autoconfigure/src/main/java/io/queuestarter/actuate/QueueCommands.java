@@ -24,6 +24,7 @@ import io.queuestarter.internal.control.browse.InvalidParameterException;
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.control.commands.Command.Action;
 import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.internal.control.commands.RetryAll;
 import io.queuestarter.internal.control.commands.UnconfirmedException;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.queue.LaneEngine;
@@ -89,8 +90,9 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 					"QUEUE_SEARCH_ENDED", "Partitions whose search has ended: %d.")));
 		}
 		if (action == Action.RETRY_ALL) {
+			request.requireWholeQueue();
 			return new WebEndpointResponse<>(
-					answer.apply(onAll(queue, request.brief(action, Command.RETRY_DELAYS, now), "QUEUE_ALL_RETRIED",
+					answer.apply(onAll(queue, RetryAll.command(queue, request.by(), reason), "QUEUE_ALL_RETRIED",
 							"Records in memory whose delay has ended: %d. Those that wait in Kafka follow.")));
 		}
 		if (action != Action.PAUSE) {
@@ -344,10 +346,14 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 
 		/** A command for the whole queue that instances must find soon. */
 		Command brief(Action action, String name, Instant now) {
+			requireWholeQueue();
+			return new Command(action, name, now, now.plus(GroupCommands.BRIEF), this.by, requiredReason());
+		}
+
+		void requireWholeQueue() {
 			if (!place().isEmpty()) {
 				throw new InvalidParameterException("target", place(), List.of("none, for the whole queue"));
 			}
-			return new Command(action, name, now, now.plus(GroupCommands.BRIEF), this.by, requiredReason());
 		}
 
 		String requiredReason() {

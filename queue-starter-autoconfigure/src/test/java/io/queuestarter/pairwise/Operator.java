@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 import io.queuestarter.internal.control.commands.Command;
-import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.internal.control.commands.RetryAll;
 
 /**
  * Gives commands, each through another instance, and remembers what should be in force.
@@ -56,33 +56,31 @@ final class Operator {
 	}
 
 	void retryAll() {
-		Instant now = this.world.now();
 		this.retriesEndUntil = this.world.millis() + BRIEF_MILLIS;
-		give(new Command(Command.Action.RETRY_ALL, Command.RETRY_DELAYS, now, now.plusMillis(BRIEF_MILLIS), "operator",
-				"test"));
+		tell((receiver) -> receiver.commands.give(RetryAll.command(receiver.queue, "operator", "test")));
 	}
 
 	void give(Command command) {
 		if (command.action() == Command.Action.PAUSE || command.action() == Command.Action.LIMIT) {
 			this.inForce.put(command.target(), command);
 		}
-		tell((commands) -> commands.give(command));
+		tell((receiver) -> receiver.commands.give(command));
 	}
 
 	/** Ends a pause or limit. */
 	void resume(String target) {
 		this.inForce.remove(target);
-		tell((commands) -> commands.resume(target));
+		tell((receiver) -> receiver.commands.resume(target));
 	}
 
 	/** If no instance is reachable, it takes one whose queue is not started. */
-	private void tell(Consumer<Commands> change) {
+	private void tell(Consumer<Instance> change) {
 		List<Instance> reachable = this.world.instances.stream()
 			.filter((instance) -> !instance.member.isCutOff)
 			.toList();
 		Instance receiver = reachable.isEmpty() ? new Instance(this.world)
 				: reachable.get(this.turn++ % reachable.size());
-		change.accept(receiver.commands);
+		change.accept(receiver);
 		for (Instance instance : this.world.instances) {
 			if (instance.member.isCutOff) {
 				instance.learnsUntil = Trip.NEVER;

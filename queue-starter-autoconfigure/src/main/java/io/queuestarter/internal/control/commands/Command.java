@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param until when it ends by itself, or {@code null} for never
  * @param by who gave it
  * @param reason why
- * @param value the new value of a limit, otherwise {@code null}
+ * @param value the new value of a limit, the end offsets of {@link RetryAll}, or
+ * {@code null}
  */
 public record Command(Action action, String target, Instant since, @Nullable Instant until, String by, String reason,
 		@Nullable String value) {
@@ -84,7 +85,7 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 		String subject = (this.action == Action.GIVE_UP) ? "records that wait for the end of an outage"
 				: this.target.replaceFirst("^/", "");
 		return (subject.isEmpty() ? "" : subject + " ") + this.action.done
-				+ ((this.value != null) ? " to " + this.value : "") + " by " + this.by
+				+ ((this.action == Action.LIMIT) ? " to " + this.value : "") + " by " + this.by
 				+ ((this.action.lasts() && this.until != null) ? " until " + this.until.truncatedTo(ChronoUnit.SECONDS)
 						: "")
 				+ (this.reason.isEmpty() ? "" : ": " + this.reason);

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 import org.apache.kafka.common.TopicPartition;
@@ -29,6 +28,8 @@ public final class OneTimeCommands {
 
 	private final Queue queue;
 
+	private final RetryAll retryAll;
+
 	/** Results of the commands in force, by id. Written by one thread at a time. */
 	private final Map<String, Integer> results = new ConcurrentHashMap<>();
 
@@ -37,6 +38,7 @@ public final class OneTimeCommands {
 
 	OneTimeCommands(Queue queue) {
 		this.queue = queue;
+		this.retryAll = new RetryAll(queue);
 	}
 
 	/**
@@ -68,6 +70,9 @@ public final class OneTimeCommands {
 					LOGGER.warn("Queue '{}': {}", this.queue.id(), command);
 				}
 			}
+			if (command.action() == Command.Action.RETRY_ALL) {
+				this.retryAll.proceed();
+			}
 		}
 	}
 
@@ -78,7 +83,7 @@ public final class OneTimeCommands {
 			case GIVE_UP -> this.queue.giveUpPaused(false);
 			case PAUSE_JOB, RESUME_JOB, CANCEL_JOB -> this.jobs.apply(command);
 			case END_SEARCH -> this.queue.endCrashSearches();
-			case RETRY_ALL -> retryAll();
+			case RETRY_ALL -> this.retryAll.start(command);
 			case PAUSE, LIMIT -> null;
 		};
 	}
@@ -131,23 +136,6 @@ public final class OneTimeCommands {
 				.skipped(delivery, new OperatorAction(command.since(), command.by(), command.reason(), null, null));
 		}
 		return isSkipped;
-	}
-
-	/**
-	 * Returns the number of records in memory whose wait has ended. Those in Kafka
-	 * follow.
-	 */
-	private int retryAll() {
-		AtomicInteger count = new AtomicInteger();
-		for (OpenRecords records : this.queue.records()) {
-			// An ordered queue keeps its retries in memory, and its schedule in order.
-			if (!this.queue.settings().properties().isOrdered()) {
-				records.endStoredRetryDelays();
-			}
-			records.forEach((delivery) -> count
-				.addAndGet(this.queue.interventionsFor(delivery).endRetryDelay(delivery) ? 1 : 0));
-		}
-		return count.get();
 	}
 
 }

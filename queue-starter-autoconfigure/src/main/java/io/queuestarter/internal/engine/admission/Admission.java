@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
@@ -17,6 +18,7 @@ import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole.Kind;
+import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.waiting.Refetcher;
 import io.queuestarter.setting.QueueProperties;
@@ -43,6 +45,11 @@ public final class Admission {
 	private final Map<Kind, List<Rule>> rules = new EnumMap<>(Kind.class);
 
 	/**
+	 * Volatile; also has the partitions of other instances, which this one may take over.
+	 */
+	private volatile Map<TopicPartition, RetryCutOff> retryCutOffs = Map.of();
+
+	/**
 	 * Creates the rules of a queue.
 	 * @param lanes lanes that this instance serves, by index
 	 * @param policy settings of the queue
@@ -65,8 +72,8 @@ public final class Admission {
 		if (policy.followsSchedules()) {
 			add(new ScheduleRule(isOrdered, time),                               Kind.SOURCE);
 		}
-		add(new RetryNowRule(true, time),                                        Kind.SCHEDULED);
-		add(new RetryNowRule(false, time),                                       Kind.SIDE);
+		add(new RetryNowRule(true, isOrdered, this::retryCutOff, time),          Kind.SCHEDULED);
+		add(new RetryNowRule(false, isOrdered, this::retryCutOff, time),         Kind.SIDE);
 		add(new CountdownRule(isOrdered, time),                                  Kind.SCHEDULED);
 		add(new DueRule(isOrdered, time),                                        Kind.SIDE);
 		add(new DueRule(false, time),                                            Kind.SCHEDULED, Kind.DEAD_LETTER);
@@ -140,6 +147,16 @@ public final class Admission {
 	 */
 	public long skipped() {
 		return this.skipped.sum();
+	}
+
+	/** Sets the copies that are due when they are polled, whatever their retry delay. */
+	public void endRetryDelays(Map<TopicPartition, RetryCutOff> cutOffs) {
+		this.retryCutOffs = Map.copyOf(cutOffs);
+	}
+
+	/** The copies of a partition whose retry delays an operator has ended. */
+	public RetryCutOff retryCutOff(TopicPartition partition) {
+		return this.retryCutOffs.getOrDefault(partition, RetryCutOff.NONE);
 	}
 
 }

@@ -1,6 +1,9 @@
 package io.queuestarter.internal.engine.admission;
 
+import java.util.function.Function;
+
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
@@ -10,24 +13,31 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
+import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
 
 /**
  * Makes a failed copy due, because an operator has ended the retry delays since it was
  * written.
  *
  * @param moves whether it must first go to the owner of its source partition
+ * @param isOrdered whether the queue is ordered, so that a record that moves must not run
+ * here
+ * @param cutOffs the copies that are due, by partition
  * @param time clock
  */
-record RetryNowRule(boolean moves, TimeSource time) implements Rule {
+record RetryNowRule(boolean moves, boolean isOrdered, Function<TopicPartition, RetryCutOff> cutOffs,
+		TimeSource time) implements Rule {
 
 	@Override
 	public @Nullable AdmissionDecision check(Delivery delivery, ConsumerRecord<byte[], byte[]> record, Lane lane) {
-		if (!delivery.range().ranges().hasEndedRetryDelays(record) || RetryState.of(record) == null
-				|| Schedule.millisUntilDue(record, this.time) <= 0) {
+		if (!this.cutOffs.apply(delivery.range().partition()).covers(record.offset(), record.timestamp())
+				|| RetryState.of(record) == null || Schedule.millisUntilDue(record, this.time) <= 0) {
 			return null;
 		}
 		Destination side = this.moves ? lane.routes().side(delivery) : null;
-		return (side != null) ? new AdmissionDecision.Move(side, Failure.DUE_NOW, this.time.nanoTime())
+		return (side != null)
+				? new AdmissionDecision.Move(side, Failure.DUE_NOW,
+						this.isOrdered ? Delivery.NOT_KNOWN : this.time.nanoTime())
 				: new AdmissionDecision.WaitUntil(WaitReason.RETRY_AFTER, this.time.now().toEpochMilli());
 	}
 

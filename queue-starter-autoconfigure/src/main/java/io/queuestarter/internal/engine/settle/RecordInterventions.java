@@ -7,6 +7,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
@@ -21,6 +22,7 @@ import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
+import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.waiting.ParkedRecords;
 import io.queuestarter.internal.engine.waiting.Routes;
@@ -84,10 +86,17 @@ public final class RecordInterventions {
 			if (!destination.kind().isRead()) {
 				return publish(delivery, destination, blocking);
 			}
-			Failure failure = (delivery.attempt() != null) ? withRetry(delivery, blocking) : Failure.NONE;
+			Failure failure = (delivery.attempt() != null) ? withRetry(delivery, blocking) : unattempted(delivery);
 			delivery.waits(WaitReason.MOVE, fallbackNanos(destination));
 			return publish(delivery, destination, failure);
 		});
+	}
+
+	/** A retry delay that an operator has ended must not return with the next copy. */
+	private static Failure unattempted(Delivery delivery) {
+		ConsumerRecord<byte[], byte[]> record = delivery.record();
+		return (record != null && delivery.range().ranges().hasEndedRetryDelays(record)
+				&& RetryState.of(record) != null) ? Failure.DUE_NOW : Failure.NONE;
 	}
 
 	/** Without the schedule topic, a record runs here at its time. */

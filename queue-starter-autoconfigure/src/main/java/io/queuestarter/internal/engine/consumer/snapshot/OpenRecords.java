@@ -15,9 +15,9 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
+import io.queuestarter.internal.engine.delivery.range.RetryCutOff;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
@@ -171,12 +171,10 @@ public final class OpenRecords {
 	}
 
 	/**
-	 * Ends the retry delays of the copies that the partition holds now, polled or not.
+	 * Lets copies enter the ledger without their wait, and keeps them due if they move.
 	 */
-	public void endStoredRetryDelays() {
-		if (this.last.role().marks() == TopicRole.Marks.CURRENT) {
-			this.ranges.endRetryDelays(this.time.now().toEpochMilli());
-		}
+	public void endStoredRetryDelays(RetryCutOff cutOff) {
+		this.ranges.endRetryDelays(cutOff);
 	}
 
 	/**

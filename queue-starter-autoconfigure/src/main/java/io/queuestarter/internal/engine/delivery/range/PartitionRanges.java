@@ -43,8 +43,8 @@ public final class PartitionRanges {
 
 	private final UnacknowledgedOffsets unacknowledged = new UnacknowledgedOffsets();
 
-	/** Volatile; copies up to this timestamp do not wait for their retry. */
-	private volatile long retryDelaysEnded = Long.MIN_VALUE;
+	/** Volatile; the copies that do not wait for their retry. */
+	private volatile RetryCutOff retryCutOff = RetryCutOff.NONE;
 
 	/** Volatile; in the order of their ends. */
 	private volatile List<PartitionRange> all = List.of();
@@ -193,9 +193,9 @@ public final class PartitionRanges {
 		return this.unacknowledged;
 	}
 
-	/** Ends the retry delays of the copies up to a timestamp. Thread-safe. */
-	public void endRetryDelays(long timestamp) {
-		this.retryDelaysEnded = timestamp;
+	/** Ends the retry delays of some copies. Thread-safe. */
+	public void endRetryDelays(RetryCutOff cutOff) {
+		this.retryCutOff = cutOff;
 	}
 
 	/**
@@ -203,7 +203,7 @@ public final class PartitionRanges {
 	 * Thread-safe.
 	 */
 	public boolean hasEndedRetryDelays(ConsumerRecord<?, ?> copy) {
-		return copy.timestamp() <= this.retryDelaysEnded;
+		return this.retryCutOff.covers(copy.offset(), copy.timestamp());
 	}
 
 	private Progress ofLedgers() {
