@@ -220,8 +220,9 @@ class PartialOutageTests {
 		int before = world.started.size();
 		flow(world, 60, 10, service);
 
+		// About 40 to 90, by seed and size of the copies; almost none without slots.
 		assertThat(world.started.stream().skip(before).filter((trip) -> trip.starts.size() > 2).count())
-			.isGreaterThan(50);
+			.isGreaterThan(20);
 	}
 
 	private static World start(Setup setup) {
