@@ -42,7 +42,8 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 
 	private static final String RESUME = "resume";
 
-	private static final String MOVED = " If it has moved to another topic, it still runs; endpoint queuesearch finds it.";
+	private static final String MOVED = " If it has moved to another topic, it may still run; endpoint queuesearch finds it."
+			+ " If a job is merging its dead letter, cancel that job at endpoint queuejobs, and then purge or merge the letter.";
 
 	/** The value that ends the change of a limit. */
 	private static final String CONFIGURED = "configured";
@@ -130,7 +131,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		if (!results.isEmpty() && !results.contains(1)) {
 			// Otherwise the next owner of the partition would try it again.
 			QueueControl.of(queue).commands().resume(command.target());
-			return noSuchRecord(command, "It is finished." + MOVED).response();
+			return noSuchRecord(command, "It is finished or has left this partition." + MOVED).response();
 		}
 		event.run();
 		return results.isEmpty()
@@ -286,8 +287,8 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		}
 		for (OpenRecords records : queue.records()) {
 			if (records.partition().equals(partition)) {
-				return (records.find(command.offset()) != null) ? null
-						: noSuchRecord(command, "It is finished, or was not read yet." + MOVED);
+				return (records.find(command.offset()) != null) ? null : noSuchRecord(command,
+						"It is finished, has left this partition, or was not read yet." + MOVED);
 			}
 		}
 		TopicAdmin topics = queue.cluster().topics();
@@ -305,8 +306,8 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			return noSuchRecord(command, "It was not read yet.");
 		}
 		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);
-		return (commit != null && command.offset() < commit.offset()) ? noSuchRecord(command, "It is finished." + MOVED)
-				: null;
+		return (commit != null && command.offset() < commit.offset())
+				? noSuchRecord(command, "It is finished or has left this partition." + MOVED) : null;
 	}
 
 	private static Problem noSuchRecord(Command command, String hint) {
