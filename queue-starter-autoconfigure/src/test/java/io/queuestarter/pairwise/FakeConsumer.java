@@ -116,7 +116,7 @@ final class FakeConsumer implements InvocationHandler {
 			case "assignment" -> Set.copyOf(this.positions.keySet());
 			case "subscription" -> this.subscription;
 			case "paused" -> Set.copyOf(this.paused);
-			case "metrics" -> Map.of(HEARTBEATS, new Heartbeats());
+			case "metrics" -> metrics();
 			case "partitionsFor" -> this.kafka.describe((String) first);
 			case "position" -> position((TopicPartition) first);
 			case "currentLag" ->
@@ -282,6 +282,24 @@ final class FakeConsumer implements InvocationHandler {
 			partitions.forEach(this.paused::remove);
 			partitions.forEach((partition) -> this.kafka.owners.remove(partition, this));
 		}
+	}
+
+	private Map<MetricName, Metric> metrics() {
+		Map<MetricName, Metric> metrics = new HashMap<>(Map.of(HEARTBEATS, new Heartbeats()));
+		if (!this.kafka.removed.isEmpty()) {
+			this.positions.forEach((partition, position) -> {
+				MetricName name = new MetricName("records-lead", "consumer-fetch-manager-metrics", "",
+						Map.of("client-id", "fake", "topic", partition.topic(), "partition",
+								Integer.toString(partition.partition())));
+				long start = this.kafka.log(partition).stream().takeWhile(this.kafka.removed::contains).count();
+				metrics.put(name, new Lead(name, (double) (position - start)));
+			});
+		}
+		return metrics;
+	}
+
+	/** Records that are removed from the head of a log count as deleted by retention. */
+	private record Lead(MetricName metricName, Double metricValue) implements Metric {
 	}
 
 	/** The group answers as often as it is asked. */

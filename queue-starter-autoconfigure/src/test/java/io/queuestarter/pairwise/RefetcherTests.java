@@ -91,6 +91,18 @@ class RefetcherTests {
 
 		assertThat(this.world.started).hasSize(95).doesNotContainAnyElementsOf(removed);
 		assertThat(this.queue.intakeCounts().lostToRetention()).isEqualTo(5);
+		assertThat(this.queue.intakeCounts().expired()).isZero();
+	}
+
+	@Test
+	void recordsBeforeTheStartOfTheLogHaveExpired() {
+		this.world.isWatched = false;
+		this.world.kafka.removed.addAll(this.world.kafka.log(this.partition).subList(0, 45));
+
+		this.world.operator.resume("test");
+		this.world.run(10_000);
+
+		assertThat(this.queue.intakeCounts().expired()).isPositive().isEqualTo(100 - this.world.started.size());
 	}
 
 	@Test

@@ -63,14 +63,14 @@ final class RefetchReader {
 		return this.line;
 	}
 
-	/** Polls once. Returns the number of records that the log no longer holds. */
-	int fetch(RefetchQueue current, MemoryAllowance share) {
+	/** Polls once. Returns the records that the log no longer holds. */
+	Loss fetch(RefetchQueue current, MemoryAllowance share) {
 		Delivery first = current.firstWanted();
 		long now = this.time.nanoTime();
 		if (first == null || now - this.restUntilNanos < 0
 				|| (this.line != null && now - this.beganNanos > TURN_NANOS)) {
 			this.line = null;
-			return 0;
+			return Loss.NONE;
 		}
 		TopicPartition partition = current.range().partition();
 		try {
@@ -80,14 +80,28 @@ final class RefetchReader {
 			if (this.line == null || first.offset() < this.position || first.offset() > this.position + NEAR) {
 				seek(reader, current, first.offset());
 			}
-			return take(current, reader.poll(Duration.ZERO).records(partition), share);
+			long from = this.position;
+			List<ConsumerRecord<byte[], byte[]>> records = reader.poll(Duration.ZERO).records(partition);
+			int lost = take(current, records, share);
+			return new Loss(lost, lost > 0 && !records.isEmpty() && isRetained(reader, partition, from));
 		}
 		catch (KafkaException ex) {
 			this.failures.warn(LOGGER, "Waiting records of '{}' could not be fetched; next attempt in a second: {}",
 					partition, ex.toString());
 			close();
 			rest();
-			return 0;
+			return Loss.NONE;
+		}
+	}
+
+	/** Whether the log is known to start at or before an offset. */
+	private static boolean isRetained(Consumer<?, ?> reader, TopicPartition partition, long offset) {
+		try {
+			return LogStart.of(reader, partition, reader.position(partition, Duration.ZERO))
+				.orElse(Long.MAX_VALUE) <= offset;
+		}
+		catch (KafkaException ex) {
+			return false;
 		}
 	}
 
@@ -160,6 +174,18 @@ final class RefetchReader {
 			Readers.close(this.consumer);
 			this.consumer = null;
 		}
+	}
+
+	/**
+	 * Records that the log no longer holds.
+	 *
+	 * @param records their number
+	 * @param isCompacted whether retention is ruled out as the cause
+	 */
+	record Loss(int records, boolean isCompacted) {
+
+		static final Loss NONE = new Loss(0, false);
+
 	}
 
 }

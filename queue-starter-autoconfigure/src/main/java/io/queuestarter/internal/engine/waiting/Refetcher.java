@@ -3,7 +3,6 @@ package io.queuestarter.internal.engine.waiting;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongConsumer;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,7 +44,7 @@ public final class Refetcher {
 	/** For the fetched records of all lines together. */
 	private final MemoryAllowance room;
 
-	private final LongConsumer lost;
+	private final LossCounter lost;
 
 	private final RefetchReader reader;
 
@@ -64,7 +63,7 @@ public final class Refetcher {
 	 * @param lost counts records that the log no longer holds
 	 * @param time clock
 	 */
-	public Refetcher(Readers readers, long bufferBytes, long partitionBytes, LongConsumer lost, TimeSource time) {
+	public Refetcher(Readers readers, long bufferBytes, long partitionBytes, LossCounter lost, TimeSource time) {
 		this.reader = new RefetchReader(readers, time);
 		this.capacity = (readers != Readers.NONE) ? Math.max(10_000, bufferBytes / RECORD_BYTES * BUFFERS) : 0;
 		this.room = new MemoryAllowance(Math.min(partitionBytes, bufferBytes / 2) / 4, RECORDS);
@@ -77,7 +76,7 @@ public final class Refetcher {
 	 * @return the refetcher
 	 */
 	public static Refetcher none(TimeSource time) {
-		return new Refetcher(Readers.NONE, 0, 0, (count) -> {
+		return new Refetcher(Readers.NONE, 0, 0, (count, isCompacted) -> {
 		}, time);
 	}
 
@@ -171,10 +170,10 @@ public final class Refetcher {
 		return null;
 	}
 
-	private void report(int count, RefetchQueue line) {
-		if (count > 0) {
-			this.lost.accept(count);
-			LOGGER.warn("{} records of '{}' were lost to retention or compaction while they waited", count,
+	private void report(RefetchReader.Loss loss, RefetchQueue line) {
+		if (loss.records() > 0) {
+			this.lost.add(loss.records(), loss.isCompacted());
+			LOGGER.warn("{} records of '{}' were lost to retention or compaction while they waited", loss.records(),
 					line.range().partition());
 		}
 	}
@@ -193,6 +192,14 @@ public final class Refetcher {
 	/** Closes the connection. The next fetch opens a new one. */
 	public void close() {
 		this.reader.close();
+	}
+
+	/** Counts records that the log no longer holds. */
+	@FunctionalInterface
+	public interface LossCounter {
+
+		void add(long records, boolean isCompacted);
+
 	}
 
 	private record Key(PartitionRange range, int lane, String tenant) {

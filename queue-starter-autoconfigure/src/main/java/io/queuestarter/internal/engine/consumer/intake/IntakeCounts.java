@@ -14,6 +14,8 @@ public final class IntakeCounts {
 
 	private final LongAdder lostToRetention = new LongAdder();
 
+	private final LongAdder expired = new LongAdder();
+
 	void admitted(int redeliveredRecords, int otherZoneRecords) {
 		if ((redeliveredRecords | otherZoneRecords) != 0) {
 			this.redelivered.add(redeliveredRecords);
@@ -32,9 +34,19 @@ public final class IntakeCounts {
 	/**
 	 * Counts records that the log no longer holds.
 	 * @param records their number
+	 * @param isCompacted whether later records with their keys have replaced them
 	 */
-	public void lost(long records) {
+	public void lost(long records, boolean isCompacted) {
 		this.lostToRetention.add(records);
+		this.expired.add(isCompacted ? 0 : records);
+	}
+
+	/**
+	 * Like {@link #lostToRetention()}, but without waiting records that compaction
+	 * removed.
+	 */
+	public long expired() {
+		return this.expired.sum();
 	}
 
 	/**

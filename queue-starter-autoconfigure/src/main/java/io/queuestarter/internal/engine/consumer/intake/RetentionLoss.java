@@ -7,15 +7,13 @@ import java.util.function.Function;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.Metric;
-import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.consumer.client.Positions;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.waiting.LogStart;
 
 /**
  * Detects records that retention deleted before they were fetched. <em>Consumer thread
@@ -70,7 +68,8 @@ public final class RetentionLoss {
 			long first = records.records(id).get(0).offset();
 			OffsetAndMetadata position = positions.get(id);
 			if (partition != null && expected >= 0 && first > expected && position != null) {
-				lost(partition, expected, Math.min(first, logStart(id, position.offset())));
+				lost(partition, expected,
+						Math.min(first, LogStart.of(this.consumers.apply(id), id, position.offset()).orElse(0)));
 			}
 		}
 	}
@@ -96,31 +95,10 @@ public final class RetentionLoss {
 		OffsetRanges settled = partition.ledger().settledAboveWatermark();
 		long lost = to - from - (settled.below(to).count() - settled.below(from).count());
 		if (lost > 0) {
-			this.counts.lost(lost);
+			this.counts.lost(lost, false);
 			LOGGER.warn("{} records of '{}' were lost to retention: queue '{}' had not yet fetched offsets {} to {}",
 					lost, partition.id(), this.queue, from, to - 1);
 		}
-	}
-
-	/** Start of the log, or 0 if the client does not provide it. */
-	private long logStart(TopicPartition partition, long position) {
-		Metric metric = metric(partition, partition.topic());
-		// Clients before 4.1 replace dots in the topic tag.
-		metric = (metric != null) ? metric : metric(partition, partition.topic().replace('.', '_'));
-		return (metric != null && metric.metricValue() instanceof Double lead && !lead.isNaN())
-				? position - lead.longValue() : 0;
-	}
-
-	private @Nullable Metric metric(TopicPartition partition, String topic) {
-		Map<MetricName, ? extends Metric> metrics = this.consumers.apply(partition).metrics();
-		for (MetricName name : metrics.keySet()) {
-			String clientId = name.tags().get("client-id");
-			if (clientId != null) {
-				return metrics.get(new MetricName("records-lead", "consumer-fetch-manager-metrics", "", Map
-					.of("client-id", clientId, "topic", topic, "partition", Integer.toString(partition.partition()))));
-			}
-		}
-		return null;
 	}
 
 }
