@@ -72,9 +72,12 @@ interface PartitionRecords {
   records: { detail: OpenRecord; key: Maybe<string>; payload: Maybe<string> }[];
 }
 
-interface RecordEvent { kind: string; at: Maybe<string>; by: Maybe<string>; reason: Maybe<string>; target: Maybe<string> }
+/** Both events and outcomes have these kinds. A later version may send others. */
+type CommonKind = 'PROCESSED' | 'MERGED' | 'DEAD_LETTERED' | 'PURGED' | 'SKIPPED' | 'RECOVERED' | 'FILTERED' | 'DUPLICATE' | 'OTHER_LANE' | 'UNACKNOWLEDGED' | 'UNKNOWN';
 
-interface Outcome { kind: string; text: string; events: RecordEvent[] }
+interface RecordEvent { kind: CommonKind | 'LATE' | 'REPLAYED'; at: Maybe<string>; by: Maybe<string>; reason: Maybe<string>; target: Maybe<string> }
+
+interface Outcome { kind: CommonKind | 'UNFINISHED' | 'SENT'; text: string; events: RecordEvent[]; mayHaveRun?: boolean }
 
 interface FoundRecord {
   position: string; place: string; timestamp: string; state: string; waitsFor: Maybe<string>; until: Maybe<string>; instance: Maybe<string>; error: Maybe<string>;

@@ -4,7 +4,7 @@ import { say } from './actions.js';
 import { explain, get } from './api.js';
 import { h, link, quiet, show, table } from './dom.js';
 import { indented, isJson } from './json.js';
-import { outcome } from './outcomes.js';
+import { lastEdit, outcome } from './outcomes.js';
 import { head } from './parts.js';
 import { preview } from './plans.js';
 import { HIDDEN, may } from './rights.js';
@@ -22,16 +22,25 @@ const source = ({ origin }) => origin.topic && `${origin.topic}-${origin.partiti
  */
 const value = (text, encoding) => text === '***' ? 'hidden' : [text, encoding && ` (${encoding})`];
 
+/**
+ * Whether the record was edited after this letter. A letter can itself be the result of an edit.
+ * @param {Letter} found
+ */
+function isSuperseded({ resolved, outcome: ended, mergeCount, timestamp }) {
+  const at = lastEdit(ended)?.at;
+  return resolved && typeof at === 'string' && (mergeCount === 0 || Date.parse(at) > Date.parse(timestamp));
+}
+
 /** @param {Thrown} error */
 const thrown = ({ type, message }) => [h('strong', {}, type), message && message !== '***' && h('pre', {}, message)];
 
 /** @param {Letter} found */
-function failure({ exception, rootCause, headers }) {
+function failure({ resolved, exception, rootCause, headers }) {
   const trace = headers.filter(isTrace).at(-1)?.value;
   const first = rootCause ?? exception;
   const isWrapped = exception && rootCause && (exception.type !== rootCause.type || exception.cause);
-  return first && [h('h2', {}, rootCause ? 'Root cause' : 'Exception'), h('div', { className: 'card cause' }, thrown(first),
-    isWrapped && [quiet('The handler threw it as:'), thrown(exception)], !rootCause && exception?.cause && quiet(`Caused by ${exception.cause}. The letter has no whole trace, so there may be deeper causes.`),
+  return first && [h('h2', {}, rootCause ? 'Root cause' : 'Exception', resolved && ' of the earlier failure'), h('div', { className: 'card cause' }, thrown(first),
+    isWrapped && [quiet('Wrapped in:'), thrown(exception)], !rootCause && exception?.cause && quiet(`Caused by ${exception.cause}. The letter has no whole trace, so there may be deeper causes.`),
     trace && trace !== '***' && h('details', { id: 'trace' }, h('summary', {}, 'Stack trace'), h('pre', {}, trace)))];
 }
 
@@ -55,8 +64,10 @@ function details(id, found) {
   const facts = { Key: typeof key === 'string' ? value(key, keyEncoding) : 'none', 'Dead-lettered': time(timestamp), Cause: reason && plain(reason), Attempts: number(attempts),
     'Retried before': mergeCount > 0 && some(mergeCount, 'time'), Source: origin && h('a', { href: link('search', id, 'record', origin) }, origin), Lane: lane !== 'default' && lane, 'Trace id': traceId };
   const rows = (/** @type {boolean} */ added) => headers.filter((header) => Boolean(header.added) === added && !isTrace(header)).map((header) => [header.name, value(header.value, header.encoding)]);
+  const before = isSuperseded(found) && ' before the edit';
   return [h('dl', { className: 'card facts' }, Object.entries(facts).map(([name, fact]) => fact && h('div', {}, h('dt', {}, name), h('dd', {}, fact)))),
-    failure(found), h('h2', {}, 'Payload'), payloadOf(found), h('h2', {}, 'Headers'), table('Headers of the record', ['Name', 'Value'], rows(false), 'The record has none of its own.'),
+    failure(found), h('h2', {}, 'Payload', before), before && quiet('This version failed. The replay used a changed version, which this letter does not hold.'), payloadOf(found),
+    h('h2', {}, 'Headers', before), table('Headers of the record', ['Name', 'Value'], rows(false), 'The record has none of its own.'),
     headersOmitted > 0 && quiet(`And ${number(headersOmitted)} more.`),
     h('details', { id: 'added' }, h('summary', {}, 'Headers that the queue has added'), table('Added headers', ['Name', 'Value'], rows(true), 'None'))];
 }

@@ -2,28 +2,28 @@
 
 import { explain, get } from './api.js';
 import { bar, h, link, quiet, show, table } from './dom.js';
-import { outcome } from './outcomes.js';
+import { lastEdit, openState, outcome } from './outcomes.js';
 import { content } from './parts.js';
-import { number, some, time, waits } from './words.js';
+import { number, some, time } from './words.js';
 
 /** A search stops after this many records, until the user asks for more. */
 const BOUND = 1_000_000;
 
 const MOST_SHOWN = 50;
 
-/** @type {Record<string, string>} */
-const OPEN = { NOT_READ: 'not read yet', RUNNING: 'running', UNFINISHED: 'not finished' };
-
 /**
  * @param {string} id
  * @param {FoundRecord} record
  */
-function row(id, { position, place, timestamp, state, waitsFor, until, instance, error, key, payload, outcome: ended }) {
-  const open = waitsFor ? waits(waitsFor) : OPEN[state];
+function row(id, record) {
+  const { position, place, timestamp, state, waitsFor, until, instance, error, key, payload, outcome: ended } = record;
+  const open = openState(record);
+  const isResolved = state === 'RESOLVED';
   const partition = instance && waitsFor !== 'SCHEDULE' ? h('a', { href: link('queue', id, place.replace(/@\d+$/, '')) }, place) : place;
   const letter = ['DEAD_LETTERED', 'RESOLVED'].includes(state) && [h('a', { href: link('letter', id, place), className: 'name' }, 'Open the dead letter'), quiet(place)];
-  return [[position, quiet(time(timestamp))], [open ? h('strong', {}, open) : outcome(ended), until && h('p', {}, 'until ' + time(until)), error && quiet('Failed with ' + error)],
-    letter || [partition, instance && quiet(instance)], content(key, payload)];
+  return [[position, quiet(time(timestamp))], [error && isResolved && quiet('Had failed with ' + error), open ? h('strong', {}, open) : outcome(ended), until && h('p', {}, 'until ' + time(until)),
+    error && !isResolved && quiet('Failed with ' + error)],
+  letter || [partition, instance && quiet(instance)], [isResolved && lastEdit(ended) && quiet('Before the edit:'), content(key, payload) || quiet('no key, no value')]];
 }
 
 /**
