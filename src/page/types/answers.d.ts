@@ -18,8 +18,8 @@ interface Rights extends ContentRights { control: boolean; letters: boolean; isR
 /** A search in a queue, by its parameters or the name of a list. */
 interface RecordQuery { id: string; list?: string; query?: Record<string, string>; none?: string; isByDueTime?: boolean }
 
-/** An action on the dead letters of a queue, with its filter in words. */
-interface PlanRequest { id: string; request: Record<string, string>; chosen: string; isPicked?: boolean }
+/** An action on the dead letters of a queue, with its filter in words, and what to show below the ended job. */
+interface PlanRequest { id: string; request: Record<string, string>; chosen: string; isPicked?: boolean; atEnd?: Content }
 
 interface Problem { type?: string; detail?: string; hint?: Maybe<string>; allowed?: Maybe<string[]> }
 
@@ -110,5 +110,5 @@ interface Planned {
 interface Job {
   id: string; queue: string; action: string; status: string; instance: string; by: Maybe<string>; reason: Maybe<string>; created: string; ended: Maybe<string>;
   toScan: number; scanned: number; moved: number; failedAgain: number; failed: number; skipped: Record<string, number>; eta: Maybe<string>;
-  waitsFor: Maybe<string>; lastError: Maybe<string>;
+  target: Maybe<string>; waitsFor: Maybe<string>; lastError: Maybe<string>;
 }

@@ -4,6 +4,7 @@ import { act, say } from './actions.js';
 import { get, send } from './api.js';
 import { bar, h, quiet, show, table } from './dom.js';
 import { missing } from './parts.js';
+import { nameOf, resultOf } from './plans.js';
 import { allows, statusOf } from './rights.js';
 import { duration, number, plain, time, upTo } from './words.js';
 
@@ -22,18 +23,17 @@ function control(job, label) {
 
 /** @param {Job} job */
 async function row(job) {
-  const stay = Object.values(job.skipped).reduce((sum, part) => sum + part, job.failed);
-  return [[`${plain(job.action)} ${job.queue}`, quiet('on ' + job.instance)], time(job.created),
+  return [[`${nameOf(job)} ${job.queue}`, quiet('on ' + job.instance)], time(job.created),
     [plain(job.status), job.waitsFor && quiet('Waits for ' + job.waitsFor), job.lastError && h('p', { className: 'bad' }, job.lastError)],
     [bar(`${number(job.scanned)} of ${number(job.toScan)} read`, [['done', job.scanned], ['rest', job.toScan - job.scanned]]), !job.ended && job.eta && quiet(duration(job.eta) + ' left')],
-    [`${number(job.moved)} done`, job.failedAgain > 0 && `, but ${number(job.failedAgain)} of them failed again`, stay > 0 && `; ${number(stay)} stay`], [job.by, job.reason].filter(Boolean).join(': '),
+    await resultOf(job), [job.by, job.reason].filter(Boolean).join(': '),
     !job.ended && allows(await statusOf('queuejobs', job.id)) && h('div', { className: 'buttons' }, control(job, job.status === 'PAUSED' ? 'Resume' : 'Pause'), control(job, 'Cancel'))];
 }
 
 /** @returns {View} */
 export function jobs() {
   const body = h('div');
-  return { content: [h('h1', {}, 'Jobs'), body], update: async () => {
+  return { content: [h('h1', {}, 'Jobs'), body, quiet('Endpoints, settings and the audit log call a retry of dead letters "merge", and a deletion "purge".')], update: async () => {
     /** @type {{ jobs: Job[], age: string, problem?: string | null }} */
     const list = await get(['queuejobs']);
     show(body, missing(list.problem),

@@ -1,14 +1,17 @@
 // One dead letter: why it has failed, its content, and what can be done with it.
 
 import { say } from './actions.js';
-import { explain, get } from './api.js';
+import { explain, Failure, send } from './api.js';
 import { h, link, quiet, show, table } from './dom.js';
 import { indented, isJson } from './json.js';
 import { lastEdit, outcome } from './outcomes.js';
 import { head } from './parts.js';
-import { preview } from './plans.js';
+import { preview, whyStays } from './plans.js';
+import { followRecord, letterAt, partsOf } from './retried.js';
 import { HIDDEN, may } from './rights.js';
 import { number, plain, some, time } from './words.js';
+
+const CURED_BY_EDIT = ['no_value', 'refused'];
 
 /** @param {LetterHeader} header */
 const isTrace = ({ name, added }) => added && name.endsWith('exception-stacktrace');
@@ -77,7 +80,8 @@ function details(id, found) {
  * @param {Letter} found
  * @param {(changes: Record<string, string>, chosen: string) => void} plan
  */
-function editor({ payload, verbatim }, plan) {
+function editor({ payload, payloadSize, verbatim }, plan) {
+  const whyEmpty = payloadSize < 0 ? 'This letter has none. Leave this empty to add none' : 'The old one is masked, too long or binary, so type all of it. Leave this empty to keep the old one';
   const text = h('textarea', { rows: 8, spellcheck: false, value: verbatim ? payload ?? '' : '' });
   const headers = h('textarea', { rows: 2, spellcheck: false });
   const before = text.value;
@@ -86,8 +90,20 @@ function editor({ payload, verbatim }, plan) {
     const changes = { ...(text.value !== before && { value: text.value }), ...(headers.value.trim() && { headers: headers.value }) };
     const parts = ['value' in changes && (isJson(before) && !isJson(text.value) ? 'a new payload, which is no longer valid JSON' : 'a new payload'), 'headers' in changes && 'changed headers'].filter(Boolean);
     return parts.length > 0 ? plan(changes, 'with ' + parts.join(' and ')) : say('Change the payload or a header first. To run the record as it is, use Retry.', true);
-  } }, h('label', {}, verbatim ? 'New payload' : 'New payload, as a whole: the old one is masked, long or no text. Leave this empty to keep it', text),
+  } }, h('label', {}, verbatim ? 'New payload' : 'New payload. ' + whyEmpty, text),
   h('label', {}, 'Headers to change, one on each line: name=value sets one, and a name alone removes it', headers), h('button', { className: 'go' }, 'Show the plan'));
+}
+
+/**
+ * Why a retry would leave a letter as it is. Only a plan knows the rules, so doubtful letters request one.
+ * @param {string} id
+ * @param {string} place
+ * @param {Letter} found
+ */
+async function obstacleOf(id, place, { mergeCount, payloadSize, origin }) {
+  /** @type {Planned | null} */
+  const planned = mergeCount > 0 || payloadSize < 0 || !origin.topic ? await send(['queuedlq', id], { action: 'merge', offsets: place, dryRun: true }).catch(() => null) : null;
+  return Object.keys(planned?.plan.skipped ?? {}).at(0);
 }
 
 /**
@@ -97,9 +113,11 @@ function editor({ payload, verbatim }, plan) {
  * @returns {View}
  */
 export function letter(id, place, isEdited) {
-  const [, topic, partition, offset] = /^(.+)-(\d+)@(\d+)$/.exec(place) ?? [];
+  const [topic] = partsOf(place);
   const [top, plan, body] = [h('div', {}, quiet('Loading ...')), h('div'), h('div')];
   const edit = h('div', { oninput: () => plan.querySelector('form')?.remove() });
+  /** @type {HTMLElement | undefined} */
+  let draft;
 
   /**
    * @param {Record<string, string>} request
@@ -110,7 +128,8 @@ export function letter(id, place, isEdited) {
   /** @param {Letter} found */
   function startEdit(found) {
     show(plan);
-    show(edit, editor(found, (changes, chosen) => prepare({ action: 'replay', ...changes }, chosen)));
+    draft ??= editor(found, (changes, chosen) => prepare({ action: 'replay', ...changes }, chosen));
+    show(edit, draft);
     edit.querySelector('textarea')?.focus();
   }
 
@@ -123,23 +142,28 @@ export function letter(id, place, isEdited) {
   /** @param {boolean} edits */
   async function load(edits) {
     try {
-      /** @type {Letter} */
-      const found = await get(['queuedlq', id, partition, offset], { topic });
+      const found = await letterAt(id, place);
       const acts = !found.resolved && may(id).letters;
+      const obstacle = acts && await obstacleOf(id, place, found);
+      const mayEdit = acts && may(id).payloads && (!obstacle || CURED_BY_EDIT.includes(obstacle));
       const origin = source(found);
-      const isUnclear = found.resolved && found.outcome?.kind === 'UNKNOWN';
-      show(top, h('div', { className: 'lead' }, outcome(found.outcome), acts && h('div', { className: 'buttons' },
-        h('button', { className: 'go', onclick: () => startUnchanged('merge') }, 'Retry'), may(id).payloads && h('button', { onclick: () => startEdit(found) }, 'Edit and replay'),
+      const state = h('div', { className: 'state' }, outcome(found.outcome, true));
+      show(top, h('div', { className: 'lead' }, state, acts && h('div', { className: 'buttons' },
+        !obstacle && h('button', { className: 'go', onclick: () => startUnchanged('merge') }, 'Retry'), mayEdit && h('button', { onclick: () => startEdit(found) }, 'Edit and replay'),
         h('button', { className: 'danger', onclick: () => startUnchanged('purge') }, 'Delete'))),
-      isUnclear && origin && h('p', {}, 'It may still wait, or have a newer dead letter. ', h('a', { href: link('search', id, 'record', origin) }, 'See where the record is now')));
+      obstacle && h('p', { className: 'note' }, `No retry is possible: ${whyStays(obstacle)}.`));
+      if (found.resolved && found.outcome?.kind === 'UNKNOWN' && origin) {
+        followRecord(id, found, origin, state);
+      }
       show(body, details(id, found));
       show(edit);
-      if (edits && acts) {
+      if (edits && mayEdit) {
         startEdit(found);
       }
     }
     catch (error) {
-      show(top, h('p', { className: 'bad', role: 'alert' }, explain(error)));
+      const topics = error instanceof Failure && error.code === 400 && error.allowed;
+      show(top, h('p', { className: 'bad', role: 'alert' }, topics ? `This address names the topic ${topic}, but the dead letters of ${id} are in ${topics.join(', ')}.` : explain(error)));
     }
   }
 

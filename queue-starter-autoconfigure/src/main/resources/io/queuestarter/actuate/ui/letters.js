@@ -2,7 +2,7 @@
 
 import { act } from './actions.js';
 import { explain, get } from './api.js';
-import { h, quiet, select, show, table, withCommands } from './dom.js';
+import { h, link, quiet, select, show, table, withCommands } from './dom.js';
 import { letterList } from './letterlist.js';
 import { head } from './parts.js';
 import { counting, preview } from './plans.js';
@@ -51,6 +51,12 @@ async function causes(id, parent, choice, search) {
 
 /**
  * @param {string} id
+ * @param {string} places separated by commas
+ */
+const outcomeLinks = (id, places) => h('p', {}, 'See the outcome of ', places.split(',').map((place, index) => [index > 0 && ', ', h('a', { href: link('letter', id, place) }, place.replace(/.*-/, ''))]), '.');
+
+/**
+ * @param {string} id
  * @param {string} [exception] the class of those to show
  * @returns {View}
  */
@@ -88,7 +94,7 @@ export function letters(id, exception) {
     const { records, complete, nextCursor } = await get(['queuedlq', id], { ...rest, ...(deadLetterReason && { reason: deadLetterReason }), cursor: cursors[cursors.length - 1] })
       .finally(() => show(results));
     show(results, letterList(id, records, complete ? 'No dead letters match.' : 'No match so far. Older ones are not searched yet.',
-      (action, offsets) => preview({ id, request: { action, offsets }, chosen: 'the selected ones', isPicked: true }, plan, load)),
+      (action, offsets) => preview({ id, request: { action, offsets }, chosen: 'your selection', isPicked: true, atEnd: action === 'merge' && outcomeLinks(id, offsets) }, plan, load)),
     h('p', { className: 'buttons' }, cursors.length > 1 && h('button', { onclick: () => search(cursors.slice(0, -1), conditions) }, 'Newer'),
       nextCursor && h('button', { onclick: () => search([...cursors, nextCursor], conditions) }, 'Older')));
     return '';

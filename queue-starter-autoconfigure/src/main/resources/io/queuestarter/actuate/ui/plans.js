@@ -5,12 +5,43 @@ import { explain, get, send } from './api.js';
 import { bar, h, show } from './dom.js';
 import { number, plain, some } from './words.js';
 
-/** @type {Record<string, [string, string]>} the button, and what it does */
-const ACTIONS = { merge: ['Retry', 'The handler gets each again (a merge).'], replay: ['Replay', 'The handler gets the changed record. The original counts as resolved.'],
-  purge: ['Delete', 'A deleted (purged) letter is never processed. This is final.'] };
+/** @type {Record<string, [string, string, string]>} the button, what its job has done with a letter, and what it does */
+const ACTIONS = { merge: ['Retry', 'retried', 'The handler gets {} again.'], replay: ['Replay', 'replayed', 'The handler gets the changed record. The original counts as resolved.'],
+  purge: ['Delete', 'deleted', 'Nobody can retry {} afterwards.'] };
 
 /** @type {Record<string, string>} */
-const STAYS = { max_merges: 'retried as often as kafka-queue.dlq.max-merges allows', no_value: 'the payload was too large to keep', refused: 'scheduled for later, or of a lane that is not served here' };
+const STAYS = { max_merges: 'the limit of retries and replays is reached. Raise kafka-queue.dlq.max-merges and restart, or send a new record and delete the letter',
+  no_value: 'the payload was too large to keep. Supply it with "Edit and replay"', refused: 'scheduled for later, or of a lane that is not served here',
+  no_origin: 'the headers name no source topic', foreign_origin: 'this queue does not read the source topic', unreadable: 'written by a later version' };
+
+/** @param {string} reason why a job skips a letter */
+export const whyStays = (reason) => STAYS[reason] ?? plain(reason);
+
+/** @param {Job} job */
+export const nameOf = ({ action }) => ACTIONS[plain(action)]?.[0] ?? plain(action);
+
+/** @type {Map<string, Promise<boolean>>} by queue */
+const ordered = new Map();
+
+/** @param {string} id */
+function isOrdered(id) {
+  const answer = ordered.get(id) ?? get(['queues', id]).then((/** @type {QueueDetail} */ { settings }) => plain(settings.ordering.value) !== 'unordered').catch(() => false);
+  ordered.set(id, answer);
+  return answer;
+}
+
+/**
+ * The counts of a job. They never claim success, because a job also counts a record that goes on to a side topic.
+ * @param {Job} job
+ * @returns {Promise<Content>}
+ */
+export async function resultOf({ queue, action, target, moved, failedAgain, failed, skipped }) {
+  const stay = Object.values(skipped).reduce((sum, part) => sum + part, failed);
+  const isHandedOver = target === 'handler' && moved > 0 && await isOrdered(queue);
+  const done = isHandedOver ? `handed over to the ${moved === 1 ? 'owner of its partition' : 'owners of their partitions'}`
+    : target && target !== 'handler' ? 'sent to ' + target : ACTIONS[plain(action)]?.[1] ?? 'resolved';
+  return [`${number(moved)} ${done}`, failedAgain > 0 && [', of which ', h('strong', { className: 'bad' }, `${number(failedAgain)} failed again`)], stay > 0 && `; ${number(stay)} left as before`];
+}
 
 /** Milliseconds between two looks at a job. */
 const LOOK = 500;
@@ -54,21 +85,21 @@ async function completePlan(id, request, parent) {
 }
 
 /** @param {Record<string, number>} skipped */
-const staying = (skipped) => Object.entries(skipped).map(([why, how]) => h('p', { className: 'bad' }, `${number(how)} left as before: ${STAYS[why] ?? plain(why)}.`));
+const staying = (skipped) => Object.entries(skipped).map(([why, how]) => h('p', { className: 'bad' }, `${number(how)} left as before: ${whyStays(why)}.`));
 
 /**
  * Shows a job until it has ended.
  * @param {Job} started
  * @param {HTMLElement} parent
+ * @param {Content} atEnd
  */
-async function follow(started, parent) {
+async function follow(started, parent, atEnd) {
   const panel = h('div', { className: 'panel job', ariaLive: 'polite' });
   show(parent, panel);
   for (let job = started; panel.isConnected; job = await get(['queuejobs', job.id])) {
-    const { id, status, moved, failedAgain, failed, scanned, toScan, waitsFor, lastError, ended } = job;
-    show(panel, h('p', {}, h('a', { href: '#/jobs' }, 'Job ' + id), ` is ${plain(status)}: ${number(moved - failedAgain)} done`, failedAgain > 0 && [', ', h('strong', { className: 'bad' }, `${number(failedAgain)} failed again`)],
-      failed > 0 && `, ${number(failed)} not moved`, '.', waitsFor && ` It waits for: ${waitsFor}.`),
-    staying(job.skipped), lastError && h('p', { className: 'bad' }, lastError), !ended && bar(`${number(scanned)} of ${number(toScan)} read`, [['done', scanned], ['rest', toScan - scanned]]));
+    const { id, status, scanned, toScan, waitsFor, lastError, ended } = job;
+    show(panel, h('p', {}, h('a', { href: '#/jobs' }, 'Job ' + id), ` is ${plain(status)}: `, await resultOf(job), '.', waitsFor && ` It waits for: ${waitsFor}.`),
+    staying(job.skipped), lastError && h('p', { className: 'bad' }, lastError), ended ? atEnd : bar(`${number(scanned)} of ${number(toScan)} read`, [['done', scanned], ['rest', toScan - scanned]]));
     if (ended) {
       return;
     }
@@ -81,37 +112,44 @@ async function follow(started, parent) {
  * @param {HTMLElement} parent
  * @param {() => unknown} ended called after the job
  */
-export const preview = ({ id, request, chosen, isPicked = false }, parent, ended) => act(async () => {
+export const preview = ({ id, request, chosen, isPicked = false, atEnd }, parent, ended) => act(async () => {
   const planned = await completePlan(id, request, parent);
   if (!planned) {
     return '';
   }
   const { action } = request;
-  const [name, effect] = ACTIONS[action];
+  const [name, , effect] = ACTIONS[action];
   const { toMove, matched, old, skipped, notDeleted, obstacles, unseenByListener } = planned.plan;
+  const cancel = h('button', { type: 'button', onclick: () => parent.replaceChildren() }, toMove > 0 ? 'Cancel' : 'Close');
+  if (toMove === 0) {
+    show(parent, h('form', { className: 'panel', ariaLabel: 'Plan' }, h('p', {}, h('strong', {}, `Nothing to ${plain(name)}`), ` (${chosen}).`, matched === 0 && ' No unresolved dead letter matches.'), staying(skipped), cancel));
+    cancel.focus();
+    return '';
+  }
+  const them = toMove === 1 ? 'it' : 'them';
   const reason = h('input', { id: 'reason', required: true, maxLength: 300 });
   // Whoever has picked each letter knows what the action covers.
   const confirm = h('input', { id: 'confirm', required: true, value: isPicked ? planned.confirm ?? '' : '' });
-  const button = h('button', { id: 'start', className: action === 'purge' ? 'danger' : 'go', disabled: toMove === 0 }, `${name} ${number(toMove)}`);
+  const button = h('button', { id: 'start', className: action === 'purge' ? 'danger' : 'go' }, `${name} ${number(toMove)}`);
   const start = async () => {
     button.disabled = true;
     const { job } = await send(['queuedlq', id], { action, planId: planned.planId, dryRun: false, reason: reason.value, ...(confirm.value && { confirm: confirm.value.trim() }) })
       .finally(() => button.disabled = false);
-    follow(job, parent).catch((error) => show(parent, h('p', { className: 'bad' }, `Job ${job.id} has started, but cannot be shown. ${explain(error)}`))).then(() => parent.isConnected && ended());
+    follow(job, parent, atEnd).catch((error) => show(parent, h('p', { className: 'bad' }, `Job ${job.id} has started, but cannot be shown. ${explain(error)}`))).then(() => parent.isConnected && ended());
     return '';
   };
   show(parent, h('form', { className: 'panel', ariaLabel: 'Plan', onsubmit: (event) => {
     event.preventDefault();
     act(start);
   } },
-  h('p', {}, h('strong', {}, `${name} ${some(toMove, 'dead letter')}`), ` (${chosen}). `, matched === 0 ? 'No unresolved dead letter matches.' : effect,
-    action === 'purge' && (planned.deletes ? ' Kafka erases it.' : ' It stays in the topic until its retention ends.')),
+  h('p', {}, h('strong', {}, `${name} ${some(toMove, 'dead letter')}`), ` (${chosen}). `, effect.replace('{}', them),
+    action === 'purge' && (planned.deletes ? ` Kafka erases ${them}.` : ` The topic keeps ${them} until its retention ends.`)),
   staying(skipped), old > 0 && h('p', { className: 'bad' }, `${number(old)} so old that other services may have forgotten their idempotency keys.`),
   unseenByListener > 0 && h('p', { className: 'bad' }, `The application's dead-letter listener has not finished ${number(unseenByListener)} of them, and may never get them.`),
   notDeleted > 0 && h('p', {}, `${number(notDeleted)} of them are only marked as resolved, because other queues share the topic.`),
   [...new Set(Object.values(obstacles))].map((obstacle) => h('p', { className: 'bad' }, obstacle)),
   h('label', {}, 'Reason, for the audit log', reason), planned.confirm && !isPicked && h('label', {}, `To confirm, type: ${planned.confirm}`, confirm),
-  button, h('button', { type: 'button', onclick: () => parent.replaceChildren() }, 'Cancel')));
+  button, cancel));
   reason.focus();
   return '';
 });

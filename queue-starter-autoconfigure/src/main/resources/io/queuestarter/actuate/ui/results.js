@@ -7,7 +7,7 @@ import { content } from './parts.js';
 import { number, some, time } from './words.js';
 
 /** A search stops after this many records, until the user asks for more. */
-const BOUND = 1_000_000;
+export const BOUND = 1_000_000;
 
 const MOST_SHOWN = 50;
 

@@ -11,7 +11,7 @@ const FUNCTIONS = [
   ['Pause queues, change limits, and act on single records', 'queues', 'POST'],
   ['Find records', 'queuesearch', 'GET'],
   ['Search dead letters', 'queuedlq', 'GET'],
-  ['Retry (merge) and delete (purge) dead letters', 'queuedlq', 'POST'],
+  ['Retry and delete dead letters', 'queuedlq', 'POST'],
   ['See jobs', 'queuejobs', 'GET'],
   ['Pause and cancel jobs', 'queuejobs', 'POST']
 ];
