@@ -21,6 +21,9 @@ interface RecordQuery { id: string; list?: string; query?: Record<string, string
 /** An action on the dead letters of a queue, with its filter in words, and what to show below the ended job. */
 interface PlanRequest { id: string; request: Record<string, string>; chosen: string; isPicked?: boolean; atEnd?: Content }
 
+/** The fields of a search for dead letters, and the cursors of its pages so far. */
+interface ListState { typed: Record<string, string>; cursors: string[] }
+
 interface Problem { type?: string; detail?: string; hint?: Maybe<string>; allowed?: Maybe<string[]> }
 
 interface Verdict { level: 'GOOD' | 'WAITING' | 'UNKNOWN' | 'BAD'; text: string; partition: Maybe<string>; exception: Maybe<string> }

@@ -5,11 +5,14 @@ import { explain, Failure, send } from './api.js';
 import { h, link, quiet, show, table } from './dom.js';
 import { indented, isJson } from './json.js';
 import { lastEdit, outcome } from './outcomes.js';
-import { head } from './parts.js';
+import { head, value } from './parts.js';
 import { preview, whyStays } from './plans.js';
 import { followRecord, letterAt, partsOf } from './retried.js';
 import { HIDDEN, may } from './rights.js';
 import { number, plain, some, time } from './words.js';
+
+/** Characters that need no height limit. */
+const SHORT = 100;
 
 const CURED_BY_EDIT = ['no_value', 'refused'];
 
@@ -20,10 +23,11 @@ const isTrace = ({ name, added }) => added && name.endsWith('exception-stacktrac
 const source = ({ origin }) => origin.topic && `${origin.topic}-${origin.partition}@${origin.offset}`;
 
 /**
+ * A long value scrolls, also by keyboard.
  * @param {Maybe<string>} text
  * @param {Maybe<string>} encoding
  */
-const value = (text, encoding) => text === '***' ? 'hidden' : [text, encoding && ` (${encoding})`];
+const limited = (text, encoding) => text && (text.length > SHORT || text.includes('\n')) ? h('div', { className: 'long', tabIndex: 0 }, value(text, encoding)) : value(text, encoding);
 
 /**
  * Whether the record was edited after this letter. A letter can itself be the result of an edit.
@@ -35,7 +39,7 @@ function isSuperseded({ resolved, outcome: ended, mergeCount, timestamp }) {
 }
 
 /** @param {Thrown} error */
-const thrown = ({ type, message }) => [h('strong', {}, type), message && message !== '***' && h('pre', {}, message)];
+const thrown = ({ type, message }) => [h('strong', {}, type), message && message !== '***' && h('pre', { tabIndex: 0 }, message)];
 
 /** @param {Letter} found */
 function failure({ resolved, exception, rootCause, headers }) {
@@ -44,7 +48,7 @@ function failure({ resolved, exception, rootCause, headers }) {
   const isWrapped = exception && rootCause && (exception.type !== rootCause.type || exception.cause);
   return first && [h('h2', {}, rootCause ? 'Root cause' : 'Exception', resolved && ' of the earlier failure'), h('div', { className: 'card cause' }, thrown(first),
     isWrapped && [quiet('Wrapped in:'), thrown(exception)], !rootCause && exception?.cause && quiet(`Caused by ${exception.cause}. The letter has no whole trace, so there may be deeper causes.`),
-    trace && trace !== '***' && h('details', { id: 'trace' }, h('summary', {}, 'Stack trace'), h('pre', {}, trace)))];
+    trace && trace !== '***' && h('details', { id: 'trace' }, h('summary', {}, 'Stack trace'), h('pre', { tabIndex: 0 }, trace)))];
 }
 
 /** @param {Letter} found */
@@ -53,7 +57,7 @@ function payloadOf({ payload, payloadSize, encoding, truncated, headers }) {
     const dropped = headers.filter(({ name }) => name === 'kafka_queue-dropped-bytes').at(-1)?.value;
     return quiet(payloadSize >= 0 ? HIDDEN : dropped ? `It had ${dropped} bytes, too many for the dead-letter topic.` : 'The record has no value.');
   }
-  return [h('pre', { className: 'card', id: 'payload' }, indented(payload)), quiet(some(payloadSize, 'byte'), encoding && ', shown as ' + encoding, truncated && '; only the beginning is shown')];
+  return [h('pre', { className: 'card', id: 'payload', tabIndex: 0 }, indented(payload)), quiet(some(payloadSize, 'byte'), encoding && ', shown as ' + encoding, truncated && '; only the beginning is shown')];
 }
 
 /**
@@ -64,9 +68,9 @@ function details(id, found) {
   const { key, keyEncoding, timestamp, reason, attempts, mergeCount, lane, traceId, headers, headersOmitted } = found;
   const origin = source(found);
   /** @type {Record<string, Content>} */
-  const facts = { Key: typeof key === 'string' ? value(key, keyEncoding) : 'none', 'Dead-lettered': time(timestamp), Cause: reason && plain(reason), Attempts: number(attempts),
+  const facts = { Key: limited(key, keyEncoding), 'Dead-lettered': time(timestamp), Reason: reason && plain(reason), Attempts: number(attempts),
     'Retried before': mergeCount > 0 && some(mergeCount, 'time'), Source: origin && h('a', { href: link('search', id, 'record', origin) }, origin), Lane: lane !== 'default' && lane, 'Trace id': traceId };
-  const rows = (/** @type {boolean} */ added) => headers.filter((header) => Boolean(header.added) === added && !isTrace(header)).map((header) => [header.name, value(header.value, header.encoding)]);
+  const rows = (/** @type {boolean} */ added) => headers.filter((header) => Boolean(header.added) === added && !isTrace(header)).map((header) => [header.name, limited(header.value, header.encoding)]);
   const before = isSuperseded(found) && ' before the edit';
   return [h('dl', { className: 'card facts' }, Object.entries(facts).map(([name, fact]) => fact && h('div', {}, h('dt', {}, name), h('dd', {}, fact)))),
     failure(found), h('h2', {}, 'Payload', before), before && quiet('This version failed. The replay used a changed version, which this letter does not hold.'), payloadOf(found),

@@ -1,27 +1,32 @@
 // A page of dead letters, and the actions for the selected ones.
 
 import { h, link, quiet, table } from './dom.js';
-import { go } from './parts.js';
+import { go, value } from './parts.js';
 import { may } from './rights.js';
 import { number, plain, time } from './words.js';
 
 const LONGEST_MESSAGE = 160;
 
+const LONGEST_KEY = 60;
+
 /** @param {Letter} letter */
 const placeOf = ({ topic, dlq }) => `${topic}-${dlq}`;
 
-/** @param {string} text */
-const brief = (text) => text.length > LONGEST_MESSAGE ? text.slice(0, LONGEST_MESSAGE) + ' ...' : text;
+/**
+ * @param {string} text
+ * @param {number} longest
+ */
+const brief = (text, longest) => text.length > longest ? text.slice(0, longest) + ' ...' : text;
 
 /**
  * @param {string} id
  * @param {Letter} letter
  */
 function row(id, letter) {
-  const { dlq, key, timestamp, reason, attempts } = letter;
+  const { dlq, key, keyEncoding, timestamp, reason, attempts } = letter;
   const { type, message } = letter.rootCause ?? letter.exception ?? {};
-  return [h('a', { href: link('letter', id, placeOf(letter)), className: 'name' }, dlq), key && h('p', {}, key === '***' ? 'hidden' : brief(key)), time(timestamp),
-    [type && h('p', {}, type.replace(/.*\./, '')), message && message !== '***' && quiet(brief(message))], reason && plain(reason), number(attempts)];
+  return [h('a', { href: link('letter', id, placeOf(letter)), className: 'name' }, dlq), h('p', {}, value(key && brief(key, LONGEST_KEY), keyEncoding)), time(timestamp),
+    [type && h('p', {}, type.replace(/.*\./, '')), message && message !== '***' && quiet(brief(message, LONGEST_MESSAGE))], reason && plain(reason), number(attempts)];
 }
 
 /**
@@ -31,7 +36,7 @@ function row(id, letter) {
  * @param {(action: string, offsets: string) => void} prepare shows the plan for the selected ones
  */
 export function letterList(id, letters, none, prepare) {
-  const columns = ['Dead letter', 'Key', 'Time', 'Root cause', 'Cause', '#Attempts'];
+  const columns = ['Dead letter', 'Key', 'Time', 'Root cause', 'Reason', '#Attempts'];
   if (!may(id).letters || letters.length === 0) {
     return table('Dead letters', columns, letters.map((letter) => row(id, letter)), none);
   }

@@ -4,7 +4,7 @@ import { act } from './actions.js';
 import { explain, get } from './api.js';
 import { h, link, quiet, select, show, table, withCommands } from './dom.js';
 import { letterList } from './letterlist.js';
-import { head } from './parts.js';
+import { head, NOT_BLANK } from './parts.js';
 import { counting, preview } from './plans.js';
 import { may } from './rights.js';
 import { number, plain } from './words.js';
@@ -12,7 +12,10 @@ import { number, plain } from './words.js';
 /** The count of the exceptions beyond the limit. No filter finds them. */
 const OTHERS = '(others)';
 
-const CAUSES = ['nack', 'not_retryable', 'retries_exhausted', 'timeout', 'outage', 'blocking', 'operator', 'too_large', 'refused', 'undecodable', 'unprocessable',
+/** The same width as in the style sheet. */
+const NARROW = '(max-width: 45rem)';
+
+const REASONS = ['nack', 'not_retryable', 'retries_exhausted', 'timeout', 'outage', 'blocking', 'operator', 'too_large', 'refused', 'undecodable', 'unprocessable',
   'foreign_lane', 'crash'];
 
 /**
@@ -65,38 +68,46 @@ export function letters(id, exception) {
   const dropPlan = () => plan.querySelector('.panel:not(.job)')?.remove();
   const results = h('div', { onchange: dropPlan }, quiet('Loading ...'));
   const exceptions = select([['', 'any']]);
-  if (exception) {
-    exceptions.append(h('option', { value: exception, selected: true }, exception.replace(/.*\./, '')));
+  /** @type {ListState} */
+  const start = history.state?.letters ?? { typed: { exception: exception ?? '' }, cursors: ['newest'] };
+  if (start.typed.exception) {
+    exceptions.append(h('option', { value: start.typed.exception }, start.typed.exception.replace(/.*\./, '')));
   }
   /** @type {Record<string, Field>} */
   const fields = {
     exception: ['Exception', exceptions],
-    deadLetterReason: ['Cause', select([['', 'any'], ...CAUSES.map((cause) => /** @type {[string, string]} */ ([cause, plain(cause)]))])],
-    ...(may(id).keyLookup && { key: ['Key', h('input', { size: 12 })] }),
-    ...(may(id).payloads && { contains: ['Text in the record', h('input', { size: 14 })] }),
+    deadLetterReason: ['Reason', select([['', 'any'], ...REASONS.map((reason) => /** @type {[string, string]} */ ([reason, plain(reason)]))])],
+    ...(may(id).keyLookup && { key: ['Key', h('input', { size: 12, ...NOT_BLANK })] }),
+    ...(may(id).payloads && { contains: ['Text in the record', h('input', { size: 14, ...NOT_BLANK })] }),
     offsets: ['Dead letters, such as 0@17', h('input', { size: 14 })],
     from: ['Since', h('input', { type: 'datetime-local' })],
     to: ['Before', h('input', { type: 'datetime-local' })]
   };
+  Object.entries(fields).forEach(([name, [, input]]) => input.value = start.typed[name] ?? '');
+  const entered = () => Object.fromEntries(Object.entries(fields).map(([name, [, input]]) => [name, name === 'offsets' ? input.value.trim() : input.value]).filter(([, value]) => value));
   /** @returns {Record<string, string>} */
-  const filter = () => Object.fromEntries(Object.entries(fields)
-    .map(([name, [, input]]) => [name, input.value && input.type === 'datetime-local' ? new Date(input.value).toISOString() : input.value.trim()])
-    .filter(([, value]) => value));
+  const filter = (typed = entered()) => Object.fromEntries(Object.entries(typed).map(([name, value]) => [name, fields[name][1].type === 'datetime-local' ? new Date(value).toISOString() : value]));
+  const summary = h('summary');
 
   /**
    * @param {string[]} cursors of the pages so far; the last one is shown
-   * @param {Record<string, string>} conditions
+   * @param {Record<string, string>} typed
    */
-  const search = (cursors = ['newest'], conditions = filter()) => act(async () => {
+  const search = (cursors = ['newest'], typed = entered()) => act(async () => {
     dropPlan();
-    const { deadLetterReason, ...rest } = conditions;
+    if (results.isConnected) {
+      // The browser's Back button returns to this search.
+      history.replaceState({ letters: { typed, cursors } }, '');
+    }
+    show(summary, 'Filters', Object.keys(typed).length > 0 && ` (${Object.keys(typed).length} set)`);
+    const { deadLetterReason, ...rest } = filter(typed);
     /** @type {{ records: Letter[], complete: boolean, nextCursor: Maybe<string> }} */
     const { records, complete, nextCursor } = await get(['queuedlq', id], { ...rest, ...(deadLetterReason && { reason: deadLetterReason }), cursor: cursors[cursors.length - 1] })
       .finally(() => show(results));
     show(results, letterList(id, records, complete ? 'No dead letters match.' : 'No match so far. Older ones are not searched yet.',
       (action, offsets) => preview({ id, request: { action, offsets }, chosen: 'your selection', isPicked: true, atEnd: action === 'merge' && outcomeLinks(id, offsets) }, plan, load)),
-    h('p', { className: 'buttons' }, cursors.length > 1 && h('button', { onclick: () => search(cursors.slice(0, -1), conditions) }, 'Newer'),
-      nextCursor && h('button', { onclick: () => search([...cursors, nextCursor], conditions) }, 'Older')));
+    h('p', { className: 'buttons' }, cursors.length > 1 && h('button', { onclick: () => search(cursors.slice(0, -1), typed) }, 'Newer'),
+      nextCursor && h('button', { onclick: () => search([...cursors, nextCursor], typed) }, 'Older')));
     return '';
   });
 
@@ -106,17 +117,19 @@ export function letters(id, exception) {
     preview({ id, request: { action, ...filter() }, chosen }, plan, load);
   }
 
-  function load() {
-    search();
+  /** @param {string[]} [cursors] */
+  function load(cursors) {
+    search(cursors);
     causes(id, counted, exceptions, search).catch((error) => show(counted, h('p', { className: 'bad' }, explain(error))));
   }
 
-  load();
+  load(start.cursors);
   return { content: [head(id, 'letters'), counted,
     h('form', { oninput: dropPlan, onsubmit: (event) => {
       event.preventDefault();
       search();
-    } }, Object.values(fields).map(([label, input]) => h('label', {}, label, input)), h('button', { className: 'go' }, 'Search'),
+    } }, h('details', { className: 'filters', open: !matchMedia(NARROW).matches }, summary,
+      h('div', {}, Object.values(fields).map(([label, input]) => h('label', {}, label, input)), h('button', { className: 'go' }, 'Search'))),
     may(id).letters && [h('button', { type: 'button', id: 'merge', onclick: () => prepare('merge') }, 'Retry all matches'),
       h('button', { type: 'button', id: 'purge', className: 'danger', onclick: () => prepare('purge') }, 'Delete all matches')]),
     plan, results] };

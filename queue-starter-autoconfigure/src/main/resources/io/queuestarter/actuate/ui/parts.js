@@ -67,7 +67,23 @@ export function describe(record, place) {
  * Key and payload in one line.
  * @param {...(string | null | undefined)} parts
  */
-export const content = (...parts) => parts.includes('***') ? 'hidden' : parts.filter(Boolean).join(': ');
+export const content = (...parts) => parts.includes('***') ? 'hidden' : parts.filter((part) => typeof part === 'string').map((part) => part || '(empty)').join(': ');
+
+/**
+ * A key or the value of a header.
+ * @param {Maybe<string>} text
+ * @param {Maybe<string>} encoding
+ */
+export function value(text, encoding) {
+  const note = (/** @type {string} */ words) => h('span', { className: 'quiet' }, words);
+  if (!text) {
+    return note(text === '' ? '(empty)' : '(none)');
+  }
+  return text === '***' ? 'hidden' : [h('span', { className: 'exact' }, text), encoding && note(` (${encoding})`)];
+}
+
+/** For inputs whose spaces count. The endpoints do not search for spaces alone. */
+export const NOT_BLANK = { pattern: '.*\\S.*', title: 'Spaces count, but type more than spaces' };
 
 /**
  * Opens an address, also if it is the current one.
@@ -85,9 +101,9 @@ export function go(address) {
  * @param {string} key
  */
 export function keyForm(key) {
-  const input = h('input', { required: true, type: 'search', value: key, size: 14, placeholder: 'order-4711' });
+  const input = h('input', { required: true, type: 'search', value: key, size: 14, placeholder: 'order-4711', ...NOT_BLANK });
   return { input, form: h('form', { role: 'search', className: 'find', onsubmit: (event) => {
     event.preventDefault();
-    go(link('find', input.value.trim()));
+    go(link('find', input.value));
   } }, h('label', {}, 'Key of a record', input), h('button', { className: 'go' }, 'Find')) };
 }

@@ -3,13 +3,16 @@
 import { explain, get } from './api.js';
 import { retryAll } from './controls.js';
 import { h, link, quiet, select, show } from './dom.js';
-import { go, head, keyForm } from './parts.js';
+import { go, head, keyForm, NOT_BLANK } from './parts.js';
 import { run } from './results.js';
-import { may } from './rights.js';
+import { contentRights, may } from './rights.js';
 import { some } from './words.js';
 
 /** Milliseconds in which the instances report what a command has changed. */
 const REPORTED = 2500;
+
+/** @param {string} text that was not found */
+const spaces = (text) => text === text.trim() ? '' : ' Your text begins or ends with a space, which counts.';
 
 /**
  * @param {string} id
@@ -22,15 +25,15 @@ export function search(id, field, value) {
   /** @type {[string, string, boolean][]} */
   const fields = [['key', 'Key', keyLookup], ['contains', 'Text in the payload', payloads], ['header', 'Header, as name=value', payloads], ['record', 'Id, or position such as trips-0@1042', true]];
   const by = select(fields.filter(([, , isAllowed]) => isAllowed).map(([name, label]) => [name, label]));
-  const text = h('input', { required: true, size: 36, value: value ?? '' });
+  const text = h('input', { required: true, size: 36, value: value ?? '', ...NOT_BLANK });
   const results = h('div');
-  if (field && value) {
+  if (field && value && !fields.some(([name, , isAllowed]) => name === field && !isAllowed)) {
     by.value = field;
-    run({ id, query: { [field]: value } }, results);
+    run({ id, query: { [field]: value }, none: 'No record matches.' + (field === 'record' ? '' : spaces(value)) }, results);
   }
   return { focus: text, content: [head(id, 'search'), h('form', { onsubmit: (event) => {
     event.preventDefault();
-    go(link('search', id, by.value, text.value.trim()));
+    go(link('search', id, by.value, text.value));
   } }, h('label', {}, 'Search by', by), h('label', {}, 'Search for', text), h('button', { className: 'go' }, 'Search')),
   !payloads && quiet(keyLookup ? 'Type the whole key. You see what has become of the record, but not its content. ' : 'You may not search by key or content. ', h('a', { href: '#/setup' }, 'See your rights')), results] };
 }
@@ -39,10 +42,9 @@ export function search(id, field, value) {
  * Two queues at a time, so that other users can search, too.
  * @param {string} key
  * @param {HTMLElement} parent
+ * @param {QueueSummary[]} queues
  */
-async function searchAll(key, parent) {
-  /** @type {{ queues: QueueSummary[] }} */
-  const { queues } = await get(['queues']);
+async function searchAll(key, parent, queues) {
   const left = [...queues].sort((one, other) => (other.all.deadLetters ?? 0) - (one.all.deadLetters ?? 0));
   const progress = quiet();
   let without = 0;
@@ -53,7 +55,7 @@ async function searchAll(key, parent) {
       progress.before(section);
       if (await run({ id: next.id, query: { key } }, results)) {
         section.remove();
-        show(progress, ++without === queues.length ? 'No record has this key. Kafka may have deleted an old one.' : `No match in ${without} of ${some(queues.length, 'queue')}.`);
+        show(progress, ++without === queues.length ? 'No record has this key. Kafka may have deleted an old one.' + spaces(key) : `Also searched, without a match: ${some(without, 'other queue')}.`);
       }
     }
   };
@@ -68,9 +70,18 @@ async function searchAll(key, parent) {
 export function find(key) {
   const results = h('div');
   const { form, input } = keyForm(key ?? '');
-  if (key) {
-    searchAll(key, results).catch((error) => show(results, h('p', { className: 'bad' }, explain(error))));
-  }
+  const start = async () => {
+    /** @type {{ queues: QueueSummary[] }} */
+    const { queues } = await get(['queues']);
+    if (queues.length > 0 && !(await contentRights(queues[0].id)).keyLookup) {
+      form.remove();
+      show(results, h('p', {}, 'You may not search by key. ', h('a', { href: '#/setup' }, 'See your rights')));
+    }
+    else if (key) {
+      await searchAll(key, results, queues);
+    }
+  };
+  start().catch((error) => show(results, h('p', { className: 'bad' }, explain(error))));
   return { focus: input, content: [h('div', { className: 'title' }, h('h1', {}, 'Find a record'), form), results] };
 }
 
@@ -90,8 +101,11 @@ export function scheduled(id) {
  */
 export function retries(id) {
   const results = h('div');
-  const list = () => run({ id, list: 'retries', none: 'No record waits for a retry.', isByDueTime: true }, results);
+  const all = h('span', {}, retryAll(id, () => setTimeout(list, REPORTED)));
+  const list = async () => {
+    all.hidden = await run({ id, list: 'retries', none: 'No record waits for a retry.', isByDueTime: true }, results);
+  };
   list();
-  return { content: [head(id, 'retries'), h('div', { className: 'lead' }, h('p', {}, 'These records wait for their next attempt.'),
-    h('button', { onclick: list }, 'Refresh'), retryAll(id, () => setTimeout(list, REPORTED))), results] };
+  return { content: [head(id, 'retries'), h('div', { className: 'lead' }, h('p', {}, 'A failed record is listed here while it waits for its next attempt.'),
+    h('button', { onclick: list }, 'Refresh'), all), results] };
 }
