@@ -52,8 +52,23 @@ final class SecurityExample {
 			}
 			assertThat(statuses(http, (caller) -> caller.post("queues/charges", RESUME))).containsExactly(401, 403, 403,
 					200);
+			requireBrowserIsAskedForPassword(app);
 			requireSessionCanAct(app);
 		}
+	}
+
+	/** A redirect to the other chain's form would end on the error page. */
+	private static void requireBrowserIsAskedForPassword(QueueApp app) {
+		String answer = RestClient.builder()
+			.requestFactory(new JdkClientHttpRequestFactory())
+			.build()
+			.get()
+			.uri("http://localhost:{port}/actuator/queueui",
+					app.context().getEnvironment().getProperty("local.server.port"))
+			.accept(MediaType.TEXT_HTML)
+			.exchange((request, response) -> response.getStatusCode().value() + " "
+					+ response.getHeaders().getFirst("WWW-Authenticate"));
+		assertThat(answer).startsWith("401 Basic ");
 	}
 
 	/** As the page does after a login by form. */
