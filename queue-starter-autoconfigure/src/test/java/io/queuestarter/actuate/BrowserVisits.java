@@ -127,6 +127,10 @@ abstract class BrowserVisits {
 		confirm(page, name);
 	}
 
+	static void goTo(Page page, String view) {
+		page.navigate(page.url().replaceFirst("#.*", "") + "#/" + view);
+	}
+
 	static void sees(Page page, String text) {
 		PlaywrightAssertions.assertThat(page.getByText(text).first()).isVisible();
 	}

@@ -39,10 +39,12 @@ import org.springframework.util.Assert;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueuePayloadMask;
+import io.queuestarter.QueueRejectException;
 import io.queuestarter.QueueRetryException;
 import io.queuestarter.testkit.Balancer;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Checkout;
+import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
@@ -61,6 +63,8 @@ class LetterPageTests extends BrowserVisits {
 
 	private final String topic = Broker.newTopic("orders", 2);
 
+	private final String ordered = Broker.newTopic("bookings", 1);
+
 	private final Shop shop = new Shop();
 
 	private final List<QueueApp> apps = new ArrayList<>();
@@ -74,6 +78,9 @@ class LetterPageTests extends BrowserVisits {
 				.prepare((context) -> context.registerBean(Shop.class, () -> this.shop))
 				.with("spring.autoconfigure.exclude", "")
 				.with("topic", this.topic)
+				.with("ordered", this.ordered)
+				// One failed retry reaches the limit.
+				.with("kafka-queue.dlq.max-merges", 1)
 				.with("kafka-queue.dlq.show-payloads", "when-authorized")
 				.with("kafka-queue.dlq.roles", "OPS")
 				.with("kafka-queue.dlq.key-lookup", "when-authorized")
@@ -120,16 +127,18 @@ class LetterPageTests extends BrowserVisits {
 					MARKUP);
 			assertThat(page.getByLabel("Headers of the record").textContent()).contains(MARKUP)
 				.doesNotContain("kafka_");
+			sees(page, "This dead letter is unresolved.");
 			look(page, "letter");
 
 			button(page, "Retry").click();
-			PlaywrightAssertions.assertThat(page.getByLabel("Reason")).isFocused();
+			PlaywrightAssertions.assertThat(page.getByLabel("Reason, for")).isFocused();
 			page.keyboard().type("INC-7 " + MARKUP);
 			button(page, "Retry 1").click();
-			sees(page, "merged, then processed");
+			sees(page, "retried, then processed");
 			page.goBack();
-			sees(page, "Retried (merged) by ops");
+			sees(page, "Retried by ops");
 			sees(page, "INC-7 " + MARKUP);
+			sees(page, "without a match: 1 other queue.");
 			look(page, "find");
 		});
 
@@ -155,12 +164,12 @@ class LetterPageTests extends BrowserVisits {
 			button(page, "Newer").click();
 			this.shop.isRepaired = true;
 			choose(page, "deleted", "Delete selected");
-			page.getByLabel("Reason").waitFor();
+			page.getByLabel("Reason, for").waitFor();
 			look(page, "selected");
-			carryOut(page, "Delete 1");
+			carryOut(page, "Delete 1", "deleted");
 			PlaywrightAssertions.assertThat(rows.first()).containsText("edited");
 			choose(page, "retried", "Retry selected");
-			carryOut(page, "Retry 1");
+			carryOut(page, "Retry 1", "retried");
 			PlaywrightAssertions.assertThat(rows.filter(new Locator.FilterOptions().setHasText("retried"))).hasCount(0);
 			choose(page, "masked", "Edit and replay");
 			PlaywrightAssertions.assertThat(page.getByLabel("New payload")).isEmpty();
@@ -169,17 +178,88 @@ class LetterPageTests extends BrowserVisits {
 			PlaywrightAssertions.assertThat(page.getByLabel("New payload")).hasValue("{\"edited\":1}");
 			page.getByLabel("New payload").fill("{\"edited\":2}");
 			button(page, "Show the plan").click();
-			page.getByLabel("Reason").waitFor();
+			page.getByLabel("Reason, for").waitFor();
 			look(page, "edit");
-			carryOut(page, "Replay 1");
+			button(page, "Cancel").click();
+			button(page, "Edit and replay").click();
+			PlaywrightAssertions.assertThat(page.getByLabel("New payload")).hasValue("{\"edited\":2}");
+			button(page, "Show the plan").click();
+			carryOut(page, "Replay 1", "replayed");
 			sees(page, "Edited and replayed by ops");
+			sees(page, "edited version processed");
+			sees(page, "Payload before the edit");
+			look(page, "edited");
+			find(page, "edited");
+			sees(page, "Before the edit:");
+			sees(page, "Had failed with");
 			find(page, "deleted");
-			sees(page, "purged, not processed");
+			sees(page, "deleted, not processed");
+			seesLabel(page, "{ mayHaveRun: true, kind: 'PURGED' }", "deleted, perhaps processed|bad");
+			seesLabel(page, "{ kind: 'UNACKNOWLEDGED' }", "delivered, not acknowledged|");
 		});
 
 		assertThat(this.shop.charged).contains("{\"edited\":2}", "{\"retried\":1}")
 			.doesNotContain("{\"edited\":1}", "{\"deleted\":1}", "{}");
 		assertThat(this.shop.audited).contains("QUEUE_JOB_STARTED ops Delete 1", "QUEUE_JOB_STARTED ops Replay 1");
+	}
+
+	@Test
+	void retryThatFailsAgainLeadsToTheNewLetterWhichHasReachedTheLimit() {
+		this.refusals = "400";
+		deadLetter(" padded ", "{}");
+
+		as("ops", (page) -> {
+			find(page, " padded ");
+			link(page, "Open the dead letter").click();
+			button(page, "Retry").click();
+			sees(page, "The handler gets it again.");
+			carryOut(page, "Retry 1", "retried, of which 1 failed again");
+			PlaywrightAssertions.assertThat(page.locator(".outcome strong")).hasText("failed again");
+			look(page, "failed-again");
+			link(page, "Open the new dead letter").click();
+			sees(page, "Raise kafka-queue.dlq.max-merges");
+			PlaywrightAssertions.assertThat(page.getByRole(AriaRole.BUTTON)).hasText(new String[] { "Delete" });
+
+			page.setViewportSize(400, 800);
+			link(page, "Dead letters").click();
+			page.getByText("Filters").click();
+			page.getByLabel("Key").fill(" padded ");
+			button(page, "Search").click();
+			Locator letters = page.locator("[aria-label='Dead letters'] a");
+			PlaywrightAssertions.assertThat(letters).hasCount(1);
+			letters.click();
+			sees(page, "Retried before");
+			page.goBack();
+			sees(page, "Filters (1 set)");
+			PlaywrightAssertions.assertThat(page.getByLabel("Key")).isHidden();
+			PlaywrightAssertions.assertThat(page.getByLabel("Key")).hasValue(" padded ");
+			choose(page, "padded", "Retry selected");
+			sees(page, "Nothing to retry");
+			sees(page, "Raise kafka-queue.dlq.max-merges");
+
+			goTo(page, "letter/billing/other-0@0");
+			sees(page, "the dead letters of billing are in " + this.topic + "-dlq.");
+		});
+	}
+
+	@Test
+	void orderedRecordIsHandedOverAndFollowedToItsOutcome() {
+		Broker.send(this.ordered, "account-1", "{}");
+		RigService.patiently().until(() -> Broker.committedSum(this.ordered, this.ordered) == 1);
+		this.shop.isRepaired = true;
+
+		as("ops", (page) -> {
+			page.locator("#letters-ledger").click();
+			choose(page, "account-1", "Retry selected");
+			carryOut(page, "Retry 1", "handed over to the owner of its partition");
+			page.locator(".job").getByText("0@0").click();
+			PlaywrightAssertions.assertThat(page.locator(".outcome strong")).containsText("handed over, ");
+			this.shop.booking.release();
+			sees(page, "retried, then processed");
+			link(page, "Retries").click();
+			sees(page, "No record waits for a retry.");
+			PlaywrightAssertions.assertThat(button(page, "Retry all now")).isHidden();
+		});
 	}
 
 	@Test
@@ -272,9 +352,16 @@ class LetterPageTests extends BrowserVisits {
 		});
 	}
 
+	/** Renders an outcome that these queues cannot produce. */
+	private static void seesLabel(Page page, String outcome, String textAndClass) {
+		assertThat(page.evaluate("import('./outcomes.js').then(({ outcome }) => outcome({ text: '', events: [], ..."
+				+ outcome + " }).firstChild).then((label) => label.textContent + '|' + label.className)"))
+			.isEqualTo(textAndClass);
+	}
+
 	private static void pause(Page page) {
 		button(page, "Pause the queue").click();
-		page.getByLabel("Reason").fill("INC-7");
+		page.getByLabel("Reason, for").fill("INC-7");
 		confirm(page, "Pause");
 	}
 
@@ -292,10 +379,10 @@ class LetterPageTests extends BrowserVisits {
 		button(page, action).click();
 	}
 
-	private static void carryOut(Page page, String action) {
-		page.getByLabel("Reason").fill(action);
+	private static void carryOut(Page page, String action, String result) {
+		page.getByLabel("Reason, for").fill(action);
 		button(page, action).click();
-		sees(page, "is completed: 1 done.");
+		sees(page, "is completed: 1 " + result + ".");
 	}
 
 	private void as(String user, Consumer<Page> visitor) {
@@ -356,6 +443,9 @@ class LetterPageTests extends BrowserVisits {
 
 		final List<String> audited = new CopyOnWriteArrayList<>();
 
+		/** The record must still run however slow the browser is. */
+		final Hold booking = new Hold(Duration.ofMinutes(2));
+
 		volatile boolean isRepaired;
 
 		@QueueListener(id = "billing", topics = "${topic}", groupId = "${topic}")
@@ -365,6 +455,14 @@ class LetterPageTests extends BrowserVisits {
 				throw order.startsWith("later") ? new QueueRetryException(Duration.ofHours(1)) : failureAtDepth(150);
 			}
 			this.charged.add(order);
+		}
+
+		@QueueListener(id = "ledger", topics = "${ordered}", groupId = "${ordered}", ordering = "key", timeout = "2m")
+		void book(String booking) throws InterruptedException {
+			if (!this.isRepaired) {
+				throw new QueueRejectException("Closed");
+			}
+			this.booking.await();
 		}
 
 		private static RuntimeException failureAtDepth(int depth) {

@@ -55,7 +55,7 @@ class QueueUiTests extends BrowserVisits {
 				look(page, "queue");
 
 				button(page, "Pause the queue").click();
-				page.getByLabel("Reason").fill("INC-7");
+				page.getByLabel("Reason, for").fill("INC-7");
 				look(page, "pause");
 				confirm(page, "Pause");
 				PlaywrightAssertions.assertThat(page.getByText("paused by anonymous: INC-7")).isVisible();
@@ -66,7 +66,7 @@ class QueueUiTests extends BrowserVisits {
 				PlaywrightAssertions.assertThat(page.getByText("Offset 0 is running")).isVisible();
 				look(page, "partition");
 				button(page, "Skip").click();
-				page.getByLabel("Reason").fill("INC-7");
+				page.getByLabel("Reason, for").fill("INC-7");
 				confirm(page, "Skip");
 				PlaywrightAssertions.assertThat(page.getByText("All records before offset 501 are finished"))
 					.isVisible();
@@ -77,18 +77,18 @@ class QueueUiTests extends BrowserVisits {
 				page.getByLabel("Exception").selectOption("java.lang.IllegalStateException");
 				button(page, "Search").click();
 				button(page, "Retry all matches").click();
-				page.getByLabel("Reason").fill("INC-7");
+				page.getByLabel("Reason, for").fill("INC-7");
 				look(page, "letters");
 				button(page, "Retry 10").click();
-				PlaywrightAssertions.assertThat(page.getByText("10 done")).isVisible();
+				PlaywrightAssertions.assertThat(page.getByText("10 retried")).isVisible();
 				link(page, "Jobs").click();
 				PlaywrightAssertions.assertThat(page.getByText("anonymous: INC-7")).isVisible();
+				sees(page, "10 retried");
 				look(page, "jobs");
 				assertThat(handler.merged).hasSize(10);
 
 				link(page, "Setup").click();
-				PlaywrightAssertions.assertThat(page.getByText("Retry (merge) and delete (purge) dead letters"))
-					.isVisible();
+				PlaywrightAssertions.assertThat(page.getByText("Retry and delete dead letters")).isVisible();
 				PlaywrightAssertions.assertThat(page.locator("td .good")).hasCount(7);
 				look(page, "setup");
 			});
@@ -116,11 +116,11 @@ class QueueUiTests extends BrowserVisits {
 				openLetters(page, "io.queuestarter.QueueRejectException");
 				button(page, "Delete all matches").click();
 				start(page, "Delete 1");
-				PlaywrightAssertions.assertThat(page.getByText("completed: 1 done")).isVisible();
+				PlaywrightAssertions.assertThat(page.getByText("completed: 1 deleted")).isVisible();
 
 				openLetters(page, "io.queuestarter.QueueException");
 				button(page, "Retry all matches").click();
-				page.getByLabel("Reason").fill("INC-7");
+				page.getByLabel("Reason, for").fill("INC-7");
 				button(page, "Retry 1").click();
 				handler.hold.awaitArrived(3);
 				link(page, "Jobs").click();
@@ -134,6 +134,13 @@ class QueueUiTests extends BrowserVisits {
 		}
 	}
 
+	private static void openLetter(Page page, String key) {
+		page.getByRole(AriaRole.ROW)
+			.filter(new Locator.FilterOptions().setHasText(key))
+			.getByRole(AriaRole.LINK)
+			.click();
+	}
+
 	private static void openLetters(Page page, String exception) {
 		link(page, "Queues").click();
 		page.locator("#letters-billing").click();
@@ -142,7 +149,7 @@ class QueueUiTests extends BrowserVisits {
 
 	/** Starts a job that needs a typed confirmation. */
 	private static void start(Page page, String name) {
-		page.getByLabel("Reason").fill("INC-7");
+		page.getByLabel("Reason, for").fill("INC-7");
 		Locator confirmation = page.locator("label", new Page.LocatorOptions().setHasText("To confirm, type: "));
 		String text = confirmation.innerText().replaceFirst("To confirm, type: ", "").trim();
 		confirmation.locator("input").fill(text);
@@ -150,18 +157,26 @@ class QueueUiTests extends BrowserVisits {
 	}
 
 	@Test
-	void recordsCannotBecomeMarkup() {
+	void recordsOfAnyShapeStayReadableText() {
 		String topic = Broker.newTopic("ui", 1);
 		Broker.send(topic, null, "declined <img src=x onerror=console.error('hacked')>");
+		Broker.send(topic, "", "declined");
+		Broker.send(new ProducerRecord<>(topic, new byte[3000], Broker.bytes("declined\n".repeat(2000))));
 		try (QueueApp app = app(topic).web()
 			.with("server.servlet.context-path", "/base")
 			.with("kafka-queue.dlq.show-payloads", "always")
 			.start()) {
-			DeadLetter.await(topic, 1);
+			DeadLetter.await(topic, 3);
 			visit(app, "/base", null, (page) -> {
 				page.locator("#letters-billing").click();
-				link(page, "0@0").click();
+				sees(page, "(empty)");
+				openLetter(page, "(none)");
 				PlaywrightAssertions.assertThat(page.locator("#payload")).containsText("<img src=x");
+				page.goBack();
+				openLetter(page, "(base64)");
+				assertThat(page.locator("#payload").boundingBox().height).isLessThan(400);
+				assertThat(page.locator(".facts").boundingBox().height).isLessThan(250);
+				look(page, "large");
 			});
 		}
 	}
@@ -209,7 +224,6 @@ class QueueUiTests extends BrowserVisits {
 
 	@Test
 	void refusedSearchNamesItsCauseAndMissingReportsAreExplained() {
-		this.refusals = "403";
 		try (QueueApp app = app(Broker.newTopic("ui", 1)).with("kafka-queue.defaults.reports.topic", "none")
 			.web()
 			.start()) {
@@ -220,8 +234,11 @@ class QueueUiTests extends BrowserVisits {
 				link(page, "Find a record").click();
 				sees(page, "You may not search by key or content.");
 				page.navigate(page.url() + "/key/4711");
-				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.ALERT))
-					.containsText("kafka-queue.dlq.show-payloads");
+				PlaywrightAssertions.assertThat(page.getByLabel("Search for")).hasValue("4711");
+				sees(page, "You may not search by key or content.");
+				goTo(page, "find/4711");
+				sees(page, "You may not search by key.");
+				PlaywrightAssertions.assertThat(page.getByRole(AriaRole.ALERT)).hasCount(0);
 			});
 		}
 	}
