@@ -27,7 +27,8 @@ const source = ({ origin }) => origin.topic && `${origin.topic}-${origin.partiti
  * @param {Maybe<string>} text
  * @param {Maybe<string>} encoding
  */
-const limited = (text, encoding) => text && (text.length > SHORT || text.includes('\n')) ? h('div', { className: 'long', tabIndex: 0 }, value(text, encoding)) : value(text, encoding);
+const limited = (text, encoding) => text && (text.length > SHORT || text.includes('\n'))
+  ? [h('div', { className: 'long', tabIndex: 0 }, value(text, null)), encoding && quiet(`(${encoding})`)] : value(text, encoding);
 
 /**
  * Whether the record was edited after this letter. A letter can itself be the result of an edit.

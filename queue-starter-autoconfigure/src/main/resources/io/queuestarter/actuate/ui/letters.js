@@ -88,12 +88,15 @@ export function letters(id, exception) {
   /** @returns {Record<string, string>} */
   const filter = (typed = entered()) => Object.fromEntries(Object.entries(typed).map(([name, value]) => [name, fields[name][1].type === 'datetime-local' ? new Date(value).toISOString() : value]));
   const summary = h('summary');
+  /** Counts the searches, so that a slow one does not replace a later one. */
+  let searches = 0;
 
   /**
    * @param {string[]} cursors of the pages so far; the last one is shown
    * @param {Record<string, string>} typed
    */
   const search = (cursors = ['newest'], typed = entered()) => act(async () => {
+    const own = ++searches;
     dropPlan();
     if (results.isConnected) {
       // The browser's Back button returns to this search.
@@ -103,7 +106,10 @@ export function letters(id, exception) {
     const { deadLetterReason, ...rest } = filter(typed);
     /** @type {{ records: Letter[], complete: boolean, nextCursor: Maybe<string> }} */
     const { records, complete, nextCursor } = await get(['queuedlq', id], { ...rest, ...(deadLetterReason && { reason: deadLetterReason }), cursor: cursors[cursors.length - 1] })
-      .finally(() => show(results));
+      .finally(() => own === searches && show(results));
+    if (own !== searches) {
+      return '';
+    }
     show(results, letterList(id, records, complete ? 'No dead letters match.' : 'No match so far. Older ones are not searched yet.',
       (action, offsets) => preview({ id, request: { action, offsets }, chosen: 'your selection', isPicked: true, atEnd: action === 'merge' && outcomeLinks(id, offsets) }, plan, load)),
     h('p', { className: 'buttons' }, cursors.length > 1 && h('button', { onclick: () => search(cursors.slice(0, -1), typed) }, 'Newer'),

@@ -52,7 +52,7 @@ export function run({ id, list, query = {}, none = 'No record matches.', isByDue
     show(results, gaps.map((gap) => h('p', { className: 'bad' }, gap)),
       table('Records of ' + id, ['Record', 'State', 'Now at', 'Content'], [...found.values()].sort(order).slice(0, MOST_SHOWN).map((record) => row(id, record)), complete ? none : 'No match so far.'),
       all > MOST_SHOWN && quiet(isByDueTime ? `Of ${number(all)}, the ${MOST_SHOWN} that are due first.` : `The latest ${MOST_SHOWN}.`),
-      complete ? quiet(`Searched ${some(scanned, 'record')}.`) : h('div', { className: 'panel' }, h('p', {}, text), bar(text, [['done', scanned], ['rest', toScan - scanned]]),
+      complete ? scanned > 0 && quiet(`Searched ${some(scanned, 'record')}.`) : h('div', { className: 'panel' }, h('p', {}, text), bar(text, [['done', scanned], ['rest', toScan - scanned]]),
         h('button', { id: 'further-' + id, onclick: () => goesOn ? isStopped = true : steps(nextCursor, scanned + BOUND) }, goesOn ? 'Stop' : 'Search further')));
   }
 

@@ -70,7 +70,7 @@ export async function followRecord(id, resolved, origin, parent) {
   const search = h('a', { href: link('search', id, 'record', origin), id: 'where' }, 'See where the record is now');
   show(parent, labelled(['resolved', ''], 'Looking for the record ...', events));
   try {
-    for (let round = 0; round === 0 || parent.isConnected; round++) {
+    for (let round = 0, unknowns = 0; round === 0 || parent.isConnected; round++) {
       const now = await locate(id, origin, parent);
       if (now?.state === 'DEAD_LETTERED') {
         show(parent, await otherLetter(id, resolved, now));
@@ -81,7 +81,8 @@ export async function followRecord(id, resolved, origin, parent) {
       const isUnknown = ended?.kind === 'UNKNOWN';
       show(parent, open ? labelled(['handed over, ' + open, ''], [`At ${time(new Date().toISOString())}, the owner of its partition had not finished it. `, now.until && `It waits until ${time(now.until)}. `, search], events)
         : [outcome(ended, true), isUnknown && search]);
-      if (round >= (open ? PAUSES.length : isUnknown ? WHILE_UNKNOWN : 0)) {
+      const mayChange = open || (isUnknown && unknowns++ < WHILE_UNKNOWN);
+      if (!mayChange || round === PAUSES.length) {
         return;
       }
       await new Promise((resolve) => setTimeout(resolve, 1000 * PAUSES[round]));
