@@ -12,7 +12,7 @@ const OUTCOMES = { PROCESSED: ['processed', 'good'], MERGED: ['retried, then pro
 const OPEN = { NOT_READ: 'not read yet', RUNNING: 'running', UNFINISHED: 'not finished' };
 
 /** @type {Record<string, string>} */
-const ACTIONS = { MERGED: 'Retried', REPLAYED: 'Edited and replayed', PURGED: 'Deleted', SKIPPED: 'Skipped', UNACKNOWLEDGED: 'Left unacknowledged' };
+const ACTIONS = { MERGED: 'Retried', REPLAYED: 'Edited and replayed', PURGED: 'Deleted', SKIPPED: 'Skipped', MERGE_BEGUN: 'Retry begun' };
 
 /** @type {Record<string, string>} the words of the endpoints, and those of the buttons */
 const WORDS = { 'merged to': 'sent to', merged: 'retried', merge: 'retry', purged: 'deleted', purge: 'deletion' };
@@ -48,7 +48,7 @@ function labelOf(found) {
     return ['edited version processed', 'good'];
   }
   const [text, className] = OUTCOMES[found?.kind ?? ''] ?? ['outcome unknown', ''];
-  return [found?.mayHaveRun && className !== 'good' ? text.replace(', not processed', '') + ', perhaps processed' : text, className];
+  return [found?.mayHaveRun && found.kind in OUTCOMES ? text.replace(', not processed', '') + ', perhaps processed' : text, className];
 }
 
 /**

@@ -157,7 +157,7 @@ public final class OutcomeWatch {
 	}
 
 	private long expired(long now) {
-		this.expired.follow(this.queue.intakeCounts().lostToRetention(), now);
+		this.expired.follow(this.queue.intakeCounts().expired(), now);
 		if (now - this.expired.lastSecond > EXPIRED_SECONDS) {
 			this.expired.reset(this.expired.value);
 		}
