@@ -33,7 +33,7 @@ interface BacklogFigures { backlog: number; secondsLeft: Maybe<number>; ageSecon
 interface Load { backlog: number; moved: number; scheduled: number; inFlight: number; limit: number; perSecond: number; freshFirst: BacklogFigures }
 
 interface QueueSummary {
-  id: string; group: string;
+  id: string; group: string; readsLetters: Maybe<boolean>;
   all: { verdict: Verdict; instances: number; complete: boolean; age: string; load: Load; deadLetters: Maybe<number>; problem: Maybe<string> };
 }
 

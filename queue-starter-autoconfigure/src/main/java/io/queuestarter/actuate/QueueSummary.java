@@ -39,11 +39,12 @@ import io.queuestarter.internal.view.report.GroupSummary;
  * @param skipped records skipped since startup because this instance does not serve their
  * lane
  * @param all the queue on all instances
+ * @param readsLetters whether it runs the dead-letter listener of another queue
  */
 public record QueueSummary(String id, Collection<String> topics, String group, String state, int partitions, long lag,
 		long scheduled, int outstanding, int inFlight, int limit, LimitReason limitReason, int buffered,
 		int waitingForTurn, int retryWaiting, int deadLettersWaiting, @Nullable Long dlqDepth, String headAge,
-		long acked, long deadLettered, long skipped, GroupSummary all) {
+		long acked, long deadLettered, long skipped, GroupSummary all, boolean readsLetters) {
 
 	static QueueSummary of(Queue queue, @Nullable Long dlqDepth, Group group) {
 		List<PartitionView> partitions = queue.partitions();
@@ -54,7 +55,7 @@ public record QueueSummary(String id, Collection<String> topics, String group, S
 				queue.limitReason(), queue.buffered(), queue.waitingForTurn(), queue.retryWaiting(),
 				queue.deadLetters().waiting(), dlqDepth, queue.headAge().toString(),
 				queue.outcomes().acknowledgedCount(), queue.deadLetters().published(), queue.admission().skipped(),
-				GroupSummary.of(group, QueueControl.of(queue).commands().pauses()));
+				GroupSummary.of(group, QueueControl.of(queue).commands().pauses()), queue.settings().readsLetters());
 	}
 
 }

@@ -89,8 +89,14 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 		ignored.put("filter", factory.filter() != null && annotation.filter().isBlank());
 		ignored.put("record interceptor", factory.interceptor() != null && !queue.takesBatch());
 		ignored.put("batch flag", factory.isBatch() && !queue.takesBatch() && annotation.batch().isBlank());
-		ignored.put("auto-startup", !factory.startsByItself() && annotation.autoStartup().isBlank());
+		ignored.put("auto-startup", !factory.startsByItself() && annotation.autoStartup().isBlank() && queuesStart());
 		return names(ignored);
+	}
+
+	private boolean queuesStart() {
+		return new ApplicationFactory(QueueListener.CONTAINER_FACTORY,
+				this.beans.getBean(QueueListener.CONTAINER_FACTORY, AbstractKafkaListenerContainerFactory.class))
+			.startsByItself();
 	}
 
 	private static List<String> others(QueueDefinition queue, AbstractKafkaListenerContainerFactory<?, ?, ?> factory) {

@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.context.Foreign;
 import io.queuestarter.internal.base.cluster.TopicState;
-import io.queuestarter.internal.control.browse.ListenerProgress;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -44,7 +43,7 @@ record LetterQueueSettings(Queue first) {
 	@Nullable Object valueOf(String key) {
 		QueueProperties values = this.first.settings().properties();
 		return switch (key) {
-			case "group" -> ListenerProgress.groupOf(this.first.group());
+			case "group" -> this.first.group() + ".letters";
 			case "dlq.enabled" -> Boolean.FALSE;
 			case "retry.side-topic" -> "none";
 			case "inbox" -> (this.first.settings().inbox() != null) ? IdentityRule.RECORD : "none";
@@ -57,12 +56,12 @@ record LetterQueueSettings(Queue first) {
 	}
 
 	void refuseFixedKeys(SettingLookup lookup) {
-		for (String key : List.of("group", "dlq.enabled", "dlq.topic", "retry.side-topic", "retry.max-attempts",
+		for (String key : List.of("dlq.enabled", "dlq.topic", "retry.side-topic", "retry.max-attempts",
 				"retry.give-up-after", "retry.dlq-for", "lanes.header", "lanes.serve", "lanes.named")) {
 			if (lookup.isUnderId(key)) {
 				lookup.find(key);
-				throw lookup.superfluous(key, "a dead-letter listener follows the group and lanes of queue '"
-						+ this.first.id() + "', and is retried without end", "Remove the setting.");
+				throw lookup.superfluous(key, "a dead-letter listener follows the lanes of queue '" + this.first.id()
+						+ "', and is retried without end", "Remove the setting.");
 			}
 		}
 	}

@@ -45,7 +45,7 @@ record StartupWarnings(QueueDefinitions definitions, Compatibility compatibility
 		}
 		List<QueueDefinition> queues = this.definitions.all()
 			.stream()
-			.filter((queue) -> queue.adopted() == null)
+			.filter((queue) -> queue.adopted() == null && queue.lettersOf() == null)
 			.toList();
 		if (!queues.isEmpty()) {
 			plainListenerSettings();

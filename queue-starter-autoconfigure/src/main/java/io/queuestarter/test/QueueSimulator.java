@@ -106,7 +106,8 @@ public final class QueueSimulator implements AutoCloseable {
 		this.outbox.connect(new Outbox(this.rows, this.payloads,
 				new LaneHeaders(this.context.getBean(Queues.class), (defaults != null) ? defaults.lanes() : null),
 				properties.propagation().enabled(), (record) -> {
-				}, Long.MAX_VALUE));
+				}, this.context.getEnvironment()
+					.getProperty("spring.kafka.producer.properties.max.request.size", Long.class, 1024L * 1024)));
 	}
 
 	/**

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.context.annotation.Bean;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
 import io.queuestarter.QueueConfigurationException;
@@ -135,6 +136,10 @@ public final class QueueTester implements AutoCloseable {
 	 * @throws AssertionError if work is left after 30 seconds
 	 */
 	public void awaitIdle() {
+		if (this.outbox != null && TransactionSynchronizationManager.isActualTransactionActive()) {
+			throw new IllegalStateException(
+					"The outbox sends nothing of the test's open transaction; remove @Transactional from the test");
+		}
 		RemainingWork work = new RemainingWork(this.queues, () -> (this.outbox != null) ? this.outbox.countDue() : 0,
 				this.consumer);
 		List<String> left = new ArrayList<>();

@@ -4,9 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.control.Queues;
@@ -32,7 +34,7 @@ record RemainingWork(Queues queues, LongSupplier dueRows, Consumer<?, ?> consume
 		List<String> work = new ArrayList<>();
 		running().forEach((queue) -> ends.forEach((partition, end) -> {
 			if (end > 0 && reads(queue, partition.topic()) && !hasFinished(queue, partition, end)) {
-				work.add("queue '" + queue.id() + "' has not finished " + partition);
+				work.add("queue '" + queue.id() + "' has not finished " + partition + errorIn(queue, partition));
 			}
 		}));
 		long due = this.dueRows.getAsLong();
@@ -62,10 +64,22 @@ record RemainingWork(Queues queues, LongSupplier dueRows, Consumer<?, ?> consume
 	}
 
 	private static boolean hasFinished(Queue queue, TopicPartition partition, long end) {
-		return queue.partitions()
+		// The snapshots of an idle consumer can be seconds old.
+		OffsetAndMetadata commit = queue.cluster().groups().commits(queue.group()).get(partition);
+		return (commit != null && commit.offset() >= end) || queue.partitions()
 			.stream()
 			.anyMatch((view) -> view.partition().equals(partition) && view.isPolled(end - 1)
 					&& view.outstanding() == view.scheduledInMemory());
+	}
+
+	private static String errorIn(Queue queue, TopicPartition partition) {
+		return queue.partitions()
+			.stream()
+			.filter((view) -> view.partition().equals(partition))
+			.flatMap((view) -> Stream.ofNullable(view.head()))
+			.flatMap((head) -> Stream.ofNullable(head.error()))
+			.map((error) -> ", where a record fails with " + error)
+			.collect(Collectors.joining());
 	}
 
 }

@@ -9,19 +9,19 @@ import { duration, number, seconds, some, upTo } from './words.js';
 const ORDER = ['BAD', 'UNKNOWN', 'WAITING', 'GOOD'];
 
 /** @param {QueueSummary} queue */
-function row({ id, all }) {
+function row({ id, all, readsLetters }) {
   const { inFlight, limit, backlog, scheduled, perSecond } = all.load;
   return [h('a', { href: link('queue', id), id: 'queue-' + id, className: 'name' }, id), verdict(id, all), number(perSecond), number(backlog),
     [bar(`${inFlight} of ${limit} running`, [['busy', inFlight], ['rest', limit - inFlight]]), quiet(`${number(inFlight)} of ${number(limit)}`)],
     h('a', { href: link('scheduled', id), id: 'scheduled-' + id }, number(scheduled)),
-    h('a', { href: link('letters', id), id: 'letters-' + id }, typeof all.deadLetters === 'number' ? number(all.deadLetters) : 'show'), number(all.instances)];
+    !readsLetters && h('a', { href: link('letters', id), id: 'letters-' + id }, typeof all.deadLetters === 'number' ? number(all.deadLetters) : 'show'), number(all.instances)];
 }
 
 /** @param {Outbox} outbox */
 function outboxTable({ due, oldestSeconds, refused, scheduled, behind, text }) {
   const count = (/** @type {Maybe<number>} */ rows) => typeof rows === 'number' ? number(rows) : 'unknown';
   const calm = typeof due === 'number' ? 'GOOD' : 'UNKNOWN';
-  return h('div', { id: 'outbox' }, table('Outbox', ['Outbox', '#Due', '#Oldest', '#Refused', '#Scheduled'],
+  return h('div', { id: 'outbox' }, table('Outbox', ['Outbox', '#Due', '#Oldest', '#Failed', '#Scheduled'],
     [[signed(behind ? 'BAD' : refused ? 'WAITING' : calm, text), count(due), Boolean(due) && duration(`PT${oldestSeconds}S`), count(refused), count(scheduled)]]));
 }
 

@@ -71,14 +71,16 @@ export function find(key) {
   const results = h('div');
   const { form, input } = keyForm(key ?? '');
   const start = async () => {
-    /** @type {{ queues: QueueSummary[] }} */
-    const { queues } = await get(['queues']);
+    /** @type {{ queues: QueueSummary[], outbox: Maybe<Outbox> }} */
+    const { queues, outbox } = await get(['queues']);
     if (queues.length > 0 && !(await contentRights(queues[0].id)).keyLookup) {
       form.remove();
       show(results, h('p', {}, 'You may not search by key. ', h('a', { href: '#/setup' }, 'See your rights')));
     }
     else if (key) {
-      await searchAll(key, results, queues);
+      // What a dead-letter listener has processed would read as a success of the record.
+      await searchAll(key, results, queues.filter(({ readsLetters }) => !readsLetters));
+      results.append(outbox ? quiet('Records that still wait in the outbox are not searched.') : '');
     }
   };
   start().catch((error) => show(results, h('p', { className: 'bad' }, explain(error))));

@@ -5,6 +5,7 @@ import java.util.Map;
 
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 
@@ -17,17 +18,11 @@ public final class ListenerProgress {
 	private final Map<TopicPartition, Resolved> finished = new HashMap<>();
 
 	/** Waits for the broker. */
-	public ListenerProgress(LetterSource source) {
-		source.cluster()
-			.groups()
-			.commits(groupOf(source.group()))
+	public ListenerProgress(KafkaCluster cluster, String group) {
+		cluster.groups()
+			.commits(group)
 			.forEach((partition, commit) -> this.finished.put(partition, new Resolved(commit.offset(),
 					AckedSetCodec.decode(commit.offset(), commit.metadata()).orElse(AckedSet.EMPTY).settled())));
-	}
-
-	/** The listener's group, for that of its queue. */
-	public static String groupOf(String group) {
-		return group + ".letters";
 	}
 
 	public boolean hasFinished(DeadLetter letter) {

@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 import org.apache.kafka.common.header.Headers;
+import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.journal.RecordEvent;
@@ -32,7 +33,7 @@ public abstract class CopyCounts {
 	private final RecordJournal journal = new RecordJournal();
 
 	/** Volatile; set before the queue starts. */
-	private volatile boolean hasListener;
+	private volatile @Nullable String listenerGroup;
 
 	CopyCounts() {
 		for (DeadLetterReason reason : DeadLetterReason.values()) {
@@ -76,18 +77,20 @@ public abstract class CopyCounts {
 	}
 
 	/** Notes that the queue has a dead-letter listener. */
-	public void listened() {
-		this.hasListener = true;
+	public void listenedBy(String group) {
+		this.listenerGroup = group;
 	}
 
-	public boolean hasListener() {
-		return this.hasListener;
+	/** The group of that listener, or null. */
+	public @Nullable String listenerGroup() {
+		return this.listenerGroup;
 	}
 
 	void markIfListened(PendingCopy letter, Headers headers) {
-		if (this.hasListener && letter.isDead()) {
+		String group = this.listenerGroup;
+		if (group != null && letter.isDead()) {
 			headers.remove(DeadLetterHeaders.NOTIFY)
-				.add(DeadLetterHeaders.NOTIFY, "true".getBytes(StandardCharsets.UTF_8));
+				.add(DeadLetterHeaders.NOTIFY, group.getBytes(StandardCharsets.UTF_8));
 		}
 	}
 

@@ -59,8 +59,7 @@ public final class DeadLetterHeaders {
 	public static final String DROPPED_BYTES = "kafka_queue-dropped-bytes";
 
 	/**
-	 * The text {@code true} if the queue had a dead-letter listener when it wrote the
-	 * letter.
+	 * Group of the queue's dead-letter listener; text, absent without one.
 	 */
 	public static final String NOTIFY = "kafka_queue-notify";
 

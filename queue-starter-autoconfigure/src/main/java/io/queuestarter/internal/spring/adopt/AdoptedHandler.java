@@ -7,12 +7,15 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.TaskInSlot;
 import io.queuestarter.internal.engine.queue.LaneEngine;
+import io.queuestarter.internal.spring.listener.ApplicationFactory;
 import io.queuestarter.internal.spring.listener.Handler;
 
 /**
@@ -68,6 +71,17 @@ record AdoptedHandler(PlainListener plain, WatchedAdapter watched, @Nullable Err
 			.stream()
 			.flatMap(List::stream)
 			.toList();
+	}
+
+	@Override
+	public boolean hasRecoverer() {
+		return this.rule != null && this.rule.hasRecoverer();
+	}
+
+	@Override
+	public @Nullable RecordMessageConverter converter() {
+		return (this.plain.registration().factory() instanceof AbstractKafkaListenerContainerFactory<?, ?, ?> factory)
+				? new ApplicationFactory(this.plain.id(), factory).converter(this.plain.takesBatch()) : null;
 	}
 
 }

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.spring.letters;
 
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -9,6 +10,8 @@ import java.util.TreeSet;
 
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -22,8 +25,10 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.base.names.Spelling;
+import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueTopics;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.spring.listener.BoundQueue;
 import io.queuestarter.internal.spring.listener.Expressions;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
@@ -35,6 +40,8 @@ import io.queuestarter.internal.spring.listener.SuppliedContainerFactory;
  * Adds a second queue to each one that has dead-letter listeners, once all queues exist.
  */
 public final class DeadLetterListeners implements SmartInitializingSingleton {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(DeadLetterListeners.class);
 
 	private static final String BYTES = ByteArrayDeserializer.class.getName();
 
@@ -72,7 +79,7 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 		Collection<String> ids = this.definitions.ids();
 		BoundQueue first = queues.find(any.queue())
 			.orElseThrow(() -> any.refusal("names queue '" + any.queue() + "', which does not exist.",
-					"Use the id of a @QueueListener or of an adopted listener: " + ids + "."
+					"Use the id of a @QueueListener, or of a @KafkaListener in kafka-queue.adopt: " + ids + "."
 							+ Spelling.suggestion(any.queue(), ids)));
 		String id = any.queue() + "-letters";
 		if (ids.contains(id)) {
@@ -86,17 +93,32 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 		LetterHandler handler = new LetterHandler(first, methods);
 		QueueDefinition definition = new QueueDefinition(id, AnnotationUtils.synthesizeAnnotation(QueueListener.class),
 				handler.methods(), null, null, null, first.queue());
+		QueueSettings settings = queues.builder().settingsOf(definition);
+		refuseSharedGroup(first.queue(), settings, any);
 		ConcurrentMessageListenerContainer<?, ?> container = queues.builder()
-			.adopt(definition, queues.builder().settingsOf(definition), subscription, first.beans().consumers(),
-					handler, (queue, created) -> {
-						queue.topics().keepOnly(handler::wants);
-						configure(created, queue, first);
-					});
-		first.queue().deadLetters().listened();
+			.adopt(definition, settings, subscription, first.beans().consumers(), handler, (queue, created) -> {
+				queue.topics().keepOnly(handler::wants);
+				first.queue().deadLetters().listenedBy(queue.group());
+				configure(created, queue, first);
+			});
+		if (first.hasRecoverer()) {
+			LOGGER.warn(
+					"{} does not get the records that the recoverer of listener '{}' takes. To dead-letter them instead, set kafka-queue.listeners.{}.retry.rule to queue",
+					any.name(), any.queue(), any.queue());
+		}
 		this.context
 			.getBean(KafkaListenerConfigUtils.KAFKA_LISTENER_ENDPOINT_REGISTRY_BEAN_NAME,
 					KafkaListenerEndpointRegistry.class)
 			.registerListenerContainer(subscription, new SuppliedContainerFactory(() -> container));
+	}
+
+	private void refuseSharedGroup(Queue first, QueueSettings settings, LetterMethod method) {
+		for (Queue other : this.context.getBean(Queues.class).all()) {
+			if (other.group().equals(settings.properties().group())
+					&& !Collections.disjoint(other.topics().subscription(), topicsOf(first, method))) {
+				throw method.sharesGroupWith(other.id());
+			}
+		}
 	}
 
 	private static Set<String> topicsOf(Queue first, LetterMethod method) {

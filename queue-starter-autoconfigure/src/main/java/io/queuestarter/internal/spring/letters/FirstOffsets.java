@@ -1,5 +1,6 @@
 package io.queuestarter.internal.spring.letters;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -11,6 +12,7 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.header.Header;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.control.browse.DeadLetter;
@@ -93,7 +95,7 @@ final class FirstOffsets {
 		positions.keySet().retainAll(ends.keySet());
 		Map<TopicPartition, Long> firstNew = new HashMap<>();
 		Scan scan = scanner.scan(positions, ends, Long.MAX_VALUE, STEP, (letter) -> {
-			if (isNew(letter) && source.owns(letter)) {
+			if ((isNew(letter) && source.owns(letter)) || isMarkedFor(this.first, letter)) {
 				firstNew.putIfAbsent(letter.partition(), letter.offset());
 			}
 			return (firstNew.size() < ends.size()) ? ScanDecision.NEXT : ScanDecision.STOP;
@@ -112,6 +114,12 @@ final class FirstOffsets {
 	private boolean isNew(DeadLetter letter) {
 		return letter.record().headers().lastHeader(DeadLetterHeaders.NOTIFY) != null
 				|| !letter.timestamp().isBefore(this.started);
+	}
+
+	static boolean isMarkedFor(Queue queue, DeadLetter letter) {
+		Header mark = letter.record().headers().lastHeader(DeadLetterHeaders.NOTIFY);
+		return mark != null && mark.value() != null
+				&& new String(mark.value(), StandardCharsets.UTF_8).equals(queue.deadLetters().listenerGroup());
 	}
 
 }

@@ -1,8 +1,12 @@
 package io.queuestarter.internal.spring.letters;
 
 import java.lang.reflect.Type;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.Objects;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -22,6 +26,7 @@ import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
+import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.handler.AnsweringHandlerMethodFactory;
@@ -49,6 +54,9 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 	private final RecordDecoder decoder;
 
 	private final LogLimit unreadable;
+
+	/** Letters whose decoding has not ended in time. */
+	private final Set<Delivery> hanging = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
 	/**
 	 * For headers alone; the application's converter may refuse a record without a value.
@@ -80,14 +88,16 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 	}
 
 	private void call(Attempt attempt, DeadLetter letter) throws Exception {
-		// Decoding may be what has killed the process.
-		boolean isSafe = !DeadLetterReason.CRASH.tag().equals(letter.reason());
+		// Decoding may be what has killed the process, or has timed out.
+		boolean isSafe = !DeadLetterReason.CRASH.tag().equals(letter.reason())
+				&& !(DeadLetterReason.TIMEOUT.tag().equals(letter.reason())
+						&& this.hanging.contains(attempt.delivery()));
 		ConsumerRecord<byte[], byte[]> bare = original(letter, null);
 		QueueDeadLetter facts = StoredLetter.of(letter, isSafe ? keyOf(bare, attempt, letter) : null, attempt.lane(),
 				this.first.queue());
 		if (isSafe && this.payload != null && letter.record().value() != null) {
 			try {
-				this.method.invoke(withPayload(letter), facts, attempt);
+				this.method.invoke(watched(attempt, () -> withPayload(letter)), facts, attempt);
 				return;
 			}
 			catch (Exception ex) {
@@ -101,13 +111,25 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 
 	private @Nullable Object keyOf(ConsumerRecord<byte[], byte[]> bare, Attempt attempt, DeadLetter letter) {
 		try {
-			return this.decoder.decode(bare, null).key();
+			return watched(attempt, () -> this.decoder.decode(bare, null)).key();
 		}
 		catch (RuntimeException ex) {
 			if (!isUnreadable(ex, attempt, letter)) {
 				throw ex;
 			}
 			return null;
+		}
+	}
+
+	private <T> T watched(Attempt attempt, Supplier<T> decoding) {
+		this.hanging.add(attempt.delivery());
+		try {
+			return decoding.get();
+		}
+		finally {
+			if (!attempt.isCutOff()) {
+				this.hanging.remove(attempt.delivery());
+			}
 		}
 	}
 

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -15,10 +16,14 @@ import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
 import org.springframework.util.function.SingletonSupplier;
 
+import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.base.context.ContextRules;
+import io.queuestarter.internal.base.context.TypedHeaders;
+import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.base.names.Spelling;
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -43,6 +48,8 @@ final class LetterHandler implements Handler {
 	private final SingletonSupplier<LetterSource> source;
 
 	private final Instant created;
+
+	private final AtomicBoolean hasNamedRival = new AtomicBoolean();
 
 	LetterHandler(BoundQueue bound, List<LetterMethod> methods) {
 		this.created = bound.queue().time().now();
@@ -88,6 +95,9 @@ final class LetterHandler implements Handler {
 	 */
 	boolean wants(ConsumerRecord<byte[], byte[]> record) {
 		DeadLetter letter = DeadLetter.of(record);
+		if (isOfRival(letter)) {
+			return true;
+		}
 		String origin = letter.originTopic();
 		return this.source.obtain().owns(letter)
 				&& (letter.group() != null || (origin != null && this.first.topics().consumes(origin)))
@@ -96,9 +106,20 @@ final class LetterHandler implements Handler {
 
 	@Override
 	public AcknowledgingConsumerAwareMessageListener<Object, Object> adapter() {
-		return (record, attempt, consumer) -> Objects
-			.requireNonNull(this.calls.get(((Attempt) Objects.requireNonNull(attempt)).lane()))
-			.onMessage(record, attempt, consumer);
+		return (record, acknowledgment, consumer) -> {
+			Attempt attempt = (Attempt) Objects.requireNonNull(acknowledgment);
+			if (isOfRival(DeadLetter.of(attempt.record()))) {
+				QueueConfigurationException problem = this.methods.get(0)
+					.sharesGroupWith(Text.printable(
+							TypedHeaders.text(attempt.record().headers(), DeadLetterHeaders.LISTENER) + "-letters"));
+				if (!this.hasNamedRival.getAndSet(true)) {
+					LOGGER.error("{} Its letters are held here, so that they are not lost. {}",
+							problem.getDescription(), problem.getAction());
+				}
+				throw problem;
+			}
+			Objects.requireNonNull(this.calls.get(attempt.lane())).onMessage(record, attempt, consumer);
+		};
 	}
 
 	@Override
@@ -110,6 +131,14 @@ final class LetterHandler implements Handler {
 	public Consumer<byte[], byte[]> wrap(Consumer<byte[], byte[]> consumer) {
 		return LetterConsumer.of(consumer, this.first,
 				this.methods.get(0).includesOld() ? null : new FirstOffsets(this.first, this.created));
+	}
+
+	/**
+	 * Whether a letter is meant for the listener of another service, which has the same
+	 * group.
+	 */
+	private boolean isOfRival(DeadLetter letter) {
+		return !this.source.obtain().owns(letter) && FirstOffsets.isMarkedFor(this.first, letter);
 	}
 
 }

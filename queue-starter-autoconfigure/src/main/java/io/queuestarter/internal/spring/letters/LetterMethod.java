@@ -8,6 +8,7 @@ import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.annotation.AnnotatedMethod;
+import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.Payload;
 import org.springframework.messaging.handler.annotation.ValueConstants;
@@ -73,18 +74,26 @@ record LetterMethod(Object bean, Method method, String queue, String lane, boole
 				throw refusal("requires a header, but a record may have failed because it lacks that.",
 						"Set required = false.");
 			}
+			Class<?> value = parameter.nestedIfOptional().getNestedParameterType();
+			if (value != String.class && value != byte[].class
+					&& !(header.name() + header.value()).startsWith(KafkaHeaders.PREFIX)) {
+				throw refusal(
+						"converts a header to " + value.getSimpleName()
+								+ ", but a record may have failed because it does not convert.",
+						"Take it as a String or byte[].");
+			}
 			return;
 		}
-		if (type == Object.class || type.getName()
+		if (type == Object.class || Throwable.class.isAssignableFrom(type) || type.getName()
 			.matches("org\\.(apache\\.kafka\\.clients|springframework\\.(kafka|messaging))\\..*")) {
 			throw refusal("has a parameter of type " + type.getSimpleName() + ".",
-					"Take the QueueDeadLetter, the payload in its own type, and any @Header.");
+					"Take the QueueDeadLetter, the payload in its own type, and any @Header. The letter has exception() and exceptionMessage().");
 		}
 		Payload payload = parameter.getParameterAnnotation(Payload.class);
 		if (type.isPrimitive()
 				|| !(NullablePayloads.isNullable(parameter) || (payload != null && !payload.required()))) {
 			throw refusal(
-					"takes a " + type.getSimpleName()
+					"has a parameter of type " + type.getSimpleName()
 							+ " that is not nullable, but the payload of a dead letter may be unreadable.",
 					"Annotate the parameter with @Nullable, or take only the QueueDeadLetter.");
 		}
@@ -92,6 +101,12 @@ record LetterMethod(Object bean, Method method, String queue, String lane, boole
 
 	QueueConfigurationException refusal(String problem, String action) {
 		return new QueueConfigurationException("Dead-letter listener " + name() + " " + problem, action);
+	}
+
+	/** Each of the two would skip the letters of the other. */
+	QueueConfigurationException sharesGroupWith(String other) {
+		return refusal("shares its group and topic with '" + other + "'.",
+				"Set kafka-queue.listeners." + this.queue + "-letters.group to a name of its own.");
 	}
 
 }

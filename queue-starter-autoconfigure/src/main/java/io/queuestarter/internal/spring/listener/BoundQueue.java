@@ -21,9 +21,10 @@ import io.queuestarter.internal.engine.queue.Queue;
  * needs bytes or not
  * @param interceptors its interceptors for decoded records
  * @param ownLanes lanes that have a handler of their own
+ * @param hasRecoverer whether the application takes its failed records
  */
 public record BoundQueue(Queue queue, MessageListenerContainer container, ApplicationBeans beans,
 		RecordMessageConverter converter, BiFunction<String, Boolean, RecordDecoder> decoders,
-		RecordFiltering.Interception interceptors, Set<String> ownLanes) {
+		RecordFiltering.Interception interceptors, Set<String> ownLanes, boolean hasRecoverer) {
 
 }

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.dispatch.TaskInSlot;
@@ -62,6 +63,19 @@ public interface Handler {
 	/** Wraps each consumer that joins the queue's group. */
 	default Consumer<byte[], byte[]> wrap(Consumer<byte[], byte[]> consumer) {
 		return consumer;
+	}
+
+	/**
+	 * Whether that error handler takes failed records, so that they are not
+	 * dead-lettered.
+	 */
+	default boolean hasRecoverer() {
+		return false;
+	}
+
+	/** The converter of an adapter that the queue has not built. */
+	default @Nullable RecordMessageConverter converter() {
+		return null;
 	}
 
 }

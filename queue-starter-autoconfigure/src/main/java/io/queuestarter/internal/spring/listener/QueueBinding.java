@@ -1,6 +1,7 @@
 package io.queuestarter.internal.spring.listener;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -35,11 +36,14 @@ final class QueueBinding implements AutoCloseable {
 
 	private final ApplicationBeans application;
 
+	private final Handler ownHandler;
+
 	/** Binds all lanes to the queue's own handler, whose filter stays with all. */
 	QueueBinding(QueueConsumerFactory consumers, Handler handler, ApplicationBeans application,
 			@Nullable RecordInterceptor<Object, Object> interceptor) {
 		this.consumers = consumers;
 		this.application = application;
+		this.ownHandler = handler;
 		consumers.wrapWith(handler::wrap);
 		this.screening = new RecordFiltering(consumers.interceptors().isEmpty() ? null : consumers.interceptors(),
 				new RecordInterception(interceptor), handler.filter(), readBefore(queue().settings().inbox()));
@@ -59,8 +63,9 @@ final class QueueBinding implements AutoCloseable {
 	BoundQueue describe(MessageListenerContainer container, @Nullable RecordMessageConverter converter,
 			Set<String> ownLanes) {
 		return new BoundQueue(queue(), container, this.application,
-				(converter != null) ? converter : this.application.converter(), this.consumers.decoders()::of,
-				this.consumers.interceptors(), ownLanes);
+				(converter != null) ? converter
+						: Objects.requireNonNullElse(this.ownHandler.converter(), this.application.converter()),
+				this.consumers.decoders()::of, this.consumers.interceptors(), ownLanes, this.ownHandler.hasRecoverer());
 	}
 
 	int fetchMinBytes() {

@@ -50,7 +50,7 @@ public final class CallerTransaction {
 
 	private @Nullable String problem() {
 		if (!TransactionSynchronizationManager.isActualTransactionActive()) {
-			return "this thread has no database transaction. Call it within @Transactional, or use the QueueTemplate to send at once";
+			return "this thread has no database transaction. Call it within @Transactional, which applies only to calls from another bean. Or use the QueueTemplate to send at once";
 		}
 		if (!TransactionSynchronizationManager.isSynchronizationActive() || AfterCommit.isOver()) {
 			return "the transaction has already ended. Call it before the commit, for example with TransactionPhase.BEFORE_COMMIT";

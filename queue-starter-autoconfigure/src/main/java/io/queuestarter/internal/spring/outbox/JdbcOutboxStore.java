@@ -60,14 +60,17 @@ public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runna
 		return explained(() -> delete(idOf(name))) > 0;
 	}
 
-	/** InnoDB locks the gap of a missing row, so there the row is first made to exist. */
+	/**
+	 * The row is first made to exist, and locked. InnoDB would lock the gap of a missing
+	 * one, and PostgreSQL would miss one that is being replaced.
+	 */
 	private int delete(String id) {
-		boolean locksGaps = this.table.dialect() == Dialect.MARIADB;
-		if (locksGaps) {
+		boolean reserves = this.table.dialect() != Dialect.H2;
+		if (reserves) {
 			this.table.reserve(id);
 		}
 		int deleted = this.table.jdbc().update("DELETE FROM kafka_queue_outbox WHERE id = ? AND topic IS NOT NULL", id);
-		if (locksGaps && deleted == 0) {
+		if (reserves && deleted == 0) {
 			this.table.jdbc().update("DELETE FROM kafka_queue_outbox WHERE id = ?", id);
 		}
 		return deleted;
@@ -79,6 +82,7 @@ public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runna
 
 	private int explained(IntSupplier statement) {
 		try {
+			this.table.requireOwnDatabase();
 			return statement.getAsInt();
 		}
 		catch (BadSqlGrammarException ex) {

@@ -4,16 +4,24 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.sql.ResultSet;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.util.StringUtils;
+
+import io.queuestarter.QueueException;
 
 /** The transactions before and after the sends of a round. <em>Relay thread only.</em> */
 /*
@@ -33,6 +41,9 @@ final class OutboxClaims {
 
 	private static final long LONGEST_DELAY_SECONDS = 30;
 
+	/** Longer than the producer needs to answer. */
+	private static final long SLOW_DELAY_SECONDS = 20;
+
 	private static final int LONGEST_ERROR = 450;
 
 	private final OutboxTable table;
@@ -50,12 +61,13 @@ final class OutboxClaims {
 	/**
 	 * Takes the lease and the next rows. It writes nothing while no row is due.
 	 * @param releases whether to look for rows whose refused row an operator has deleted
+	 * @param keepsLease whether sends of earlier rounds are open
 	 */
-	Claim claim(boolean releases) {
+	Claim claim(boolean releases, boolean keepsLease) {
 		return this.table.inTransaction(() -> {
 			long now = this.table.now();
 			if (due(releases ? -1 : 0, now, 1).isEmpty() || !this.lease.take()) {
-				return new Claim(List.of(), false);
+				return Claim.NONE;
 			}
 			if (releases) {
 				release(keys(
@@ -65,7 +77,7 @@ final class OutboxClaims {
 			List<OutboxRow> ordered = read(due(0, 0, MOST_ROWS), "ORDER BY seq", new ArrayList<>());
 			List<OutboxRow> rows = new ArrayList<>(withoutHeld(ordered));
 			rows.addAll(claimTimed(now));
-			if (rows.isEmpty()) {
+			if (rows.isEmpty() && !keepsLease) {
 				this.lease.free();
 			}
 			return new Claim(rows, !rows.isEmpty() || !ordered.isEmpty());
@@ -105,7 +117,7 @@ final class OutboxClaims {
 	/** Gives each named row a new id, and lists that with its old one. */
 	private List<OutboxRow> read(List<String> ids, String rest, List<Object[]> renamed) {
 		return ids.isEmpty() ? List.of() : this.jdbc.query(
-				"SELECT id, name, topic, record_key, headers, payload, send_at, held_key, attempts FROM kafka_queue_outbox WHERE id "
+				"SELECT id, name, topic, record_key, headers, payload, send_at, held_key, attempts, bytes FROM kafka_queue_outbox WHERE id "
 						+ among(ids.size()) + " " + rest,
 				(row, number) -> {
 					String id = row.getString("id");
@@ -120,7 +132,7 @@ final class OutboxClaims {
 					Long orderKey = (key != null && isOrdered)
 							? ByteBuffer.wrap(this.table.digest(topic, key)).getLong() : null;
 					return new OutboxRow(id, topic, key, row.getBytes("headers"), row.getBytes("payload"), orderKey,
-							row.getInt("attempts"));
+							row.getInt("attempts"), Math.max(1, row.getLong("bytes")));
 				}, arguments(ids.toArray(String[]::new)));
 	}
 
@@ -163,25 +175,6 @@ final class OutboxClaims {
 	}
 
 	/**
-	 * Deletes the rows that the broker has, delays those that it has refused, and frees
-	 * the lease.
-	 */
-	void finish(List<OutboxRow> sent, Map<OutboxRow, String> refused) {
-		this.table.inTransaction(() -> {
-			boolean hadLease = this.lease.free();
-			delete(sent);
-			if (hadLease) {
-				release(sent.stream()
-					.filter((row) -> row.attempts() > 0)
-					.flatMap((row) -> Stream.ofNullable(row.orderKey()))
-					.toList());
-				delay(refused);
-			}
-			return hadLease;
-		});
-	}
-
-	/**
 	 * For a list of ids, MariaDB may read a small table whole, and would wait for the
 	 * rows of open transactions.
 	 */
@@ -196,18 +189,63 @@ final class OutboxClaims {
 		}
 	}
 
+	/** Deletes the rows that the broker has, and delays the refused and slow ones. */
+	void finish(Results results, boolean keepsLease) {
+		this.table.inTransaction(() -> {
+			boolean hadLease = keepsLease ? this.lease.renew() : this.lease.free();
+			delete(results.sent());
+			if (hadLease) {
+				release(results.freedKeys());
+				delay(results.slow(), (row) -> SLOW_DELAY_SECONDS, (row) -> null);
+				delay(results.refused().keySet(),
+						(row) -> Math.min(1L << Math.min(row.attempts(), Byte.SIZE), LONGEST_DELAY_SECONDS),
+						(row) -> textOf(Objects.requireNonNull(results.refused().get(row))));
+			}
+			return hadLease;
+		});
+	}
+
 	/**
-	 * A row without order gets the held_key 0, so that the index finds all refused rows.
+	 * A row without order gets the held_key 0, so that the index finds all delayed rows.
 	 */
-	private void delay(Map<OutboxRow, String> refused) {
-		List<Object[]> changes = new ArrayList<>();
-		refused.forEach((row,
-				error) -> changes.add(new Object[] {
-						1_000 * Math.min(1L << Math.min(row.attempts(), Byte.SIZE), LONGEST_DELAY_SECONDS),
-						StringUtils.truncate(error, LONGEST_ERROR).replace('\0', ' '),
-						Objects.requireNonNullElse(row.orderKey(), 0L), row.id() }));
-		this.jdbc.batchUpdate("UPDATE kafka_queue_outbox SET attempts = attempts + 1, send_at = "
-				+ this.table.dialect().now + " + ?, last_error = ?, held_key = ? WHERE id = ?", changes);
+	private void delay(Collection<OutboxRow> rows, ToLongFunction<OutboxRow> seconds,
+			Function<OutboxRow, @Nullable String> error) {
+		if (rows.isEmpty()) {
+			return;
+		}
+		this.jdbc.batchUpdate(
+				"UPDATE kafka_queue_outbox SET attempts = ?, send_at = " + this.table.dialect().now
+						+ " + ?, last_error = COALESCE(?, last_error), held_key = ? WHERE id = ?",
+				rows, MOST_ROWS, (change, row) -> {
+					change.setInt(1, row.attempts() + 1);
+					change.setLong(2, 1_000 * seconds.applyAsLong(row));
+					change.setString(3, error.apply(row));
+					change.setLong(4, Objects.requireNonNullElse(row.orderKey(), 0L));
+					change.setString(5, row.id());
+				});
+	}
+
+	static String textOf(Exception error) {
+		String text = (error instanceof QueueException) ? String.valueOf(error.getMessage())
+				: NestedExceptionUtils.getMostSpecificCause(error).toString();
+		return StringUtils.truncate(text, LONGEST_ERROR).replace('\0', ' ');
+	}
+
+	/**
+	 * What a round has learned.
+	 *
+	 * @param sent rows that the broker has
+	 * @param freedKeys keys that were held behind one of these
+	 * @param refused rows whose send has failed
+	 * @param slow rows whose send is still open
+	 */
+	record Results(List<OutboxRow> sent, List<Long> freedKeys, Map<OutboxRow, Exception> refused,
+			List<OutboxRow> slow) {
+
+		Results() {
+			this(new ArrayList<>(), new ArrayList<>(), new LinkedHashMap<>(), new ArrayList<>());
+		}
+
 	}
 
 	/**
@@ -217,6 +255,8 @@ final class OutboxClaims {
 	 * @param mayHaveMore whether the next round should follow at once
 	 */
 	record Claim(List<OutboxRow> rows, boolean mayHaveMore) {
+
+		static final Claim NONE = new Claim(List.of(), false);
 
 	}
 

@@ -28,7 +28,7 @@ final class OutboxLease {
 		if (update("OR due_at <= " + this.table.dialect().now)) {
 			return true;
 		}
-		if (this.table.number("SELECT COUNT(*) FROM kafka_queue_outbox WHERE id = ?", this.id) > 0) {
+		if (this.table.has(this.id)) {
 			return false;
 		}
 		this.table.reserve(this.id);

@@ -31,7 +31,7 @@ public final class OutboxProducer implements AutoCloseable {
 	private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	/**
-	 * A round lasts as long as its slowest send, and failed rows are sent again anyway.
+	 * Failed rows are sent again anyway, so it gives up soon.
 	 */
 	private static final Map<String, Object> FORCED = Map.of(ProducerConfig.ACKS_CONFIG, "all",
 			ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true, ProducerConfig.RETRIES_CONFIG, Integer.MAX_VALUE,

@@ -2,6 +2,7 @@ package io.queuestarter.internal.spring.outbox;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
@@ -35,7 +36,9 @@ public final class OutboxRelay implements SmartLifecycle {
 
 	private static final long RELEASE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-	private static final long STOP_SECONDS = 5;
+	private static final long STOP_SECONDS = 3;
+
+	private static final long DRAIN_SECONDS = 3;
 
 	private final OutboxClaims claims;
 
@@ -53,6 +56,9 @@ public final class OutboxRelay implements SmartLifecycle {
 	private volatile boolean isRunning;
 
 	private volatile boolean isClosed;
+
+	/** Opens when a run ends that has begun after it was set. */
+	private volatile CountDownLatch nextRun = new CountDownLatch(0);
 
 	/** Confined to the task. */
 	private long releasedNanos;
@@ -74,16 +80,18 @@ public final class OutboxRelay implements SmartLifecycle {
 
 	private Duration relay() {
 		this.turn.acquireUninterruptibly();
+		CountDownLatch finished = this.nextRun;
 		try {
+			OutboxSends sends = new OutboxSends(this.claims, this.producer, this.time);
 			boolean goesOn = this.isRunning;
 			while (goesOn) {
-				goesOn = round() && this.isRunning;
+				goesOn = round(sends);
 			}
 		}
 		catch (DataAccessException | TransactionException | QueueException ex) {
 			if (!this.isFailing && this.isRunning) {
 				LOGGER.warn("The outbox cannot use its table; its rows stay, and it tries again every second: {}",
-						OutboxRound.textOf(ex));
+						OutboxClaims.textOf(ex));
 			}
 			this.isFailing = true;
 			// Commits must not repeat it sooner: the rows may have been sent.
@@ -94,26 +102,29 @@ public final class OutboxRelay implements SmartLifecycle {
 			Thread.currentThread().interrupt();
 		}
 		finally {
+			finished.countDown();
 			this.turn.release();
 		}
 		return INTERVAL;
 	}
 
-	/** Returns whether more rows may be due. */
-	private boolean round() throws InterruptedException {
+	/** Returns whether more rows may be due, or sends are open. */
+	private boolean round(OutboxSends sends) throws InterruptedException {
 		long start = this.time.nanoTime();
 		boolean releases = start - this.releasedNanos >= RELEASE_NANOS;
 		this.releasedNanos = releases ? start : this.releasedNanos;
-		OutboxClaims.Claim claim = this.claims.claim(releases);
-		if (!claim.rows().isEmpty()) {
-			log(new OutboxRound(this.claims, this.producer, this.time).run(claim.rows()));
+		boolean wereOpen = sends.areOpen();
+		OutboxClaims.Claim claim = (this.isRunning && sends.haveRoom()) ? this.claims.claim(releases, wereOpen)
+				: OutboxClaims.Claim.NONE;
+		if (!claim.rows().isEmpty() || wereOpen) {
+			log(sends.round(claim.rows()));
 		}
 		if (this.isFailing) {
 			this.isFailing = false;
 			LOGGER.info("The outbox can use its table again");
 		}
 		this.time.sleep(SHORTEST.minusNanos(this.time.nanoTime() - start));
-		return claim.mayHaveMore();
+		return claim.mayHaveMore() || wereOpen;
 	}
 
 	/** Once for each row, and within a limit; the table has the later errors. */
@@ -123,8 +134,9 @@ public final class OutboxRelay implements SmartLifecycle {
 			.filter((each) -> each.getKey().attempts() == 0)
 			.findFirst()
 			.ifPresent((first) -> this.refusals.warn(LOGGER,
-					"The outbox could not send {} rows, such as {} to '{}': {}. They are retried, and later rows of their keys wait",
-					refused.size(), first.getKey().id(), first.getKey().topic(), OutboxRound.textOf(first.getValue())));
+					"The outbox could not send {} of its rows, such as {} to '{}': {}. They are retried, and later rows of their keys wait",
+					refused.size(), first.getKey().id(), first.getKey().topic(),
+					OutboxClaims.textOf(first.getValue())));
 	}
 
 	@Override
@@ -133,9 +145,13 @@ public final class OutboxRelay implements SmartLifecycle {
 		this.task.wake();
 	}
 
-	/** Lets the round end, so that it frees the lease and nothing is sent twice. */
+	/**
+	 * Sends what is due for a short time. Then lets the round end, so that it frees the
+	 * lease and nothing is sent twice.
+	 */
 	@Override
 	public void stop() {
+		drain();
 		this.isRunning = false;
 		if (!awaitRound()) {
 			// The open sends then fail, which ends the round.
@@ -144,6 +160,19 @@ public final class OutboxRelay implements SmartLifecycle {
 				LOGGER.warn("The outbox stops within a round; its rows are sent again after {} s",
 						OutboxLease.LIFE.toSeconds());
 			}
+		}
+	}
+
+	private void drain() {
+		this.nextRun = new CountDownLatch(1);
+		this.task.wake();
+		try {
+			if (!this.nextRun.await(DRAIN_SECONDS, TimeUnit.SECONDS)) {
+				LOGGER.info("The outbox stops while rows are due; another instance or the next start sends them");
+			}
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
 		}
 	}
 

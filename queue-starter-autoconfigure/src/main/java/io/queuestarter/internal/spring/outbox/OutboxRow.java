@@ -13,10 +13,12 @@ import org.jspecify.annotations.Nullable;
  * @param payload value of its record, or {@code null}
  * @param orderKey the same for all rows that must keep their order; {@code null} if it
  * has none
- * @param attempts failed sends so far
+ * @param attempts failed or slow sends so far
+ * @param bytes size of its record, above 0
  */
+@SuppressWarnings("ArrayRecordComponent") // Nothing compares or changes the bytes.
 record OutboxRow(String id, String topic, @Nullable String key, byte @Nullable [] headers, byte @Nullable [] payload,
-		@Nullable Long orderKey, int attempts) {
+		@Nullable Long orderKey, int attempts, long bytes) {
 
 	/** It has no timestamp: an old one would trigger fresh-first and retention. */
 	@SuppressWarnings("NullAway")

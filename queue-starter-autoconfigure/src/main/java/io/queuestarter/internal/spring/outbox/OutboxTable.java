@@ -21,6 +21,9 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -51,16 +54,46 @@ public final class OutboxTable {
 
 	private final String service;
 
+	private final boolean isRouted;
+
+	/** Volatile; whether the service had never sent a row when this instance started. */
+	private volatile boolean isNewService;
+
 	/** Volatile; null until the database has answered. */
 	private volatile @Nullable Dialect dialect;
 
 	public OutboxTable(DataSource database, String service) {
 		this.jdbc = new JdbcTemplate(database);
 		this.service = service;
+		this.isRouted = isRouted(database);
 		this.transactions = new TransactionTemplate(new DataSourceTransactionManager(database));
 		this.transactions.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 		this.transactions.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
 		this.transactions.setTimeout(TIMEOUT_SECONDS);
+	}
+
+	private static boolean isRouted(@Nullable DataSource database) {
+		return database instanceof AbstractRoutingDataSource
+				|| (database instanceof DelegatingDataSource wrapper && isRouted(wrapper.getTargetDataSource()));
+	}
+
+	/**
+	 * The relay reads only the default target of a routing data source, which has a row
+	 * to say so.
+	 */
+	void requireOwnDatabase() {
+		if (this.isRouted && !has(idOf("default target"))) {
+			throw new IllegalTransactionStateException(
+					"QueueOutbox has done nothing, because this transaction is routed to a database whose rows it would never send. Use it only on the default target of the DataSource");
+		}
+	}
+
+	boolean has(String id) {
+		return number("SELECT COUNT(*) FROM kafka_queue_outbox WHERE id = ?", id) > 0;
+	}
+
+	boolean isNewService() {
+		return this.isNewService;
 	}
 
 	JdbcTemplate jdbc() {
@@ -140,7 +173,7 @@ public final class OutboxTable {
 			dialect();
 		}
 		catch (DataAccessException ex) {
-			if (mustCreate) {
+			if (mustCreate || this.isRouted) {
 				throw ex;
 			}
 			LOGGER.warn("The database is not available, so the table of the outbox is not checked: {}", ex.toString());
@@ -152,6 +185,13 @@ public final class OutboxTable {
 		if (!exists()) {
 			throw missing();
 		}
+		this.isNewService = inTransaction(() -> {
+			if (this.isRouted) {
+				reserve(idOf("default target"));
+			}
+			return !has(idOf("lease"));
+		});
+		LOGGER.info("The outbox sends the rows of service '{}' in table kafka_queue_outbox", this.service);
 	}
 
 	/** Another instance may be creating it, too. */

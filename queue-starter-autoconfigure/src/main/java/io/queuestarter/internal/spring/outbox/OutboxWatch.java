@@ -136,8 +136,7 @@ public final class OutboxWatch implements AutoCloseable {
 	 */
 	private void warnOfStrandedRows() {
 		List<String> others = this.table.inTransaction(() -> {
-			boolean isNew = this.table.number("SELECT COUNT(*) FROM kafka_queue_outbox WHERE id = ?",
-					this.table.idOf("lease")) == 0;
+			boolean isNew = this.table.isNewService();
 			return this.table.jdbc()
 				.query("SELECT DISTINCT service FROM kafka_queue_outbox WHERE service <> ? AND send_at IS NOT NULL AND due_at < ?",
 						(row, number) -> row.getString(1), this.table.service(),
@@ -166,6 +165,9 @@ public final class OutboxWatch implements AutoCloseable {
 		}
 		if (late.isPresent() && !isLogged) {
 			LOGGER.warn("{}: {}", Finding.Kind.OUTBOX_BEHIND, late.get().text());
+		}
+		if (late.isEmpty() && this.status.behind() && this.status.due() != null) {
+			LOGGER.info("The outbox has caught up");
 		}
 		String text = late.or(() -> all.stream().filter((due) -> due.refused() > 0).max(byAge))
 			.map(Due::text)

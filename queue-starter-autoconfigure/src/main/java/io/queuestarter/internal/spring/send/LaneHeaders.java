@@ -3,6 +3,7 @@ package io.queuestarter.internal.spring.send;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 import org.apache.kafka.common.header.Header;
@@ -45,8 +46,8 @@ public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 	}
 
 	/**
-	 * The lane that headers name; empty for the default one. Without a queue that knows
-	 * the lane, it is the header's value.
+	 * The lane that headers name; empty for the default one. If no setting knows the
+	 * lane, it is the header's value.
 	 */
 	public String laneOf(String topic, Headers headers) {
 		Queue queue = this.queues.all()
@@ -62,8 +63,23 @@ public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 		String known = (queue != null) ? queue.settings().lanes().rules().of(headers).lane()
 				: ContextRules.UNKNOWN_LANE;
 		String lane = known.equals(ContextRules.UNKNOWN_LANE)
-				? Objects.toString(TypedHeaders.text(headers, lanes.header().strip()), "") : known;
+				? nameOf(Objects.toString(TypedHeaders.text(headers, lanes.header().strip()), ""), lanes) : known;
 		return lane.equals(Objects.requireNonNullElse(lanes.defaultLane(), RecordContext.DEFAULT_LANE)) ? "" : lane;
+	}
+
+	private static String nameOf(String value, Lanes lanes) {
+		Map<String, Lane> named = Objects.requireNonNullElse(lanes.named(), Map.of());
+		return named.entrySet()
+			.stream()
+			.filter((lane) -> takes(lane.getValue(), value))
+			.map(Map.Entry::getKey)
+			.findFirst()
+			.orElse(value);
+	}
+
+	private static boolean takes(Lane lane, String value) {
+		return (lane.values() != null && lane.values().stream().map(String::strip).anyMatch(value::equalsIgnoreCase))
+				|| (lane.pattern() != null && lane.pattern().matcher(value).matches());
 	}
 
 	private static Lanes lanesOf(Queue queue) {

@@ -1,17 +1,25 @@
 package io.queuestarter.internal.spring.letters;
 
+import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
+import ch.qos.logback.classic.Level;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
+import org.springframework.kafka.support.KafkaHeaders;
+import org.springframework.kafka.support.converter.MessagingMessageConverter;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -150,6 +158,46 @@ class DeadLetterListenerTests {
 		}
 	}
 
+	@Test
+	void letterForAnotherListenerInItsGroupIsHeldUntilItHasItsOwn() {
+		try (QueueApp app = app(Failures.class).logging("io.queuestarter", Level.ERROR).start()) {
+			Broker.send(this.topic, null, "trip");
+			ProducerRecord<byte[], byte[]> foreign = copyOf(DeadLetter.awaitOne(this.topic));
+			foreign.headers()
+				.add(DeadLetterHeaders.LISTENER, Broker.bytes("mail"))
+				.add(KafkaHeaders.DLT_ORIGINAL_TOPIC, Broker.bytes("mails"));
+			Broker.send(foreign);
+
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(app.log().texts(Level.ERROR))
+					.anyMatch((line) -> line.contains("kafka-queue.listeners.charges-letters.group")));
+			assertThat(callsOf(app, 1)).containsExactly("nack trip 0");
+		}
+		try (QueueApp app = app(Failures.class).with("kafka-queue.listeners.charges-letters.group", this.topic + "-own")
+			.start()) {
+			QueueApp.eventually().until(() -> Broker.committedSum(this.topic + "-own", this.letters) == 2);
+			assertThat(app.bean(Failures.class).calls).containsExactly("nack trip 0");
+			assertThat(Broker.committedSum(this.topic + ".letters", this.letters)).isEqualTo(1);
+		}
+	}
+
+	@Test
+	void adoptedListenerLendsItsConverterEvenOneThatHangs() {
+		try (QueueApp app = QueueApp.of(Plain.class, Shouting.class, Failures.class)
+			.with("topic", this.topic)
+			.with("kafka-queue.adopt", Charges.ID)
+			.with("spring.kafka.consumer.auto-offset-reset", "earliest")
+			.with("kafka-queue.listeners.charges.retry.rule", "queue")
+			.with("kafka-queue.listeners.charges.retry.max-attempts", "1")
+			.with("kafka-queue.listeners.charges.timeout", "3s")
+			.with("kafka-queue.listeners.charges-letters.timeout", "3s")
+			.start()) {
+			Stream.of("trip", "hangs").forEach((value) -> Broker.send(this.topic, null, value));
+
+			assertThat(callsOf(app, 2)).containsExactlyInAnyOrder("nack TRIP 0", "timeout null 0");
+		}
+	}
+
 	private QueueApp.Builder app(Class<?>... beans) {
 		return QueueApp.of(Stream.concat(Stream.of(beans), Stream.of(Declining.class)).toArray(Class<?>[]::new))
 			.with("topic", this.topic);
@@ -197,6 +245,27 @@ class DeadLetterListenerTests {
 			RigService.patiently()
 				.untilAsserted(() -> assertThat(app.bean(Failures.class).calls).containsExactly("nack trip 0"));
 		}
+	}
+
+	static class Plain {
+
+		@KafkaListener(id = Charges.ID, topics = "${topic}", groupId = "${topic}")
+		void charge(String trip) {
+			throw new QueueRejectException("Declined");
+		}
+
+	}
+
+	static class Shouting extends MessagingMessageConverter {
+
+		@Override
+		protected Object extractAndConvertValue(ConsumerRecord<?, ?> record, Type type) {
+			if (record.value().equals("hangs")) {
+				Broker.await(new CompletableFuture<>());
+			}
+			return record.value().toString().toUpperCase(Locale.ROOT);
+		}
+
 	}
 
 	static class Declining {

@@ -1,10 +1,13 @@
 package io.queuestarter.internal.spring.outbox;
 
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -15,11 +18,18 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.producer.Callback;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Effort;
@@ -35,6 +45,9 @@ abstract class AbstractOutboxTests {
 
 	private final ExecutorService threads = Executors.newCachedThreadPool();
 
+	/** The answer to the record "silent" comes when this completes. */
+	private final CompletableFuture<Void> answer = new CompletableFuture<>();
+
 	private OutboxApp one;
 
 	private OutboxApp other;
@@ -46,8 +59,8 @@ abstract class AbstractOutboxTests {
 	@BeforeAll
 	void start() {
 		String url = newDatabase();
-		this.one = new OutboxApp(OutboxApp.on(url).start());
-		this.other = new OutboxApp(OutboxApp.on(url).start());
+		this.one = new OutboxApp(OutboxApp.on(url).prepare(this::delayAnswers).start());
+		this.other = new OutboxApp(OutboxApp.on(url).prepare(this::delayAnswers).start());
 	}
 
 	@BeforeEach
@@ -185,6 +198,56 @@ abstract class AbstractOutboxTests {
 		assertThat(this.one.sentTo(this.topic)).hasSize(12)
 			.startsWith("free", large)
 			.containsSequence(later.subList(0, 10));
+	}
+
+	@Test
+	void unansweredSendKeepsTheLeaseAndHoldsOnlyItsKey() {
+		this.one
+			.commit((outbox) -> Stream.of("silent", "held").forEach((value) -> outbox.send(this.topic, "key", value)));
+		QueueApp.eventually().until(() -> !OutboxApp.valuesOf(this.topic).isEmpty());
+		try {
+			this.other.commit((outbox) -> outbox.send(this.topic, "other", "free"));
+
+			QueueApp.eventually().until(() -> this.one.rowsOf(this.topic) == 2);
+			long leaseEnd = leaseEnd();
+			QueueApp.eventually().until(() -> leaseEnd() > leaseEnd);
+			assertThat(leaseEnd).isPositive();
+		}
+		finally {
+			this.answer.complete(null);
+		}
+		assertThat(this.one.sentTo(this.topic)).containsExactly("silent", "free", "held");
+	}
+
+	private long leaseEnd() {
+		return this.one.jdbc().queryForObject("SELECT due_at FROM kafka_queue_outbox WHERE topic IS NULL", Long.class);
+	}
+
+	@SuppressWarnings("unchecked")
+	private void delayAnswers(GenericApplicationContext context) {
+		context.getBeanFactory().addBeanPostProcessor(new BeanPostProcessor() {
+			@Override
+			public Object postProcessAfterInitialization(Object bean, String name) {
+				if (bean instanceof ProducerFactory) {
+					((ProducerFactory<Object, Object>) bean)
+						.addPostProcessor((producer) -> (Producer<Object, Object>) withLateAnswer(producer));
+				}
+				return bean;
+			}
+		});
+	}
+
+	private Object withLateAnswer(Producer<?, ?> producer) {
+		return Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { Producer.class },
+				(proxy, method, arguments) -> {
+					if (method.getName().equals("send") && Objects
+						.deepEquals(((ProducerRecord<?, ?>) arguments[0]).value(), Broker.bytes("silent"))) {
+						Callback callback = (Callback) arguments[1];
+						arguments[1] = (Callback) (written, error) -> this.answer
+							.thenRun(() -> callback.onCompletion(written, error));
+					}
+					return ReflectionUtils.invokeMethod(method, producer, arguments);
+				});
 	}
 
 	private void inParallel(int count, IntConsumer work) {

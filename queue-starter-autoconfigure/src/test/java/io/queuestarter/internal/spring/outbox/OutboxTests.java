@@ -5,13 +5,18 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+
+import javax.sql.DataSource;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -133,6 +138,66 @@ class OutboxTests {
 			QueueApp.eventually().until(() -> Broker.committedOffset(this.topic, this.topic, 0) == 3);
 			assertThat(reminders.calls).containsExactly("order in test", "reminder in test");
 		}
+	}
+
+	@Test
+	void invalidRecordDelaysNoOthersOfItsBatch() {
+		String compacted = Broker.newTopic("compacted", 1, Map.of("cleanup.policy", "compact"));
+		try (OutboxApp app = new OutboxApp(OutboxApp.on(this.url).start())) {
+			app.commit((outbox) -> IntStream.range(0, 41)
+				.forEach((number) -> outbox.send(compacted, (number != 20) ? "key" + number : null, "value")));
+
+			QueueApp.eventually().until(() -> app.rowsOf(compacted) == 1);
+			assertThat(OutboxApp.valuesOf(compacted)).hasSize(40);
+		}
+	}
+
+	@Test
+	void routedTransactionIsRefusedUnlessItsRowsWouldBeSent() {
+		DataSource tenant = new DriverManagerDataSource(Database.h2());
+		new JdbcTemplate(tenant).execute("RUNSCRIPT FROM 'classpath:io/queuestarter/outbox/schema-h2.sql'");
+		ThreadLocal<String> route = new ThreadLocal<>();
+		AbstractRoutingDataSource routing = new AbstractRoutingDataSource() {
+			@Override
+			protected Object determineCurrentLookupKey() {
+				return route.get();
+			}
+		};
+		routing.setDefaultTargetDataSource(new DriverManagerDataSource(this.url));
+		routing.setTargetDataSources(Map.of("tenant", tenant));
+		try (OutboxApp app = new OutboxApp(
+				QueueApp.of().with("kafka-queue.outbox.enabled", "true").prepare((context) -> {
+					context.registerBean(DataSource.class, () -> routing);
+					context.registerBean(DataSourceTransactionManager.class,
+							() -> new DataSourceTransactionManager(routing));
+				}).start())) {
+			route.set("tenant");
+			assertFails(() -> app.commit((outbox) -> outbox.send(this.topic, "stranded")),
+					"only on the default target");
+
+			route.remove();
+			app.commit((outbox) -> outbox.send(this.topic, "sent"));
+			assertThat(app.sentTo(this.topic)).containsExactly("sent");
+		}
+	}
+
+	@Test
+	void laneHasOneNameWithoutAQueueAndAStopSendsTheLastRows() {
+		try (OutboxApp app = new OutboxApp(OutboxApp.on(this.url)
+			.with("kafka-queue.defaults.lanes.header", "lane")
+			.with("kafka-queue.defaults.lanes.named.test.values", "qa,stage")
+			.start())) {
+			app.commit((outbox) -> {
+				outbox.to(this.topic).header("lane", "stage").name("name").send("cancelled");
+				assertThat(outbox.to(this.topic).lane("test").name("name").cancel()).isTrue();
+				outbox.send(this.topic, "first");
+			});
+			app.sentTo(this.topic);
+
+			// Nothing wakes the relay for a scheduled row.
+			app.commit((outbox) -> outbox.to(this.topic).at(Instant.ofEpochSecond(1)).send("last"));
+		}
+		assertThat(OutboxApp.valuesOf(this.topic)).containsExactly("first", "last");
 	}
 
 	private static void afterCommit(Runnable work) {

@@ -79,8 +79,9 @@ public final class Planner {
 	/** Only a purge of all takes letters away from a dead-letter listener. */
 	private static Predicate<DeadLetter> awaitsListener(Queue queue, JobRequest request) {
 		LetterSource source = LetterSource.of(queue);
-		ListenerProgress progress = (request.isPurgeOfAll() && queue.deadLetters().hasListener())
-				? new ListenerProgress(source) : null;
+		String group = queue.deadLetters().listenerGroup();
+		ListenerProgress progress = (request.isPurgeOfAll() && group != null)
+				? new ListenerProgress(queue.cluster(), group) : null;
 		return (letter) -> progress != null && source.owns(letter) && !progress.hasFinished(letter);
 	}
 
