@@ -236,9 +236,11 @@ public class QueueDlqEndpoint {
 			return Problem.unknownQueue(id, this.queues).response();
 		}
 		if (!queue.get().topics().writesDeadLetters()) {
-			return Problem
-				.of("queue/no-dead-letters", "No dead letters", 404,
-						"Queue '" + id + "' writes no dead letters: dlq.enabled is false.", null)
+			return Problem.of("queue/no-dead-letters", "No dead letters", 404,
+					"Queue '" + id + "' writes no dead letters: " + (queue.get().settings().readsLetters()
+							? "it runs a dead-letter listener. Repair that method, or skip single letters with the endpoint queues."
+							: "dlq.enabled is false."),
+					null)
 				.response();
 		}
 		return answer.apply(queue.get());

@@ -22,7 +22,7 @@ function outboxTable({ due, oldestSeconds, refused, scheduled, behind, text }) {
   const count = (/** @type {Maybe<number>} */ rows) => typeof rows === 'number' ? number(rows) : 'unknown';
   const calm = typeof due === 'number' ? 'GOOD' : 'UNKNOWN';
   return h('div', { id: 'outbox' }, table('Outbox', ['Outbox', '#Due', '#Oldest', '#Failed', '#Scheduled'],
-    [[signed(behind ? 'BAD' : refused ? 'WAITING' : calm, text), count(due), Boolean(due) && duration(`PT${oldestSeconds}S`), count(refused), count(scheduled)]]));
+    [[signed(behind ? 'BAD' : refused || (oldestSeconds ?? 0) >= 5 ? 'WAITING' : calm, text), count(due), Boolean(due) && duration(`PT${oldestSeconds}S`), count(refused), count(scheduled)]]));
 }
 
 /**

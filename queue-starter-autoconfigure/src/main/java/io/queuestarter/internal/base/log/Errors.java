@@ -22,7 +22,7 @@ public final class Errors {
 			"io.queuestarter.internal.engine.delivery.", "io.queuestarter.internal.engine.handler.",
 			"io.queuestarter.internal.spring.push.", "io.queuestarter.internal.spring.listener.",
 			"io.queuestarter.internal.spring.adopt.", "io.queuestarter.internal.engine.dispatch.",
-			"io.queuestarter.internal.engine.queue.LaneEngine");
+			"io.queuestarter.internal.engine.queue.LaneEngine", "io.queuestarter.internal.base.log.LogContext");
 
 	/**
 	 * Messages without data of a record: of Spring and this library about records that do

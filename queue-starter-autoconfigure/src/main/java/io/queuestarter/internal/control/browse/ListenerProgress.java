@@ -29,4 +29,9 @@ public final class ListenerProgress {
 		return this.finished.getOrDefault(letter.partition(), Resolved.NOTHING).contains(letter.offset());
 	}
 
+	/** The number of offsets between two bounds that it may not have finished. */
+	public long unfinished(TopicPartition partition, long begin, long end) {
+		return Math.max(0, end - Math.max(begin, this.finished.getOrDefault(partition, Resolved.NOTHING).watermark()));
+	}
+
 }

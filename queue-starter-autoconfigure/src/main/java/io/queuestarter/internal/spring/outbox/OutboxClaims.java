@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.sql.ResultSet;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,6 +38,9 @@ final class OutboxClaims {
 	/** Of the ordered rows, and again of the others, so that neither starves. */
 	private static final int MOST_ROWS = 500;
 
+	/** A key with so many rows in one claim is busy. */
+	private static final int BUSY_ROWS = 50;
+
 	private static final long MOST_BYTES = 4L * 1024 * 1024;
 
 	private static final long LONGEST_DELAY_SECONDS = 30;
@@ -66,7 +70,7 @@ final class OutboxClaims {
 	Claim claim(boolean releases, boolean keepsLease) {
 		return this.table.inTransaction(() -> {
 			long now = this.table.now();
-			if (due(releases ? -1 : 0, now, 1).isEmpty() || !this.lease.take()) {
+			if (due(releases ? -1 : 0, now, 1, Set.of()).isEmpty() || !this.lease.take()) {
 				return Claim.NONE;
 			}
 			if (releases) {
@@ -74,7 +78,7 @@ final class OutboxClaims {
 						"SELECT held_key FROM kafka_queue_outbox WHERE held_key IS NOT NULL AND service = ? GROUP BY held_key HAVING MAX(send_at) < 0",
 						this.table.service()));
 			}
-			List<OutboxRow> ordered = read(due(0, 0, MOST_ROWS), "ORDER BY seq", new ArrayList<>());
+			List<OutboxRow> ordered = nextOrdered();
 			List<OutboxRow> rows = new ArrayList<>(withoutHeld(ordered));
 			rows.addAll(claimTimed(now));
 			if (rows.isEmpty() && !keepsLease) {
@@ -85,29 +89,12 @@ final class OutboxClaims {
 	}
 
 	/**
-	 * Ids of the first rows with a send_at between two times, within the limit of bytes.
-	 */
-	private List<String> due(long from, long to, int most) {
-		List<String> ids = new ArrayList<>();
-		AtomicLong bytes = new AtomicLong();
-		this.jdbc.query(
-				"SELECT id, bytes FROM kafka_queue_outbox WHERE service = ? AND send_at >= ? AND send_at <= ? ORDER BY service, send_at, seq LIMIT "
-						+ most,
-				(ResultSet row) -> {
-					if (bytes.getAndAdd(row.getLong(2)) < MOST_BYTES) {
-						ids.add(row.getString(1));
-					}
-				}, this.table.service(), from, to);
-		return ids;
-	}
-
-	/**
 	 * A locked row is being cancelled or replaced. The others lose their name, so that a
 	 * cancel finds nothing, and a send makes a new row.
 	 */
 	private List<OutboxRow> claimTimed(long now) {
 		List<Object[]> renamed = new ArrayList<>();
-		List<OutboxRow> rows = read(due(1, now, MOST_ROWS),
+		List<OutboxRow> rows = read(due(1, now, MOST_ROWS, Set.of()),
 				"AND send_at + 0 <= " + this.table.dialect().now + " ORDER BY send_at + 0, seq FOR UPDATE SKIP LOCKED",
 				renamed);
 		this.jdbc.batchUpdate("UPDATE kafka_queue_outbox SET id = ?, name = NULL WHERE id = ?", renamed);
@@ -134,6 +121,42 @@ final class OutboxClaims {
 					return new OutboxRow(id, topic, key, row.getBytes("headers"), row.getBytes("payload"), orderKey,
 							row.getInt("attempts"), Math.max(1, row.getLong("bytes")));
 				}, arguments(ids.toArray(String[]::new)));
+	}
+
+	/**
+	 * A busy key sends one row at a time, so the other keys must get past its rows. Each
+	 * key still begins with its first row.
+	 */
+	private List<OutboxRow> nextOrdered() {
+		List<OutboxRow> first = read(due(0, 0, MOST_ROWS, Set.of()), "ORDER BY seq", new ArrayList<>());
+		Map<String, Integer> busy = new HashMap<>();
+		first.stream()
+			.flatMap((row) -> Stream.ofNullable(row.key()))
+			.forEach((key) -> busy.merge(key, 1, Integer::sum));
+		busy.values().removeIf((count) -> count < BUSY_ROWS);
+		return busy.isEmpty() ? first
+				: Stream
+					.concat(first.stream().filter((row) -> busy.containsKey(row.key())),
+							read(due(0, 0, MOST_ROWS, busy.keySet()), "ORDER BY seq", new ArrayList<>()).stream())
+					.toList();
+	}
+
+	/**
+	 * Ids of the first rows with a send_at between two times, within the limit of bytes.
+	 */
+	private List<String> due(long from, long to, int most, Set<String> withoutKeys) {
+		List<Object> arguments = new ArrayList<>(List.of(this.table.service(), from, to));
+		withoutKeys.forEach((key) -> arguments.add(key.getBytes(StandardCharsets.UTF_8)));
+		List<String> ids = new ArrayList<>();
+		AtomicLong bytes = new AtomicLong();
+		this.jdbc.query("SELECT id, bytes FROM kafka_queue_outbox WHERE service = ? AND send_at >= ? AND send_at <= ?"
+				+ " AND (record_key IS NULL OR record_key <> ?)".repeat(withoutKeys.size())
+				+ " ORDER BY service, send_at, seq LIMIT " + most, (ResultSet row) -> {
+					if (bytes.getAndAdd(row.getLong(2)) < MOST_BYTES) {
+						ids.add(row.getString(1));
+					}
+				}, arguments.toArray());
+		return ids;
 	}
 
 	private List<OutboxRow> withoutHeld(List<OutboxRow> rows) {

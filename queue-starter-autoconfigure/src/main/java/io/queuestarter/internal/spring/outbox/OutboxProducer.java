@@ -25,8 +25,10 @@ import io.queuestarter.internal.spring.send.ProducerCopies;
  */
 public final class OutboxProducer implements AutoCloseable {
 
-	/** Time for the first connection, or for a new topic. */
+	/** Time for the first connection. */
 	private static final long FIRST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+	private static final long NEW_TOPIC_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -44,6 +46,8 @@ public final class OutboxProducer implements AutoCloseable {
 	private final TimeSource time;
 
 	private final Map<String, Unavailable> unavailable = new HashMap<>();
+
+	private long patienceNanos = FIRST_WAIT_NANOS;
 
 	public OutboxProducer(ProducerFactory<?, ?> application, TimeSource time) {
 		this.time = time;
@@ -90,11 +94,12 @@ public final class OutboxProducer implements AutoCloseable {
 			try {
 				producer.partitionsFor(topic);
 				this.unavailable.remove(topic);
+				this.patienceNanos = NEW_TOPIC_NANOS;
 				return;
 			}
 			catch (KafkaException ex) {
 				boolean isSilent = ex instanceof RetriableException;
-				if (!isSilent || known != null || this.time.nanoTime() - start > FIRST_WAIT_NANOS) {
+				if (!isSilent || known != null || this.time.nanoTime() - start > this.patienceNanos) {
 					RuntimeException error = isSilent
 							? new QueueException("Topic '" + topic + "' does not exist, or no broker answers", ex) : ex;
 					this.unavailable.put(topic, new Unavailable(error, this.time.nanoTime()));

@@ -31,10 +31,12 @@ final class OutboxSends {
 	private static final long RENEW_NANOS = OutboxLease.LIFE.toNanos() / 4;
 
 	/**
-	 * After this time, a send is slow, and the remaining rows of a busy key wait for the
-	 * next round.
+	 * After this time without an answer, the open sends are slow.
 	 */
-	private static final long LONGEST_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+	private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+	/** After this time, the remaining rows of a busy key wait for the next round. */
+	private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	private static final long MOST_OPEN_BYTES = 8L * 1024 * 1024;
 
@@ -85,11 +87,11 @@ final class OutboxSends {
 			.add(row));
 		byKey.values().forEach(this::start);
 		OutboxClaims.Results results = new OutboxClaims.Results();
-		Answer answer = this.answers.poll(LONGEST_NANOS, TimeUnit.NANOSECONDS);
+		Answer answer = this.answers.poll(SLOW_NANOS, TimeUnit.NANOSECONDS);
 		while (answer != null) {
 			answered(answer.send(), answer.error(), results);
 			renewIfDue();
-			answer = this.answers.poll(this.awaited.isEmpty() ? 0 : LONGEST_NANOS, TimeUnit.NANOSECONDS);
+			answer = this.answers.poll(this.awaited.isEmpty() ? 0 : SLOW_NANOS, TimeUnit.NANOSECONDS);
 		}
 		this.awaited.forEach((send) -> results.slow().add(send.rows.element()));
 		this.awaited.clear();
@@ -117,7 +119,7 @@ final class OutboxSends {
 			if (row.orderKey() != null && (!isPrompt || row.attempts() > 0)) {
 				results.freedKeys().add(row.orderKey());
 			}
-			if (isPrompt && !send.rows.isEmpty() && this.time.nanoTime() - this.startNanos < LONGEST_NANOS) {
+			if (isPrompt && !send.rows.isEmpty() && this.time.nanoTime() - this.startNanos < BUSY_NANOS) {
 				start(send);
 			}
 		}

@@ -46,7 +46,7 @@ public final class OutboxTable {
 	 * table could meet a million rows. And a frozen instance must not keep its locks.
 	 */
 	private static final String POSTGRESQL_SETTINGS = "SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off; SET LOCAL jit = off; "
-			+ "SET LOCAL idle_in_transaction_session_timeout = '" + TIMEOUT_SECONDS + "s'";
+			+ "SET LOCAL idle_in_transaction_session_timeout = '" + OutboxLease.LIFE.toSeconds() + "s'";
 
 	private final JdbcTemplate jdbc;
 

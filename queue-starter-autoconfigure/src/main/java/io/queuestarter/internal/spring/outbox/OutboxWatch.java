@@ -35,6 +35,11 @@ public final class OutboxWatch implements AutoCloseable {
 
 	private static final long BEHIND_MILLIS = 60_000;
 
+	private static final long SLOW_MILLIS = 5_000;
+
+	/** If a count takes longer, the last one is out of date. */
+	private static final long SILENT_SECONDS = 10;
+
 	/** Counting reads each row. The pause after a count is this many times as long. */
 	private static final int REST_AFTER_DUE = 10;
 
@@ -55,6 +60,9 @@ public final class OutboxWatch implements AutoCloseable {
 
 	private volatile boolean isClosed;
 
+	/** Volatile; the start of the count that runs, or null. */
+	private volatile @Nullable Long askedNanos;
+
 	/** Confined to the task; -1 before the first count. */
 	private long scheduled = -1;
 
@@ -74,7 +82,11 @@ public final class OutboxWatch implements AutoCloseable {
 	}
 
 	public OutboxStatus status() {
-		return this.status;
+		Long asked = this.askedNanos;
+		boolean isSilent = asked != null
+				&& TimeUnit.NANOSECONDS.toSeconds(this.time.nanoTime() - asked) >= SILENT_SECONDS;
+		return isSilent ? new OutboxStatus(null, null, null, null, true,
+				"The database does not answer, or has no free connection.") : this.status;
 	}
 
 	public RecurringTask task() {
@@ -87,6 +99,7 @@ public final class OutboxWatch implements AutoCloseable {
 	}
 
 	private Duration look() {
+		this.askedNanos = this.time.nanoTime();
 		try {
 			countScheduledIfDue();
 			long start = this.time.nanoTime();
@@ -99,6 +112,9 @@ public final class OutboxWatch implements AutoCloseable {
 			this.status = new OutboxStatus(null, null, null, null, true, "The table cannot be read: "
 					+ NestedExceptionUtils.getMostSpecificCause(ex).getClass().getName() + ".");
 			return INTERVAL;
+		}
+		finally {
+			this.askedNanos = null;
 		}
 	}
 
@@ -169,7 +185,8 @@ public final class OutboxWatch implements AutoCloseable {
 		if (late.isEmpty() && this.status.behind() && this.status.due() != null) {
 			LOGGER.info("The outbox has caught up");
 		}
-		String text = late.or(() -> all.stream().filter((due) -> due.refused() > 0).max(byAge))
+		String text = late
+			.or(() -> all.stream().filter((due) -> due.refused() > 0 || due.ageMillis() >= SLOW_MILLIS).max(byAge))
 			.map(Due::text)
 			.orElse("the outbox keeps up.");
 		this.status = new OutboxStatus(all.stream().mapToLong(Due::rows).sum(),

@@ -145,7 +145,7 @@ class DeadLetterListenerTests {
 
 	@Test
 	void planOfAPurgeCountsTheLettersThatItHasNotSeen() {
-		try (LetterDesk desk = LetterDesk.of(app(Failures.class))) {
+		try (LetterDesk desk = LetterDesk.of(app(Failures.class).logging("io.queuestarter", Level.WARN))) {
 			Broker.send(this.topic, null, "seen");
 			callsOf(desk.app(), 1);
 			desk.app().bean(KafkaListenerEndpointRegistry.class).getListenerContainer(Charges.ID + "-letters").stop();
@@ -155,6 +155,8 @@ class DeadLetterListenerTests {
 			assertThat(Http.actuator(desk.app())
 				.post("queuedlq/" + Charges.ID, Map.of("action", "purge"))
 				.at("/plan/unseenByListener")).isEqualTo("1");
+			desk.run(Map.of("action", "purge"));
+			assertThat(desk.app().log().texts(Level.WARN)).anyMatch((line) -> line.endsWith("may never get: up to 1"));
 		}
 	}
 

@@ -33,6 +33,7 @@ import org.springframework.util.ReflectionUtils;
 
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -122,6 +123,19 @@ abstract class AbstractOutboxTests {
 			.collect(Collectors.groupingBy((value) -> value.charAt(0),
 					Collectors.mapping((value) -> Integer.valueOf(value.substring(2)), Collectors.toList())))
 			.values()).hasSize(4).containsOnly(IntStream.range(0, 80).boxed().toList());
+	}
+
+	@Test
+	void otherKeysGetPastABusyOne() {
+		List<String> busy = IntStream.range(0, 510).mapToObj(Integer::toString).toList();
+
+		this.one.commit((outbox) -> {
+			busy.forEach((value) -> outbox.send(this.topic, "busy", value));
+			outbox.send(this.topic, "quiet", "quiet");
+		});
+
+		ProcessTrial.eventually().until(() -> this.one.rowsOf(this.topic) == 0);
+		assertThat(OutboxApp.valuesOf(this.topic)).hasSize(511).startsWith("0", "quiet").containsSubsequence(busy);
 	}
 
 	@Test

@@ -15,6 +15,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.ListenerProgress;
 import io.queuestarter.internal.control.browse.Resolved;
 import io.queuestarter.internal.control.jobs.lock.JobGuard;
 import io.queuestarter.internal.control.jobs.lock.JobLock;
@@ -124,6 +125,7 @@ public final class JobRun implements Runnable {
 				Map<TopicPartition, Long> deletable = move(ownership, consumer, begins, resolved);
 				if (purge != null && !this.job.isCancelled()) {
 					resolved.check();
+					warnOfUnseen(begins, deletable);
 					purge.run(begins, deletable);
 				}
 			}
@@ -138,6 +140,24 @@ public final class JobRun implements Runnable {
 		String topic = this.job.request().target().topic();
 		if (topic != null && !this.cluster.writtenTopics().state(topic).exists()) {
 			throw new JobFailedException("Topic '" + topic + "', the target of the job, no longer exists", null);
+		}
+	}
+
+	private void warnOfUnseen(Map<TopicPartition, Long> begins, Map<TopicPartition, Long> ends) {
+		String listener = this.queue.deadLetters().listenerGroup();
+		if (listener == null) {
+			return;
+		}
+		ListenerProgress progress = new ListenerProgress(this.cluster, listener);
+		long unseen = ends.entrySet()
+			.stream()
+			.mapToLong(
+					(end) -> progress.unfinished(end.getKey(), begins.getOrDefault(end.getKey(), 0L), end.getValue()))
+			.sum();
+		if (unseen > 0) {
+			LOGGER.warn(
+					"{} deletes letters that the dead-letter listener has not finished, and may never get: up to {}",
+					this.job, unseen);
 		}
 	}
 
