@@ -22,7 +22,7 @@ class PlainListeners implements DisposableBean {
 
 	private static final String JSON = "value.deserializer=org.springframework.kafka.support.serializer.JacksonJsonDeserializer";
 
-	private static final String TRUSTED = "spring.json.trusted.packages=io.queuestarter.sample";
+	private static final String TRUSTED = "spring.json.trusted.packages=io.queuestarter.sample.trips";
 
 	private final PaymentProvider provider;
 
