@@ -19,6 +19,7 @@ import org.springframework.kafka.listener.ListenerExecutionFailedException;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.Message;
+import org.springframework.messaging.converter.MessageConversionException;
 import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
 import io.queuestarter.QueueDeadLetter;
@@ -125,6 +126,9 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 		this.hanging.add(attempt.delivery());
 		try {
 			return decoding.get();
+		}
+		catch (StackOverflowError ex) {
+			throw new MessageConversionException("The record is nested too deeply", ex);
 		}
 		finally {
 			if (!attempt.isCutOff()) {

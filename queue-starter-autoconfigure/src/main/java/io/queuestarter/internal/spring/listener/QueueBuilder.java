@@ -82,8 +82,11 @@ public final class QueueBuilder {
 			endpoint.setTopics(TopicNames.of(endpoint.getTopics(), definition));
 		}
 		QueueChecks checks = new QueueChecks(definition, endpoint, beans.consumers().getConfigurationProperties());
-		String group = checks.group(queueSettings, beans.compatibility())
-				+ (queueSettings.readsLetters() ? "" : queueSettings.lanes().groupSuffix());
+		String named = checks.group(queueSettings, beans.compatibility());
+		// The default group of a dead-letter listener begins with that of its queue,
+		// which has the lanes already.
+		boolean hasLanes = definition.lettersOf() != null && named.startsWith(definition.lettersOf().group() + ".");
+		String group = hasLanes ? named : named + queueSettings.lanes().groupSuffix();
 		checks.consumer(queueSettings);
 		ConsumerOverrides overrides = new ConsumerOverrides(beans.isOwnFactory() ? beans.consumers() : null,
 				checks.listenerProperties());

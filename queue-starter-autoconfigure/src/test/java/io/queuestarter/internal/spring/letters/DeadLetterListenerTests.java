@@ -16,6 +16,8 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.support.KafkaHeaders;
@@ -197,6 +199,22 @@ class DeadLetterListenerTests {
 			Stream.of("trip", "hangs").forEach((value) -> Broker.send(this.topic, null, value));
 
 			assertThat(callsOf(app, 2)).containsExactlyInAnyOrder("nack TRIP 0", "timeout null 0");
+		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ ", shop.test.letters", "own, own.test" })
+	void instancesOfOneLaneHaveAGroupOfTheirOwn(String setting, String group) {
+		QueueApp.Builder builder = app(Failures.class).with("starts", "false")
+			.with("group", "shop")
+			.with("kafka-queue.defaults.lanes.header", "lane")
+			.with("kafka-queue.defaults.lanes.named.test.values", "test")
+			.with("kafka-queue.defaults.lanes.serve", "test")
+			.with("kafka-queue.defaults.lanes.on-foreign", "skip");
+		try (QueueApp app = ((setting != null) ? builder.with("kafka-queue.listeners.charges-letters.group", setting)
+				: builder)
+			.start()) {
+			assertThat(app.queue(Charges.ID + "-letters").group()).isEqualTo(group);
 		}
 	}
 

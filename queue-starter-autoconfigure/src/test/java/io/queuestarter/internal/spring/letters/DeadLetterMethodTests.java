@@ -1,16 +1,23 @@
 package io.queuestarter.internal.spring.letters;
 
+import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.kafka.support.converter.MessagingMessageConverter;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.AsyncAnnotationBeanPostProcessor;
+import org.springframework.util.Assert;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueDeadLetter;
@@ -67,6 +74,29 @@ class DeadLetterMethodTests {
 		}
 	}
 
+	@Test
+	void payloadThatOverflowsTheStackIsUnreadable() {
+		Failures failures = new Failures();
+		try (QueueSimulator queues = QueueSimulator.of(failures, new Billing(), new Overflowing())) {
+			queues.send("billing", "nested").awaitDeadLettered();
+
+			assertThat(failures.trips).hasSize(1).containsOnlyNulls();
+		}
+	}
+
+	@Test
+	void asyncMethodIsRetriedToo() {
+		AtomicInteger calls = new AtomicInteger();
+		AsyncAnnotationBeanPostProcessor async = new AsyncAnnotationBeanPostProcessor();
+		async.setExecutor(Runnable::run);
+		try (QueueSimulator queues = QueueSimulator.of(async, new Later(calls), new Billing())) {
+			queues.send("billing", new Trip("rejected"));
+			queues.advance(Duration.ofMinutes(1));
+
+			assertThat(calls).hasValue(2);
+		}
+	}
+
 	@ParameterizedTest
 	@MethodSource("mistakes")
 	void startupRefusesAMistakeWithItsFix(Object bean, String text) {
@@ -80,6 +110,31 @@ class DeadLetterMethodTests {
 				Arguments.of(new WithoutTopic(), "has no dead-letter topic"),
 				Arguments.of(new WithPattern(), "dlq.topic to a name without {topic}"),
 				Arguments.of(new Second(), "gets the same letters"));
+	}
+
+	static class Overflowing extends MessagingMessageConverter {
+
+		@Override
+		protected Object extractAndConvertValue(ConsumerRecord<?, ?> record, Type type) {
+			throw new StackOverflowError();
+		}
+
+	}
+
+	static class Later {
+
+		private final AtomicInteger calls;
+
+		Later(AtomicInteger calls) {
+			this.calls = calls;
+		}
+
+		@Async
+		@QueueDeadLetterListener(queue = "billing")
+		public void failed(QueueDeadLetter letter) {
+			Assert.state(this.calls.incrementAndGet() > 1, "Not yet");
+		}
+
 	}
 
 	record Trip(String id) {
