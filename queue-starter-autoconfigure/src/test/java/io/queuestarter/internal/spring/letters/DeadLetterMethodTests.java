@@ -131,7 +131,7 @@ class DeadLetterMethodTests {
 
 		@Async
 		@QueueDeadLetterListener(queue = "billing")
-		public void failed(QueueDeadLetter letter) {
+		void failed(QueueDeadLetter letter) {
 			Assert.state(this.calls.incrementAndGet() > 1, "Not yet");
 		}
 
