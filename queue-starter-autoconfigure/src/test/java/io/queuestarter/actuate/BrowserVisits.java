@@ -135,4 +135,10 @@ abstract class BrowserVisits {
 		PlaywrightAssertions.assertThat(page.getByText(text).first()).isVisible();
 	}
 
+	/** Finds and measures in one step, because a refresh may replace the element. */
+	static int height(Page page, String selector) {
+		return (Integer) page.waitForFunction("(selector) => document.querySelector(selector)?.offsetHeight", selector)
+			.jsonValue();
+	}
+
 }

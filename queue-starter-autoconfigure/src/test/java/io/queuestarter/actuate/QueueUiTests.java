@@ -174,8 +174,8 @@ class QueueUiTests extends BrowserVisits {
 				PlaywrightAssertions.assertThat(page.locator("#payload")).containsText("<img src=x");
 				page.goBack();
 				openLetter(page, "(base64)");
-				assertThat(page.locator("#payload").boundingBox().height).isLessThan(400);
-				assertThat(page.locator(".facts").boundingBox().height).isLessThan(250);
+				assertThat(height(page, "#payload")).isLessThan(400);
+				assertThat(height(page, ".facts")).isLessThan(250);
 				look(page, "large");
 			});
 		}

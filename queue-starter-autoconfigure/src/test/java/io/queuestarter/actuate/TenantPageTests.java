@@ -57,7 +57,8 @@ class TenantPageTests extends BrowserVisits {
 				PlaywrightAssertions.assertThat(largest).containsText("40");
 				PlaywrightAssertions.assertThat(page.getByText("waits for the limit of its tenant").first())
 					.isVisible();
-				largest.scrollIntoViewIfNeeded();
+				// Unlike scrollIntoViewIfNeeded, this survives a refresh of the row.
+				largest.hover();
 				look(page, "tenants");
 			});
 			assertThat(Http.actuator(second).get("queues/charges/tenants").at("/tenants/0/name")).isEqualTo("***");
