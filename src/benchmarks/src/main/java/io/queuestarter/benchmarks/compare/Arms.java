@@ -41,6 +41,10 @@ final class Arms {
 
 	static final String ENGINE = "engine";
 
+	/** The other products, without an order. */
+	static final List<String> PEERS = List.of(LISTENER, LISTENER_JSON, PARALLEL, PARALLEL_DEFAULTS, PARALLEL_PLATFORM,
+			REACTOR, SHARE);
+
 	private Arms() {
 	}
 

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntUnaryOperator;
+import java.util.function.Predicate;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
@@ -97,6 +98,10 @@ final class Cluster implements AutoCloseable {
 
 	void delete(String topic) {
 		get(this.admin.deleteTopics(List.of(topic)).all());
+	}
+
+	void deleteAll(Predicate<String> topics) {
+		get(this.admin.deleteTopics(get(this.admin.listTopics().names()).stream().filter(topics).toList()).all());
 	}
 
 	/** Share groups read what is there, as the consumer groups do. */

@@ -2,28 +2,18 @@ package io.queuestarter.benchmarks.compare;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-
-import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the queue with other ways to consume a topic. All arms run in this process, in
- * turn and beginning with another each round, against one broker in a process of its own.
- * The medians of the rounds after the warm-up count.
+ * turn, against one broker in a process of its own.
  */
 public final class Comparison {
 
 	private static final List<String> SHORT = List.of("A", "A-source", "B", "D", "F", "G", "M");
-
-	/**
-	 * Those that tell how fast the queue is beside others run more often, after a
-	 * warm-up.
-	 */
-	private static final Set<String> OFTEN = Set.of("A", "B", "C", "E", "M");
 
 	private static final Set<String> VALUES = Set.of("arms", "rounds", "warmups", "factor", "out");
 
@@ -32,8 +22,6 @@ public final class Comparison {
 	private final Cluster cluster;
 
 	private final Map<String, Arm> arms;
-
-	private int topics;
 
 	private Comparison(Options options, Cluster cluster) {
 		this.options = options;
@@ -109,14 +97,15 @@ public final class Comparison {
 	}
 
 	private Result run(Scenario scenario) {
-		boolean isOften = OFTEN.contains(scenario.name());
-		// The first scenario also waits for the compiler.
-		int usualWarmups = (isOften ? 1 : 0) + ((this.topics == 0) ? 1 : 0);
-		// No other scenario warms up Jackson and Micrometer.
-		usualWarmups += scenario.arms().contains(Arms.QUEUE_JSON) ? 1 : 0;
-		int warmups = this.options.get("warmups", this.options.has("short") ? 0 : usualWarmups);
-		int usualRounds = isOften ? 3 : 2;
-		int rounds = this.options.get("rounds", this.options.has("short") ? 1 : usualRounds);
+		boolean brief = this.options.has("short");
+		try (ScenarioRun run = new ScenarioRun(scenario, this.cluster, armsOf(scenario))) {
+			run.runAll(this.options.get("warmups", brief ? 0 : 8), this.options.get("rounds", brief ? 1 : 2));
+			run.runPair(this.options.get("rounds", brief ? 1 : 14));
+			return run.result();
+		}
+	}
+
+	private Map<String, Arm> armsOf(Scenario scenario) {
 		List<String> usual = new ArrayList<>(this.arms.keySet());
 		if (this.options.has("short")) {
 			usual.removeAll(List.of(Arms.PARALLEL_KEY, Arms.PARALLEL_PLATFORM));
@@ -125,45 +114,10 @@ public final class Comparison {
 		if (!this.arms.keySet().containsAll(chosen)) {
 			throw new IllegalArgumentException("Arms are " + this.arms.keySet() + ", not " + chosen);
 		}
-		List<String> turn = new ArrayList<>(scenario.arms());
-		turn.retainAll(chosen);
-		Result result = new Result(scenario, turn);
-		@Nullable String topic = null;
-		for (int round = 0; round < warmups + rounds; round++) {
-			for (String arm : turn) {
-				// What is paced goes into the same topic as the backlog.
-				if (topic == null || scenario.load().rate() > 0) {
-					topic = scenario.name() + "-" + this.topics++;
-					this.cluster.create(topic, scenario.load());
-				}
-				Measurement measurement = measure(scenario, arm, topic, topic + "-" + arm + "-" + round);
-				if (round >= warmups) {
-					result.add(arm, measurement);
-				}
-				System.err.printf("%s %s %s: %s%n", scenario.name(), (round < warmups) ? "warm-up" : "round", arm,
-						measurement);
-				if (scenario.load().rate() > 0) {
-					this.cluster.delete(topic);
-				}
-			}
-			Collections.rotate(turn, 1);
-		}
-		if (topic != null && scenario.load().rate() == 0) {
-			this.cluster.delete(topic);
-		}
-		return result;
-	}
-
-	/** An arm that cannot run has lost everything. */
-	private Measurement measure(Scenario scenario, String arm, String topic, String group) {
-		try {
-			return new Trial(scenario, Objects.requireNonNull(this.arms.get(arm)), this.cluster, topic, group).run();
-		}
-		catch (RuntimeException ex) {
-			ex.printStackTrace();
-			return new Measurement(0, Double.NaN, Double.NaN, Double.NaN, Double.NaN, Double.NaN, Double.NaN,
-					scenario.load().records(), 0, false);
-		}
+		Map<String, Arm> taking = new LinkedHashMap<>(this.arms);
+		taking.keySet().retainAll(chosen);
+		taking.keySet().retainAll(scenario.arms());
+		return taking;
 	}
 
 }

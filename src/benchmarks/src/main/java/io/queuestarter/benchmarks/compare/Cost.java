@@ -14,10 +14,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param nanos the time
  * @param cpuNanos processor time of all threads, also of the collector and the compiler
+ * @param compilerMillis time in which the compiler has worked
  * @param bytes bytes allocated by all threads; before Java 21 by those that live, so that
  * a difference is right as long as no thread ends in between
  */
-record Cost(long nanos, long cpuNanos, long bytes) {
+record Cost(long nanos, long cpuNanos, long compilerMillis, long bytes) {
 
 	private static final OperatingSystemMXBean SYSTEM = ManagementFactory
 		.getPlatformMXBean(OperatingSystemMXBean.class);
@@ -38,7 +39,8 @@ record Cost(long nanos, long cpuNanos, long bytes) {
 	}
 
 	static Cost now() {
-		return new Cost(System.nanoTime(), SYSTEM.getProcessCpuTime(), allocated());
+		return new Cost(System.nanoTime(), SYSTEM.getProcessCpuTime(),
+				ManagementFactory.getCompilationMXBean().getTotalCompilationTime(), allocated());
 	}
 
 	private static long allocated() {

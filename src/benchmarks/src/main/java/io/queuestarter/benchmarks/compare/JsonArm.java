@@ -42,7 +42,7 @@ final class JsonArm implements Arm {
 	@Override
 	public Running start(Scenario scenario, Records records, Probe probe) {
 		Application application = this.isQueue ? Application.startPlain(QueueApp.class, records, probe, Map.of())
-				: Application.startPlain(ListenerApp.class, records, probe, Map.of(
+				: Application.startPlain(ListenerApp.class, records, probe, Map.of("kafka-queue.enabled", false,
 						"spring.kafka.listener.observation-enabled", true, "spring.kafka.consumer.auto-offset-reset",
 						"earliest", "spring.kafka.consumer.value-deserializer", JacksonJsonDeserializer.class.getName(),
 						"spring.kafka.consumer.properties.spring.json.value.default.type", Order.class.getName()));

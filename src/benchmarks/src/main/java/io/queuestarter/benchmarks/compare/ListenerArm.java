@@ -12,7 +12,7 @@ final class ListenerArm implements Arm {
 
 	@Override
 	public Running start(Scenario scenario, Records records, Probe probe) {
-		return Application.start(App.class, records, probe, Map.of());
+		return Application.start(App.class, records, probe, Map.of("kafka-queue.enabled", false));
 	}
 
 	@EnableAutoConfiguration

@@ -61,6 +61,11 @@ record Load(boolean broker, int partitions, int backlog, boolean hot, int rate, 
 		return this.backlog + this.paced;
 	}
 
+	/** Paced records that are not measured, because the arm has only just started. */
+	int leadIn() {
+		return this.paced / 6;
+	}
+
 	/** Records that are waited for. */
 	int awaited() {
 		return records() - (this.keys.hot() ? this.backlog / 2 : 0);

@@ -179,10 +179,10 @@ final class Probe {
 		return this.attempts.get(number) > 0;
 	}
 
-	/** Delays of the paced records, shortest first. */
-	long[] delays() {
-		long[] sorted = new long[this.delays.length()];
-		Arrays.setAll(sorted, this.delays::get);
+	/** Delays of the paced records after the lead-in, shortest first. */
+	long[] delays(int leadIn) {
+		long[] sorted = new long[this.delays.length() - leadIn];
+		Arrays.setAll(sorted, (index) -> this.delays.get(leadIn + index));
 		Arrays.sort(sorted);
 		return sorted;
 	}

@@ -2,11 +2,13 @@ package io.queuestarter.benchmarks.compare;
 
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+
+import org.openjdk.jmh.util.ListStatistics;
 
 /**
  * What the arms did in a scenario: their measurements, one a round.
@@ -27,22 +29,32 @@ record Result(Scenario scenario, Map<String, List<Measurement>> rounds) {
 
 	/** Median of the rounds. */
 	double median(String arm, ToDoubleFunction<Measurement> figure) {
-		double[] sorted = this.rounds.getOrDefault(arm, List.of()).stream().mapToDouble(figure).sorted().toArray();
+		double[] sorted = this.rounds.getOrDefault(arm, List.of())
+			.stream()
+			.mapToDouble(figure)
+			.filter(Double::isFinite)
+			.sorted()
+			.toArray();
 		return (sorted.length > 0) ? (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2 : Double.NaN;
 	}
 
-	/** How far the rounds lie from the middle of them, as a part of the median. */
+	/** Standard deviation of the rounds, as a part of the median. */
 	double spread(String arm, ToDoubleFunction<Measurement> figure) {
-		DoubleSummaryStatistics all = this.rounds.getOrDefault(arm, List.of())
-			.stream()
-			.mapToDouble(figure)
-			.summaryStatistics();
-		return (all.getMax() - all.getMin()) / 2 / median(arm, figure);
+		double[] all = this.rounds.getOrDefault(arm, List.of()).stream().mapToDouble(figure).toArray();
+		return new ListStatistics(all).getStandardDeviation() / median(arm, figure);
+	}
+
+	/** Compares two arms in the rounds that both have run. */
+	Ratio ratio(String arm, String other, ToDoubleFunction<Measurement> figure) {
+		List<Measurement> own = this.rounds.getOrDefault(arm, List.of());
+		List<Measurement> others = this.rounds.getOrDefault(other, List.of());
+		return Ratio.of(IntStream.range(0, Math.min(own.size(), others.size()))
+			.mapToDouble((round) -> figure.applyAsDouble(own.get(round)) / figure.applyAsDouble(others.get(round))));
 	}
 
 	/** The arm's rate as a part of another arm's. */
 	double ratio(String arm, String other) {
-		return median(arm, Measurement::rate) / median(other, Measurement::rate);
+		return ratio(arm, other, Measurement::rate).mean();
 	}
 
 	/**
@@ -50,13 +62,12 @@ record Result(Scenario scenario, Map<String, List<Measurement>> rounds) {
 	 * best settings.
 	 */
 	double ratioToParallel(String arm) {
-		return median(arm, Measurement::rate)
-				/ Arms.parallelLike(arm).stream().mapToDouble(this::rate).max().orElseThrow();
-	}
-
-	private double rate(String arm) {
-		return this.rounds.getOrDefault(arm, List.of()).isEmpty() ? Double.NEGATIVE_INFINITY
-				: median(arm, Measurement::rate);
+		return Arms.parallelLike(arm)
+			.stream()
+			.mapToDouble((other) -> ratio(arm, other))
+			.filter(Double::isFinite)
+			.min()
+			.orElse(Double.NaN);
 	}
 
 	long lost(String arm) {

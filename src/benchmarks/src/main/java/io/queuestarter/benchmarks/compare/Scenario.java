@@ -28,6 +28,19 @@ record Scenario(String name, String title, Load load, Handlers handlers, int inF
 		return new Scenario(this.name, this.title, this.load, this.handlers, this.inFlight, false, this.arms);
 	}
 
+	/**
+	 * At a slow pace, the compiler would need many minutes to reach the code that runs
+	 * once for each poll. So a warm-up sends faster.
+	 */
+	Scenario forWarmUp() {
+		if (this.load.rate() == 0 || this.load.hot()) {
+			return this;
+		}
+		return new Scenario(this.name, this.title,
+				this.load.paced(15 * this.load.rate(), this.load.paced() / this.load.rate()), this.handlers,
+				this.inFlight, false, this.arms);
+	}
+
 	Scenario times(double factor) {
 		return new Scenario(this.name, this.title, this.load.times(factor), this.handlers, this.inFlight, this.idle,
 				this.arms);

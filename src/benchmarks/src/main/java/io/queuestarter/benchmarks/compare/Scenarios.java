@@ -46,7 +46,13 @@ final class Scenarios {
 	}
 
 	static List<Scenario> all() {
+		// A comes first, because it leaves the compiler a processor.
 		return List.of(
+				new Scenario("A", "handlers that do nothing, 1 partition", Load.backlog(1, 1_000_000), NO_WAIT, 100,
+						false, ALL),
+				new Scenario("I", "handlers that do nothing, 1,000 partitions", Load.backlog(1000, 1_000_000), NO_WAIT,
+						100, false,
+						arms(Arms.RAW, Arms.LISTENER, Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.QUEUE, Arms.ENGINE)),
 				new Scenario("B", "10 ms, 1,000 in flight, 1 partition", Load.backlog(1, 400_000), Handlers.waiting(10),
 						1000, false, PARALLEL),
 				new Scenario("D", "10 ms, 1 in 1,000 takes 2 s, 200 in flight, 1 partition", Load.backlog(1, 400_000),
@@ -63,8 +69,6 @@ final class Scenarios {
 				new Scenario("M", "1 KB of JSON into a record class, with observations and Prometheus, 4 partitions",
 						Load.backlog(4, 1_000_000).ofBytes(Load.JSON), NO_WAIT, 250, false,
 						arms(Arms.LISTENER_JSON, Arms.QUEUE_JSON)),
-				new Scenario("A", "handlers that do nothing, 1 partition", Load.backlog(1, 1_000_000), NO_WAIT, 100,
-						false, ALL),
 				new Scenario("A-source", "handlers that do nothing, 1 partition, records without a broker",
 						Load.backlog(1, 2_000_000).withoutBroker(), NO_WAIT, 100, false,
 						arms(Arms.RAW, Arms.LISTENER, Arms.PARALLEL, Arms.PARALLEL_KEY, Arms.QUEUE, Arms.ENGINE)),
@@ -72,13 +76,10 @@ final class Scenarios {
 						Handlers.waiting(10), 200, false, SINGLE),
 				new Scenario("F", "10 ms, 1 in 10 fails in each of 3 attempts, 200 in flight, 1 partition",
 						Load.backlog(1, 150_000), Handlers.waiting(10).failing(10), 200, false, SINGLE),
-				new Scenario("G", "100 records a second, 1 partition", Load.backlog(1, 5000).paced(100, 10), NO_WAIT,
+				new Scenario("G", "100 records a second, 1 partition", Load.backlog(1, 5000).paced(100, 12), NO_WAIT,
 						100, true,
 						arms(Arms.RAW, Arms.LISTENER, Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.SHARE, Arms.QUEUE,
 								Arms.ENGINE)),
-				new Scenario("I", "handlers that do nothing, 1,000 partitions", Load.backlog(1000, 1_000_000), NO_WAIT,
-						100, false,
-						arms(Arms.RAW, Arms.LISTENER, Arms.PARALLEL, Arms.PARALLEL_DEFAULTS, Arms.QUEUE, Arms.ENGINE)),
 				new Scenario("H-cold", "5 ms, 100 records a second in 3 partitions, 100 in flight",
 						Load.backlog(4, 100).onHotPartition().paced(100, 8), Handlers.waiting(5), 100, false, LATENCY),
 				new Scenario("H", "5 ms, 100 records a second in 3 partitions, a backlog in a fourth, 100 in flight",

@@ -41,6 +41,7 @@ final class Table {
 					idle(100 * result.median(arm, Measurement::idleCores)), result.duplicates(arm),
 					(result.isComplete(arm) || result.lost(arm) > 0) ? Long.toString(result.lost(arm)) : "no end"));
 		}
+		PeerPair.of(result).ifPresent((pair) -> text.append(String.format("%n%s%n", pair.sentence())));
 		return text.append(System.lineSeparator()).toString();
 	}
 
@@ -51,9 +52,7 @@ final class Table {
 
 	private static String title(Result result) {
 		Load load = result.scenario().load();
-		int rounds = result.rounds().values().stream().mapToInt(List::size).max().orElse(0);
-		return String.format(Locale.ROOT, "%s; %,d records, %d %s", result.scenario().title(), load.records(), rounds,
-				(rounds == 1) ? "round" : "rounds");
+		return String.format(Locale.ROOT, "%s; %,d records", result.scenario().title(), load.records());
 	}
 
 	private static String number(String format, double value) {

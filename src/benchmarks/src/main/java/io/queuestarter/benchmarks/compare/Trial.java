@@ -69,29 +69,33 @@ final class Trial {
 	private Measurement paced(Arm.Running running) {
 		Load load = this.scenario.load();
 		// Those of a hot partition stay while others are paced.
-		IntUnaryOperator keys = load.keys().byNumber();
 		long first = load.hot() ? 1 : load.backlog();
 		await(() -> this.probe.ended() >= first, this.limitNanos);
-		long before = this.probe.ended();
-		Cost start;
 		try (KafkaProducer<byte[], byte[]> producer = this.cluster.producer()) {
-			// What it does first takes longer than what is measured.
-			producer.partitionsFor(this.records.topic());
-			start = Cost.now();
-			for (int i = 0; i < load.paced(); i++) {
-				long intended = start.nanos() + (i + 1) * TimeUnit.SECONDS.toNanos(1) / load.rate();
-				for (long left = 1; left > 0; left = intended - System.nanoTime()) {
-					LockSupport.parkNanos(left);
-				}
-				int number = load.backlog() + i;
-				producer.send(new ProducerRecord<>(this.records.topic(), load.partitionOf(number),
-						Cluster.key(keys.applyAsInt(number)), Probe.value(number, intended, load.valueBytes())));
-			}
+			send(producer, 0, load.leadIn());
+			long before = this.probe.ended();
+			Cost start = Cost.now();
+			send(producer, load.leadIn(), load.paced());
+			Cost end = Cost.now();
+			long ended = this.probe.ended() - before;
+			await(() -> this.probe.pacedEnded() >= load.paced(), this.limitNanos);
+			return measurement(running, start, end, ended, ended);
 		}
-		Cost end = Cost.now();
-		long ended = this.probe.ended() - before;
-		await(() -> this.probe.pacedEnded() >= load.paced(), this.limitNanos);
-		return measurement(running, start, end, ended, ended);
+	}
+
+	private void send(KafkaProducer<byte[], byte[]> producer, int from, int to) {
+		Load load = this.scenario.load();
+		IntUnaryOperator keys = load.keys().byNumber();
+		long began = System.nanoTime();
+		for (int i = from; i < to; i++) {
+			long intended = began + (i - from + 1) * TimeUnit.SECONDS.toNanos(1) / load.rate();
+			for (long left = intended - System.nanoTime(); left > 0; left = intended - System.nanoTime()) {
+				LockSupport.parkNanos(left);
+			}
+			int number = load.backlog() + i;
+			producer.send(new ProducerRecord<>(this.records.topic(), load.partitionOf(number),
+					Cluster.key(keys.applyAsInt(number)), Probe.value(number, intended, load.valueBytes())));
+		}
 	}
 
 	private Measurement measurement(Arm.Running running, Cost before, Cost after, long sound, long ended) {
@@ -101,11 +105,13 @@ final class Trial {
 		boolean committed = !load.isAllAwaited() || (lost == 0 && await(running::isCommitted, COMMIT_LIMIT_NANOS));
 		double idle = (this.scenario.idle() && committed) ? idle() : Double.NaN;
 		double records = Math.max(1, ended);
-		long[] delays = this.probe.delays();
+		long[] delays = this.probe.delays(load.leadIn());
 		return new Measurement(sound * 1e9 / Math.max(1, after.nanos() - before.nanos()),
-				(after.cpuNanos() - before.cpuNanos()) / 1e3 / records, (after.bytes() - before.bytes()) / records,
-				quantile(delays, 0.5), quantile(delays, 0.99), quantile(delays, 1), idle, lost, this.probe.duplicates(),
-				committed);
+				(after.cpuNanos() - before.cpuNanos()) / 1e3 / records,
+				(after.compilerMillis() - before.compilerMillis()) * 1e6
+						/ Math.max(1, after.cpuNanos() - before.cpuNanos()),
+				(after.bytes() - before.bytes()) / records, quantile(delays, 0.5), quantile(delays, 0.99),
+				quantile(delays, 1), idle, lost, this.probe.duplicates(), committed);
 	}
 
 	private static double idle() {
