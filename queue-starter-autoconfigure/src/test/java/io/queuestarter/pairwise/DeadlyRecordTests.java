@@ -73,6 +73,21 @@ class DeadlyRecordTests {
 	}
 
 	@Test
+	@Tag("slow")
+	void itIsFoundAmongSoManyPartitionsThatLooksArePostponed() {
+		World world = start(new Setup().on(1, 200));
+		world.step = 2;
+		List<Trip> trips = world.send(2_000, (trip, number) -> {
+			trip.isDeadly = number == 700;
+			trip.millis = 20;
+		});
+
+		world.finish(10 * MINUTE);
+
+		requireFound(world, trips, WITH_WIDENING);
+	}
+
+	@Test
 	void itIsFoundBehindARecordThatHangs() {
 		World world = start(new Setup());
 		List<Trip> trips = world.send(50, (trip, number) -> {

@@ -43,6 +43,12 @@ public final class ConsumerGate implements InvocationHandler {
 	private Set<String> orphans = Set.of();
 
 	/**
+	 * Null during a rebalance. The container asks twice after each poll, and Kafka would
+	 * copy all partitions each time.
+	 */
+	private @Nullable Set<TopicPartition> assignment;
+
+	/**
 	 * Creates a gate.
 	 * @param consumer the Kafka consumer
 	 * @param queue the queue's side of the consumer
@@ -86,6 +92,9 @@ public final class ConsumerGate implements InvocationHandler {
 				this.queue.pauses().resume(partitionsIn(first));
 				return null;
 			}
+			case "assignment" -> {
+				return (this.assignment != null) ? this.assignment : this.consumer.assignment();
+			}
 			case "paused" -> {
 				return this.queue.pauses().byContainer();
 			}
@@ -97,9 +106,9 @@ public final class ConsumerGate implements InvocationHandler {
 				this.subscription = args;
 				this.orphans = this.queue.queue().sideTopics().orphans();
 			}
-			case "unsubscribe" -> this.queue.leave();
+			case "unsubscribe" -> leave();
 			case "close" -> {
-				this.queue.leave();
+				leave();
 				return close(method, args);
 			}
 			default -> {
@@ -134,6 +143,11 @@ public final class ConsumerGate implements InvocationHandler {
 			}
 			return ConsumerRecords.empty();
 		}
+	}
+
+	private void leave() {
+		this.queue.leave();
+		this.assignment = null;
 	}
 
 	private @Nullable Object close(Method method, @Nullable Object @Nullable [] args) throws Throwable {
@@ -197,18 +211,21 @@ public final class ConsumerGate implements InvocationHandler {
 
 		@Override
 		public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+			ConsumerGate.this.assignment = ConsumerGate.this.consumer.assignment();
 			ConsumerGate.this.queue.assigned(partitions);
 			this.container.onPartitionsAssigned(partitions);
 		}
 
 		@Override
 		public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+			ConsumerGate.this.assignment = null;
 			ConsumerGate.this.queue.rebalances().revoked(partitions);
 			this.container.onPartitionsRevoked(partitions);
 		}
 
 		@Override
 		public void onPartitionsLost(Collection<TopicPartition> partitions) {
+			ConsumerGate.this.assignment = null;
 			ConsumerGate.this.queue.rebalances().lost(partitions);
 			this.container.onPartitionsLost(partitions);
 		}

@@ -122,7 +122,7 @@ public final class QueueConsumer {
 	 */
 	public QueueConsumer(ConsumerHost queue, Consumer<byte[], byte[]> member, Readers readers, TimeSource time,
 			ConsumerSignal signal, Intake intake, PartitionUnblocker unblocker, boolean latest) {
-		JoinedConsumer joined = new JoinedConsumer(member, readers);
+		JoinedConsumer joined = new JoinedConsumer(member, readers, time);
 		Consumer<byte[], byte[]> consumer = joined.proxy();
 		this.session = new SessionWatch(member);
 		this.side = new SidePartitions(queue, joined);

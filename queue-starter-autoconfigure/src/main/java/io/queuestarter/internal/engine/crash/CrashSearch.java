@@ -2,6 +2,7 @@ package io.queuestarter.internal.engine.crash;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,10 +33,18 @@ public final class CrashSearch {
 	/** At least five real ones: the first is only assumed. */
 	private static final int MOST_CRASHES = 6;
 
+	/** A look visits all watches, so looks are a millisecond apart for every so many. */
+	private static final int WATCHES_PER_MILLI = 50;
+
 	/** Null if the consumer belongs to no queue, or the search is off. */
 	private final @Nullable CrashHost host;
 
 	private final Map<PartitionRanges, Watch> watches = new LinkedHashMap<>();
+
+	private long lookedNanos;
+
+	/** Whether the last look came too early, so that each phase has stayed as it was. */
+	private boolean isPostponed;
 
 	/**
 	 * Creates a search.
@@ -52,6 +61,7 @@ public final class CrashSearch {
 	 */
 	public void begin(SearchedPartition partition, long nowNanos) {
 		if (this.host != null) {
+			this.lookedNanos = nowNanos;
 			CrashSearchPhase phase = phase(this.host, partition, partition.suspects().mark().next(), nowNanos);
 			this.watches.put(partition.ranges(), new Watch(partition, phase, this.host.ends().getAsInt()));
 		}
@@ -85,6 +95,15 @@ public final class CrashSearch {
 	 * @param nowNanos current time
 	 */
 	public void look(long nowNanos) {
+		this.isPostponed = nowNanos - this.lookedNanos < TimeUnit.MILLISECONDS
+			.toNanos(this.watches.size() / WATCHES_PER_MILLI) && !this.watches.isEmpty();
+		if (!this.isPostponed) {
+			this.lookedNanos = nowNanos;
+			advance(nowNanos);
+		}
+	}
+
+	private void advance(long nowNanos) {
 		CrashHost queue = this.host;
 		// A record that was out of memory has ended, but it has not passed.
 		if (queue == null || this.watches.isEmpty() || queue.isOutOfMemory().getAsBoolean()) {
@@ -153,6 +172,9 @@ public final class CrashSearch {
 	 * @return {@link Long#MAX_VALUE} if the usual interval will do
 	 */
 	public long commitNanos(long nowNanos) {
+		if (this.isPostponed) {
+			return Long.MAX_VALUE;
+		}
 		long least = Long.MAX_VALUE;
 		for (Watch watch : this.watches.values()) {
 			least = Math.min(least, watch.phase.commitNanos(nowNanos));
@@ -165,7 +187,8 @@ public final class CrashSearch {
 	 * @return {@code true} if the next poll must be short
 	 */
 	public boolean isWaitedFor() {
-		return !this.watches.isEmpty() && this.watches.values().stream().anyMatch((watch) -> watch.phase.isWaitedFor());
+		return !this.watches.isEmpty()
+				&& (this.isPostponed || this.watches.values().stream().anyMatch((watch) -> watch.phase.isWaitedFor()));
 	}
 
 	private static final class Watch {

@@ -68,6 +68,7 @@ public final class Refetcher {
 		this.capacity = (readers != Readers.NONE) ? Math.max(10_000, bufferBytes / RECORD_BYTES * BUFFERS) : 0;
 		this.room = new MemoryAllowance(Math.min(partitionBytes, bufferBytes / 2) / 4, RECORDS);
 		this.lost = lost;
+		this.tidiedNanos = time.nanoTime();
 	}
 
 	/**
@@ -123,7 +124,12 @@ public final class Refetcher {
 	 * @param nowNanos current time
 	 */
 	public void look(Iterable<PartitionRange> ranges, long nowNanos) {
-		ranges.forEach(this::noteWanted);
+		boolean isTidyDue = nowNanos - this.tidiedNanos >= TIDY_NANOS;
+		this.tidiedNanos = isTidyDue ? nowNanos : this.tidiedNanos;
+		// Without a line, a record is wanted only if it was restored at the same moment.
+		if (isTidyDue || !this.lines.isEmpty()) {
+			ranges.forEach(this::noteWanted);
+		}
 		if (this.lines.isEmpty()) {
 			return;
 		}
@@ -133,8 +139,7 @@ public final class Refetcher {
 		if (line != null) {
 			report(this.reader.fetch(line, share), line);
 		}
-		if (nowNanos - this.tidiedNanos >= TIDY_NANOS) {
-			this.tidiedNanos = nowNanos;
+		if (isTidyDue) {
 			this.lines.values().forEach(RefetchQueue::tidy);
 			this.lines.values().removeIf(RefetchQueue::isEmpty);
 		}

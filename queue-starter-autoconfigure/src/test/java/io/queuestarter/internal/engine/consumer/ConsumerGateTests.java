@@ -126,6 +126,21 @@ class ConsumerGateTests {
 	}
 
 	@Test
+	void containerSeesEachChangeOfTheAssignment() {
+		assign(P0, P1);
+		assertThat(this.consumer.assignment()).containsOnly(P0, P1);
+
+		this.kafka.rebalance(List.of(P1));
+		assertThat(this.consumer.assignment()).containsOnly(P1);
+
+		this.kafka.rebalance(List.of(P0));
+		assertThat(this.consumer.assignment()).containsOnly(P0);
+
+		this.consumer.unsubscribe();
+		assertThat(this.consumer.assignment()).isEmpty();
+	}
+
+	@Test
 	void recordsOfPartitionsThatCameBackAreHandedOver() {
 		assign(P0);
 		this.kafka.rebalance(List.of());

@@ -42,7 +42,7 @@ public final class FetchPauses {
 	}
 
 	public Set<TopicPartition> byContainer() {
-		return Set.copyOf(this.byContainer);
+		return this.byContainer.isEmpty() ? Set.of() : Set.copyOf(this.byContainer);
 	}
 
 	/**
@@ -70,15 +70,17 @@ public final class FetchPauses {
 	 */
 	public void apply(Set<TopicPartition> byQueue) {
 		Set<TopicPartition> paused = this.consumer.paused();
-		Set<TopicPartition> wanted = new HashSet<>(byQueue);
-		wanted.addAll(this.byContainer);
-		if (wanted.isEmpty() && paused.isEmpty()) {
+		if (byQueue.isEmpty() && this.byContainer.isEmpty() && paused.isEmpty()) {
 			return;
 		}
-		wanted.retainAll(this.consumer.assignment());
+		Set<TopicPartition> wanted = new HashSet<>(byQueue);
+		wanted.addAll(this.byContainer);
 		Set<TopicPartition> resume = new HashSet<>(paused);
 		resume.removeAll(wanted);
 		wanted.removeAll(paused);
+		if (!wanted.isEmpty()) {
+			wanted.retainAll(this.consumer.assignment());
+		}
 		try {
 			this.consumer.pause(wanted);
 			this.consumer.resume(resume);

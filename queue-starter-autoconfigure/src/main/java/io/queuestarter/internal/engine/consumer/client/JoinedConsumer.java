@@ -18,6 +18,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.waiting.Readers;
 
 /**
@@ -38,6 +39,8 @@ public final class JoinedConsumer implements InvocationHandler {
 
 	private final Readers readers;
 
+	private final TimeSource time;
+
 	private @Nullable Consumer<byte[], byte[]> reader;
 
 	private Set<TopicPartition> read = Set.of();
@@ -45,10 +48,21 @@ public final class JoinedConsumer implements InvocationHandler {
 	/** Whether the reader's last poll returned records. */
 	private boolean isReading;
 
+	/** Time of the reader's last poll. */
+	private long polledNanos;
+
+	/**
+	 * Whether it had nothing to fetch after that poll, and was not moved or resumed
+	 * since.
+	 */
+	private boolean isIdle;
+
 	/** Failure of the reader that would have dropped the member's records. */
 	private @Nullable RuntimeException deferred;
 
-	public JoinedConsumer(Consumer<byte[], byte[]> member, Readers readers) {
+	public JoinedConsumer(Consumer<byte[], byte[]> member, Readers readers, TimeSource time) {
+		this.time = time;
+		this.polledNanos = time.nanoTime();
 		this.member = member;
 		this.readers = readers;
 	}
@@ -76,6 +90,7 @@ public final class JoinedConsumer implements InvocationHandler {
 			this.reader.assign(partitions);
 		}
 		this.read = Set.copyOf(partitions);
+		this.isIdle = false;
 	}
 
 	/** The consumer that fetches a partition. */
@@ -89,6 +104,7 @@ public final class JoinedConsumer implements InvocationHandler {
 		if (method.getName().equals("wakeup") || this.reader == null) {
 			return pass(this.member, method, args);
 		}
+		this.isIdle &= !method.getName().equals("seek");
 		return switch (method.getName()) {
 			case "poll" -> poll((Duration) Objects.requireNonNull(first));
 			case "assignment" -> union(this.member.assignment(), this.read);
@@ -106,12 +122,15 @@ public final class JoinedConsumer implements InvocationHandler {
 			this.deferred = null;
 			throw failure;
 		}
-		Duration limit = this.isReading ? Duration.ZERO : isBehind() ? BUSY_POLL : IDLE_POLL;
+		this.isIdle = this.isIdle || !(this.isReading || isBehind());
+		Duration limit = this.isReading ? Duration.ZERO : this.isIdle ? untilIdlePoll() : BUSY_POLL;
 		ConsumerRecords<byte[], byte[]> records = this.member.poll((timeout.compareTo(limit) < 0) ? timeout : limit);
 		this.isReading = false;
-		if (this.reader == null) {
+		if (this.reader == null || (this.isIdle && !records.isEmpty() && !untilIdlePoll().isZero())) {
 			return records;
 		}
+		this.polledNanos = this.time.nanoTime();
+		this.isIdle = false;
 		try {
 			ConsumerRecords<byte[], byte[]> moved = this.reader.poll(Duration.ZERO);
 			this.isReading = !moved.isEmpty();
@@ -121,6 +140,11 @@ public final class JoinedConsumer implements InvocationHandler {
 			this.deferred = ex;
 			return records;
 		}
+	}
+
+	/** An idle reader is not polled for each record of the member. */
+	private Duration untilIdlePoll() {
+		return Duration.ofNanos(Math.max(0, IDLE_POLL.toNanos() - (this.time.nanoTime() - this.polledNanos)));
 	}
 
 	private boolean isBehind() {
@@ -140,6 +164,7 @@ public final class JoinedConsumer implements InvocationHandler {
 				.toList();
 			@Nullable Object[] part = args.clone();
 			part[0] = own;
+			this.isIdle &= consumer != current || own.isEmpty();
 			if (!own.isEmpty() && pass(consumer, method, part) instanceof Map<?, ?> answer) {
 				answers.putAll(answer);
 			}

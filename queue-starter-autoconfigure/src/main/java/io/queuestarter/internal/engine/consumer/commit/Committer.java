@@ -17,6 +17,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.consumer.intake.RangeReader;
 import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 
 /**
@@ -69,6 +70,12 @@ public final class Committer {
 	}
 
 	public boolean hasUncommitted() {
+		// Usually one of the few busy partitions answers for all.
+		for (RangeReader reading : this.intake.feed().busy()) {
+			if (reading.ledger().tracked() > 0) {
+				return true;
+			}
+		}
 		for (OwnedPartition partition : this.intake.partitions()) {
 			if (partition.ranges().isSplit() || partition.reading().ledger().tracked() > 0
 					|| partition.ranges().watermark() > partition.committedOffset() || partition.hasOldMark()) {

@@ -333,7 +333,12 @@ public final class FetchFlowControl {
 		if (this.readings.isEmpty() || isClosed()) {
 			return !this.readings.isEmpty() && readings().stream().allMatch(this::isPaused);
 		}
-		return this.busy.size() == this.readings.size() && this.busy.stream().noneMatch(RangeReader::wantsRecords);
+		for (RangeReader partition : this.busy) {
+			if (partition.wantsRecords()) {
+				return false;
+			}
+		}
+		return this.busy.size() == this.readings.size();
 	}
 
 }

@@ -69,6 +69,9 @@ public final class SidePartitions {
 
 	/** The schedule partitions keep the time for all sources, so they pause last. */
 	List<TopicPartition> pausedWith(Set<TopicPartition> paused) {
+		if (paused.isEmpty()) {
+			return List.of();
+		}
 		List<TopicPartition> all = with(paused);
 		if (!paused.containsAll(this.sources)) {
 			all.removeIf((partition) -> this.queue.sideTopics().keepsTime(partition.topic()));

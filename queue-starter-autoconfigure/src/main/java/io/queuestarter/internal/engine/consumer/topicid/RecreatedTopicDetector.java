@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
@@ -107,7 +108,7 @@ public final class RecreatedTopicDetector {
 			this.lookedNanos = now;
 		}
 		long since = now - this.lookedNanos;
-		if (!this.doubted && since < MISSING_LOOK_NANOS) {
+		if (!this.doubted && since < (this.topics.isAnyMissing() ? MISSING_LOOK_NANOS : LOOK_NANOS)) {
 			return;
 		}
 		Set<String> names = topicsOf(partitions);

@@ -218,6 +218,15 @@ public final class TopicIdTracker {
 		return topic != null && (topic.life > 0 || partition.partition() >= topic.partitions);
 	}
 
+	boolean isAnyMissing() {
+		for (Topic topic : this.topics.values()) {
+			if (topic.missing) {
+				return true;
+			}
+		}
+		return false;
+	}
+
 	/**
 	 * State of the topics with one name.
 	 */
