@@ -5,19 +5,24 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.ToDoubleFunction;
 import java.util.regex.Pattern;
 
 import org.knowm.xchart.CategoryChart;
 import org.knowm.xchart.CategoryChartBuilder;
+import org.knowm.xchart.CategorySeries.CategorySeriesRenderStyle;
 import org.knowm.xchart.VectorGraphicsEncoder;
 import org.knowm.xchart.VectorGraphicsEncoder.VectorGraphicsFormat;
 import org.knowm.xchart.XYChart;
 import org.knowm.xchart.XYChartBuilder;
 import org.knowm.xchart.internal.chartpart.Chart;
+import org.knowm.xchart.style.markers.SeriesMarkers;
 
 /**
  * Charts of what was measured.
@@ -51,29 +56,36 @@ final class Charts {
 		write(chart, file);
 	}
 
-	/** Rates of the scenarios without a pace, as multiples of the Parallel Consumer's. */
+	/**
+	 * The queue's rate in the scenarios without a pace, as a multiple of its fastest
+	 * peer's.
+	 */
 	static void overview(List<Result> results, Path file) throws IOException {
-		List<Result> compared = results.stream()
-			.filter((result) -> result.scenario().load().rate() == 0 && result.isComplete(Arms.PARALLEL))
+		List<PeerPair> pairs = results.stream()
+			.map(Result::pair)
+			.filter(Objects::nonNull)
+			.filter((pair) -> pair.isOfRates() && Double.isFinite(pair.ratio().error()))
+			.sorted(Comparator.comparing((pair) -> pair.result().scenario().name()))
 			.toList();
-		if (compared.isEmpty()) {
+		if (pairs.isEmpty()) {
 			return;
 		}
 		CategoryChart chart = new CategoryChartBuilder().width(900)
 			.height(420)
-			.title("records/s, as multiples of the Parallel Consumer's at its best")
-			.yAxisTitle("times")
+			.title("Rate of the queue against its fastest peer")
+			.yAxisTitle("times, with 95 % confidence")
 			.build();
-		chart.getStyler().setXAxisLabelRotation(45);
-		chart.getStyler().setChartBackgroundColor(Color.WHITE);
-		chart.getStyler().setYAxisDecimalPattern("#,##0.0");
-		List<String> names = compared.stream().map((result) -> result.scenario().name()).toList();
-		for (String arm : List.of(Arms.THREADS, Arms.REACTOR, Arms.SHARE, Arms.QUEUE)) {
-			chart.addSeries(arm, names,
-					compared.stream()
-						.map((result) -> result.isComplete(arm) ? result.ratioToParallel(arm) : 0.0)
-						.toList());
-		}
+		chart.getStyler().setXAxisLabelRotation(45).setYAxisDecimalPattern("0.0").setYAxisMin(0.0);
+		chart.getStyler().setOverlapped(true).setChartBackgroundColor(Color.WHITE).setLegendVisible(false);
+		List<String> names = pairs.stream()
+			.map((pair) -> pair.result().scenario().name() + ": " + pair.peer())
+			.toList();
+		List<Ratio> ratios = pairs.stream().map(PeerPair::ratio).toList();
+		chart.addSeries("queue", names, ratios.stream().map(Ratio::mean).toList(),
+				ratios.stream().map((ratio) -> ratio.high() - ratio.mean()).toList());
+		chart.addSeries("peer", names, Collections.nCopies(names.size(), 1))
+			.setChartCategorySeriesRenderStyle(CategorySeriesRenderStyle.Line)
+			.setMarker(SeriesMarkers.NONE);
 		write(chart, file);
 	}
 

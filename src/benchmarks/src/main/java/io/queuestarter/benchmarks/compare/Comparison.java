@@ -43,6 +43,9 @@ public final class Comparison {
 		System.setProperty("logging.config", "classpath:logback.xml");
 		System.setProperty("java.awt.headless", "true");
 		Options options = new Options(args);
+		if (options.get("rounds", 1) < 1) {
+			throw new IllegalArgumentException("'rounds' must be at least 1, not " + options.get("rounds", 1));
+		}
 		if (options.has("draw")) {
 			report(options, Machine.here()).write();
 			return;
@@ -56,6 +59,7 @@ public final class Comparison {
 
 	private static Report report(Options options, Machine machine) {
 		String folder = options.get("out", options.has("short") ? "comparison-short" : "comparison");
+		System.out.println("The report is in " + Path.of(folder).toAbsolutePath());
 		return new Report(Path.of(folder), machine);
 	}
 
@@ -68,7 +72,7 @@ public final class Comparison {
 			Result result = run(scenario);
 			System.out.println(Table.of(result));
 			report.add(result);
-			complete &= result.rounds().keySet().stream().allMatch(result::isComplete);
+			complete &= !result.hasFailed();
 		}
 		return complete;
 	}
@@ -100,8 +104,7 @@ public final class Comparison {
 		boolean brief = this.options.has("short");
 		try (ScenarioRun run = new ScenarioRun(scenario, this.cluster, armsOf(scenario))) {
 			run.runAll(this.options.get("warmups", brief ? 0 : 8), this.options.get("rounds", brief ? 1 : 2));
-			run.runPair(this.options.get("rounds", brief ? 1 : 14));
-			return run.result();
+			return run.runPair(this.options.get("rounds", brief ? 1 : 14));
 		}
 	}
 
@@ -112,7 +115,8 @@ public final class Comparison {
 		}
 		Set<String> chosen = Set.of(this.options.get("arms", String.join(",", usual)).split(","));
 		if (!this.arms.keySet().containsAll(chosen)) {
-			throw new IllegalArgumentException("Arms are " + this.arms.keySet() + ", not " + chosen);
+			throw new IllegalArgumentException("Arms are " + this.arms.keySet() + ", not "
+					+ chosen.stream().filter((arm) -> !this.arms.containsKey(arm)).toList());
 		}
 		Map<String, Arm> taking = new LinkedHashMap<>(this.arms);
 		taking.keySet().retainAll(chosen);

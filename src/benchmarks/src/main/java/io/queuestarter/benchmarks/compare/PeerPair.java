@@ -9,19 +9,23 @@ import java.util.Optional;
  * The queue and the peer that it must match in a scenario. With a backlog, that is the
  * fastest one. At a fixed pace, it is the plain listener, and processor time counts.
  *
- * @param result the rounds
  * @param queue arm of the queue
  * @param peer arm of the peer
+ * @param result the rounds of only these two
  */
-record PeerPair(Result result, String queue, String peer) {
+record PeerPair(String queue, String peer, Result result) {
 
-	static Optional<PeerPair> of(Result result) {
-		String queue = result.isComplete(Arms.QUEUE) ? Arms.QUEUE : Arms.QUEUE_JSON;
-		List<String> peers = (result.scenario().load().rate() > 0) ? List.of(Arms.LISTENER) : Arms.PEERS;
+	/** Chooses by the rounds of all arms, which therefore do not count for the ratio. */
+	static Optional<PeerPair> choose(Result all) {
+		Load load = all.scenario().load();
+		boolean isKeyed = !load.keys().equals(Keys.EVEN);
+		String queue = isKeyed ? Arms.QUEUE_KEY : (load.valueBytes() == Load.JSON) ? Arms.QUEUE_JSON : Arms.QUEUE;
+		List<String> peers = isKeyed ? Arms.parallelLike(queue)
+				: (load.rate() > 0) ? List.of(Arms.LISTENER) : Arms.PEERS;
 		return peers.stream()
-			.filter((peer) -> result.isComplete(peer) && result.isComplete(queue))
-			.max(Comparator.comparingDouble((peer) -> result.ratio(peer, queue)))
-			.map((peer) -> new PeerPair(result, queue, peer));
+			.filter((peer) -> all.isComplete(peer) && all.isComplete(queue))
+			.max(Comparator.comparingDouble((peer) -> all.median(peer, Measurement::rate)))
+			.map((peer) -> new PeerPair(queue, peer, new Result(all.scenario(), List.of(queue, peer))));
 	}
 
 	boolean isOfRates() {
@@ -33,10 +37,20 @@ record PeerPair(Result result, String queue, String peer) {
 	}
 
 	String sentence() {
+		if (this.result.hasFailed()) {
+			return "`%s` did not finish a further round."
+				.formatted(this.result.isComplete(this.queue) ? this.peer : this.queue);
+		}
 		Ratio ratio = ratio();
 		return String.format(Locale.ROOT, "`%s` has **%.2f** times the %s of `%s`%s.", this.queue, ratio.mean(),
 				isOfRates() ? "rate" : "processor time", this.peer, Double.isNaN(ratio.error()) ? "" : String
-					.format(Locale.ROOT, " (%.2f to %.2f in %d rounds)", ratio.low(), ratio.high(), ratio.rounds()));
+					.format(Locale.ROOT, " (%.2f to %.2f in %d rounds)", ratio.low(), ratio.high(), ratio.rounds()))
+				+ coldness(this.queue) + coldness(this.peer);
+	}
+
+	private String coldness(String arm) {
+		return (this.result.median(arm, Measurement::compilerShare) < ScenarioRun.WARM) ? ""
+				: " The compiler still slowed `%s`.".formatted(arm);
 	}
 
 }

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
+import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.util.ListStatistics;
 
 /**
@@ -15,11 +16,12 @@ import org.openjdk.jmh.util.ListStatistics;
  *
  * @param scenario the scenario
  * @param rounds measurements by arm
+ * @param pair further rounds of the queue and its best peer, or {@code null}
  */
-record Result(Scenario scenario, Map<String, List<Measurement>> rounds) {
+record Result(Scenario scenario, Map<String, List<Measurement>> rounds, @Nullable PeerPair pair) {
 
 	Result(Scenario scenario, Collection<String> arms) {
-		this(scenario, new LinkedHashMap<>());
+		this(scenario, new LinkedHashMap<>(), null);
 		arms.forEach((arm) -> this.rounds.put(arm, new ArrayList<>()));
 	}
 
@@ -29,12 +31,7 @@ record Result(Scenario scenario, Map<String, List<Measurement>> rounds) {
 
 	/** Median of the rounds. */
 	double median(String arm, ToDoubleFunction<Measurement> figure) {
-		double[] sorted = this.rounds.getOrDefault(arm, List.of())
-			.stream()
-			.mapToDouble(figure)
-			.filter(Double::isFinite)
-			.sorted()
-			.toArray();
+		double[] sorted = this.rounds.getOrDefault(arm, List.of()).stream().mapToDouble(figure).sorted().toArray();
 		return (sorted.length > 0) ? (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2 : Double.NaN;
 	}
 
@@ -64,8 +61,8 @@ record Result(Scenario scenario, Map<String, List<Measurement>> rounds) {
 	double ratioToParallel(String arm) {
 		return Arms.parallelLike(arm)
 			.stream()
+			.filter(this::isComplete)
 			.mapToDouble((other) -> ratio(arm, other))
-			.filter(Double::isFinite)
 			.min()
 			.orElse(Double.NaN);
 	}
@@ -81,6 +78,11 @@ record Result(Scenario scenario, Map<String, List<Measurement>> rounds) {
 	boolean isComplete(String arm) {
 		List<Measurement> measurements = this.rounds.getOrDefault(arm, List.of());
 		return !measurements.isEmpty() && measurements.stream().allMatch(Measurement::isComplete);
+	}
+
+	boolean hasFailed() {
+		return !this.rounds.values().stream().flatMap(List::stream).allMatch(Measurement::isComplete)
+				|| (this.pair != null && this.pair.result().hasFailed());
 	}
 
 }

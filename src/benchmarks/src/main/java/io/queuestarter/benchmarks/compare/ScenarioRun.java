@@ -15,9 +15,12 @@ final class ScenarioRun implements AutoCloseable {
 	 * An arm is warm once the compiler works for less than this share of its processor
 	 * time.
 	 */
-	private static final double WARM = 0.1;
+	static final double WARM = 0.1;
 
-	/** Rounds end when the ratio is known to within this share. */
+	/** The spread of this many rounds of a pair decides how many follow. */
+	private static final int FIRST_ROUNDS = 4;
+
+	/** They aim to know the ratio to within this share. */
 	private static final double PRECISION = 0.05;
 
 	private final Scenario scenario;
@@ -40,24 +43,20 @@ final class ScenarioRun implements AutoCloseable {
 		}
 	}
 
-	Result result() {
-		return this.result;
-	}
-
 	/** Runs all arms. Each round reverses their order. */
 	void runAll(int mostWarmUps, int rounds) {
 		List<String> turn = new ArrayList<>(this.arms.keySet());
 		turn.forEach((arm) -> this.result.add(arm, firstWarm(arm, mostWarmUps)));
 		for (int round = 1; round < rounds; round++) {
 			Collections.reverse(turn);
-			turn.forEach((arm) -> this.result.add(arm, measure(this.scenario, arm)));
+			turn.forEach((arm) -> this.result.add(arm, measure(this.scenario, arm, "round")));
 		}
 	}
 
 	private Measurement firstWarm(String arm, int mostWarmUps) {
 		Scenario warmUp = this.scenario.forWarmUp();
 		for (int count = 0; count < mostWarmUps; count++) {
-			Measurement measurement = measure(warmUp, arm);
+			Measurement measurement = measure(warmUp, arm, "warm-up");
 			boolean isWarm = measurement.compilerShare() < WARM;
 			// To count the first quiet run of many would pick a lucky one.
 			if (!measurement.isComplete() || (isWarm && count == 0 && warmUp.equals(this.scenario))) {
@@ -67,25 +66,31 @@ final class ScenarioRun implements AutoCloseable {
 				break;
 			}
 		}
-		return measure(this.scenario, arm);
+		return measure(this.scenario, arm, "round");
 	}
 
-	/** Runs the queue and its best peer until their ratio is precise. */
-	void runPair(int mostRounds) {
-		PeerPair.of(this.result).ifPresent((pair) -> {
-			List<String> turn = new ArrayList<>(List.of(pair.queue(), pair.peer()));
-			while (pair.ratio().rounds() < mostRounds && !isPrecise(pair.ratio())) {
-				Collections.reverse(turn);
-				turn.forEach((arm) -> this.result.add(arm, measure(this.scenario.withoutIdle(), arm)));
+	/** Adds rounds of the queue and its best peer, one right after the other. */
+	Result runPair(int mostRounds) {
+		PeerPair pair = PeerPair.choose(this.result).orElse(null);
+		if (pair != null) {
+			runUpTo(pair, Math.min(FIRST_ROUNDS, mostRounds));
+			// To stop at the first narrow interval would make it look too narrow.
+			double needed = FIRST_ROUNDS * Math.pow(pair.ratio().error() / PRECISION, 2);
+			runUpTo(pair, (int) Math.min(Math.ceil(needed), mostRounds));
+		}
+		return new Result(this.scenario, this.result.rounds(), pair);
+	}
+
+	private void runUpTo(PeerPair pair, int rounds) {
+		for (long round = pair.ratio().rounds(); round < rounds && !pair.result().hasFailed(); round++) {
+			for (String arm : (round % 2 == 0) ? List.of(pair.queue(), pair.peer())
+					: List.of(pair.peer(), pair.queue())) {
+				pair.result().add(arm, measure(this.scenario.withoutIdle(), arm, "pair " + (round + 1)));
 			}
-		});
+		}
 	}
 
-	private static boolean isPrecise(Ratio ratio) {
-		return ratio.error() <= PRECISION;
-	}
-
-	private Measurement measure(Scenario variant, String arm) {
+	private Measurement measure(Scenario variant, String arm, String step) {
 		String group = variant.name() + "-" + arm + "-" + this.trials++;
 		// Paced records would stay in a shared topic.
 		String topic = isPaced() ? group : variant.name();
@@ -93,7 +98,9 @@ final class ScenarioRun implements AutoCloseable {
 			this.cluster.create(topic, variant.load());
 		}
 		Measurement measurement = trial(variant, arm, topic, group);
-		System.err.printf("%s: %s%n", group, measurement);
+		System.err.printf("%s %s, %s: %,.0f records/s, %.1f CPU microseconds each, compiler at %.0f %%%s%n",
+				variant.name(), step, arm, measurement.rate(), measurement.cpuMicros(),
+				100 * measurement.compilerShare(), measurement.isComplete() ? "" : "; did not finish");
 		if (isPaced() || variant.handlers().failEvery() > 0) {
 			// The next queue would read the retries and dead letters of this one.
 			this.cluster.deleteAll((name) -> !name.equals(variant.name()));

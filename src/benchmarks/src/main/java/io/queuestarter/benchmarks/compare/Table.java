@@ -41,7 +41,9 @@ final class Table {
 					idle(100 * result.median(arm, Measurement::idleCores)), result.duplicates(arm),
 					(result.isComplete(arm) || result.lost(arm) > 0) ? Long.toString(result.lost(arm)) : "no end"));
 		}
-		PeerPair.of(result).ifPresent((pair) -> text.append(String.format("%n%s%n", pair.sentence())));
+		if (result.pair() != null) {
+			text.append(String.format("%n%s%n", result.pair().sentence()));
+		}
 		return text.append(System.lineSeparator()).toString();
 	}
 
