@@ -1,6 +1,5 @@
 package io.queuestarter.benchmarks.compare;
 
-import java.util.List;
 import java.util.Locale;
 
 /**
