@@ -32,7 +32,7 @@ jobs:
           gpg-passphrase: GPG_PASSPHRASE
       - name: The tag is the version
         run: test "v$(mvn -q help:evaluate -Dexpression=project.version -DforceStdout)" = "$GITHUB_REF_NAME"
-      - name: Test and publish
+      - name: Test and stage
         run: mvn -B -ntp -Prelease -pl queue-starter,queue-starter-boot3,src/proxy -am deploy
         env:
           CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}

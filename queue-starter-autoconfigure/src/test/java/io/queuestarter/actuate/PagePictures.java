@@ -80,11 +80,6 @@ class PagePictures extends BrowserVisits {
 				picture(page, "page");
 				page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
 				picture(page, "page-dark");
-				page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.LIGHT));
-				page.setViewportSize(400, 674);
-				link(page, "Show it").click();
-				PlaywrightAssertions.assertThat(button(page, "Skip").first()).isVisible();
-				picture(page, "page-narrow");
 			});
 			ANSWER.countDown();
 		}

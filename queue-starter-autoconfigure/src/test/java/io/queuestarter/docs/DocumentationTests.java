@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +76,17 @@ class DocumentationTests {
 			}
 		}
 		assertThat(broken).isEmpty();
+	}
+
+	@Test
+	void indexListsEveryGuideAndDecision() throws IOException {
+		Path docs = Examples.ROOT.resolve("src/docs");
+		for (String folder : List.of("guide", "adr")) {
+			try (Stream<Path> pages = Files.list(docs.resolve(folder))) {
+				assertThat(docs.resolve("README.md")).content()
+					.contains(pages.map((page) -> "(" + folder + "/" + page.getFileName() + ")").toList());
+			}
+		}
 	}
 
 	private static boolean hasHeading(Path page, String anchor) throws IOException {

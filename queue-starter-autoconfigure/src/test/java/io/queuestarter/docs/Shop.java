@@ -32,8 +32,6 @@ public abstract class Shop {
 
 	protected Accounts accounts = mock();
 
-	protected Ratings ratings = mock();
-
 	@Autowired
 	protected JdbcClient db;
 
@@ -49,6 +47,8 @@ public abstract class Shop {
 	protected ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>("trips", 0, 0, null, null);
 
 	protected Trip trip = new Trip("visa", 2500);
+
+	protected List<Trip> trips = List.of(this.trip, new Trip("amex", 900));
 
 	/** A charge that is due. */
 	public record Trip(String card, int cents) {
@@ -82,15 +82,6 @@ public abstract class Shop {
 		Map<Integer, Exception> book(List<Trip> trips);
 
 		void markFailed(String trip, String reason);
-
-	}
-
-	/** What customers think of their trips. */
-	public interface Ratings {
-
-		boolean exist(Trip trip);
-
-		void askFor(Trip trip);
 
 	}
 

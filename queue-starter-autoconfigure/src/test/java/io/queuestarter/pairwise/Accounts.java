@@ -21,7 +21,7 @@ final class Accounts {
 
 	/**
 	 * Hanging records of an instance and lane that are sure to count as an outage:
-	 * failures.md, "A service hangs for some records".
+	 * failure-details.md, "A service hangs for some records".
 	 */
 	private static final int HANGING_UNTIL_OUTAGE = 14;
 
@@ -145,7 +145,7 @@ final class Accounts {
 		// failures.md, rule 3: an outage of an hour, while other records succeed.
 		boolean isGivenUp = trip.unreachable != Trip.NEVER && this.world.millis()
 				- trip.unreachable >= this.world.settings.properties().retry().giveUpAfter().toMillis();
-		// failures.md, "Records that kill the process": it looks like one in every way.
+		// failure-details.md, "Records that kill the process": it looks like one in every way.
 		boolean isBlamed = reason.equals("crash") && trip.interruptions >= CRASHES_IN_ONE_RECORD;
 		boolean isOneOfFew = reason.equals("timeout") && trip.hungIn != null && trip.hungBeside < HANGING_UNTIL_OUTAGE;
 		// troubleshooting.md, "Act on one record".

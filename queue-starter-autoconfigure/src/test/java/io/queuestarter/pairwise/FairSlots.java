@@ -54,7 +54,7 @@ final class FairSlots {
 
 	/**
 	 * A slow lane holds a tiny window or buffer with records that do not move:
-	 * sharing.md, "Limits".
+	 * limits.md, "Tenants and lanes".
 	 */
 	static Set<String> lanesThatHoldOthers(World world) {
 		boolean hasLimit = world.settings.properties().dispatch().tenantMaxInFlight() != null;

@@ -20,7 +20,7 @@ import io.queuestarter.internal.view.search.RecordStatus;
 final class OutcomeRules {
 
 	/**
-	 * Time in which an event reaches all instances: operations.md, "Was order 4711
+	 * Time in which an event reaches all instances: endpoints.md, "Was order 4711
 	 * charged?".
 	 */
 	private static final long REPORTED_MILLIS = 6_000;

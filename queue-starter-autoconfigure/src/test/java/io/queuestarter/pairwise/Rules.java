@@ -33,7 +33,7 @@ import io.queuestarter.setting.QueueProperties;
 final class Rules {
 
 	/**
-	 * Time to recover from a pause, an outage or a rebalance: failures.md, "Slow start".
+	 * Time to recover from a pause, an outage or a rebalance: failure-details.md, "Slow start".
 	 */
 	private static final long RECOVERY_MILLIS = 8_000;
 
@@ -43,7 +43,7 @@ final class Rules {
 	private static final long RATE_MILLIS = 4_000;
 
 	/**
-	 * Time until a crash search is wide: failures.md, "Records that kill the process".
+	 * Time until a crash search is wide: failure-details.md, "Records that kill the process".
 	 */
 	private static final long SEARCH_MILLIS = 30_000;
 
@@ -185,7 +185,7 @@ final class Rules {
 	/**
 	 * A retry delay that was only in memory ends with the instance's assignment. After a
 	 * crash, a moved record may have a second copy, which knows no delay of the first.
-	 * See failures.md, "What happens when". A deployment may shorten {@code delay}.
+	 * See failure-details.md, "What happens when". A deployment may shorten {@code delay}.
 	 */
 	private void requireDue(Trip trip) {
 		long now = this.world.millis();
@@ -234,7 +234,7 @@ final class Rules {
 	/**
 	 * A merged record runs between any two: ordering-and-batches.md, "When a record
 	 * fails". So does one that was moved before the queue had its order. A handler
-	 * outlives the session of its instance: failures.md, "What happens when".
+	 * outlives the session of its instance: failure-details.md, "What happens when".
 	 */
 	private void requireOrder(Trip trip, Set<Trip> sameCall) {
 		List<Object> key = orderKey(trip);
@@ -355,7 +355,7 @@ final class Rules {
 
 	/**
 	 * Running and dropped records do not leave a small window, nor does a paused
-	 * majority: failures.md, "The side topic".
+	 * majority: failure-details.md, "The side topic".
 	 */
 	private static boolean isWindowHeld(PartitionView side) {
 		boolean isPaused = side.head().waitsFor() == WaitReason.PAUSE || side.head().waitsFor() == WaitReason.OUTAGE;
@@ -364,7 +364,7 @@ final class Rules {
 	}
 
 	/**
-	 * One copy with its stack trace can fill a tiny buffer: failures.md, "The side
+	 * One copy with its stack trace can fill a tiny buffer: failure-details.md, "The side
 	 * topic".
 	 */
 	private boolean isMemoryHeld(PartitionView side) {

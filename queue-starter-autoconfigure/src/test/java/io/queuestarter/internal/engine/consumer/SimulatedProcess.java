@@ -149,7 +149,7 @@ final class SimulatedProcess {
 
 	/**
 	 * Without a dead-letter topic, a record that seems deadly waits for an operator:
-	 * failures.md, "Records that kill the process".
+	 * failure-details.md, "Records that kill the process".
 	 */
 	void retryConvicted() {
 		for (SimulatedMember member : this.members) {
