@@ -82,8 +82,8 @@ final class Examples {
 	static List<Path> pages() throws IOException {
 		try (Stream<Path> guides = Files.list(ROOT.resolve("src/docs/guide"))) {
 			return Stream
-				.concat(Stream.of("README.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md", "src/docs/README.md").map(ROOT::resolve),
-						guides)
+				.concat(Stream.of("README.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md", "src/docs/README.md")
+					.map(ROOT::resolve), guides)
 				.sorted()
 				.toList();
 		}

@@ -145,7 +145,8 @@ final class Accounts {
 		// failures.md, rule 3: an outage of an hour, while other records succeed.
 		boolean isGivenUp = trip.unreachable != Trip.NEVER && this.world.millis()
 				- trip.unreachable >= this.world.settings.properties().retry().giveUpAfter().toMillis();
-		// failure-details.md, "Records that kill the process": it looks like one in every way.
+		// failure-details.md, "Records that kill the process": it looks like one in every
+		// way.
 		boolean isBlamed = reason.equals("crash") && trip.interruptions >= CRASHES_IN_ONE_RECORD;
 		boolean isOneOfFew = reason.equals("timeout") && trip.hungIn != null && trip.hungBeside < HANGING_UNTIL_OUTAGE;
 		// troubleshooting.md, "Act on one record".

@@ -53,8 +53,8 @@ final class FairSlots {
 	}
 
 	/**
-	 * A slow lane holds a tiny window or buffer with records that do not move:
-	 * limits.md, "Tenants and lanes".
+	 * A slow lane holds a tiny window or buffer with records that do not move: limits.md,
+	 * "Tenants and lanes".
 	 */
 	static Set<String> lanesThatHoldOthers(World world) {
 		boolean hasLimit = world.settings.properties().dispatch().tenantMaxInFlight() != null;

@@ -33,7 +33,8 @@ import io.queuestarter.setting.QueueProperties;
 final class Rules {
 
 	/**
-	 * Time to recover from a pause, an outage or a rebalance: failure-details.md, "Slow start".
+	 * Time to recover from a pause, an outage or a rebalance: failure-details.md, "Slow
+	 * start".
 	 */
 	private static final long RECOVERY_MILLIS = 8_000;
 
@@ -43,7 +44,8 @@ final class Rules {
 	private static final long RATE_MILLIS = 4_000;
 
 	/**
-	 * Time until a crash search is wide: failure-details.md, "Records that kill the process".
+	 * Time until a crash search is wide: failure-details.md, "Records that kill the
+	 * process".
 	 */
 	private static final long SEARCH_MILLIS = 30_000;
 
@@ -185,7 +187,8 @@ final class Rules {
 	/**
 	 * A retry delay that was only in memory ends with the instance's assignment. After a
 	 * crash, a moved record may have a second copy, which knows no delay of the first.
-	 * See failure-details.md, "What happens when". A deployment may shorten {@code delay}.
+	 * See failure-details.md, "What happens when". A deployment may shorten
+	 * {@code delay}.
 	 */
 	private void requireDue(Trip trip) {
 		long now = this.world.millis();
