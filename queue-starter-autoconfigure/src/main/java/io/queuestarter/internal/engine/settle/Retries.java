@@ -117,17 +117,19 @@ final class Retries {
 			this.outcomes.retried();
 			if (reason == WaitReason.OUTAGE) {
 				this.room.hold(delivery, attempt.circuit());
-				tell(attempt, what, cause, "next attempt when the pause ends");
 			}
 			else {
 				this.room.schedule(delivery, delay);
-				tell(attempt, what, cause, "next attempt in " + delay.toMillis() + " ms");
+			}
+			if (reason != WaitReason.RETRY_AFTER) {
+				this.failures.tell(attempt, what, cause, (reason == WaitReason.OUTAGE)
+						? "next attempt when the pause ends" : "next attempt in " + delay.toMillis() + " ms");
 			}
 		}
 		attempt.concluded(AttemptOutcome.RETRIED, cause);
 	}
 
-	/** Retries and rejections requested by the handler are not logged as failures. */
+	/** Logs a failure that is not retried here, unless the handler has asked for it. */
 	void tell(Attempt attempt, String what, Throwable cause, String next) {
 		if (!isWish(cause)) {
 			this.failures.tell(attempt, what, cause, next);

@@ -85,7 +85,7 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 				"start() and stop() only work on the container in the registry, not on the one that a customizer got");
 		add(parts, this.plain.properties().getCommitCallback() != null, "the commit callback is not called");
 		add(parts, this.queue.settings().retry().sideTopic() != null,
-				"records may wait in a side topic, so see the guide before you go back");
+				"records may wait in a side topic, so see the guide 'Adopting' before you go back");
 		return parts;
 	}
 

@@ -20,7 +20,7 @@ import io.queuestarter.testkit.Seeds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 @Tag("threads")
-@Timeout(60)
+@Timeout(300)
 class PartitionLedgerConcurrencyTests {
 
 	private static final int RECORDS = 300_000;

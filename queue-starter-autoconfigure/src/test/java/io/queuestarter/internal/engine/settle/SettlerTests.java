@@ -246,6 +246,22 @@ class SettlerTests {
 		assertThat(dispatch().state()).isEqualTo(DeliveryState.BACKOFF);
 	}
 
+	@Test
+	void rejectionIsLoggedIfTheRecordStays() {
+		this.handler = (attempt) -> attempt.reject("no such order");
+		try (LogLines lines = LogLines.of("io.queuestarter.failures", Level.WARN)) {
+			dispatch();
+			assertThat(lines.texts(Level.WARN)).isEmpty();
+
+			this.settler = settler(null);
+			dispatch();
+
+			assertThat(lines.texts(Level.WARN)).singleElement()
+				.asString()
+				.contains("orders-0@1", "QueueRejectException", "has no dead-letter topic; next attempt in");
+		}
+	}
+
 	private void refuse(Class<? extends Throwable> type) {
 		this.exceptions = new ExceptionTypes(List.of(), List.of(type.getName()));
 		this.settler = settler((delivery, failure, destination) -> this.parked.add(failure));
