@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -69,8 +70,9 @@ class FlowTests {
 	@Test
 	void aHotPartitionDoesNotStarveAColdOne() {
 		try (Trial trial = Trial.on("cold", 2)) {
+			AtomicLong micros = new AtomicLong(300);
 			trial.work((record) -> {
-				LockSupport.parkNanos(TimeUnit.MICROSECONDS.toNanos(300));
+				LockSupport.parkNanos(TimeUnit.MICROSECONDS.toNanos(micros.get()));
 				return true;
 			});
 			int backlog = 15_000;
@@ -91,6 +93,7 @@ class FlowTests {
 			}
 			assertThat(lastCold - sent).as("hot records that overtook the cold ones").isLessThan(3000);
 			assertThat(runs.size()).as("the backlog was still there").isLessThan(backlog);
+			micros.set(0);
 			trial.awaitAll(backlog + 20);
 			Trial.awaitQuiet(app);
 		}
