@@ -29,6 +29,12 @@ public final class Trial implements AutoCloseable {
 	/** Id of the queue in every application. */
 	public static final String QUEUE = "trial";
 
+	/**
+	 * For a held record that fills its window. After half of its timeout it would move to
+	 * the side topic, of which the auditor knows nothing.
+	 */
+	public static final String LONG_TIMEOUT = "kafka-queue.defaults.timeout=10m";
+
 	private final String topic;
 
 	private final Journal journal = new Journal();

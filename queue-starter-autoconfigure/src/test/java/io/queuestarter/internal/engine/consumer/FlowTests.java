@@ -47,7 +47,7 @@ class FlowTests {
 			});
 			trial.send(2, 400);
 
-			QueueApp app = trial.start("kafka-queue.defaults.ledger.capacity=10");
+			QueueApp app = trial.start("kafka-queue.defaults.ledger.capacity=10", Trial.LONG_TIMEOUT);
 
 			QueueApp.eventually().until(() -> trial.journal().watermark(trial.partition(1)) == 200);
 			QueueApp.eventually()
@@ -125,7 +125,8 @@ class FlowTests {
 			});
 			trial.send(2, 40);
 			QueueApp app = trial.start("spring.kafka.consumer.properties.max.poll.interval.ms=1000",
-					"kafka-queue.defaults.shutdown.drain-timeout=500ms", "kafka-queue.defaults.ledger.capacity=5");
+					"kafka-queue.defaults.shutdown.drain-timeout=500ms", "kafka-queue.defaults.ledger.capacity=5",
+					Trial.LONG_TIMEOUT);
 			hold.awaitArrived(10);
 
 			Awaitility.await()
@@ -144,7 +145,7 @@ class FlowTests {
 	@Test
 	void anOperatorPausesAndResumesTheQueue() {
 		try (Trial trial = Trial.on("operator", 2)) {
-			QueueApp app = trial.start("kafka-queue.defaults.ledger.capacity=5");
+			QueueApp app = trial.start("kafka-queue.defaults.ledger.capacity=5", Trial.LONG_TIMEOUT);
 			trial.send(2, 20);
 			trial.awaitAll(20);
 			Hold hold = new Hold();
@@ -173,7 +174,7 @@ class FlowTests {
 	@Test
 	void twoConsumersOfOneQueueShareItsPartitionsAndWorkers() {
 		try (Trial trial = Trial.on("pair", 4)) {
-			QueueApp app = trial.start("concurrency=2", "kafka-queue.defaults.ledger.capacity=20",
+			QueueApp app = trial.start("concurrency=2", "kafka-queue.defaults.ledger.capacity=20", Trial.LONG_TIMEOUT,
 					"kafka-queue.defaults.dispatch.max-in-flight=3");
 			Trial.awaitPartitions(app, 4);
 			QueueApp.eventually().until(() -> trial.auditor().ranges() >= 2);

@@ -102,7 +102,7 @@ class HeldRecordTests {
 
 			// A window of two: most of what was restored is not polled again.
 			try (QueueApp second = trial.start(drainNothing, "kafka-queue.defaults.ledger.capacity=2",
-					"spring.kafka.consumer.max-poll-records=2")) {
+					Trial.LONG_TIMEOUT, "spring.kafka.consumer.max-poll-records=2")) {
 				hold.awaitArrived(4);
 				assertThat(Trial.queue(second).partitions())
 					.allSatisfy((view) -> assertThat(view.next()).isLessThan(5));

@@ -272,7 +272,7 @@ class RebalanceTests {
 				return true;
 			});
 			String[] settings = protocol.settings(DRAIN + "100ms", "kafka-queue.defaults.ledger.capacity=5",
-					"spring.kafka.consumer.max-poll-records=3");
+					Trial.LONG_TIMEOUT, "spring.kafka.consumer.max-poll-records=3");
 			trial.send(partitions, 400);
 			QueueApp staying = trial.start(settings);
 			awaitPaused(staying, partitions);

@@ -44,7 +44,7 @@ class RetentionTests {
 				return true;
 			});
 			trial.send(1, 10_000);
-			QueueApp app = trial.start(protocol, "kafka-queue.defaults.ledger.capacity=50",
+			QueueApp app = trial.start(protocol, "kafka-queue.defaults.ledger.capacity=50", Trial.LONG_TIMEOUT,
 					"spring.kafka.consumer.max-poll-records=10",
 					"spring.kafka.consumer.properties.max.partition.fetch.bytes=500",
 					"spring.kafka.consumer.properties.fetch.max.bytes=500");

@@ -81,7 +81,8 @@ class TopicLifeTests {
 			trial.send(1, 50);
 			// A paused partition is not fetched, and old metadata does not tell.
 			QueueApp app = trial.start(PROTOCOL + "classic", "kafka-queue.defaults.ledger.capacity=50",
-					"spring.kafka.consumer.max-poll-records=10", "kafka-queue.defaults.dispatch.max-in-flight=60");
+					Trial.LONG_TIMEOUT, "spring.kafka.consumer.max-poll-records=10",
+					"kafka-queue.defaults.dispatch.max-in-flight=60");
 			hold.awaitArrived(50);
 			// The queue must have seen the first topic.
 			QueueApp.eventually().until(() -> Trial.queue(app).topicIds().isKnown(trial.topic()));
