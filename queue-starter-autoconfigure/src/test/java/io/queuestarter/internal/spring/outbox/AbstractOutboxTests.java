@@ -197,21 +197,29 @@ abstract class AbstractOutboxTests {
 			outbox.send(this.topic, "free", "free");
 		});
 
-		QueueApp.eventually().until(() -> Long.valueOf(521).equals(this.other.status().due()));
-		assertThat(this.other.status().refused()).isEqualTo(1);
-		assertThat(this.other.status().text()).contains(this.topic, "RecordTooLargeException");
+		QueueApp.eventually().until(() -> heldRows() == later.size());
+		QueueApp.eventually().untilAsserted(() -> {
+			OutboxStatus status = this.other.status();
+			assertThat(status.due()).isEqualTo(521);
+			assertThat(status.refused()).isEqualTo(1);
+			assertThat(status.text()).contains(this.topic, "RecordTooLargeException");
+		});
 		assertThat(OutboxApp.valuesOf(this.topic)).containsExactly("free");
 
-		this.one.jdbc()
-			.update("DELETE FROM kafka_queue_outbox WHERE send_at < 0 AND bytes > ?", this.one.jdbc()
-				.queryForObject("SELECT MIN(bytes) FROM kafka_queue_outbox WHERE send_at < 0", Long.class));
 		Broker.await(Broker.admin()
 			.incrementalAlterConfigs(Broker.topicConfig(this.topic, Map.of("max.message.bytes", "100000")))
 			.all());
 		this.one.advance(Duration.ofMinutes(1));
-		assertThat(this.one.sentTo(this.topic)).hasSize(12)
-			.startsWith("free", large)
-			.containsSequence(later.subList(0, 10));
+
+		ProcessTrial.eventually().until(() -> this.one.rowsOf(this.topic) == 0);
+		assertThat(OutboxApp.valuesOf(this.topic))
+			.containsExactlyElementsOf(Stream.concat(Stream.of("free", large), later.stream()).toList());
+	}
+
+	private int heldRows() {
+		return this.one.jdbc()
+			.queryForObject("SELECT COUNT(*) FROM kafka_queue_outbox WHERE topic = ? AND send_at < 0", Integer.class,
+					this.topic);
 	}
 
 	@Test
