@@ -335,14 +335,21 @@ public final class PartitionLedger<E> {
 	 * @param visitor called for each entry
 	 */
 	public void forEachOutstanding(Consumer<? super E> visitor) {
+		forEachOutstanding(Integer.MAX_VALUE, visitor);
+	}
+
+	/** The same for the first {@code most} of them. */
+	public void forEachOutstanding(int most, Consumer<? super E> visitor) {
 		long end = this.tail;
 		long sequence = this.head;
-		while (sequence < end) {
+		int left = most;
+		while (sequence < end && left > 0) {
 			Segment<E> segment = this.ring.get(sequence);
 			long behind = Math.min(firstOf(sequence) + Segment.SIZE, end);
-			for (; segment != null && sequence < behind; sequence++) {
+			for (; segment != null && sequence < behind && left > 0; sequence++) {
 				E entry = segment.entry(sequence);
 				if (entry != null) {
+					left--;
 					visitor.accept(entry);
 				}
 			}

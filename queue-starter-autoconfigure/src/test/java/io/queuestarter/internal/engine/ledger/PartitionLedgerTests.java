@@ -228,6 +228,17 @@ class PartitionLedgerTests {
 	}
 
 	@Test
+	void limitedVisitCountsOnlyUnsettledRecords() {
+		PartitionLedger<String> ledger = ledger(10, 0);
+		ledger.settle(append(ledger, 0, 1, 2, 3)[1]);
+		List<String> visited = new ArrayList<>();
+
+		ledger.forEachOutstanding(2, visited::add);
+
+		assertThat(visited).containsExactly("0", "2");
+	}
+
+	@Test
 	void emptyLedgerHasNoHead() {
 		PartitionLedger<String> ledger = ledger(10, 0);
 		assertThat(ledger.head()).isNull();

@@ -90,14 +90,7 @@ public final class OpenRecords {
 	 */
 	public List<OpenRecord> first(int most) {
 		List<Delivery> first = new ArrayList<>();
-		for (PartitionRange range : this.ranges.all()) {
-			long limit = (long) first.size() + most;
-			range.ledger().forEachOutstanding((delivery) -> {
-				if (first.size() < limit) {
-					first.add(delivery);
-				}
-			});
-		}
+		this.ranges.all().forEach((range) -> range.ledger().forEachOutstanding(most, first::add));
 		return first.stream()
 			.sorted(Comparator.comparingLong(Delivery::offset))
 			.limit(most)
