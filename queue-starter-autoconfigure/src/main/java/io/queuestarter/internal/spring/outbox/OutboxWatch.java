@@ -69,6 +69,9 @@ public final class OutboxWatch implements AutoCloseable {
 	/** Confined to the task. */
 	private long nextScheduledNanos;
 
+	/** Confined to the task; how long the last count of scheduled rows took. */
+	private long lastCountNanos;
+
 	public OutboxWatch(OutboxTable table, Queues queues, TimeSource time, BooleanSupplier isStarted) {
 		this.table = table;
 		this.queues = queues;
@@ -141,8 +144,11 @@ public final class OutboxWatch implements AutoCloseable {
 			this.scheduled = this.table.inTransaction(() -> this.table.number(
 					"SELECT COUNT(*) FROM kafka_queue_outbox WHERE service = ? AND send_at > ? AND attempts = 0",
 					this.table.service(), this.table.now()));
+			// One slow answer is no sign of a large table.
+			long took = this.time.nanoTime() - start;
 			this.nextScheduledNanos = start
-					+ Math.min(REST_AFTER_SCHEDULED * (this.time.nanoTime() - start), LONGEST_REST_NANOS);
+					+ Math.min(REST_AFTER_SCHEDULED * Math.min(took, this.lastCountNanos), LONGEST_REST_NANOS);
+			this.lastCountNanos = took;
 		}
 	}
 
