@@ -63,10 +63,10 @@ final class FirstOffsets {
 		if (!missing.isEmpty()) {
 			Map<TopicPartition, OffsetAndMetadata> starts = find(missing);
 			// First, because a commit may succeed although it throws.
+			missing.forEach(this.passed::remove);
 			starts.forEach(consumer::seek);
 			consumer.commitSync(starts, TIMEOUT);
 			commits.putAll(starts);
-			missing.forEach(this.passed::remove);
 		}
 		return commits;
 	}

@@ -113,7 +113,8 @@ final class LetterHandler implements Handler {
 					.sharesGroupWith(Text.printable(
 							TypedHeaders.text(attempt.record().headers(), DeadLetterHeaders.LISTENER) + "-letters"));
 				if (!this.hasNamedRival.getAndSet(true)) {
-					LOGGER.error("{} Its letters are held here, so that they are not lost. {}",
+					LOGGER.error(
+							"{} Its letters are held here, so that they are not lost. {} If you renamed this queue's group instead, change it back until they are processed",
 							problem.getDescription(), problem.getAction());
 				}
 				throw problem;
