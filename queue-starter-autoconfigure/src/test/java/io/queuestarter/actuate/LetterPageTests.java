@@ -266,6 +266,7 @@ class LetterPageTests extends BrowserVisits {
 	void retriesAreListedAndTheirWaitEnds() {
 		List<String> orders = IntStream.range(0, 6).mapToObj((number) -> "later-" + number).toList();
 		orders.forEach((order) -> send(order, order));
+		awaitCommitted();
 		RigService.patiently()
 			.until(() -> http("ops").get("queuesearch/billing/retries").json().get("records").size() == orders.size());
 
@@ -401,6 +402,10 @@ class LetterPageTests extends BrowserVisits {
 	/** All earlier records are finished, too. */
 	private void deadLetter(String key, String order) {
 		send(key, order);
+		awaitCommitted();
+	}
+
+	private void awaitCommitted() {
 		int sent = Broker.records(this.topic).size();
 		RigService.patiently().until(() -> Broker.committedSum(this.topic, this.topic) == sent);
 	}

@@ -193,8 +193,8 @@ class DeadLetterListenerTests {
 			.with("spring.kafka.consumer.auto-offset-reset", "earliest")
 			.with("kafka-queue.listeners.charges.retry.rule", "queue")
 			.with("kafka-queue.listeners.charges.retry.max-attempts", "1")
-			.with("kafka-queue.listeners.charges.timeout", "3s")
-			.with("kafka-queue.listeners.charges-letters.timeout", "3s")
+			.with("kafka-queue.listeners.charges.timeout", "10s")
+			.with("kafka-queue.listeners.charges-letters.timeout", "10s")
 			.start()) {
 			Stream.of("trip", "hangs").forEach((value) -> Broker.send(this.topic, null, value));
 

@@ -133,6 +133,7 @@ class GroupTests {
 		DeadLetter.await(this.topic, 3);
 		this.apps.forEach((app) -> app.bean(Checkout.class).isRepaired = true);
 		skip(this.topic + "-" + this.partition + "@0");
+		QueueApp.eventually().until(() -> Broker.committedSum(this.topic, this.topic) == 5);
 		this.other.runJob(Charges.ID, Map.of("action", "merge", "key", "bad-0", "reason", "repaired"));
 		this.other.runJob(Charges.ID, Map.of("action", "merge", "key", "bad-1", "target",
 				Broker.newTopic("elsewhere", 1), "reason", "theirs"));
@@ -148,7 +149,7 @@ class GroupTests {
 		}
 		try (QueueApp last = Checkout.app(this.topic).start()) {
 			QueueApp.eventually().until(() -> Http.actuator(last).get(QUEUE).at("/summary/all/problem").isEmpty());
-			assertThat(outcomes(last)).containsOnly("UNKNOWN []");
+			QueueApp.eventually().untilAsserted(() -> assertThat(outcomes(last)).containsOnly("UNKNOWN []"));
 		}
 	}
 
