@@ -27,6 +27,9 @@ final class OutcomeRules {
 
 	private static final long MINUTE = 60_000;
 
+	/** A failure may count this much earlier: endpoints.md, "The verdict". */
+	private static final long RETRY_MILLIS = 10_000;
+
 	private static final long INTERVAL_MILLIS = 5_000;
 
 	private final World world;
@@ -103,9 +106,9 @@ final class OutcomeRules {
 	private void requireVerdict(Verdict verdict) {
 		long now = this.world.millis();
 		long letters = count((trip) -> trip.deadLettered < now - 2 * REPORTED_MILLIS);
-		long failed = count(
-				(trip) -> trip.hasFailed && trip.deadLettered > Math.max(this.lastLeft, now - MINUTE + REPORTED_MILLIS)
-						&& trip.deadLettered < now - REPORTED_MILLIS);
+		long failed = count((trip) -> trip.hasFailed
+				&& trip.deadLettered > Math.max(this.lastLeft, now - MINUTE + RETRY_MILLIS + REPORTED_MILLIS)
+				&& trip.deadLettered < now - REPORTED_MILLIS);
 		// Each topic, lane and instance may fill up with 20 older records.
 		long processed = Math.min(count((trip) -> trip.successes > 0),
 				count((trip) -> trip.succeeded > now - MINUTE - REPORTED_MILLIS)

@@ -64,6 +64,38 @@ class OutcomeTests {
 		}
 	}
 
+	@ParameterizedTest
+	@CsvSource({ "600, 0", "600, 1", "3000, 0" })
+	void fewBadRecordsOfABurstPageNobodyAlthoughTheyEndLast(int millis, int laterPerSecond) {
+		start(new Setup());
+		this.world.send(2_000, (trip, number) -> {
+			trip.isPoison = number % 51 == 0;
+			trip.millis = trip.isPoison ? millis : 0;
+		});
+
+		for (int second = 0; second < 120; second++) {
+			traffic(1, laterPerSecond, (trip, number) -> trip.isPoison = false);
+			assertThat(pages()).as("after %d s", second).isFalse();
+		}
+		assertThat(verdict().level()).isEqualTo(Verdict.Level.GOOD);
+		assertThat(verdict().text()).endsWith("40 dead letters are unresolved.");
+	}
+
+	@Test
+	void silenceAfterRecordsThatWereAllPassedOverIsNoRecovery() {
+		start(new Setup().withLanes().with("lanes.serve", "default").with("lanes.on-foreign", "skip"));
+		this.world.isWatched = false;
+		traffic(10, 10, (trip, number) -> trip.lane = "test");
+
+		this.world.run(300_000);
+		assertThat(verdict().level()).isEqualTo(Verdict.Level.WAITING);
+		assertThat(verdict().text()).contains("meant for another lane");
+
+		this.world.send(1, (trip, number) -> trip.lane = "default");
+		this.world.run(300_000);
+		assertThat(verdict().text()).startsWith("All is well");
+	}
+
 	@Test
 	void fewSuccessesDoNotHideLongRetriesAndARestartDoesNotEither() {
 		Setup setup = start(new Setup());

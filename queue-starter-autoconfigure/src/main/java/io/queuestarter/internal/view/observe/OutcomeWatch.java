@@ -87,7 +87,7 @@ public final class OutcomeWatch {
 			OutcomeCounts counts = OutcomeCounts.of(block);
 			if (counts.total() > 0) {
 				this.windows.computeIfAbsent(new Part(key.source().topic(), key.lane()), (part) -> new OutcomeWindow())
-					.add(now, counts);
+					.add(now, key.source().partition(), block.offsets(), counts);
 				this.endedBesideRetries += counts.total();
 			}
 			this.hasNewLetters |= key.kind() == RecordEvent.Kind.DEAD_LETTERED;

@@ -66,9 +66,10 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 			return waiting("Most of the latest attempts have ended in a retry. Unfinished: "
 					+ Verdict.count(waiting, "record") + ".");
 		}
-		OutcomeCounts minute = this.recent.lastMinute();
-		if (minute.processed() == 0 && minute.total() - minute.failed() > OutcomeCounts.FEW) {
-			return waiting("None of the latest records was processed. Most were " + minute.passedText() + ".");
+		for (OutcomeCounts latest : List.of(this.recent.lastMinute(), counts)) {
+			if (latest.processed() == 0 && latest.total() - latest.failed() > OutcomeCounts.FEW) {
+				return waiting("None of the latest records was processed. Most were " + latest.passedText() + ".");
+			}
 		}
 		return (counts.processed() == 0 && hasLetters()) ? waiting("No record was processed lately.") : Stream.empty();
 	}
