@@ -248,11 +248,12 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 			lookup.lowerDefault(key, LetterQueueSettings.slots(connections), "default for dead-letter listeners");
 		}
 		// One is left for handlers that need a second connection.
-		lookup.lowerDefault(key, Math.max(1, connections - 1), "size of the connection pool");
+		int fitting = Math.max(1, connections - 1);
+		lookup.lowerDefault(key, fitting, "size of the connection pool");
 		int slots = lookup.get(key, Integer.class);
 		if (slots > connections) {
-			LOGGER.warn("Queue '{}' runs up to {} transactions at a time, but the pool has {} connections; remove {} "
-					+ "or enlarge the pool", definition.id(), slots, connections, key);
+			LOGGER.warn("Queue '{}' runs up to {} transactions at a time, but the pool has {} connections; set {} "
+					+ "to {}, or enlarge the pool", definition.id(), slots, connections, key, fitting);
 		}
 		lookup.derive("dispatch.max-leaked", QueueSettings.defaultMaxLeaked(slots));
 		if (definition.takesBatch()) {

@@ -257,7 +257,7 @@ class LetterPageTests extends BrowserVisits {
 			this.shop.booking.release();
 			sees(page, "retried, then processed");
 			link(page, "Retries").click();
-			sees(page, "No record waits for a retry.");
+			sees(page, "No record waits for a retry, outside of jobs.");
 			PlaywrightAssertions.assertThat(button(page, "Retry all now")).isHidden();
 		});
 	}

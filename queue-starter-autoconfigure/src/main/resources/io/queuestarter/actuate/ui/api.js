@@ -25,6 +25,7 @@ export class Failure extends Error {
  */
 function reason(code, endpoint, isRead) {
   switch (code) {
+    case 400: case 414: case 431: return `The server refused the request with status ${code}. Is your text too long?`;
     case 401: return 'Please sign in again.';
     case 403: return isRead ? 'You may not see this.' : 'You may not do this.' + (token() ? '' : ' If you may, the page lacks a CSRF token; see the page Setup.');
     case 404: return endpoint ? `The endpoint '${endpoint}' is not exposed. See the page Setup.` : 'No instance reports on this queue or partition.';

@@ -105,9 +105,9 @@ export function retries(id) {
   const results = h('div');
   const all = h('span', {}, retryAll(id, () => setTimeout(list, REPORTED)));
   const list = async () => {
-    all.hidden = await run({ id, list: 'retries', none: 'No record waits for a retry.', isByDueTime: true }, results);
+    all.hidden = await run({ id, list: 'retries', none: 'No record waits for a retry, outside of jobs.', isByDueTime: true }, results);
   };
   list();
-  return { content: [head(id, 'retries'), h('div', { className: 'lead' }, h('p', {}, 'A failed record is listed here while it waits for its next attempt.'),
+  return { content: [head(id, 'retries'), h('div', { className: 'lead' }, h('p', {}, 'A failed record is listed here while it waits for its next attempt. A retried dead letter may wait in ', h('a', { href: '#/jobs' }, 'its job'), ' instead.'),
     h('button', { onclick: list }, 'Refresh'), all), results] };
 }

@@ -21,7 +21,9 @@ public final class Errors {
 			"io.github.resilience4j.", "io.queuestarter.internal.engine.settle.",
 			"io.queuestarter.internal.engine.delivery.", "io.queuestarter.internal.engine.handler.",
 			"io.queuestarter.internal.spring.push.", "io.queuestarter.internal.spring.listener.",
-			"io.queuestarter.internal.spring.adopt.", "io.queuestarter.internal.engine.dispatch.",
+			"io.queuestarter.internal.spring.adopt.", "io.queuestarter.internal.spring.inbox.",
+			"io.queuestarter.internal.spring.letters.", "io.queuestarter.internal.spring.outbox.",
+			"io.queuestarter.internal.spring.send.", "io.queuestarter.internal.engine.dispatch.",
 			"io.queuestarter.internal.engine.queue.LaneEngine", "io.queuestarter.internal.base.log.LogContext");
 
 	/**

@@ -43,7 +43,7 @@ record OutboxDraft(Outbox outbox, String topic, @Nullable String key, @Nullable 
 		if (!StringUtils.hasText(newName) || newName.length() > LONGEST_NAME || newName.indexOf(0) >= 0) {
 			throw new IllegalArgumentException("The name of a record for '" + this.topic + "' is '"
 					+ Text.printable(StringUtils.truncate(String.valueOf(newName))) + "'; use a text of 1 to "
-					+ LONGEST_NAME + " characters");
+					+ LONGEST_NAME + " characters, without NUL");
 		}
 		return new OutboxDraft(this.outbox, this.topic, this.key, newName, this.due, this.headers);
 	}

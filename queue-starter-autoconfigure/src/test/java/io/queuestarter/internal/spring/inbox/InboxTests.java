@@ -186,7 +186,8 @@ class InboxTests {
 			.start()) {
 			assertThat(app.queue("transactional").limit()).isEqualTo(50);
 			assertThat(output).containsOnlyOnce("the pool has 10 connections")
-				.contains("Queue 'transactional' runs up to 50 transactions at a time");
+				.contains("Queue 'transactional' runs up to 50 transactions at a time",
+						"set dispatch.max-in-flight to ");
 		}
 	}
 
