@@ -164,7 +164,7 @@ class GroupPageTests extends BrowserVisits {
 
 	private static String port(ChildJvm process) {
 		Pattern line = Pattern.compile("Port ([0-9]+)\\.");
-		return RigService.patiently().until(() -> line.matcher(process.output()), Matcher::find).group(1);
+		return RigService.duringStartup().until(() -> line.matcher(process.output()), Matcher::find).group(1);
 	}
 
 }

@@ -68,6 +68,11 @@ public record RigService(CompanyRig rig, String name) {
 		return Awaitility.await().atMost(Duration.ofMinutes(Effort.of(2, 10))).pollInterval(Duration.ofMillis(200));
 	}
 
+	/** Beside other tests on two slow cores, the start of a JVM can take two minutes. */
+	public static ConditionFactory duringStartup() {
+		return patiently().atMost(Duration.ofMinutes(10));
+	}
+
 	/** Creates a user or changes its password. Returns its {@code sasl.jaas.config}. */
 	public String login(String user, String password) {
 		this.rig.ask((admin) -> admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(user,

@@ -193,7 +193,7 @@ class RollingUpgradeTests {
 		ChildJvm worker = ChildJvm.start(classPath, UpgradeWorker.class,
 				this.folder.resolve(this.workers.size() + ".log"), properties);
 		this.workers.add(worker);
-		RigService.patiently().atMost(Duration.ofMinutes(5)).until(() -> worker.output().contains("PORT "));
+		RigService.duringStartup().until(() -> worker.output().contains("PORT "));
 		return worker;
 	}
 

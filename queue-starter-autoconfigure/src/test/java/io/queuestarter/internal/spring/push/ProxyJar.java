@@ -112,9 +112,14 @@ final class ProxyJar implements AutoCloseable {
 		return log().lines().filter((line) -> line.contains(text)).findFirst().orElseThrow();
 	}
 
+	void awaitStart() {
+		RigService.duringStartup().until(() -> !isAlive() || log().contains("Started QueueProxy"));
+		assertThat(log()).contains("Started QueueProxy");
+	}
+
 	/** Waits for the start. */
 	String port() {
-		awaitLine("Started QueueProxy");
+		awaitStart();
 		return PORT.matcher(log()).results().findFirst().orElseThrow().group(1);
 	}
 

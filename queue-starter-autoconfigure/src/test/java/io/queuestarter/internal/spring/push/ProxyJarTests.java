@@ -61,6 +61,7 @@ class ProxyJarTests {
 					ProxyJar guarded = new ProxyJar(this.folder,
 							with("--spring.security.user.name=ops", "--spring.security.user.password=ops"))) {
 				billing.send("bad", 2);
+				List.of(open, guarded).forEach(ProxyJar::awaitStart);
 				billing.awaitCommitted(2);
 				assertAccess(open, guarded);
 				assertLargeBodiesAreRefused(open, guarded);
@@ -177,6 +178,7 @@ class ProxyJarTests {
 			ProxyJar.write(this.folder, file(billing, queue(Charges.ID, billing, http.url()))
 				.replace(ScramLoginModule.class.getName(), CompanyLogin.class.getName()));
 			try (ProxyJar proxy = new ProxyJar(this.folder, with("-Dloader.path=lib"))) {
+				proxy.awaitStart();
 				billing.send("bad", 2);
 
 				billing.awaitCommitted(2);
@@ -224,6 +226,7 @@ class ProxyJarTests {
 			ProxyJar.write(this.folder, file(billing, queue(Charges.ID, billing, "grpc://billing.test:" + old.port())));
 			try (ProxyJar proxy = new ProxyJar(this.folder,
 					with("-Djdk.net.hosts.file=" + hosts, "-Dsun.net.inetaddr.ttl=" + Effort.of(1, 30)))) {
+				proxy.awaitStart();
 				billing.send("before", 2);
 				billing.awaitCommitted(2);
 
