@@ -1,7 +1,10 @@
 package io.queuestarter.actuate;
 
+import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -36,13 +39,19 @@ abstract class BrowserVisits {
 
 	private static Browser browser;
 
+	/**
+	 * Locked while a class runs. With a browser in each JVM, two cores starve the
+	 * brokers.
+	 */
+	private static FileChannel turn;
+
 	private final List<String> errors = new CopyOnWriteArrayList<>();
 
 	/** Answers that the page must get, which the browser reports as errors. */
 	String refusals = "none";
 
 	@BeforeAll
-	static void open() {
+	static void open() throws IOException {
 		List<Path> found = List.of("/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome")
 			.stream()
 			.map(Path::of)
@@ -50,6 +59,8 @@ abstract class BrowserVisits {
 			.toList();
 		// Continuous integration has a browser; other machines may not.
 		Assumptions.assumeTrue(!found.isEmpty() || System.getenv("CI") != null, "Chromium is not installed");
+		turn = FileChannel.open(Path.of("target", "browser.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+		turn.lock();
 		// Other tests keep the machine busy.
 		PlaywrightAssertions.setDefaultAssertionTimeout(30_000);
 		playwright = Playwright
@@ -59,9 +70,11 @@ abstract class BrowserVisits {
 	}
 
 	@AfterAll
-	static void close() {
-		if (playwright != null) {
-			playwright.close();
+	static void close() throws IOException {
+		try (FileChannel lock = turn) {
+			if (playwright != null) {
+				playwright.close();
+			}
 		}
 	}
 
@@ -87,6 +100,7 @@ abstract class BrowserVisits {
 
 	/** Runs a visit, after which the console must be empty. */
 	void visit(String address, @Nullable String user, Consumer<Page> visitor) {
+		this.errors.clear();
 		Browser.NewPageOptions options = new Browser.NewPageOptions().setViewportSize(1200, 800);
 		if (user != null) {
 			options.setHttpCredentials(user, user);

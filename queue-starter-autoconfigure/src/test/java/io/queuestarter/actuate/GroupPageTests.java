@@ -123,6 +123,7 @@ class GroupPageTests extends BrowserVisits {
 		link(page, "Jobs").click();
 		sees(page, "running");
 		button(page, "Pause").click();
+		sees(page, "pause requested");
 		button(page, "Resume").click();
 		sees(page, "resume requested");
 		button(page, "Cancel").click();
