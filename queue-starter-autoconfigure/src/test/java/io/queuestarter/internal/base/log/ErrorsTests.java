@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.util.Objects;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -27,6 +29,17 @@ class ErrorsTests {
 			assertThat(Errors.describe(ex))
 				.contains("NullPointerException at io.queuestarter.internal.base.log.ErrorsTests.");
 		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "inbox.Inbox", "letters.LetterHandler", "outbox.Outbox", "send.ProducerCopies" })
+	void placeIsThatOfTheApplicationAndNotOfTheStarter(String thrower) {
+		IllegalStateException error = new IllegalStateException();
+		error.setStackTrace(new StackTraceElement[] {
+				new StackTraceElement("io.queuestarter.internal.spring." + thrower, "run", null, -1),
+				new StackTraceElement("com.shop.Orders", "place", "Orders.java", 7) });
+
+		assertThat(Errors.describe(error)).endsWith(" at com.shop.Orders.place(Orders.java:7)");
 	}
 
 	@Test

@@ -187,7 +187,7 @@ class InboxTests {
 			assertThat(app.queue("transactional").limit()).isEqualTo(50);
 			assertThat(output).containsOnlyOnce("the pool has 10 connections")
 				.contains("Queue 'transactional' runs up to 50 transactions at a time",
-						"set dispatch.max-in-flight to ");
+						"set dispatch.max-in-flight to 9, or enlarge the pool");
 		}
 	}
 

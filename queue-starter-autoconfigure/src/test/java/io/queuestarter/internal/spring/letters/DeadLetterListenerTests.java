@@ -1,17 +1,23 @@
 package io.queuestarter.internal.spring.letters;
 
 import java.lang.reflect.Type;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -49,6 +55,12 @@ import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.ArgumentMatchers.anyMap;
+import static org.mockito.BDDMockito.then;
+import static org.mockito.BDDMockito.willThrow;
+import static org.mockito.Mockito.mock;
 
 /** Which letters a dead-letter listener gets, on a broker. */
 @Tag("slow")
@@ -75,6 +87,25 @@ class DeadLetterListenerTests {
 		try (QueueApp app = app(Failures.class).start()) {
 			assertThat(callsOf(app, 3)).as("after the offsets have expired")
 				.containsExactlyInAnyOrder("nack new 0", "nack during a rollback 0");
+		}
+	}
+
+	@Test
+	void startThatWasNotCommittedDoesNotOutliveItsTopic() {
+		failWithoutListener("old", 1);
+		TopicPartition partition = new TopicPartition(this.letters, 0);
+		Consumer<?, ?> consumer = mock(Consumer.class);
+		willThrow(new TimeoutException()).willDoNothing().given(consumer).commitSync(anyMap(), any());
+		try (QueueApp app = app().with("starts", "false").start()) {
+			FirstOffsets offsets = new FirstOffsets(app.queue(Charges.ID), Instant.now());
+			assertThatExceptionOfType(TimeoutException.class)
+				.isThrownBy(() -> offsets.committed(consumer, Set.of(partition)));
+			then(consumer).should().seek(partition, new OffsetAndMetadata(1));
+
+			Broker.deleteTopic(this.letters);
+			Broker.createTopic(this.letters, 1, Map.of());
+
+			assertThat(offsets.committed(consumer, Set.of(partition)).get(partition).offset()).isZero();
 		}
 	}
 
@@ -174,7 +205,8 @@ class DeadLetterListenerTests {
 
 			QueueApp.eventually()
 				.untilAsserted(() -> assertThat(app.log().texts(Level.ERROR))
-					.anyMatch((line) -> line.contains("kafka-queue.listeners.charges-letters.group")));
+					.anyMatch((line) -> line.contains("kafka-queue.listeners.charges-letters.group")
+							&& line.contains("If you renamed this queue's group")));
 			assertThat(callsOf(app, 1)).containsExactly("nack trip 0");
 		}
 		try (QueueApp app = app(Failures.class).with("kafka-queue.listeners.charges-letters.group", this.topic + "-own")

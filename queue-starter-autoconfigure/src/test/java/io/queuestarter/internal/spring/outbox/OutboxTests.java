@@ -60,6 +60,7 @@ class OutboxTests {
 			assertFails(() -> app.commit((outbox) -> outbox.send(this.topic, new byte[1 << 20])), "max.request.size");
 			assertFails(() -> app.outbox().to("no topic"), "'no topic' is no topic name");
 			assertFails(() -> app.outbox().to(this.topic).name(" "), "1 to 255 characters");
+			assertFails(() -> app.outbox().to(this.topic).name("a\0b"), "without NUL");
 			assertFails(() -> app.outbox().to(this.topic).at(Instant.MAX), "check its unit");
 			TransactionTemplate separate = app.transactions();
 			separate.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
