@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.testkit.Effort;
@@ -24,24 +25,33 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 @ExtendWith(Quiet.class)
 class PairwiseSimulationTests {
 
+	private static final Logger LOGGER = LoggerFactory.getLogger("simulation");
+
 	private static final int LIVES = Integer.getInteger("queue.lives", Effort.of(150, 10_000));
 
 	private static final Feature NEWEST = Feature.values()[Feature.values().length - 1];
 
 	private static final int MOST_REPORTED = 10;
 
+	private static final int LIVES_PER_LINE = 100;
+
 	@Test
 	void rulesHoldInEveryLife() {
 		Long only = Long.getLong("queue.life");
 		List<String> failures = new ArrayList<>();
+		long[] seeds = (only != null) ? new long[] { only } : seeds().toArray();
+		int done = 0;
 
-		for (long seed : (only != null) ? new long[] { only } : seeds().toArray()) {
+		for (long seed : seeds) {
 			try {
 				new Life(seed, Feature.valueOf(System.getProperty("queue.last-feature", NEWEST.name()))).run();
 			}
 			catch (AssertionError ex) {
-				LoggerFactory.getLogger("simulation").error("Life {} failed", seed, ex);
+				LOGGER.error("Life {} failed", seed, ex);
 				failures.add(ex.getMessage());
+			}
+			if (++done % LIVES_PER_LINE == 0) {
+				LOGGER.info("{} of {} lives have run, {} failed", done, seeds.length, failures.size());
 			}
 		}
 
