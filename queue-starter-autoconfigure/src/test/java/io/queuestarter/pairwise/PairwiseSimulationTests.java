@@ -112,6 +112,12 @@ class PairwiseSimulationTests {
 			# A slow lane holds a tiny window: in a side partition, or with running records.
 			10, TENANT_LIMIT
 			811, TENANT_LIMIT
+			# Suspects that are slow, or wait for a slot, prolong a crash search.
+			1743, RETRY_ALL
+			2665, RETRY_ALL
+			3036, RETRY_ALL
+			# A scheduled copy waits for a slot of another instance.
+			8041, RETRY_ALL
 			""")
 	void rulesHoldInLivesThatOnceFailed(long seed, Feature last) {
 		assertThatCode(new Life(seed, last)::run).doesNotThrowAnyException();

@@ -342,10 +342,40 @@ final class Rules {
 					// The time counts from when the partition has room.
 					this.busy.put(List.of(owner, trip.lane), now);
 				}
-				require(this.busy.getOrDefault(List.of(owner, trip.lane), 0L) + IDLE_MILLIS > now,
+				require(wasBusy(owner, trip) || isScheduledInBusyInstance(trip) || isBehindRunningSuspects(trip),
 						"No idle slot: %s waits", trip);
 			}
 		}
+	}
+
+	private boolean wasBusy(Instance instance, Trip trip) {
+		return this.busy.getOrDefault(List.of(instance, trip.lane), 0L) + IDLE_MILLIS > this.world.millis();
+	}
+
+	/** A scheduled copy may lie in a partition of another instance. */
+	private boolean isScheduledInBusyInstance(Trip trip) {
+		return this.world.instances.stream()
+			.filter((instance) -> wasBusy(instance, trip))
+			.flatMap((instance) -> instance.queue.partitions().stream())
+			.filter((view) -> view.partition().topic().endsWith("-scheduled"))
+			.flatMap((view) -> this.world.kafka.log(view.partition()).stream())
+			.anyMatch((copy) -> copy.value() != null && this.world.tripOf(copy.value()) == trip);
+	}
+
+	/**
+	 * Slow suspects prolong a search, but it must go on: failure-details.md, "Records
+	 * that kill the process".
+	 */
+	private boolean isBehindRunningSuspects(Trip trip) {
+		long since = this.world.millis() - IDLE_MILLIS - this.world.settings.properties().timeout().toMillis();
+		List<OpenRecord> open = new ArrayList<>();
+		owner(trip).queue.records().forEach((records) -> open.addAll(records.first(this.world.trips.size())));
+		return open.stream()
+			.anyMatch((waiting) -> waiting.waitsFor() == WaitReason.SUSPECT
+					&& waiting.record().topic().equals(trip.topic) && waiting.record().partition() == trip.partition)
+				&& this.world.trips.stream()
+					.filter((other) -> other.source().equals(trip.source()))
+					.anyMatch((other) -> other.starts.stream().anyMatch((start) -> start > since));
 	}
 
 	private boolean isBehindFullSidePartition(Trip trip) {
