@@ -20,6 +20,12 @@ final class LimitDoubling {
 	/** A doubled limit that makes a round this much longer was too high. */
 	private static final double SLOWER = 1.3;
 
+	/**
+	 * The tasks that ended must be this much slower, too. Otherwise the round is longer
+	 * because rare slow tasks have gathered in the slots, as they do at any limit.
+	 */
+	private static final double SLOWER_TASKS = 1.1;
+
 	/** Standard errors by which chance may make a round longer. */
 	private static final double CHANCE = 3;
 
@@ -34,6 +40,9 @@ final class LimitDoubling {
 
 	/** By how much it was longer than the one before. */
 	private double slower;
+
+	/** Mean duration of the tasks that ended in it. */
+	private double taskNanos;
 
 	LimitDoubling(int most) {
 		this.most = most;
@@ -62,7 +71,8 @@ final class LimitDoubling {
 		}
 		double round = nanos * this.level / tasks.count();
 		double longer = (this.roundNanos > 0) ? round / this.roundNanos : 1;
-		boolean isTooHigh = longer > SLOWER + CHANCE * tasks.error();
+		boolean isTooHigh = longer > SLOWER + CHANCE * tasks.error()
+				&& tasks.meanNanos() > SLOWER_TASKS * this.taskNanos;
 		if (isTooHigh && tasks.count() < SURE_TASKS && tasks.error() > SURE_ERROR) {
 			return false;
 		}
@@ -72,6 +82,7 @@ final class LimitDoubling {
 		this.level = isTooHigh ? Math.max(1, this.level / beyond) : Math.min(this.most, 2 * this.level);
 		this.roundNanos = round;
 		this.slower = longer;
+		this.taskNanos = tasks.meanNanos();
 		return true;
 	}
 
