@@ -1,5 +1,8 @@
 package io.queuestarter.pairwise;
 
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -33,7 +36,10 @@ class PairwiseSimulationTests {
 
 	private static final int MOST_REPORTED = 10;
 
-	private static final int LIVES_PER_LINE = 100;
+	private static final int LIVES_PER_LINE = 200;
+
+	/** Maven shows this stream at once. It keeps the log in a buffer. */
+	private static final PrintStream CONSOLE = new PrintStream(new FileOutputStream(FileDescriptor.err), true);
 
 	@Test
 	void rulesHoldInEveryLife() {
@@ -51,7 +57,7 @@ class PairwiseSimulationTests {
 				failures.add(ex.getMessage());
 			}
 			if (++done % LIVES_PER_LINE == 0) {
-				LOGGER.info("{} of {} lives have run, {} failed", done, seeds.length, failures.size());
+				CONSOLE.printf("%d of %d lives have run, %d failed%n", done, seeds.length, failures.size());
 			}
 		}
 
