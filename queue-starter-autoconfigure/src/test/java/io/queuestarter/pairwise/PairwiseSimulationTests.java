@@ -38,7 +38,7 @@ class PairwiseSimulationTests {
 
 	private static final int LIVES_PER_LINE = 200;
 
-	/** Maven shows this stream at once. It keeps the log in a buffer. */
+	/** Maven buffers the log, but shows this stream at once. */
 	private static final PrintStream CONSOLE = new PrintStream(new FileOutputStream(FileDescriptor.err), true);
 
 	@Test

@@ -254,8 +254,8 @@ final class AdaptiveLimit {
 	 */
 	private void fit() {
 		this.isCounted = this.ended.meanNanos() < QUICK_MILLIS * NANOS_PER_MILLI;
-		// A few slow tasks may hold most slots. They lengthen the window step by step,
-		// so that a single one does not stop the search for minutes.
+		// A few slow tasks may hold most slots. They at most triple the window each
+		// time, so that a single one does not stop the search for minutes.
 		double slowNanos = Math.min(this.ended.weightedNanos(), this.windowMillis * NANOS_PER_MILLI);
 		double taskNanos = Math.max(this.ended.meanNanos(), slowNanos);
 		this.windowMillis = SHORTEST_MILLIS;

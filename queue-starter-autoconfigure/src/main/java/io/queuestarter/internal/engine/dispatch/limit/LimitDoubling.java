@@ -20,11 +20,11 @@ final class LimitDoubling {
 	/** A doubled limit that makes a round this much longer was too high. */
 	private static final double SLOWER = 1.3;
 
-	/**
-	 * The tasks that ended must be this much slower, too. Otherwise the round is longer
-	 * because rare slow tasks have gathered in the slots, as they do at any limit.
-	 */
+	/** Tasks that take this much longer than in the last round have been slowed. */
 	private static final double SLOWER_TASKS = 1.1;
+
+	/** A round that is this much longer has hardly gained from the doubled limit. */
+	private static final double NO_GAIN = 1.8;
 
 	/** Standard errors by which chance may make a round longer. */
 	private static final double CHANCE = 3;
@@ -41,7 +41,7 @@ final class LimitDoubling {
 	/** By how much it was longer than the one before. */
 	private double slower;
 
-	/** Mean duration of the tasks that ended in it. */
+	/** Mean duration of the tasks that ended in the last round. */
 	private double taskNanos;
 
 	LimitDoubling(int most) {
@@ -71,8 +71,9 @@ final class LimitDoubling {
 		}
 		double round = nanos * this.level / tasks.count();
 		double longer = (this.roundNanos > 0) ? round / this.roundNanos : 1;
-		boolean isTooHigh = longer > SLOWER + CHANCE * tasks.error()
-				&& tasks.meanNanos() > SLOWER_TASKS * this.taskNanos;
+		// Rare slow tasks gather in the slots at any limit, and lengthen a round, too.
+		boolean isServiceFull = longer > NO_GAIN || tasks.meanNanos() > SLOWER_TASKS * this.taskNanos;
+		boolean isTooHigh = isServiceFull && longer > SLOWER + CHANCE * tasks.error();
 		if (isTooHigh && tasks.count() < SURE_TASKS && tasks.error() > SURE_ERROR) {
 			return false;
 		}

@@ -10,6 +10,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -45,6 +46,22 @@ class AdaptiveLimitTests {
 		all.run(100_000, 60);
 
 		assertThat(all.searches[0].limit()).isBetween((int) (MOST * 0.9), MOST);
+	}
+
+	/** It serves the newest call first, or rejects the surplus with an error. */
+	@ParameterizedTest
+	@ValueSource(ints = { 10, 20, 50 })
+	void doublingEndsAlsoIfAFullServiceIsAsQuickAsEver(int workers) {
+		AdaptiveLimit search = new AdaptiveLimit(MOST);
+		for (int look = 0; look < 6 * LOOKS_PER_SECOND; look++) {
+			long now = TimeUnit.MILLISECONDS.toNanos(100L * look);
+			for (int task = 0; task < Math.min(workers, search.limit()); task++) {
+				search.succeeded(now - TimeUnit.MILLISECONDS.toNanos(100), now);
+			}
+			search.look(100L * look, now, true, MOST);
+		}
+
+		assertThat(search.limit()).isBetween(workers / 2, 2 * workers);
 	}
 
 	@Test
