@@ -24,7 +24,7 @@ final class LimitDoubling {
 	private static final double SLOWER_TASKS = 1.1;
 
 	/** A round that is this much longer has hardly gained from the doubled limit. */
-	private static final double NO_GAIN = 1.8;
+	private static final double NO_GAIN = 1.7;
 
 	/** Standard errors by which chance may make a round longer. */
 	private static final double CHANCE = 3;
