@@ -19,6 +19,7 @@ import org.springframework.boot.convert.DurationStyle;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.base.cluster.TopicAdmin;
+import io.queuestarter.internal.base.names.Units;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.browse.InvalidParameterException;
 import io.queuestarter.internal.control.commands.Command;
@@ -227,9 +228,9 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 				List.of(setting.allowed(), "'" + CONFIGURED + "' to end a change"));
 		try {
 			// A number without a unit is probably not meant as milliseconds.
-			String value = ((setting == LiveSetting.TIMEOUT || setting == LiveSetting.FRESH_FIRST)
-					&& !text.matches("[0-9]+"))
-							? DurationStyle.detectAndParse(text.replace(" ", "").replace("min", "m")).toString() : text;
+			boolean isDuration = (setting == LiveSetting.TIMEOUT || setting == LiveSetting.FRESH_FIRST)
+					&& !text.matches("[+-]?[0-9]+");
+			String value = isDuration ? durationOf(text).toString() : text;
 			if (setting.accepts(value)) {
 				return value;
 			}
@@ -238,6 +239,11 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			invalid.addSuppressed(ex);
 		}
 		throw invalid;
+	}
+
+	/** Reads a duration as the configuration does. */
+	private static Duration durationOf(String text) {
+		return DurationStyle.detectAndParse(Units.standardize(text.strip(), Duration.class));
 	}
 
 	/** Requires a lane or partition of the queue, or no target. */
@@ -320,7 +326,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			return null;
 		}
 		try {
-			Duration length = DurationStyle.detectAndParse(duration);
+			Duration length = durationOf(duration);
 			if (length.compareTo(Duration.ofSeconds(1)) < 0) {
 				throw new IllegalArgumentException("Too short, perhaps without a unit");
 			}

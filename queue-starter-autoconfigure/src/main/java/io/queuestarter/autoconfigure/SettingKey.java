@@ -17,6 +17,7 @@ import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ReflectionUtils;
 
+import io.queuestarter.internal.base.names.Units;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.Setting;
 
@@ -91,8 +92,8 @@ record SettingKey(String name, List<RecordComponent> path) {
 
 	/** Reads a value as Spring Boot does. */
 	Object parse(String text) {
-		return Objects.requireNonNull(ApplicationConversionService.getSharedInstance()
-			.convert(TypedValues.withStandardUnit(text, type()), type()));
+		return Objects.requireNonNull(
+				ApplicationConversionService.getSharedInstance().convert(Units.standardize(text, type()), type()));
 	}
 
 	/** The texts that {@link #parse} accepts, for error messages. */

@@ -1,10 +1,7 @@
 package io.queuestarter.autoconfigure;
 
 import java.time.Duration;
-import java.util.Locale;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,6 +18,7 @@ import org.springframework.boot.context.properties.source.MapConfigurationProper
 import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.util.unit.DataSize;
 
+import io.queuestarter.internal.base.names.Units;
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -39,29 +37,6 @@ final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 
 	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
 
-	private static final Pattern QUANTITY = Pattern.compile("(\\d+) *([a-z]+)");
-
-	private static final Map<String, String> TIME_UNITS = Map.of("ms|msecs?|millis|milliseconds?", "ms",
-			"s|secs?|seconds?", "s", "m|mins?|minutes?", "m", "h|hrs?|hours?", "h", "d|days?", "d");
-
-	/** Rewrites a duration or size in Spring Boot's form. Other text stays as it is. */
-	static String withStandardUnit(String text, Class<?> type) {
-		Matcher quantity = QUANTITY.matcher(text.toLowerCase(Locale.ROOT));
-		if (!quantity.matches()) {
-			return text;
-		}
-		String unit = quantity.group(2);
-		if (type == DataSize.class && unit.matches("[kmg](i?b|i)?")) {
-			return quantity.group(1) + Character.toUpperCase(unit.charAt(0)) + "B";
-		}
-		return TIME_UNITS.entrySet()
-			.stream()
-			.filter((names) -> type == Duration.class && unit.matches(names.getKey()))
-			.map((names) -> quantity.group(1) + names.getValue())
-			.findFirst()
-			.orElse(text);
-	}
-
 	/** The value of a text that Spring Boot has refused, or null. */
 	private static @Nullable Object reread(String text, Class<?> type) {
 		if (type == QueueProperties.Dlq.class) {
@@ -70,7 +45,7 @@ final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 					: new Binder(new MapConfigurationPropertySource(Map.of("dlq.topic", text))).bind("dlq", type)
 						.orElse(null);
 		}
-		String standard = withStandardUnit(text, type);
+		String standard = Units.standardize(text, type);
 		return (standard.matches("\\d{1,9}" + ((type == Duration.class) ? "(ms|[smhd])?" : "([KMG]?B)?")))
 				? ApplicationConversionService.getSharedInstance().convert(standard, type) : null;
 	}

@@ -1,5 +1,6 @@
 package io.queuestarter.actuate;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -65,13 +66,32 @@ class LiveLimitTests {
 
 	private static void refuseBadValues(Http http) {
 		for (String bad : List.of("rate 0", "rate 1.5", "rate 99999999999", "max-in-flight -1", "max-in-flight 100001",
-				"timeout 30", "timeout 2d", "timeout 0s", "timeout soon", "delay 1s")) {
+				"timeout 30", "timeout +30", "timeout 5mons", "timeout 2d", "timeout 0s", "timeout soon", "delay 1s")) {
 			String[] parts = bad.split(" ");
 			assertThat(limit(http, parts[0], parts[1]).status()).as(bad).isEqualTo(400);
 		}
 		assertThat(http.post(QUEUE + "/rate", Map.of("value", 5)).at("/detail")).contains("'reason' is missing");
 		assertThat(http.post(QUEUE + "/rate", Map.of("value", 5, "reason", "x", "target", "test")).at("/detail"))
 			.contains("'target'");
+	}
+
+	@Test
+	void durationsMeanWhatTheyMeanInTheConfiguration() {
+		try (QueueApp app = app().start()) {
+			Http http = Http.actuator(app);
+
+			Map.of("5 mins", "PT5M", "6mins", "PT6M", "7 min", "PT7M", "8 Minutes", "PT8M", "2 hrs", "PT2H", "9 secs",
+					"PT9S", "1 500 ms", "PT1.5S", "PT3M", "PT3M")
+				.forEach((typed, meant) -> assertThat(limit(http, "timeout", typed).at("/limits/2/value")).as(typed)
+					.isEqualTo(meant));
+			assertThat(limit(http, "fresh-first", "1500 mins").at("/limits/3/value")).isEqualTo("PT25H");
+			assertThat(List.of("1 5s", "1 000", "1m 30s"))
+				.allSatisfy((typed) -> assertThat(limit(http, "timeout", typed).status()).isEqualTo(400));
+
+			Answer paused = http.post(QUEUE, Map.of("action", "pause", "reason", "INC-7", "duration", "15 mins"));
+			assertThat(Instant.parse(paused.at("/pauses/0/until"))).isBetween(Instant.now().plusSeconds(14 * 60),
+					Instant.now().plusSeconds(15 * 60));
+		}
 	}
 
 	@Test

@@ -1,5 +1,5 @@
 /**
- * Compares names as people type them.
+ * Reads names and units as people type them.
  */
 @NullMarked
 package io.queuestarter.internal.base.names;
