@@ -38,6 +38,7 @@ import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.inbox.InboxTable;
 import io.queuestarter.internal.spring.inbox.IsolationGuard;
 import io.queuestarter.internal.spring.inbox.JdbcInbox;
+import io.queuestarter.internal.spring.jdbc.SharedConnection;
 
 /**
  * Auto-configuration of the inbox. Its beans are created when a queue needs them.
@@ -127,13 +128,17 @@ public final class QueueInboxAutoConfiguration {
 		@Bean
 		@Lazy
 		@ConditionalOnMissingBean(QueueInbox.class)
-		JdbcInbox queueStarterInbox(ObjectProvider<DataSource> databases, KafkaQueueProperties properties) {
+		JdbcInbox queueStarterInbox(ObjectProvider<DataSource> databases,
+				ObjectProvider<PlatformTransactionManager> managers, KafkaQueueProperties properties) {
 			DataSource database = databases.getIfUnique();
 			if (database == null) {
 				throw new QueueConfigurationException("An inbox needs one DataSource, but there are several.",
 						"Mark one as @Primary, or define a QueueInbox bean.");
 			}
-			new InboxTable(database).prepare((script) -> run(script, database, properties.inbox().initializeSchema()));
+			if (new InboxTable(database)
+				.prepare((script) -> run(script, database, properties.inbox().initializeSchema()))) {
+				new SharedConnection(database).requireAtStartup("The inbox", List.of(managerOf(database, managers)));
+			}
 			return new JdbcInbox(database);
 		}
 

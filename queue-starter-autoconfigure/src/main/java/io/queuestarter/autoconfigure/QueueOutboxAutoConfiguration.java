@@ -2,6 +2,7 @@ package io.queuestarter.autoconfigure;
 
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
@@ -39,6 +40,7 @@ import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.background.BackgroundTasks;
+import io.queuestarter.internal.spring.jdbc.SharedConnection;
 import io.queuestarter.internal.spring.outbox.CallerTransaction;
 import io.queuestarter.internal.spring.outbox.JdbcOutboxStore;
 import io.queuestarter.internal.spring.outbox.Outbox;
@@ -101,10 +103,20 @@ public final class QueueOutboxAutoConfiguration {
 
 		/** Runs after the application's migrations. */
 		@Bean
-		SmartInitializingSingleton queueStarterOutboxSchema(OutboxTable table) {
+		SmartInitializingSingleton queueStarterOutboxSchema(OutboxTable table, ApplicationContext context) {
 			KafkaQueueProperties.InitializeSchema when = this.properties.outbox().initializeSchema();
-			return () -> table.prepare((script) -> QueueInboxAutoConfiguration.Jdbc.run(script, this.database, when),
-					when == KafkaQueueProperties.InitializeSchema.ALWAYS);
+			return () -> {
+				if (table.prepare((script) -> QueueInboxAutoConfiguration.Jdbc.run(script, this.database, when),
+						when == KafkaQueueProperties.InitializeSchema.ALWAYS)) {
+					new SharedConnection(this.database).requireAtStartup("The outbox", managers(context).toList());
+				}
+			};
+		}
+
+		private Stream<PlatformTransactionManager> managers(ApplicationContext context) {
+			return context.getBeanProvider(PlatformTransactionManager.class)
+				.orderedStream()
+				.filter((manager) -> QueueInboxAutoConfiguration.isFor(this.database, manager));
 		}
 
 		@Bean
@@ -134,10 +146,7 @@ public final class QueueOutboxAutoConfiguration {
 		@ConditionalOnMissingBean
 		QueueOutbox queueStarterOutbox(OutboxTable table, OutboxRelay relay, OutboxProducer producer,
 				ObjectProvider<ProducerFactory<?, ?>> factories, Queues queues, ApplicationContext context) {
-			CallerTransaction caller = new CallerTransaction(this.database,
-					() -> context.getBeanProvider(PlatformTransactionManager.class)
-						.orderedStream()
-						.filter((manager) -> QueueInboxAutoConfiguration.isFor(this.database, manager)));
+			CallerTransaction caller = new CallerTransaction(this.database, () -> managers(context));
 			QueueProperties defaults = this.properties.defaults();
 			return new Outbox(new JdbcOutboxStore(table, caller, relay.task()::wake),
 					ProducerCopies.payloads(ApplicationLookup.required(factories, PRODUCERS),

@@ -132,6 +132,9 @@ public final class Inbox implements AutoCloseable {
 
 	/** Returns whether to commit. */
 	private boolean run(HandlerCall call, Map<String, Attempt> attempts, Runnable handler) {
+		if (this.store instanceof JdbcInbox table) {
+			table.requireTransactionOf(this.manager);
+		}
 		Set<String> added = this.store.add(attempts.keySet());
 		attempts.forEach((id, attempt) -> {
 			if (!added.contains(id)) {

@@ -46,9 +46,10 @@ public final class InboxTable {
 	/**
 	 * Runs the database's script if table or index is missing, and checks the result.
 	 * @param initializer runs a script of the class path, if the settings allow that
+	 * @return whether the database was available
 	 * @throws QueueConfigurationException if there is no table
 	 */
-	public void prepare(Consumer<String> initializer) {
+	public boolean prepare(Consumer<String> initializer) {
 		String product;
 		try {
 			product = ask((connection) -> connection.getMetaData().getDatabaseProductName().toLowerCase(Locale.ROOT));
@@ -57,13 +58,14 @@ public final class InboxTable {
 			// Fails startup if nobody else would create the table.
 			initializer.accept(SCRIPTS + ".sql");
 			LOGGER.warn("The database is not available; queues with an inbox will retry: {}", ex.toString());
-			return;
+			return false;
 		}
 		// Even with IF NOT EXISTS, a script would wait for the handlers of other
 		// instances.
 		if (!exists() || !ask(InboxTable::hasIndex)) {
 			create(product, initializer);
 		}
+		return true;
 	}
 
 	private void create(String product, Consumer<String> initializer) {

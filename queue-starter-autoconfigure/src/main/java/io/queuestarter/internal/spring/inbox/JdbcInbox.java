@@ -17,10 +17,13 @@ import javax.sql.DataSource;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
 
 import io.queuestarter.QueueInbox;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
+import io.queuestarter.internal.spring.jdbc.SharedConnection;
 
 /**
  * Remembers processed records in the table {@code kafka_queue_inbox}.
@@ -38,6 +41,8 @@ public final class JdbcInbox implements QueueInbox {
 
 	private final JdbcTemplate old;
 
+	private final SharedConnection connection;
+
 	/**
 	 * Creates an inbox.
 	 * @param dataSource the database
@@ -48,6 +53,19 @@ public final class JdbcInbox implements QueueInbox {
 		this.jdbc.setQueryTimeout(MOST_SECONDS);
 		this.old = new JdbcTemplate(dataSource);
 		this.old.setMaxRows(MOST_REMOVED);
+		this.connection = new SharedConnection(dataSource);
+	}
+
+	/**
+	 * Throws unless an id would roll back with the handler's work. Otherwise, the retry
+	 * of a failed record would be skipped as a duplicate.
+	 */
+	void requireTransactionOf(PlatformTransactionManager manager) {
+		if (!this.connection.isSharedBy(manager)) {
+			throw new IllegalTransactionStateException(
+					"The handler has not run, because the inbox would not commit and roll back with its work. "
+							+ SharedConnection.FIX);
+		}
 	}
 
 	@Override

@@ -11,12 +11,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
+import io.queuestarter.internal.spring.jdbc.SharedConnection;
 
 /**
  * Checks that a row would commit and roll back with the caller's work.
@@ -24,8 +23,7 @@ import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
  */
 public final class CallerTransaction {
 
-	private static final TransactionDefinition EXISTING = new DefaultTransactionDefinition(
-			TransactionDefinition.PROPAGATION_MANDATORY);
+	private final SharedConnection connection;
 
 	private final Supplier<List<PlatformTransactionManager>> managers;
 
@@ -34,6 +32,7 @@ public final class CallerTransaction {
 	 * @param beans returns the application's transaction managers for the database
 	 */
 	public CallerTransaction(DataSource database, Supplier<Stream<PlatformTransactionManager>> beans) {
+		this.connection = new SharedConnection(database);
 		// The last one also sees the transactions of a manager that is no bean.
 		this.managers = SingletonSupplier
 			.of(() -> Stream.concat(beans.get(), Stream.of(new DataSourceTransactionManager(database)))
@@ -60,18 +59,16 @@ public final class CallerTransaction {
 					+ Objects.toString(TransactionSynchronizationManager.getCurrentTransactionName(), "of this thread")
 					+ " is read-only. Remove readOnly";
 		}
-		return this.managers.get().stream().anyMatch(CallerTransaction::hasTransaction) ? null
-				: "the transaction is not on the DataSource of its table. Use the transaction manager of the primary DataSource";
-	}
-
-	/** Joining a transaction changes nothing, so there is nothing to complete. */
-	private static boolean hasTransaction(PlatformTransactionManager manager) {
-		try {
-			return manager.getTransaction(EXISTING).hasTransaction();
+		PlatformTransactionManager manager = this.managers.get()
+			.stream()
+			.filter(SharedConnection::hasTransaction)
+			.findFirst()
+			.orElse(null);
+		if (manager == null) {
+			return "the transaction is not on the DataSource of its table. Use the transaction manager of the primary DataSource";
 		}
-		catch (IllegalTransactionStateException ex) {
-			return false;
-		}
+		return this.connection.isSharedBy(manager) ? null
+				: "its row would not commit and roll back with the transaction. " + SharedConnection.FIX;
 	}
 
 }

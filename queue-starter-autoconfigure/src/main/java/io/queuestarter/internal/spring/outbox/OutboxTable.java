@@ -167,8 +167,9 @@ public final class OutboxTable {
 	 * @param initializer runs a script of the class path, if the settings allow that
 	 * @param mustCreate whether nobody else would create the table, so that startup needs
 	 * the database
+	 * @return whether the database was available
 	 */
-	public void prepare(Consumer<String> initializer, boolean mustCreate) {
+	public boolean prepare(Consumer<String> initializer, boolean mustCreate) {
 		try {
 			dialect();
 		}
@@ -177,7 +178,7 @@ public final class OutboxTable {
 				throw ex;
 			}
 			LOGGER.warn("The database is not available, so the table of the outbox is not checked: {}", ex.toString());
-			return;
+			return false;
 		}
 		if (!exists()) {
 			create(initializer);
@@ -192,6 +193,7 @@ public final class OutboxTable {
 			return !has(idOf("lease"));
 		});
 		LOGGER.info("The outbox sends the rows of service '{}' in table kafka_queue_outbox", this.service);
+		return true;
 	}
 
 	/** Another instance may be creating it, too. */

@@ -12,6 +12,7 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.hibernate.jpa.HibernatePersistenceProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Value;
@@ -20,19 +21,25 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.kafka.support.KafkaHeaders;
+import org.springframework.orm.jpa.DefaultJpaDialect;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueOutbox;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Database;
+import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
@@ -87,6 +94,61 @@ class JpaInboxTests {
 		}
 	}
 
+	@Test
+	void withoutAVendorAdapterStartupFails() {
+		QueueApp.Builder inbox = QueueApp.of(Jpa.class, Payments.class).with("topic", Broker.newTopic("payments", 1));
+		QueueApp.Builder outbox = QueueApp.of(Jpa.class).with("kafka-queue.outbox.enabled", "true");
+
+		assertThat(List.of(inbox, outbox)).allSatisfy(
+				(app) -> assertThatException().isThrownBy(app.with("url", Database.h2()).with("adapter", false)::start)
+					.withStackTraceContaining("would write its rows outside of the application's transactions"));
+	}
+
+	@Test
+	void besideASafeManagerTheOutboxRefusesOnlyTheOtherTransactions() {
+		String topic = Broker.newTopic("payments", 1);
+		try (QueueApp app = QueueApp.of(Jpa.class)
+			.prepare((context) -> context.registerBean(JdbcTransactionManager.class,
+					() -> new JdbcTransactionManager(context.getBean(DataSource.class))))
+			.with("url", Database.h2())
+			.with("adapter", false)
+			.with("kafka-queue.outbox.enabled", "true")
+			.start()) {
+			QueueOutbox outbox = app.bean(QueueOutbox.class);
+
+			assertThatExceptionOfType(IllegalTransactionStateException.class)
+				.isThrownBy(() -> new TransactionTemplate(app.bean(JpaTransactionManager.class))
+					.executeWithoutResult((status) -> outbox.send(topic, "key", "refused")))
+				.withMessageContaining("setJpaVendorAdapter");
+			new TransactionTemplate(app.bean(JdbcTransactionManager.class))
+				.executeWithoutResult((status) -> outbox.send(topic, "key", "sent"));
+
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(Broker.records(topic)).map(ConsumerRecord::value)
+					.containsExactly(Broker.bytes("sent")));
+		}
+	}
+
+	@Test
+	void inboxThatCouldNotCheckAtStartupRunsNoHandler() {
+		String topic = Broker.newTopic("payments", 1);
+		try (QueueApp app = QueueApp.of(Jpa.class, Payments.class)
+			.with("topic", topic)
+			.with("url", Database.h2())
+			.start()) {
+			// As if startup had found no database to check.
+			app.bean(JpaTransactionManager.class).setJpaDialect(new DefaultJpaDialect());
+
+			Broker.send(topic, null, "fails once");
+
+			assertThat(DeadLetter.await(topic, 1).get(0).text(KafkaHeaders.DLT_EXCEPTION_MESSAGE))
+				.contains("setJpaVendorAdapter");
+			assertThat(app.bean(Payments.class).calls).hasValue(0);
+			assertThat(new JdbcTemplate(app.bean(DataSource.class)).queryForList("SELECT id FROM kafka_queue_inbox"))
+				.isEmpty();
+		}
+	}
+
 	@Configuration(proxyBeanMethods = false)
 	static class Jpa {
 
@@ -96,10 +158,16 @@ class JpaInboxTests {
 		}
 
 		@Bean
-		LocalContainerEntityManagerFactoryBean entityManagerFactory(DataSource database) {
+		LocalContainerEntityManagerFactoryBean entityManagerFactory(DataSource database,
+				@Value("${adapter:true}") boolean hasAdapter) {
 			LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
 			factory.setDataSource(database);
-			factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+			if (hasAdapter) {
+				factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+			}
+			else {
+				factory.setPersistenceProvider(new HibernatePersistenceProvider());
+			}
 			factory.setPackagesToScan(getClass().getPackageName());
 			factory.setJpaPropertyMap(Map.of("hibernate.hbm2ddl.auto", "update"));
 			return factory;

@@ -1,0 +1,130 @@
+package io.queuestarter.internal.spring.jdbc;
+
+import java.sql.Connection;
+import java.util.List;
+import java.util.Map;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.jta.JtaTransactionManager;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import io.queuestarter.QueueConfigurationException;
+
+/**
+ * Checks that statements on a {@link DataSource} commit and roll back with the
+ * application's transaction. <em>Thread-safe.</em>
+ */
+/*
+ * A transaction manager may name a DataSource and still keep its connection to itself, as
+ * JpaTransactionManager does without a vendor adapter. JdbcTemplate then takes a second
+ * connection without a word. That one commits each statement at once, or never. So the
+ * check looks at the connection that a statement would get.
+ *
+ * JTA enlists connections behind the DataSource, where Spring cannot see them. Its
+ * transactions are not checked.
+ */
+public final class SharedConnection {
+
+	/** What to change if the check fails. */
+	public static final String FIX = "With JPA, call setJpaVendorAdapter(new HibernateJpaVendorAdapter()) on the "
+			+ "LocalContainerEntityManagerFactoryBean, or use the adapter of your provider. "
+			+ "Give the transaction manager the primary DataSource itself, not one that it wraps. "
+			+ "If hibernate.connection.provider_disables_autocommit is set, switch the pool's auto-commit off.";
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(SharedConnection.class);
+
+	private static final TransactionDefinition EXISTING = new DefaultTransactionDefinition(
+			TransactionDefinition.PROPAGATION_MANDATORY);
+
+	private final DataSource database;
+
+	public SharedConnection(DataSource database) {
+		this.database = database;
+	}
+
+	/**
+	 * Fails startup if no manager shares its connection. If no transaction can be opened,
+	 * for example without a tenant, only the later transactions are checked.
+	 * @param feature begins the message, such as "The outbox"
+	 */
+	public void requireAtStartup(String feature, List<PlatformTransactionManager> managers) {
+		try {
+			if (managers.isEmpty() || managers.stream().anyMatch(this::isSharedInNewTransaction)) {
+				return;
+			}
+		}
+		catch (RuntimeException ex) {
+			LOGGER.debug("{} checks its connection later, because no transaction could be opened", feature, ex);
+			return;
+		}
+		throw new QueueConfigurationException(feature
+				+ " would write its rows outside of the application's transactions, because "
+				+ managers.get(0).getClass().getSimpleName() + " does not share a transactional connection with JDBC.",
+				FIX);
+	}
+
+	private boolean isSharedInNewTransaction(PlatformTransactionManager manager) {
+		return manager instanceof JtaTransactionManager
+				|| Boolean.TRUE.equals(new TransactionTemplate(manager).execute((transaction) -> {
+					transaction.setRollbackOnly();
+					return isSharedBy(manager);
+				}));
+	}
+
+	/**
+	 * Whether statements take part in the transaction that a manager has on this thread.
+	 */
+	public boolean isSharedBy(PlatformTransactionManager manager) {
+		return manager instanceof JtaTransactionManager || Boolean.TRUE.equals(new JdbcTemplate(this.database)
+			.execute((Connection connection) -> isManaged(connection) && !connection.getAutoCommit()));
+	}
+
+	private boolean isManaged(Connection connection) {
+		if (isBoundByManager(this.database, TransactionSynchronizationManager.getResource(this.database))) {
+			return true;
+		}
+		// A TransactionAwareDataSourceProxy passes on the connection of another key.
+		Connection target = DataSourceUtils.getTargetConnection(connection);
+		return Map.copyOf(TransactionSynchronizationManager.getResourceMap())
+			.entrySet()
+			.stream()
+			.anyMatch((resource) -> resource.getKey() instanceof DataSource other
+					&& resource.getValue() instanceof ConnectionHolder holder && isBoundByManager(other, holder)
+					&& DataSourceUtils.getTargetConnection(holder.getConnection()).equals(target));
+	}
+
+	/**
+	 * Spring also binds the second connection to the thread, and marks it as
+	 * synchronized. Of the managers, only {@link DataSourceTransactionManager} sets that
+	 * mark, and it recognizes its own connections.
+	 */
+	private static boolean isBoundByManager(DataSource key, @Nullable Object resource) {
+		return resource instanceof ConnectionHolder holder && holder.getConnectionHandle() != null
+				&& (!holder.isSynchronizedWithTransaction() || hasTransaction(new DataSourceTransactionManager(key)));
+	}
+
+	/** Whether a manager has a transaction on this thread. */
+	public static boolean hasTransaction(PlatformTransactionManager manager) {
+		try {
+			// Joining a transaction changes nothing, so there is nothing to complete.
+			return manager.getTransaction(EXISTING).hasTransaction();
+		}
+		catch (IllegalTransactionStateException ex) {
+			return false;
+		}
+	}
+
+}
