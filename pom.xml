@@ -113,7 +113,7 @@
 		<test.effort>normal</test.effort>
 		<!-- Class path file of another broker: see the profile "broker" -->
 		<test.broker />
-		<test.excluded>broker,slow,lincheck</test.excluded>
+		<test.excluded>broker,slow,lincheck,variant</test.excluded>
 		<test.jvms>2</test.jvms>
 		<surefire.includes>**/*Tests.java,**/*Test.java</surefire.includes>
 		<!-- Most code runs a few times only, so the quick compiler alone. That would shrink the code cache to 48 MB -->
@@ -746,13 +746,14 @@
 			</properties>
 		</profile>
 		<!-- The tests tagged "broker" or "slow": mvn -Pslow verify
-			Most of them wait, so more JVMs than cores. The classes of a JVM share its brokers. -->
+			With fewer JVMs, two cores would idle while tests wait. Each further one starts brokers of its own.
+			-Dtest.excluded= adds the variants. -->
 		<profile>
 			<id>slow</id>
 			<properties>
 				<groups>broker,slow</groups>
-				<test.excluded />
-				<test.jvms>5</test.jvms>
+				<test.excluded>variant</test.excluded>
+				<test.jvms>4</test.jvms>
 			</properties>
 		</profile>
 		<!-- Lincheck rewrites all loaded classes for each test, so each class gets a JVM that loads no other: mvn -Plincheck verify -->
@@ -760,7 +761,7 @@
 			<id>lincheck</id>
 			<properties>
 				<groups>lincheck</groups>
-				<test.excluded />
+				<test.excluded>variant</test.excluded>
 				<test.jvms>1</test.jvms>
 				<reuseForks>false</reuseForks>
 				<surefire.includes>**/*LincheckTests.java</surefire.includes>

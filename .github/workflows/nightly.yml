@@ -23,7 +23,8 @@ jobs:
       matrix:
         run:
           - .ci/run
-          - JAVA_HOME=$NEWEST_JDK .ci/run verify slow
+          - JAVA_HOME=$NEWEST_JDK .ci/run verify browser slow
+          - .ci/full variants
           - .ci/full seeds
           - .ci/full long-models
           - .ci/full long-lincheck

@@ -12,6 +12,7 @@ import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -37,6 +38,7 @@ class FailureTests {
 	}
 
 	@Test
+	@Variant(of = "FailureMatrixTests#badRecordsAloneAreDeadLetteredWithinASecond")
 	void hundredBadRecordsAloneAreDeadLettered() {
 		String topic = Broker.newTopic("bad-alone", 1);
 		send(topic, "bad", 100);
@@ -48,6 +50,7 @@ class FailureTests {
 	}
 
 	@Test
+	@Variant(of = "FailureMatrixTests#poisonAmongGoodRecordsHoldsUpNobody")
 	void floodOfWhichHalfIsPoisonLeavesNoGoodRecordBehind() {
 		String topic = Broker.newTopic("bad-half", 1);
 		for (int number = 0; number < 1_000; number++) {

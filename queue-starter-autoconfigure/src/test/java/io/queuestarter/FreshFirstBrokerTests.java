@@ -21,11 +21,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.spring.push.HttpService;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.CompanyRig;
@@ -36,6 +36,7 @@ import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -50,7 +51,7 @@ class FreshFirstBrokerTests {
 	private static final int BACKLOG = Effort.of(4_000, 40_000);
 
 	@ParameterizedTest
-	@ValueSource(strings = { "classic", "consumer" })
+	@Cases(value = "consumer", variants = "classic")
 	void operatorSwitchesItForTheGroup(String protocol) {
 		RigService service = RigService.on(CompanyRig.standard(), Map.of("retention.ms", "86400000")).grantAll();
 		service.send("old", BACKLOG, FreshFirstBrokerTests::aged);
@@ -190,6 +191,7 @@ class FreshFirstBrokerTests {
 	}
 
 	@Test
+	@Variant(of = "FreshFirstTests#nextOwnerContinuesInBothPlaces")
 	void onlyUncommittedRecordsRunAgainAfterKillsAndTwoRebalances(@TempDir Path folder) {
 		int kills = Effort.of(2, 5);
 		String topic = Broker.newTopic("killed", 2);

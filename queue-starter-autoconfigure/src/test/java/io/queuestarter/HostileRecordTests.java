@@ -24,6 +24,7 @@ import org.springframework.messaging.handler.annotation.Header;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.DeadLetter;
+import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Seeds;
 
@@ -36,7 +37,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("slow")
 class HostileRecordTests {
 
-	private static final int RECORDS = 10_000;
+	private static final int RECORDS = Effort.of(2_500, 10_000, 10_000);
 
 	private static final int PARTITIONS = 3;
 
@@ -65,7 +66,7 @@ class HostileRecordTests {
 
 		try (ChildJvm jvm = ChildJvm.start(App.class, folder.resolve("output"), List.of(Broker.bootstrap(), topic))) {
 			QueueApp.eventually()
-				.atMost(java.time.Duration.ofMinutes(2))
+				.atMost(java.time.Duration.ofMinutes(RECORDS / 1_000))
 				.until(() -> !jvm.isAlive() || Broker.committedSum(topic, topic) == RECORDS);
 
 			assertThat(Broker.committedSum(topic, topic)).as(jvm.output()).isEqualTo(RECORDS);

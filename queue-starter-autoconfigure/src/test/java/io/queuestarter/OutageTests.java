@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -32,6 +33,7 @@ class OutageTests {
 	private static final Duration MINUTE = Duration.ofSeconds(60);
 
 	@Test
+	@Variant(of = "FailureTests#pauseEndsWhenTheServiceAnswersAgain")
 	void serviceThatFailsForAMinuteLeavesNoDeadLetters() {
 		String topic = Broker.newTopic("minute", 2);
 		try (QueueApp app = app(topic).start()) {
@@ -48,6 +50,7 @@ class OutageTests {
 	}
 
 	@Test
+	@Variant(of = "FailureMatrixTests#oneOfTwoServicesThatFailsAtLengthHoldsUpNoRecordOfTheOther")
 	void oneOfTwoServicesThatFailsHoldsUpNoRecordOfTheOther() {
 		String topic = Broker.newTopic("half-down", 2);
 		try (QueueApp app = app(topic).start()) {
@@ -65,6 +68,7 @@ class OutageTests {
 	}
 
 	@Test
+	@Variant(of = "FailureMatrixTests#recordsBehindSixtyThatHangDoNotWait")
 	void recordsBehindSixtyThatHangDoNotWait() {
 		String topic = Broker.newTopic("hang", 1);
 		for (int number = 0; number < 60; number++) {

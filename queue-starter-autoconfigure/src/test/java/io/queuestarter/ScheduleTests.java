@@ -26,17 +26,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.DiskJournal;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
@@ -52,7 +53,7 @@ class ScheduleTests {
 	private static final Duration AHEAD = Duration.ofSeconds(6);
 
 	@ParameterizedTest
-	@ValueSource(strings = { "unordered", "key" })
+	@Cases(value = "unordered", variants = "key")
 	void recordRunsWhenItIsDueAndHoldsNobody(String ordering) {
 		String topic = Broker.newTopic("scheduled", 1);
 		try (QueueApp app = app(topic).with("kafka-queue.listeners.reminders.ordering", ordering).start()) {
@@ -163,6 +164,7 @@ class ScheduleTests {
 	 */
 	@Test
 	@Tag("slow")
+	@Variant(of = "RollingUpgradeTests#nothingIsLostOrEarly")
 	void noneOfManyIsLostOrEarlyWhenAProcessIsKilled(@TempDir Path folder) {
 		String topic = Broker.newTopic("scheduled", 4);
 		int count = Effort.of(5_000, 100_000);
@@ -198,7 +200,10 @@ class ScheduleTests {
 					count, ended(workers).count() - count, late.get(late.size() / 2), late.get(late.size() * 99 / 100),
 					late.get(late.size() - 1));
 			first.forEach((number, millis) -> assertThat(millis).isGreaterThanOrEqualTo(due[number]));
-			assertThat(late.get(late.size() * 99 / 100)).isLessThan(1000);
+			// Beside the JVMs of other tests, this would measure the machine.
+			if (Effort.IS_LONG) {
+				assertThat(late.get(late.size() * 99 / 100)).isLessThan(1000);
+			}
 		}
 	}
 

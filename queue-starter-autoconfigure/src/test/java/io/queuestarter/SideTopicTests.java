@@ -25,6 +25,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import io.queuestarter.internal.engine.deadletter.Destination.Kind;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;
@@ -68,7 +69,7 @@ class SideTopicTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "latest", "none" })
+	@Cases(value = "latest", variants = "none")
 	void recordThatWaitsThereWhileNoInstanceRunsIsHandledWhateverTheResetPolicy(String reset) {
 		String topic = Broker.newTopic("side-restart", 1);
 		Broker.send(topic, null, "down");

@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
+import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,6 +33,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Opens the page in Chromium. A visit fails if the browser logs an error.
  */
+@Tag("browser")
 abstract class BrowserVisits {
 
 	static final Path PICTURES = Path.of("target", "queueui");
@@ -44,6 +47,9 @@ abstract class BrowserVisits {
 	 * brokers.
 	 */
 	private static FileChannel turn;
+
+	/** Whether the current class has taken no picture yet. */
+	private static boolean isFirstLook;
 
 	private final List<String> errors = new CopyOnWriteArrayList<>();
 
@@ -61,6 +67,7 @@ abstract class BrowserVisits {
 		Assumptions.assumeTrue(!found.isEmpty() || System.getenv("CI") != null, "Chromium is not installed");
 		turn = FileChannel.open(Path.of("target", "browser.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
 		turn.lock();
+		isFirstLook = true;
 		// Other tests keep the machine busy.
 		PlaywrightAssertions.setDefaultAssertionTimeout(30_000);
 		playwright = Playwright
@@ -119,19 +126,30 @@ abstract class BrowserVisits {
 		assertThat(this.errors).isEmpty();
 	}
 
-	/** Takes pictures, and looks for what people with disabilities could not use. */
+	/**
+	 * Takes a picture, and looks for what people with disabilities could not use. Unless
+	 * variants run, a narrow window is only measured, and each class tries the dark
+	 * scheme once.
+	 */
 	static void look(Page page, String name) {
 		page.setViewportSize(400, 800);
-		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name + ", narrow").isEmpty();
-		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + "-narrow.png")));
-		assertThat(page.evaluate("document.documentElement.scrollWidth")).as("width of " + name).isEqualTo(400);
+		if (Effort.HAS_VARIANTS) {
+			inspect(page, name + "-narrow");
+		}
+		page.waitForFunction("() => document.documentElement.scrollWidth === 400");
 		page.setViewportSize(1200, 800);
-		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name).isEmpty();
+		inspect(page, name);
+		if (Effort.HAS_VARIANTS || isFirstLook) {
+			page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
+			inspect(page, name + "-dark");
+			page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.LIGHT));
+		}
+		isFirstLook = false;
+	}
+
+	private static void inspect(Page page, String name) {
 		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + ".png")));
-		page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
-		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + "-dark.png")));
-		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name + ", dark").isEmpty();
-		page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.LIGHT));
+		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name).isEmpty();
 	}
 
 	/** Sends a command for the only unfinished record. */

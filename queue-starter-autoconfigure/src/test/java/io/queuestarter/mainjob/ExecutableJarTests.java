@@ -20,14 +20,17 @@ import org.springframework.boot.loader.tools.Repackager;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * The {@link MainJob} as services run it: with {@code java -jar}, on four processors.
- * Threads of the JDK cannot load the classes of the service then.
+ * Threads of the JDK cannot load the classes of the service then. The stages for each
+ * Spring Boot line and for the newest JDK run it by name.
  */
 @Tag("slow")
+@Variant(of = "MainJobTests#twoInstancesDoTheMainJob")
 class ExecutableJarTests {
 
 	private static final Pattern PORT = Pattern.compile("Tomcat started on port (\\d+) ");

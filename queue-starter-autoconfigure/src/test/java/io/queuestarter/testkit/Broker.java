@@ -77,7 +77,8 @@ public final class Broker {
 		properties.put("transaction.state.log.replication.factor", "1");
 		properties.put("transaction.state.log.min.isr", "1");
 		properties.put("transaction.abort.timed.out.transaction.cleanup.interval.ms", "500");
-		properties.put("log.cleaner.backoff.ms", "200");
+		// Each round of the cleaner visits the partitions of all tests so far.
+		properties.put("log.cleaner.backoff.ms", "2000");
 		properties.put("log.cleaner.dedupe.buffer.size", "2000000");
 		properties.put("group.consumer.heartbeat.interval.ms", "200");
 		properties.put("group.consumer.min.heartbeat.interval.ms", "100");

@@ -51,7 +51,8 @@ public final class ChildJvm implements AutoCloseable {
 		List<String> command = new ArrayList<>();
 		command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
 		command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:MetaspaceSize=128m",
-				"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
+				"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
+				"-Dspring.backgroundpreinitializer.ignore=true"));
 		command.addAll(arguments);
 		try {
 			Process process = new ProcessBuilder(command).redirectErrorStream(true)

@@ -31,6 +31,9 @@ public final class Deliveries {
 
 	private final Map<Integer, Set<Long>> ended = new HashMap<>();
 
+	/** Started, and not ended yet. */
+	private final Map<Integer, Set<Long>> open = new HashMap<>();
+
 	/** Last acknowledged commit by partition. */
 	private final Map<Integer, DiskJournal.Line> committed = new HashMap<>();
 
@@ -62,7 +65,10 @@ public final class Deliveries {
 	private void add(DiskJournal.Line line) {
 		switch (line.event()) {
 			case STARTED -> start(line);
-			case ENDED -> offsets(this.ended, line.partition()).add(line.offset());
+			case ENDED -> {
+				offsets(this.ended, line.partition()).add(line.offset());
+				offsets(this.open, line.partition()).remove(line.offset());
+			}
 			case COMMITTING -> this.committing.put(List.of(line.process(), line.partition()), line.micros());
 			case COMMITTED -> commit(line);
 			case ASSIGNED -> assign(line);
@@ -79,7 +85,12 @@ public final class Deliveries {
 		else if (this.owners.get(line.partition()) != takeover) {
 			this.stale.add(line);
 		}
-		else if (!offsets(this.started, line.partition()).add(line.offset())) {
+		else if (offsets(this.started, line.partition()).add(line.offset())) {
+			if (!hasEnded(line.partition(), line.offset())) {
+				offsets(this.open, line.partition()).add(line.offset());
+			}
+		}
+		else {
 			takeover.redelivered.add(line.offset());
 			takeover.toldRedelivered += takeover.told.remove(line.offset()) ? 1 : 0;
 			if (!takeover.inFlight.remove(line.offset()) && !takeover.uncommitted.remove(line.offset())) {
@@ -107,11 +118,9 @@ public final class Deliveries {
 		if (before != null && before.offset() > line.offset()) {
 			this.violations.add("Committed behind " + before + ": " + line);
 		}
-		Set<Long> settled = offsets(this.ended, line.partition());
 		OffsetRanges above = line.settledAbove();
-		offsets(this.started, line.partition()).stream()
+		offsets(this.open, line.partition()).stream()
 			.filter((offset) -> offset < line.offset() || above.contains(offset))
-			.filter((offset) -> !settled.contains(offset))
 			.forEach((offset) -> this.violations.add("Committed " + offset + " before it ended: " + line));
 	}
 

@@ -2,6 +2,7 @@ package io.queuestarter.testkit;
 
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -10,6 +11,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
@@ -22,6 +25,8 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
  * system before its method returns, so it outlives the process. <em>Thread-safe.</em>
  */
 public final class DiskJournal implements AutoCloseable {
+
+	private static final Map<Path, Reader> READERS = new ConcurrentHashMap<>();
 
 	private final Object lock = new Object();
 
@@ -54,18 +59,12 @@ public final class DiskJournal implements AutoCloseable {
 
 	/** Reads the lines so far. */
 	static List<Line> read(Path path, int process) {
-		List<Line> lines = new ArrayList<>();
-		try {
-			String content = Files.exists(path) ? Files.readString(path) : "";
-			// A line that is not complete is one that is being written.
-			content.substring(0, content.lastIndexOf('\n') + 1)
-				.lines()
-				.forEach((line) -> lines.add(Line.parse(process, line)));
-		}
-		catch (IOException ex) {
-			throw new UncheckedIOException(ex);
-		}
-		return lines;
+		return READERS.computeIfAbsent(path, (absent) -> new Reader(path, process)).lines();
+	}
+
+	/** Frees the lines that {@link #read} has kept. */
+	static void forget(Path path) {
+		READERS.remove(path);
 	}
 
 	/** Microseconds since the epoch, which all processes of the machine agree on. */
@@ -122,6 +121,41 @@ public final class DiskJournal implements AutoCloseable {
 		/** Of a commit: the offsets that it says are settled above the watermark. */
 		OffsetRanges settledAbove() {
 			return AckedSetCodec.decode(this.offset, this.text).orElse(AckedSet.EMPTY).settled();
+		}
+
+	}
+
+	/** Parses each line once, because tests read a growing journal again and again. */
+	private static final class Reader {
+
+		private final List<Line> lines = new ArrayList<>();
+
+		private final Path path;
+
+		private final int process;
+
+		private long position;
+
+		Reader(Path path, int process) {
+			this.path = path;
+			this.process = process;
+		}
+
+		synchronized List<Line> lines() {
+			if (Files.exists(this.path)) {
+				try (InputStream file = Files.newInputStream(this.path)) {
+					file.skipNBytes(this.position);
+					String added = new String(file.readAllBytes(), StandardCharsets.UTF_8);
+					// A line that is not complete is one that is being written.
+					String complete = added.substring(0, added.lastIndexOf('\n') + 1);
+					complete.lines().forEach((line) -> this.lines.add(Line.parse(this.process, line)));
+					this.position += complete.getBytes(StandardCharsets.UTF_8).length;
+				}
+				catch (IOException ex) {
+					throw new UncheckedIOException(ex);
+				}
+			}
+			return List.copyOf(this.lines);
 		}
 
 	}

@@ -173,13 +173,19 @@ public final class ProcessTrial implements AutoCloseable {
 
 	/** Awaits with the limit that all tests of processes use. */
 	public static ConditionFactory eventually() {
-		return Awaitility.await().atMost(Duration.ofMinutes(Effort.of(3, 15))).pollInterval(Duration.ofMillis(100));
+		return Awaitility.await().atMost(Duration.ofMinutes(Effort.of(3, 15))).pollInterval(Duration.ofMillis(250));
 	}
 
 	/** Waits until so many partitions are with the worker that started at a place. */
 	public void awaitOwned(int number, int count) {
 		eventually().untilAsserted(
-				() -> assertThat(deliveries().ownedBy(number)).as("partitions of worker " + number).hasSize(count));
+				() -> assertThat(assignments().ownedBy(number)).as("partitions of worker " + number).hasSize(count));
+	}
+
+	private Deliveries assignments() {
+		return Deliveries.of(lines().stream()
+			.filter((line) -> line.event() == DiskJournal.Event.ASSIGNED || line.event() == DiskJournal.Event.REVOKED)
+			.toList());
 	}
 
 	/** Waits until some worker has brought a record to an end, from now on. */
@@ -271,6 +277,7 @@ public final class ProcessTrial implements AutoCloseable {
 	public void close() {
 		this.sender.shutdownNow();
 		this.producer.close(Duration.ofSeconds(1));
+		this.journals.forEach(DiskJournal::forget);
 		for (AutoCloseable worker : this.workers) {
 			try {
 				worker.close();

@@ -64,11 +64,14 @@ public final class QueueApp implements AutoCloseable {
 		return Objects.requireNonNull(bean(QueuesHealth.class).byQueue().get(queue));
 	}
 
-	/** Awaits with the limit that all broker tests use. */
+	/**
+	 * Awaits with the limit that all broker tests use. A long wait asks less often,
+	 * because many conditions are requests to the broker.
+	 */
 	public static ConditionFactory eventually() {
 		return Awaitility.await()
 			.atMost(java.time.Duration.ofSeconds(Effort.of(30, 150)))
-			.pollInterval(java.time.Duration.ofMillis(20));
+			.pollInterval((count, last) -> java.time.Duration.ofMillis((count < 25) ? 20 : 100));
 	}
 
 	@Override

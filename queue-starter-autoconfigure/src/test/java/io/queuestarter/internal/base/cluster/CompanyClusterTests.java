@@ -20,7 +20,6 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
@@ -37,6 +36,7 @@ import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.CompanyRig;
@@ -60,7 +60,7 @@ class CompanyClusterTests {
 	private final RigService service = RigService.on(this.rig);
 
 	@ParameterizedTest
-	@ValueSource(strings = { "classic", "consumer" })
+	@Cases(value = "classic", variants = "consumer")
 	void twoInstancesDoTheMainJobWithThePermissionsOfTheGuide(String protocol) {
 		this.service.grantAll();
 		int good = Effort.of(200, 20_000);
@@ -191,7 +191,7 @@ class CompanyClusterTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "localhost", "127.0.0.1" })
+	@Cases(value = "127.0.0.1", variants = "localhost")
 	void userOfTheProducerWritesWhatThatOfTheConsumerMayNot(String host) {
 		String writer = this.service.name() + "-writer";
 		String login = this.service.login(writer, "other");

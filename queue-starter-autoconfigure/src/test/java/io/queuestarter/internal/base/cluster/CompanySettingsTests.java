@@ -30,6 +30,7 @@ import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.LogLines;
@@ -49,7 +50,7 @@ class CompanySettingsTests {
 	private final String topic = Broker.newTopic("company", 1);
 
 	@ParameterizedTest
-	@ValueSource(strings = { "gzip", "zstd" })
+	@Cases(value = "zstd", variants = "gzip")
 	void recordThatFitsOnlyCompressedIsScheduledDeadLetteredAndMerged(String compression) {
 		// Repeats too far apart for gzip, if the source did not use that.
 		byte[] block = new byte[compression.equals("zstd") ? 150_000 : 1_500];

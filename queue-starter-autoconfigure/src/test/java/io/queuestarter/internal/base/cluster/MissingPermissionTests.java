@@ -18,6 +18,7 @@ import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.Effort;
@@ -47,7 +48,7 @@ class MissingPermissionTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
+	@Cases(value = "true", variants = "false")
 	void scheduledRecordsRunOnceThePermissionIsBack(boolean isVisible) {
 		this.service.grantAll();
 		try (QueueApp app = this.service.app().start()) {
@@ -154,7 +155,7 @@ class MissingPermissionTests {
 	 * Kafka leaves out the commits of a topic that may not be described, with no error.
 	 */
 	@ParameterizedTest
-	@ValueSource(strings = { "classic", "consumer" })
+	@Cases(value = "consumer", variants = "classic")
 	void pauseHoldsAlthoughItsTopicWasDeniedAtStartup(String protocol) {
 		this.service.grantAll();
 		try (QueueApp app = this.service.app().start()) {
@@ -175,7 +176,7 @@ class MissingPermissionTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "classic", "consumer" })
+	@Cases(value = "classic", variants = "consumer")
 	void sourceIsProcessedWhileTheScheduleTopicIsDenied(String protocol) {
 		this.service.grantAll().send("later", 2, (record) -> QueueSchedule.at(Instant.now().plusSeconds(3600), record));
 		try (QueueApp app = this.service.app()

@@ -32,6 +32,7 @@ import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -49,6 +50,7 @@ class ReplicatedClusterTests {
 	}
 
 	@Test
+	@Variant(of = "sharedTopicGetsTheSafestSettingsThatThePolicyAllows")
 	void copiesSurviveTheLossOfABroker() {
 		RigService service = RigService.on(this.rig, Map.of("min.insync.replicas", "2")).grantAll();
 		service.send("bad", 30);

@@ -94,7 +94,7 @@ class ExactJobTests {
 	@Test
 	void scatteredJobsThroughTwoInstancesOnTheCompanysCluster() {
 		RigService service = RigService.on(CompanyRig.standard()).grantAll();
-		int half = Effort.of(100_000, 1_000_000);
+		int half = Effort.of(15_000, 100_000, 1_000_000);
 		List<String> causes = new ArrayList<>(Collections.nCopies(half, "Expired"));
 		causes.addAll(Collections.nCopies(half - 300, "Declined"));
 		Collections.shuffle(causes, new Random(7));

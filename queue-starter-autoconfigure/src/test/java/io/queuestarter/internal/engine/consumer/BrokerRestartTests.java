@@ -16,6 +16,7 @@ import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Seeds;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -29,6 +30,7 @@ class BrokerRestartTests {
 	private static final int PARTITIONS = 4;
 
 	@Test
+	@Variant(of = "OrderStoryTests#eachCommittedOrderEndsOnceAndNoOtherDoes")
 	void aQueueOutlivesItsBroker(@TempDir Path folder) {
 		SplittableRandom random = Seeds.random("aQueueOutlivesItsBroker");
 		try (BrokerProcess broker = BrokerProcess.start(folder)) {

@@ -13,12 +13,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Hold;
@@ -59,7 +59,7 @@ class ClusterFaultTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "EAGER")
+	@Cases(value = "COOPERATIVE", variants = "CONSUMER")
 	void nothingIsLostWhenLeaderOrCoordinatorIsLost(Protocol protocol) {
 		Stalls stalls = new Stalls();
 		String topic = cluster.newTopic("brokers", PARTITIONS);

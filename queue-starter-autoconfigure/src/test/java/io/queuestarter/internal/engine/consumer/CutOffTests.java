@@ -12,11 +12,11 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRetryException;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.QueueApp;
@@ -32,7 +32,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 class CutOffTests {
 
 	@ParameterizedTest
-	@ValueSource(strings = { "group.protocol=consumer", "session.timeout.ms=10000" })
+	@Cases(value = "session.timeout.ms=10000", variants = "group.protocol=consumer")
 	void nothingStartsUntilTheGroupAnswersAgain(String property) {
 		try (Relay relay = new Relay(); Cluster cluster = Cluster.behind(relay, "PLAINTEXT", Map.of())) {
 			String topic = cluster.newTopic("cut", 1);

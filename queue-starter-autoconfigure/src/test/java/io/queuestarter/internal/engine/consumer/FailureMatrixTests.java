@@ -20,8 +20,8 @@ class FailureMatrixTests {
 
 	private static final Duration MINUTE = Duration.ofMinutes(1);
 
-	/** An hour in the long run; twenty minutes fill all windows, too. */
-	private static final Duration OUTAGE = Duration.ofMinutes(Effort.of(20, 60));
+	/** Twenty minutes fill all windows. */
+	private static final Duration OUTAGE = Duration.ofMinutes(Effort.of(5, 20, 60));
 
 	/** Whether a record belongs to a share of all, scattered over them. */
 	private static boolean isOneOf(int number, double share) {

@@ -26,12 +26,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.ClassArchive;
@@ -57,8 +57,8 @@ class LargeInputTests {
 	private Path folder;
 
 	@ParameterizedTest
-	@ValueSource(strings = { "dispatch.tenant-header=tenant",
-			"ordering=key lanes.header=lane lanes.named.test.values=test" })
+	@Cases(value = "ordering=key lanes.header=lane lanes.named.test.values=test",
+			variants = "dispatch.tenant-header=tenant")
 	void recordsWithLongKeysAndTenantsWaitInTheirLog(String setting) {
 		boolean isOrdered = setting.startsWith("ordering");
 		send(25_000, (number) -> new ProducerRecord<>(this.topic, 0, isOrdered ? LONG + number : null, "waits",

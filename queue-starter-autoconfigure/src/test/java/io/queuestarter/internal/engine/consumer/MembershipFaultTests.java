@@ -24,7 +24,6 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.MessageListenerContainer;
@@ -32,6 +31,7 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Load;
@@ -63,7 +63,7 @@ class MembershipFaultTests {
 	private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
 	@ParameterizedTest
-	@EnumSource
+	@Cases(value = "COOPERATIVE", variants = { "EAGER", "CONSUMER" })
 	void nothingIsLostHeldOrLockedWhileMembersComeAndGo(Protocol protocol) {
 		SplittableRandom random = Seeds.random("membership");
 		Stalls stalls = new Stalls();
@@ -114,7 +114,7 @@ class MembershipFaultTests {
 
 	/** "Thirty minutes" is until the end of the test. */
 	@ParameterizedTest
-	@EnumSource
+	@Cases(value = "CONSUMER", variants = { "EAGER", "COOPERATIVE" })
 	void aRecordOfThirtyMinutesHoldsUpNobodyLongerThanTheDrain(Protocol protocol) {
 		Hold thirtyMinutes = new Hold();
 		try (Trial trial = Trial.on("long", PARTITIONS)) {
@@ -158,7 +158,7 @@ class MembershipFaultTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@Cases(value = "COOPERATIVE", variants = { "EAGER", "CONSUMER" })
 	void aMemberThatDrainsIdlesAndHoldsUpAnotherUntilItsLimit(Protocol protocol) {
 		Hold hold = new Hold();
 		try (Trial trial = Trial.on("draining", PARTITIONS)) {
@@ -212,7 +212,7 @@ class MembershipFaultTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@Cases(value = "EAGER", variants = { "COOPERATIVE", "CONSUMER" })
 	void aQueueThatNeverPolledARecordClosesInARebalanceStorm(Protocol protocol) throws Exception {
 		try (Trial trial = Trial.on("storm", PARTITIONS)) {
 			AtomicBoolean calm = new AtomicBoolean();

@@ -13,11 +13,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.queue.QueueState;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.LetterBox;
@@ -61,7 +61,7 @@ class NetworkFaultTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "EAGER")
+	@Cases(value = "CONSUMER", variants = "COOPERATIVE")
 	void nothingIsLostWhenTheNetworkIsCutStalledAndSlow(Protocol protocol) {
 		SplittableRandom random = Seeds.random("network");
 		Stalls stalls = new Stalls();

@@ -28,6 +28,7 @@ import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Journal;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Trial;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -81,6 +82,7 @@ class PressureTests {
 	}
 
 	@Test
+	@Variant(of = "SmallHeapTests#memoryDoesNotGrowWithThePartitions")
 	void largeRecordsOfManyPartitionsFitIntoASmallHeap() throws Exception {
 		int partitions = 60;
 		int each = Effort.of(3, 40);

@@ -33,7 +33,7 @@ class ProcessKillTests {
 		try (ProcessTrial trial = new ProcessTrial(Broker.bootstrap(), Broker.newTopic("killed", PARTITIONS),
 				PARTITIONS, folder)) {
 			trial.load(400);
-			for (int kill = 0; kill < Effort.of(2, 20); kill++) {
+			for (int kill = 0; kill < Effort.of(1, 2, 20); kill++) {
 				ProcessTrial.WorkerProcess worker = start(trial).awaitEnd();
 				LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(2000)));
 				trial.fault("kill " + kill);

@@ -21,6 +21,7 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.ConsumerTap;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Journal;
@@ -73,7 +74,7 @@ class RebalanceTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@Cases(value = "EAGER", variants = { "COOPERATIVE", "CONSUMER" })
 	void aLateResultOfAnEarlierAssignmentChangesNothing(Protocol protocol) {
 		int partitions = 6;
 		try (Trial trial = Trial.on("late", partitions)) {
@@ -170,7 +171,7 @@ class RebalanceTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@Cases(value = "COOPERATIVE", variants = { "EAGER", "CONSUMER" })
 	void recordsInFlightEndWithinTheDrainAndAreCommittedBeforeThePartitionMoves(Protocol protocol) {
 		try (Trial trial = Trial.on("moving", 2)) {
 			Hold hold = new Hold();
@@ -194,7 +195,7 @@ class RebalanceTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@Cases(value = "CONSUMER", variants = { "EAGER", "COOPERATIVE" })
 	void whatEndedInTheMomentOfTheRevocationIsCommitted(Protocol protocol) {
 		int partitions = 4;
 		try (Trial trial = Trial.on("ended", partitions)) {
@@ -260,7 +261,7 @@ class RebalanceTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@Cases(value = "COOPERATIVE", variants = { "EAGER", "CONSUMER" })
 	void partitionsPausedByABoundFetchAgainAfterTheyLeftAndCameBack(Protocol protocol) {
 		int partitions = 4;
 		try (Trial trial = Trial.on("bounded", partitions)) {
@@ -291,7 +292,7 @@ class RebalanceTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@Cases(value = "CONSUMER", variants = { "EAGER", "COOPERATIVE" })
 	void anOperatorsPauseHoldsForKeptAndReturnedPartitionsUntilResumed(Protocol protocol) {
 		int partitions = 4;
 		try (Trial trial = Trial.on("paused", partitions)) {

@@ -14,6 +14,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.Journal;
 import io.queuestarter.testkit.QueueApp;
@@ -35,7 +36,7 @@ class RetentionTests {
 	private static final String CONSUMER = "spring.kafka.consumer.properties.group.protocol=consumer";
 
 	@ParameterizedTest
-	@ValueSource(strings = { CLASSIC, CONSUMER })
+	@Cases(value = CLASSIC, variants = CONSUMER)
 	void retentionOvertakesTheGroupWithWorkInFlight(String protocol, CapturedOutput output) {
 		try (Trial trial = Trial.on("overtaken.live", 1)) {
 			Hold hold = new Hold();

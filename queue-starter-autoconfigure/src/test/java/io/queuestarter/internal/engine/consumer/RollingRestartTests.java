@@ -14,6 +14,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Deliveries;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.ProcessTrial;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,6 +29,7 @@ class RollingRestartTests {
 
 	@ParameterizedTest
 	@MethodSource
+	@Variant(of = "RollingUpgradeTests#nothingIsLostOrEarly")
 	void everyRecordRunsOnce(boolean fixed, String protocol, @TempDir Path folder) {
 		try (ProcessTrial trial = new ProcessTrial(Broker.bootstrap(), Broker.newTopic("rolling", PARTITIONS),
 				PARTITIONS, folder)) {

@@ -50,20 +50,22 @@ class SmallHeapTests {
 	}
 
 	static Stream<Object[]> memoryDoesNotGrowWithThePartitions() {
-		Object[][] all = { { 120, 6000, 100, false }, { 120, 6000, 30000, false }, { 12, 3000, 100, true },
+		Object[][] all = { { 120, 6000, 100, false }, { 12, 3000, 100, true }, { 120, 6000, 30000, false },
 				{ 12, 6000, 100, false } };
-		return Stream.of(all).limit(Effort.of(3, 4));
+		return Stream.of(all).limit(Effort.of(2, 3, 4));
 	}
 
 	private static void send(String topic, int partitions, int count, int randomBytes) {
 		SplittableRandom random = new SplittableRandom(1);
 		byte[] value = new byte[100_000];
+		byte[] drawn = new byte[randomBytes];
 		try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(
 				Map.of("bootstrap.servers", Broker.bootstrap(), "compression.type", "zstd"), new ByteArraySerializer(),
 				new ByteArraySerializer())) {
 			for (int number = 0; number < count; number++) {
+				random.nextBytes(drawn);
 				for (int index = 0; index < randomBytes; index++) {
-					value[index] = (byte) random.nextInt(128);
+					value[index] = (byte) (drawn[index] & 127);
 				}
 				producer.send(new ProducerRecord<>(topic, number % partitions, Broker.bytes("key" + number), value));
 			}

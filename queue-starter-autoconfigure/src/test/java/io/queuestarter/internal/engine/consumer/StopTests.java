@@ -27,7 +27,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.kafka.listener.MessageListenerContainer;
@@ -36,6 +35,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.ConsumerTap;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;
@@ -59,7 +59,7 @@ class StopTests {
 	private static final String CONSUMER = "spring.kafka.consumer.properties.group.protocol=consumer";
 
 	@ParameterizedTest
-	@ValueSource(strings = { CLASSIC, CONSUMER })
+	@Cases(value = CLASSIC, variants = CONSUMER)
 	void nothingThatEndedRunsAgainAfterAGracefulStop(String protocol) throws Exception {
 		long seed = Long.getLong("seed", System.nanoTime());
 		Random random = new Random(seed);
@@ -257,7 +257,7 @@ class StopTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { CLASSIC, CONSUMER })
+	@Cases(value = CLASSIC, variants = CONSUMER)
 	void anIdleQueueStopsAtOnceAndStartsAgain(String protocol) {
 		try (Trial trial = Trial.on("idle", 2)) {
 			QueueApp app = trial.start(protocol);

@@ -19,6 +19,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Hold;
 import io.queuestarter.testkit.QueueApp;
@@ -41,7 +42,7 @@ class TopicLifeTests {
 	private static final String METADATA_AGE = "spring.kafka.consumer.properties.metadata.max.age.ms=";
 
 	@ParameterizedTest
-	@CsvSource({ "classic, 5000, 0", "classic, 50, 1", "consumer, 50, 0", "consumer, 5000, 1" })
+	@Cases(value = { "classic, 5000, 0", "consumer, 50, 0" }, variants = { "classic, 50, 1", "consumer, 5000, 1" })
 	void everyRecordOfATopicCreatedAnewIsHandledAndNothingOfTheOldOneIsCommitted(String protocol, int before,
 			int secondsBetween, CapturedOutput output) {
 		int after = 100;

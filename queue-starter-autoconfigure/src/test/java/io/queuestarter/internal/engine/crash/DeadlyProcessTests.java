@@ -19,6 +19,7 @@ import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -49,6 +50,7 @@ class DeadlyProcessTests {
 
 	@ParameterizedTest
 	@MethodSource("deaths")
+	@Variant(of = "OutOfMemorySearchTests#searchIsAFindingAndEndsWithADeadLetter")
 	void recordIsDeadLetteredAfterAFewCrashes(String death, int millis, int place, String protocol) {
 		this.service.send("trip", RECORDS);
 		List<String> arguments = arguments(Map.of("deadly", "trip" + place, "death", death, "millis", millis,

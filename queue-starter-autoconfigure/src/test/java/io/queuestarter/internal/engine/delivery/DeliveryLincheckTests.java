@@ -18,6 +18,7 @@ import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Interleavings;
 import io.queuestarter.testkit.Records;
 import io.queuestarter.testkit.Trust;
+import io.queuestarter.testkit.Variant;
 
 /**
  * Start, answer, back-off and loss of one record meet: each takes effect as if alone, and
@@ -32,6 +33,7 @@ class DeliveryLincheckTests {
 	}
 
 	@Test
+	@Variant(of = "noScheduleBreaksTheDelivery")
 	void deliveryStandsStress() {
 		Interleavings.stress(Operations.class);
 	}

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.testkit.Interleavings;
+import io.queuestarter.testkit.Variant;
 
 /**
  * Tasks are submitted while workers come and go and a slot is given back: whatever the
@@ -23,6 +24,7 @@ class DispatcherLincheckTests {
 	}
 
 	@Test
+	@Variant(of = "noScheduleBreaksTheDispatcher")
 	void dispatcherStandsStress() {
 		Interleavings.stress(Operations.class);
 	}

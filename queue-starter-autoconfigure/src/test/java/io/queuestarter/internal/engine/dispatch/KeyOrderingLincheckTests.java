@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.testkit.Interleavings;
+import io.queuestarter.testkit.Variant;
 
 /**
  * Tasks of one key run and fail, are tried again, end elsewhere, and their queue goes and
@@ -32,6 +33,7 @@ class KeyOrderingLincheckTests {
 	}
 
 	@Test
+	@Variant(of = "noScheduleBreaksTheOrderOfAKey")
 	void orderOfAKeyStandsStress() {
 		Interleavings.stress(Alone.class);
 	}
@@ -42,6 +44,7 @@ class KeyOrderingLincheckTests {
 	}
 
 	@Test
+	@Variant(of = "noScheduleBreaksTheOrderOfAKeyWithinBatches")
 	void orderOfAKeyWithinBatchesStandsStress() {
 		Interleavings.stress(Together.class);
 	}

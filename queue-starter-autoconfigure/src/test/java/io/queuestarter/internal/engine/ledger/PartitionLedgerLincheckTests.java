@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import io.queuestarter.testkit.Interleavings;
+import io.queuestarter.testkit.Variant;
 
 /**
  * Several threads settle records while the consumer thread appends and advances: the
@@ -23,6 +24,7 @@ class PartitionLedgerLincheckTests {
 	}
 
 	@Test
+	@Variant(of = "noScheduleBreaksTheLedger")
 	void ledgerStandsStress() {
 		Interleavings.stress(Operations.class);
 	}

@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.admission.FreezeDetector;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Deliveries;
 import io.queuestarter.testkit.DiskJournal;
 import io.queuestarter.testkit.ProcessTrial;
@@ -31,7 +31,7 @@ class FrozenProcessTests {
 	private static final int PARTITIONS = 4;
 
 	@ParameterizedTest
-	@ValueSource(strings = { "classic", "consumer" })
+	@Cases(value = "classic", variants = "consumer")
 	void aRevivedProcessCommitsNothingOfWhatItLostAndWorksOn(String protocol, @TempDir Path folder) {
 		Assumptions.assumeTrue(protocol.equals("classic") || Broker.hasConsumerProtocol());
 		String topic = Broker.newTopic("frozen", PARTITIONS);

@@ -33,7 +33,7 @@ class SameResultsTests {
 	private static final int RECORDS = 12;
 
 	static IntStream rounds() {
-		return IntStream.range(0, Effort.of(3, 30));
+		return IntStream.range(0, Effort.of(1, 3, 30));
 	}
 
 	@ParameterizedTest

@@ -53,6 +53,7 @@ import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.PaymentWorker;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Seeds;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -86,6 +87,7 @@ class PaymentTests {
 
 	@ParameterizedTest
 	@MethodSource("withAndWithoutAnInbox")
+	@Variant(of = "OrderStoryTests#eachCommittedOrderEndsOnceAndNoOtherDoes")
 	void eachPaymentIsChargedAndBookedOnceWithAnInboxAndTheIdentityAsKey(boolean once, @TempDir Path folder)
 			throws IOException {
 		SplittableRandom random = Seeds.random("payments");

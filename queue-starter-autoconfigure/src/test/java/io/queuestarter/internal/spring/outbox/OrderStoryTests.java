@@ -37,10 +37,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("slow")
 class OrderStoryTests {
 
-	private static final int ORDERS = Effort.of(1_500, 20_000);
+	private static final int ORDERS = Effort.of(1_000, 1_500, 20_000);
 
 	/** The broker is down in the second one; in each other one an instance is killed. */
-	private static final int ROUNDS = Effort.of(3, 10);
+	private static final int ROUNDS = Effort.of(2, 3, 10);
 
 	private final List<ChildJvm> workers = new ArrayList<>();
 

@@ -36,8 +36,8 @@ public record Keys(Path file, KeyStore store) {
 		Path file = Files.createDirectories(folder).resolve("keys.p12");
 		for (String name : names) {
 			assertThat(new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-					"-genkeypair", "-keyalg", "EC", "-dname", "CN=" + name, "-ext", "SAN=dns:localhost", "-alias", name,
-					"-storepass", PASSWORD, "-keystore", file.toString())
+					"-J-XX:TieredStopAtLevel=1", "-genkeypair", "-keyalg", "EC", "-dname", "CN=" + name, "-ext",
+					"SAN=dns:localhost", "-alias", name, "-storepass", PASSWORD, "-keystore", file.toString())
 				.start()
 				.waitFor()).isZero();
 		}

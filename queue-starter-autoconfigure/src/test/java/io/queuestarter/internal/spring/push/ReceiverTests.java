@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.QueueApp;
@@ -71,7 +71,7 @@ class ReceiverTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "UNAVAILABLE", "RESOURCE_EXHAUSTED", "UNIMPLEMENTED", "UNAUTHENTICATED" })
+	@Cases(value = { "UNAVAILABLE", "UNAUTHENTICATED" }, variants = { "RESOURCE_EXHAUSTED", "UNIMPLEMENTED" })
 	void otherGrpcStatusLooksLikeAnOutage(String status) {
 		String topic = Broker.newTopic("push", 1);
 		for (int number = 0; number < 60; number++) {
@@ -98,7 +98,7 @@ class ReceiverTests {
 	@Test
 	void serverThatIsKilledAgainAndAgainMissesNothing() {
 		String topic = Broker.newTopic("push", 4);
-		int restarts = Effort.of(3, 10);
+		int restarts = Effort.of(1, 3, 10);
 		try (Receiver receiver = Receiver.node("http.mjs");
 				QueueApp app = app(topic, "http://" + receiver.address() + "/trips").start()) {
 			int sent = 0;

@@ -36,6 +36,7 @@ import org.springframework.boot.ssl.SslStoreBundle;
 import org.springframework.util.function.ThrowingSupplier;
 
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Relay;
 
@@ -55,7 +56,7 @@ class TransportTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "http", "grpc" })
+	@Cases(value = "http", variants = "grpc")
 	void connectionsThatAreDroppedSilentlyAreReplaced(String scheme) {
 		try (GrpcService grpc = new GrpcService();
 				Relay relay = new Relay();
@@ -223,7 +224,7 @@ class TransportTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "https", "grpcs" })
+	@Cases(value = "grpcs", variants = "https")
 	void bundleIsFollowedWithItsAliasOptionsAndReload(String scheme, @TempDir Path folder) throws Exception {
 		Keys keys = Keys.create(folder, "localhost", "first", "second");
 		String cipher = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";

@@ -15,6 +15,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DiskJournal;
 import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.ProcessTrial.WorkerProcess;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,6 +34,7 @@ class RateTests {
 	private static final long WINDOW = TimeUnit.SECONDS.toMicros(10);
 
 	@Test
+	@Variant(of = "RateShareTests#partsNeverExceedTheRateWhicheverReportsAreLost")
 	void groupUsesItsRateAndNeverExceedsIt(@TempDir Path folder) {
 		try (ProcessTrial trial = new ProcessTrial(Broker.bootstrap(), Broker.newTopic("paced", PARTITIONS), PARTITIONS,
 				folder)) {
