@@ -180,6 +180,22 @@ class ArchitectureTests {
 		.should()
 		.accessField(TimeSource.class, "SYSTEM");
 
+	/**
+	 * Otherwise a seed of the simulation would not repeat its life. The two exceptions
+	 * belong to jobs, which it does not run.
+	 */
+	@ArchTest
+	static final ArchRule partsBelowSpringUseRandomnessAndOrderedCopy = noClasses().that()
+		.resideInAnyPackage("..base..", "..engine..", "..control..", "..view..")
+		.and()
+		.haveNameNotMatching(".*\\.(DeadLetterJobs|ResolvedNotes)")
+		.should()
+		.accessTargetWhere(DescribedPredicate
+			.describe("its result or order differs between JVMs", (JavaAccess<?> access) -> access.getTarget()
+				.getFullName()
+				.matches(
+						".*\\.((Set|Map)\\.copyOf|toUnmodifiable(Set|Map)|UUID\\.randomUUID|ThreadLocalRandom\\.current|Math\\.random)\\(.*")));
+
 	/** The engine's check for timeouts belongs to its workers. */
 	@ArchTest
 	static final ArchRule recurringWorkStandsInOneList = noClasses().that()

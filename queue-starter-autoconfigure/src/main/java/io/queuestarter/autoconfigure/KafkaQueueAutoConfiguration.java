@@ -215,7 +215,7 @@ public final class KafkaQueueAutoConfiguration {
 	@ConditionalOnMissingBean
 	Reports queueStarterReports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
 			QueueRuntime runtime) {
-		return new Reports(queues, doctor, deadLetters, jobs, runtime.time());
+		return new Reports(queues, doctor, deadLetters, jobs, runtime);
 	}
 
 	@Bean

@@ -77,6 +77,7 @@ final class Accounts {
 
 	/** The causes are the rows of duplicates.md, "When records run again". */
 	void started(Trip trip) {
+		this.rules.coverage.appliesUnless(Coverage.Rule.NO_REPEAT, trip.causesToRepeat > 0, "cause in the guide");
 		this.rules.require(trip.successes <= trip.causesToRepeat + ((trip.offset >= this.truncatedAt) ? 1 : 0),
 				"Finished work stays finished: %s runs again", trip);
 	}
@@ -88,6 +89,7 @@ final class Accounts {
 			run.trip().successes++;
 			run.trip().succeeded = this.world.millis();
 			run.trip().processedBy = run.instance();
+			this.rules.attempts.succeeded(run);
 			settled(run.trip(), run.instance());
 		}
 	}
@@ -143,8 +145,7 @@ final class Accounts {
 		String reason = new String(trip.letter.headers().lastHeader(DeadLetterHeaders.REASON).value(),
 				StandardCharsets.UTF_8);
 		// failures.md, rule 3: an outage of an hour, while other records succeed.
-		boolean isGivenUp = trip.unreachable != Trip.NEVER && this.world.millis()
-				- trip.unreachable >= this.world.settings.properties().retry().giveUpAfter().toMillis();
+		boolean isGivenUp = this.rules.attempts.isPastGiveUp(trip);
 		// failure-details.md, "Records that kill the process": it looks like one in every
 		// way.
 		boolean isBlamed = reason.equals("crash") && trip.interruptions >= CRASHES_IN_ONE_RECORD;
@@ -153,6 +154,8 @@ final class Accounts {
 		boolean isCommanded = trip.command == Command.Action.DEAD_LETTER;
 		this.rules.require(trip.hasFailed || isGivenUp || isBlamed || isOneOfFew || isCommanded,
 				"Healthy: %s is dead-lettered as %s", trip, reason);
+		this.world.history.add(trip, "is dead-lettered as %s", reason);
+		this.rules.attempts.deadLettered(trip, reason);
 	}
 
 	/**

@@ -21,7 +21,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
@@ -30,12 +29,14 @@ import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.jobs.model.JobAction;
 import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.control.topics.GroupPartition;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -57,7 +58,7 @@ class CompanyPairTests {
 	private final Book book = new Book();
 
 	@ParameterizedTest
-	@ValueSource(strings = { "classic", "consumer" })
+	@Cases(value = "classic", variants = "consumer")
 	void orderRateAndPauseHoldForScheduledAndMergedRecords(String protocol) {
 		Supplier<QueueApp> start = () -> app(protocol).with(KEYS + "ordering", "key")
 			.with(KEYS + "dispatch.rate.records", 200 * SCALE)
@@ -91,7 +92,7 @@ class CompanyPairTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "classic", "consumer" })
+	@Cases(value = "consumer", variants = "classic")
 	void movedRecordsFollowTheirPartitionToTheNextInstance(String protocol) {
 		Supplier<QueueApp> start = () -> app(protocol).with(KEYS + "dispatch.tenant-header", "tenant")
 			.with(KEYS + "dispatch.max-in-flight", 8)
@@ -124,6 +125,7 @@ class CompanyPairTests {
 	}
 
 	@Test
+	@Variant(of = "FeaturePairTests#pausedLaneOfAnOrderedQueueDoesNotStopTheOthers")
 	void pausedLaneOfAnOrderedQueueWaitsInItsLog() {
 		try (QueueApp app = app("classic").with(KEYS + "ordering", "key")
 			.with(KEYS + "lanes.header", "lane")
@@ -170,6 +172,7 @@ class CompanyPairTests {
 	}
 
 	@Test
+	@Variant(of = "FeaturePairTests#largeTenantsShareTheSlotsAndASmallOnePasses")
 	void smallTenantPassesTwoLargeOnesThatTakeTurns() {
 		int large = Effort.of(30_000, 75_000);
 		for (String tenant : List.of("a", "b", "c")) {

@@ -27,7 +27,8 @@ record ControlRules(World world, Rules rules) {
 	/** Checks a call that has just started. It is among those that run. */
 	void started(List<Handler.Run> call, List<Handler.Run> running) {
 		Handler.Run first = call.get(0);
-		if (this.world.millis() <= first.instance().learnsUntil) {
+		if (!this.rules.coverage.appliesUnless(Coverage.Rule.PAUSES_AND_LIMITS,
+				this.world.millis() <= first.instance().learnsUntil, "command not read yet")) {
 			return;
 		}
 		call.forEach((run) -> this.rules.require(!this.world.operator.hasPaused(run.trip()), "Paused: %s starts",

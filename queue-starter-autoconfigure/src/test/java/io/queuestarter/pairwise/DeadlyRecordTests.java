@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.control.commands.Command;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -33,8 +34,8 @@ class DeadlyRecordTests {
 	private static final int WITH_WIDENING = 12;
 
 	@ParameterizedTest
-	@CsvSource({ "1, 1, 0, 0, 132", "1, 4, 50, 0, 0", "1, 4, 50, 0, 4700", "2, 4, 50, 3000, 2500",
-			"3, 6, 1000, 0, 4700", "1, 1, 5000, 0, 260" })
+	@Cases(value = { "1, 1, 0, 0, 132", "2, 4, 50, 3000, 2500", "1, 1, 5000, 0, 260" },
+			variants = { "1, 4, 50, 0, 0", "1, 4, 50, 0, 4700", "3, 6, 1000, 0, 4700" })
 	@Tag("slow")
 	void deadlyRecordIsFound(int instances, int partitions, long millis, long deadlyMillis, int place) {
 		World world = start(new Setup().on(instances, partitions));
@@ -322,7 +323,7 @@ class DeadlyRecordTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "1, 20", "2, 20", "2, 150" })
+	@Cases(value = "2, 150", variants = { "1, 20", "2, 20" })
 	@Tag("slow")
 	void twentyRandomKillsDeadLetterNothing(int instances, long millis) {
 		for (int seed = 1; seed <= Effort.of(2, 100); seed++) {

@@ -32,11 +32,16 @@ final class FairSlots {
 		Map<String, Long> slots = running.stream()
 			.filter((run) -> run.instance() == first.instance() && run.trip().lane.equals(first.trip().lane))
 			.collect(Collectors.groupingBy((run) -> run.trip().tenant, Collectors.counting()));
-		rules.require(Collections.max(slots.values()) <= Tenants.limitOf(settings), "Fair slots: %s exceed the limit",
-				slots);
+		rules
+			.require(
+					Collections.max(slots.values()) <= Objects
+						.requireNonNullElse(settings.dispatch().tenantMaxInFlight(), Integer.MAX_VALUE),
+					"Fair slots: %s exceed the limit", slots);
 		// While a rate binds, tenants take turns by starts: sharing.md, "With other
 		// features". A batch takes slots for records that its handler may not get.
-		if (settings.batch() != null || settings.dispatch().rate().records() != null || !isNew(first.trip())) {
+		String exemption = (settings.batch() != null) ? "batch"
+				: (settings.dispatch().rate().records() != null) ? "rate" : !isNew(first.trip()) ? "retry" : null;
+		if (!rules.coverage.applies(Coverage.Rule.FAIR_SLOTS, exemption)) {
 			return;
 		}
 		long before = slots.get(first.trip().tenant) - 1;

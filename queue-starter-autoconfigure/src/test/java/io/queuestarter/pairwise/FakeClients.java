@@ -23,6 +23,7 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.ClientFactory;
+import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.base.thread.QueueThreads;
 
 /**
@@ -34,6 +35,8 @@ final class FakeClients extends ClientFactory {
 	Function<byte[], Runnable> onCopy = (value) -> () -> {
 	};
 
+	Randomness randomness = Randomness.SYSTEM;
+
 	private final FakeKafka kafka;
 
 	private final BooleanSupplier isCutOff;
@@ -42,6 +45,11 @@ final class FakeClients extends ClientFactory {
 		super(QueueThreads.SHARED, time);
 		this.kafka = kafka;
 		this.isCutOff = isCutOff;
+	}
+
+	@Override
+	public Randomness randomness() {
+		return this.randomness;
 	}
 
 	@Override

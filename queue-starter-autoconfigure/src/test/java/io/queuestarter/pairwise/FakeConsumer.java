@@ -33,6 +33,8 @@ import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.springframework.util.ClassUtils;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -113,9 +115,9 @@ final class FakeConsumer implements InvocationHandler {
 	private Object answer(String question, Object first) {
 		return switch (question) {
 			case "poll" -> poll();
-			case "assignment" -> Set.copyOf(this.positions.keySet());
+			case "assignment" -> OrderedCopy.of(this.positions.keySet());
 			case "subscription" -> this.subscription;
-			case "paused" -> Set.copyOf(this.paused);
+			case "paused" -> OrderedCopy.of(this.paused);
 			case "metrics" -> metrics();
 			case "partitionsFor" -> this.kafka.describe((String) first);
 			case "position" -> position((TopicPartition) first);
@@ -145,6 +147,7 @@ final class FakeConsumer implements InvocationHandler {
 		RuntimeException error = this.isCutOff ? new TimeoutException("No answer")
 				: isMember() ? null : new CommitFailedException();
 		this.commitCount++;
+		this.kafka.onCommit.accept(offsets);
 		this.kafka.commits.putAll((this.isDead || error != null) ? Map.of() : offsets);
 		if (option instanceof OffsetCommitCallback callback) {
 			callback.onComplete(offsets, error);
@@ -255,6 +258,7 @@ final class FakeConsumer implements InvocationHandler {
 	private void rebalance() {
 		if (!isMember()) {
 			List<TopicPartition> lost = List.copyOf(this.positions.keySet());
+			this.kafka.rebalances++;
 			this.listener.onPartitionsLost(lost);
 			assign(List.of());
 			subscribe(this.subscription, this.listener);
@@ -269,6 +273,7 @@ final class FakeConsumer implements InvocationHandler {
 			}
 		});
 		if (!added.isEmpty()) {
+			this.kafka.rebalances++;
 			this.listener.onPartitionsAssigned(added);
 		}
 	}

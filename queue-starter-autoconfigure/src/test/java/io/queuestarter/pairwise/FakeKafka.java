@@ -76,6 +76,15 @@ final class FakeKafka {
 	/** Partitions whose end cannot be asked for. */
 	final Set<TopicPartition> leaderless = new HashSet<>();
 
+	/** Number of times that a member has gained or lost partitions. */
+	int rebalances;
+
+	java.util.function.Consumer<ConsumerRecord<byte[], byte[]>> onAppend = (record) -> {
+	};
+
+	java.util.function.Consumer<Map<TopicPartition, OffsetAndMetadata>> onCommit = (offsets) -> {
+	};
+
 	/** Consumers that are open and are no members. */
 	int readers;
 
@@ -86,6 +95,8 @@ final class FakeKafka {
 
 	private final TimeSource time;
 
+	private int createdTopics;
+
 	/** Answers to writes, until {@link #answer()}. */
 	final Deque<Runnable> answers = new ArrayDeque<>();
 
@@ -94,7 +105,7 @@ final class FakeKafka {
 	}
 
 	void create(String topic, int partitions) {
-		this.ids.computeIfAbsent(topic, (name) -> Uuid.randomUuid());
+		this.ids.computeIfAbsent(topic, (name) -> new Uuid(1, ++this.createdTopics));
 		this.topics.computeIfAbsent(topic,
 				(name) -> Stream.<List<ConsumerRecord<byte[], byte[]>>>generate(ArrayList::new)
 					.limit(partitions)
@@ -159,6 +170,7 @@ final class FakeKafka {
 				(sent.key() != null) ? sent.key().length : -1, (sent.value() != null) ? sent.value().length : -1,
 				sent.key(), sent.value(), new RecordHeaders(sent.headers().toArray()), Optional.of(this.epoch));
 		log.add(record);
+		this.onAppend.accept(record);
 		return record;
 	}
 

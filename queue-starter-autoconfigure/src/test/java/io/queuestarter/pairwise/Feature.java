@@ -12,7 +12,7 @@ enum Feature {
 
 	ORDERING, BATCHES, LANES, ZONES, CIRCUIT_KEYS, DELAY, SCHEDULE, PRIORITY, RATE, TENANTS, ADAPTIVE, ASYNCHRONOUS,
 	SMALL_WINDOW, SMALL_BUFFER, FRESH_FIRST, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT,
-	TENANT_LIMIT, LATE_COMMANDS, LIVE_LIMITS, REPORTS, BAD_PRODUCER, RETRY_ALL;
+	TENANT_LIMIT, LATE_COMMANDS, LIVE_LIMITS, REPORTS, BAD_PRODUCER, RETRY_ALL, ATTEMPTS, GIVE_UP;
 
 	/** Whether startup refuses the combination. */
 	boolean excludes(Feature other) {
@@ -51,6 +51,8 @@ enum Feature {
 			case SCHEDULE, ASYNCHRONOUS, LONG_DELAYS, PARTIAL_HANGS, KILLS, CUT_OFF, DEPLOYMENT, SLOW_TENANT,
 					LATE_COMMANDS, LIVE_LIMITS, BAD_PRODUCER, RETRY_ALL ->
 				setup;
+			case ATTEMPTS -> setup.with("retry.max-attempts", variant ? 2 : 5);
+			case GIVE_UP -> setup.with("retry.give-up-after", variant ? "10s" : "40s");
 			case REPORTS -> setup.withReports();
 		};
 	}

@@ -631,6 +631,39 @@ class FeaturePairTests {
 		assertThat(trips).allMatch((trip) -> trip.starts.size() == 1);
 	}
 
+	@Test
+	void recordsOfAPausedLaneThatWaitForASlotLeaveAFullSideWindow() {
+		World world = tenants().withLanes().with("dispatch.max-in-flight", 2).with("ledger.capacity", 40).start();
+		List<Trip> trips = world.send(400, (trip, number) -> {
+			trip.lane = (number % 5 == 0) ? "test" : "default";
+			trip.millis = (number % 5 == 0) ? 1_000 : 100;
+		});
+		world.run(8_000);
+
+		world.operator.pause("test");
+		world.run(MINUTE);
+
+		assertThat(world.kafka.records(World.SIDE)).hasSizeGreaterThan(100);
+		assertThat(trips).filteredOn((trip) -> trip.lane.equals("default")).allMatch(Trip::isFinished);
+	}
+
+	@Test
+	void recordsThatTheLastOwnerHasSettledCountAsFinishedBeforeTheyArePolled() {
+		Setup setup = new Setup().with("shutdown.drain-timeout", "0s");
+		World world = setup.start();
+		world.send(2_000, (trip, number) -> trip.hangs = number % 10 == 0);
+		world.run(2_000);
+		world.operator.pause("");
+
+		world.deploy(setup.copy().with("buffer.max-records", 100).with("dispatch.max-in-flight", 10));
+		world.run(10_000);
+
+		assertThat(world.instances.get(0).queue.partitions()).singleElement().satisfies((view) -> {
+			assertThat(view.outstanding()).as("polled").isLessThan(200);
+			assertThat(view.unfinished()).isEqualTo(200);
+		});
+	}
+
 	private static Setup tenants() {
 		return new Setup().with("dispatch.tenant-header", "tenant").with("dispatch.max-in-flight", 10);
 	}

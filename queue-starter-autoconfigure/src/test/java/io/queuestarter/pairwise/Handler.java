@@ -3,6 +3,7 @@ package io.queuestarter.pairwise;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -18,6 +19,14 @@ import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
  * The application's method on one instance. It does what each {@link Trip} says.
  */
 final class Handler {
+
+	/**
+	 * Copies store the trace of their failure, so its size must not depend on who runs
+	 * the simulation. This one is as long as in an application.
+	 */
+	private static final StackTraceElement[] TRACE = Collections
+		.nCopies(150, new StackTraceElement("com.example.billing.Billing", "charge", "Billing.java", 31))
+		.toArray(StackTraceElement[]::new);
 
 	private final World world;
 
@@ -39,7 +48,7 @@ final class Handler {
 		List<Run> runs = new ArrayList<>();
 		for (ConsumerRecord<Object, Object> record : records) {
 			runs.add(new Run(this.world.tripOf((byte[]) record.value()), record, call.attempts().get(runs.size()),
-					this.instance));
+					this.instance, this.world.millis()));
 		}
 		this.world.started(runs);
 		SmallService service = runs.get(0).trip().service;
@@ -54,6 +63,7 @@ final class Handler {
 			this.instance.timer.schedule(() -> this.world.rules.accounts.hung(runs.get(0)),
 					runs.get(0).attempt().remaining().toMillis() - this.world.step, TimeUnit.MILLISECONDS);
 		}
+		watchTimeout(runs, hangs ? Trip.NEVER : millis);
 		for (Run run : runs) {
 			Trip trip = run.trip();
 			trip.hasFailed |= trip.hangs || trip.isDeadly || trip.millis >= run.attempt().remaining().toMillis();
@@ -69,13 +79,35 @@ final class Handler {
 		}
 	}
 
+	/** Notes a timeout just before the queue does, unless the call has ended by then. */
+	private void watchTimeout(List<Run> runs, long millis) {
+		Run first = runs.get(0);
+		long timeout = first.attempt().remaining().toMillis();
+		if (millis < timeout - this.world.step) {
+			return;
+		}
+		this.world.rules.slots.timesOut(first, this.world.millis() + timeout);
+		this.instance.timer.schedule(() -> runs.stream().filter((run) -> !run.isOver()).forEach((run) -> {
+			this.world.history.add(run.trip(), "times out");
+			if (runs.size() == 1) {
+				this.world.rules.attempts.failed(run, AttemptRules.Kind.TIMEOUT);
+			}
+			else {
+				this.world.rules.attempts.failedTogether(run);
+			}
+		}), timeout - this.world.step, TimeUnit.MILLISECONDS);
+	}
+
 	private void callService(SmallService service, List<Run> runs, HandlerCall call) {
 		long millis = service.call(this.world.millis());
 		runs.forEach((run) -> run.trip().hasFailed |= millis >= Math.min(service.clientTimeout,
 				run.attempt().remaining().toMillis()));
+		watchTimeout(runs, Math.min(millis, service.clientTimeout));
 		call.awaitAnswer();
 		this.instance.timer.schedule(() -> {
 			if (millis > service.clientTimeout) {
+				this.world.rules.slots.timesOut(runs.get(0), this.world.millis());
+				runs.forEach((run) -> this.world.rules.attempts.failed(run, AttemptRules.Kind.TIMEOUT));
 				call.failed(service.timeout);
 			}
 			else if (!runs.get(0).isOver()) {
@@ -96,8 +128,9 @@ final class Handler {
 			}
 			Exception error = failure(run.trip());
 			if (error != null) {
-				run.trip().hasFailed |= !(error instanceof IOException);
+				run.trip().hasFailed |= !(error instanceof IOException) || run.trip().looksLikeOutage;
 				run.trip().failed = Trip.NEVER;
+				noteFailure(run, error);
 				if (error instanceof QueueRetryException && !run.isOver()) {
 					this.world.rules.delayed(run.trip());
 				}
@@ -105,10 +138,22 @@ final class Handler {
 						: new BatchListenerFailedException("Fails", error, run.record()));
 				return;
 			}
+			this.world.history.add(run.trip(), run.isOver() ? "succeeds too late" : "succeeds");
 			this.world.rules.accounts.processed(run);
 			run.trip().processed = Math.min(run.trip().processed, this.world.millis());
 		}
 		call.handled();
+	}
+
+	private void noteFailure(Run run, Exception error) {
+		for (Throwable each = error; each != null; each = each.getCause()) {
+			each.setStackTrace(TRACE);
+		}
+		this.world.history.add(run.trip(), "fails with %s", error);
+		if (!run.isOver() && !run.trip().isUnreadable) {
+			this.world.rules.attempts.failed(run,
+					(error instanceof IOException) ? AttemptRules.Kind.OUTAGE : AttemptRules.Kind.FAULT);
+		}
 	}
 
 	private Exception failure(Trip trip) {
@@ -118,8 +163,7 @@ final class Handler {
 		if (trip.isUnreadable) {
 			return new MessageConversionException("Not a trip");
 		}
-		if (this.world.down.contains(trip.tenant)) {
-			trip.unreachable = Math.min(trip.unreachable, this.world.millis());
+		if (this.world.down.contains(trip.tenant) || trip.looksLikeOutage) {
 			return new IOException("Service is down");
 		}
 		if (trip.retryAfter > 0 && trip.retries > 0) {
@@ -136,8 +180,9 @@ final class Handler {
 	 * @param record what the handler got
 	 * @param attempt its context
 	 * @param instance where it runs
+	 * @param started time of its start
 	 */
-	record Run(Trip trip, ConsumerRecord<Object, Object> record, Attempt attempt, Instance instance) {
+	record Run(Trip trip, ConsumerRecord<Object, Object> record, Attempt attempt, Instance instance, long started) {
 
 		boolean isOver() {
 			return this.attempt.isDecided() || this.instance.isGone;

@@ -16,6 +16,7 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.internal.base.cluster.ConsumerOverrides;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
@@ -97,6 +98,8 @@ final class Instance {
 
 	private final World world;
 
+	private final String name;
+
 	/** Whether a worker runs before the thread that wakes it continues. */
 	boolean workersPreempt;
 
@@ -110,12 +113,14 @@ final class Instance {
 
 	Instance(World world) {
 		this.world = world;
+		this.name = world.nextInstanceName();
 		this.timer = new ManualTimer(world.clock);
 		this.handler = new Handler(world, this);
 		this.member = new FakeConsumer(world.kafka);
 		this.member.blocks = (time) -> LongStream.rangeClosed(0, time.toMillis() / world.step)
 			.forEach((step) -> world.work());
 		FakeClients clients = new FakeClients(world.kafka, world, () -> this.member.isCutOff || this.member.isDead);
+		clients.randomness = new Randomness(world.random.split());
 		clients.onCopy = (copy) -> world.rules.accounts.written(world.tripOf(copy), this);
 		this.runtime = new ManualRuntime(clients, this.timer, this::execute);
 		this.queue = this.queues
@@ -151,7 +156,7 @@ final class Instance {
 		DeadLetterJobs jobs = new DeadLetterJobs(KafkaCluster::newConsumer, toString(),
 				new MergeRules(3, Duration.ofDays(1)), List.of(), this.world);
 		this.doctor = new Doctor(this.queues, DOCTOR, this.world);
-		this.reports = new Reports(this.queues, this.doctor, letters, jobs, this.world);
+		this.reports = new Reports(this.queues, this.doctor, letters, jobs, this.runtime);
 		this.reports.start();
 		tasks.startView(this.doctor, letters, this.reports);
 	}
@@ -250,6 +255,11 @@ final class Instance {
 			.stream()
 			.filter((view) -> this.queue.topics().isSource(view.partition().topic()))
 			.count();
+	}
+
+	@Override
+	public String toString() {
+		return this.name;
 	}
 
 	/** While the consumer thread drains, time passes for all other threads. */

@@ -34,6 +34,8 @@ final class Operator {
 
 	private int turn;
 
+	private long resumed = Long.MIN_VALUE;
+
 	Operator(World world) {
 		this.world = world;
 	}
@@ -69,7 +71,10 @@ final class Operator {
 
 	/** Ends a pause or limit. */
 	void resume(String target) {
-		this.inForce.remove(target);
+		Command ended = this.inForce.remove(target);
+		if (ended != null && ended.action() == Command.Action.PAUSE) {
+			this.resumed = this.world.millis() + (this.isHeardAtOnce ? 0 : LEARN_MILLIS);
+		}
 		tell((receiver) -> receiver.commands.resume(target));
 	}
 
@@ -97,6 +102,12 @@ final class Operator {
 
 	Stream<Command> inForce() {
 		return this.inForce.values().stream().filter((command) -> !command.isOver(this.world.clock.now()));
+	}
+
+	/** The latest time at which an instance may have followed any pause. */
+	long lastPaused() {
+		return inForce().anyMatch((command) -> command.action() == Command.Action.PAUSE) ? this.world.millis()
+				: this.resumed;
 	}
 
 	boolean hasPaused(Trip trip) {

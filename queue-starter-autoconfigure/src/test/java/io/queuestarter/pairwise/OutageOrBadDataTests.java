@@ -5,9 +5,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -21,7 +20,7 @@ class OutageOrBadDataTests {
 	private static final long MINUTE = 60_000;
 
 	@ParameterizedTest
-	@ValueSource(strings = { "unordered", "key", "partition" })
+	@Cases(value = { "unordered", "key" }, variants = "partition")
 	void unreadableRecordsHoldUpNobody(String ordering) {
 		World world = new Setup().with("ordering", ordering).start();
 		world.step = 1;
@@ -66,7 +65,7 @@ class OutageOrBadDataTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "key, 10, 100, 1", "key, 10, 100, 2", "partition, 1, 100, 1", "unordered, 2, 2, 1" })
+	@Cases(value = "partition, 1, 100, 1", variants = { "key, 10, 100, 1", "key, 10, 100, 2", "unordered, 2, 2, 1" })
 	void longOutageDeadLettersNoneOfAFewRecords(String ordering, int keys, int records, int instances) {
 		World world = new Setup().on(instances, 2).with("ordering", ordering).start();
 		world.step = 1_000;
@@ -83,7 +82,7 @@ class OutageOrBadDataTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 1, 2 })
+	@Cases(value = "1", variants = "2")
 	void serviceThatHangsDeadLettersNoneOfAFewKeys(int instances) {
 		World world = new Setup().on(instances, 2).with("ordering", "key").start();
 		world.step = 500;

@@ -1,7 +1,6 @@
 package io.queuestarter.pairwise;
 
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -19,6 +18,7 @@ import io.queuestarter.internal.view.report.Verdict;
 import io.queuestarter.internal.view.search.Hit;
 import io.queuestarter.internal.view.search.Query;
 import io.queuestarter.internal.view.search.RecordOutcome;
+import io.queuestarter.testkit.Cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -105,7 +105,7 @@ class OutcomeTests {
 		assertThat(verdict().level()).isEqualTo(Verdict.Level.WAITING);
 		assertThat(verdict().text()).startsWith("Most of the latest attempts have ended in a retry.");
 
-		this.world.deploy(setup, new SplittableRandom(1));
+		this.world.deploy(setup);
 		this.world.run(30_000);
 		assertThat(verdict().text()).contains("retry: 540 records").doesNotContain("All is well");
 	}
@@ -171,7 +171,7 @@ class OutcomeTests {
 		this.world.run(2_000);
 		this.world.operator.command(Command.Action.SKIP, trips.get(0));
 
-		this.world.deploy(setup, new SplittableRandom(1));
+		this.world.deploy(setup);
 		this.world.run(10_000);
 
 		assertThat(outcomesOf(trips.get(0))).containsOnly(RecordOutcome.Kind.SKIPPED);
@@ -226,7 +226,7 @@ class OutcomeTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "unordered, 55000", "unordered, 3600000", "key, 3600000" })
+	@Cases(value = { "unordered, 55000", "key, 3600000" }, variants = "unordered, 3600000")
 	void retryAllEndsEachRetryDelayOnceAndNoSchedule(String ordering, long delay) {
 		start(new Setup().with("ordering", ordering));
 		List<Trip> scheduled = this.world.send(10, (trip, number) -> trip.due = 3_600_000);

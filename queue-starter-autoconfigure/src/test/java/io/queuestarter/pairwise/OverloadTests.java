@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -44,7 +45,7 @@ class OverloadTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 1, 4, 10 })
+	@Cases(value = { "1", "4" }, variants = "10")
 	@Tag("slow")
 	void serviceThatOnlyTheQueueTimesOutIsKeptBusy(int instances) {
 		SmallService service = new SmallService(4, () -> 1_000);
@@ -193,7 +194,7 @@ class OverloadTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "2000, 50", "2000, 10000", "20000, 50", "20000, 10000" })
+	@Cases(value = { "2000, 50", "2000, 10000" }, variants = { "20000, 50", "20000, 10000" })
 	@Tag("slow")
 	void adaptiveLimitSuitsSlowHandlers(long millis, int workers) {
 		World world = idle(new Setup().with("dispatch.adaptive.enabled", true), 1);

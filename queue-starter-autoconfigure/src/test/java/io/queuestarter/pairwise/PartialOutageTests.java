@@ -7,11 +7,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -27,8 +27,8 @@ class PartialOutageTests {
 	private final SplittableRandom random = new SplittableRandom(1);
 
 	@ParameterizedTest
-	@CsvSource({ "5, 170, 1", "10, 170, 1", "10, 170, 2", "25, 170, 1", "50, 170, 1", "90, 170, 1", "97, 170, 1",
-			"100, 170, 1", "10, 1800, 1" })
+	@Cases(value = { "5, 170, 1", "10, 170, 2", "100, 170, 1" },
+			variants = { "10, 170, 1", "25, 170, 1", "50, 170, 1", "90, 170, 1", "97, 170, 1", "10, 1800, 1" })
 	void serviceThatHangsForSomeRecordsCostsHardlyAny(int percent, int seconds, int instances) {
 		World world = start(new Setup().on(instances, instances));
 		SmallService service = new SmallService(100_000,
@@ -51,7 +51,7 @@ class PartialOutageTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "200, 10", "1000, 5", "1000, 10", "1000, 50", "20000, 10" })
+	@Cases(value = { "200, 10", "1000, 10" }, variants = { "1000, 5", "1000, 50", "20000, 10" })
 	void serviceThatHangsCostsNoneOfABacklog(int count, int percent) {
 		World world = start(new Setup());
 		SmallService service = hangingUntil(world, 10 * MINUTE);
@@ -92,7 +92,7 @@ class PartialOutageTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 10, 60 })
+	@Cases(value = "60", variants = "10")
 	void recordsOfTheServiceMayArriveInBursts(int seconds) {
 		World world = start(new Setup());
 		SmallService service = hangingUntil(world, 5 * MINUTE);
@@ -107,7 +107,9 @@ class PartialOutageTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource(Feature.class)
+	@Cases(value = { "ORDERING", "BATCHES", "TENANTS", "SMALL_WINDOW" },
+			variants = { "LANES", "ZONES", "CIRCUIT_KEYS", "DELAY", "PRIORITY", "RATE", "ADAPTIVE", "SMALL_BUFFER",
+					"FRESH_FIRST", "TENANT_LIMIT", "REPORTS", "ATTEMPTS" })
 	void itCostsHardlyAnyWithEachFeature(Feature feature) {
 		World world = start(feature.configure(new Setup().on(2, 2), this.random));
 		SmallService service = hangingUntil(world, 170_000);
@@ -119,7 +121,7 @@ class PartialOutageTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "100, 170", "100, 900", "500, 170", "2000, 170", "20000, 600" })
+	@Cases(value = { "100, 170", "2000, 170" }, variants = { "100, 900", "500, 170", "20000, 600" })
 	void serviceThatHangsForSomeKeysCostsHardlyAny(int keys, int seconds) {
 		World world = start(new Setup().with("ordering", "key"));
 		SmallService service = hangingUntil(world, 1_000L * seconds);
@@ -174,6 +176,7 @@ class PartialOutageTests {
 
 	@ParameterizedTest
 	@ValueSource(ints = { 10, 50, 90 })
+	@Variant(of = "recordsOfAServiceThatIsBackRunAlsoAfterWritesHaveFailed")
 	void recordsOfTwoServicesRunWithoutANewOneAsEachIsBack(int percent) {
 		World world = start(new Setup().with("circuit-breaker.key-header", "tenant"));
 		world.down.addAll(List.of("a", "b"));
@@ -204,6 +207,9 @@ class PartialOutageTests {
 		world.run(5 * MINUTE);
 
 		assertThat(world.trips.stream().filter(Trip::isFinished).count()).isEqualTo(22_500);
+		world.down.clear();
+		world.finish(2 * MINUTE);
+		assertThat(world.trips).allMatch((trip) -> trip.letter == null);
 	}
 
 	@Test

@@ -2,7 +2,6 @@ package io.queuestarter.pairwise;
 
 import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -48,7 +47,7 @@ class RetryAllTests {
 		this.world.operator.retryAll();
 		this.world.run(12_000);
 
-		this.world.deploy(this.setup, new SplittableRandom(1));
+		this.world.deploy(this.setup);
 		this.world.run(30_000);
 
 		assertThat(starts()).containsOnlyKeys(2);
@@ -96,7 +95,7 @@ class RetryAllTests {
 	@Test
 	void orderedQueueRetriesWhatWasStoredBeforeAndKeepsItsSchedule() {
 		startWithRetries(1);
-		this.world.deploy(new Setup().with("ordering", "key"), new SplittableRandom(1));
+		this.world.deploy(new Setup().with("ordering", "key"));
 		List<Trip> scheduled = this.world.send(20, (trip, number) -> {
 			trip.partition = 0;
 			trip.key = "card";

@@ -10,18 +10,15 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.control.commands.LiveSetting;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
-import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.range.RangeMemory;
-import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.setting.QueueProperties;
@@ -38,9 +35,6 @@ final class Rules {
 	 */
 	private static final long RECOVERY_MILLIS = 8_000;
 
-	/** Time for which a slot may be idle beside a record that could run. */
-	private static final long IDLE_MILLIS = 4_000;
-
 	private static final long RATE_MILLIS = 4_000;
 
 	/**
@@ -53,14 +47,17 @@ final class Rules {
 
 	final OutcomeRules outcomes;
 
+	final AttemptRules attempts;
+
+	final IdleSlots slots;
+
+	final Coverage coverage = new Coverage();
+
 	private final ControlRules control;
 
 	private final World world;
 
 	private final List<Handler.Run> running = new ArrayList<>();
-
-	/** Time of the last start, or of the last look at a busy lane. */
-	private final Map<List<Object>, Long> busy = new HashMap<>();
 
 	/** Times of the latest starts, by the lane that has the rate. */
 	private final Map<String, Deque<Long>> starts = new HashMap<>();
@@ -77,11 +74,15 @@ final class Rules {
 
 	private String broken;
 
+	private Trip tripAtFault;
+
 	Rules(World world) {
 		this.world = world;
 		this.control = new ControlRules(world, this);
 		this.outcomes = new OutcomeRules(world, this);
 		this.accounts = new Accounts(world, this);
+		this.attempts = new AttemptRules(world, this);
+		this.slots = new IdleSlots(world, this);
 	}
 
 	void regrouped() {
@@ -133,7 +134,17 @@ final class Rules {
 	void require(boolean holds, String rule, Object... facts) {
 		if (!holds && this.broken == null) {
 			this.broken = "At %d ms: %s".formatted(this.world.millis(), rule.formatted(facts));
+			this.tripAtFault = (Trip) Stream.of(facts).filter(Trip.class::isInstance).findFirst().orElse(null);
 		}
+	}
+
+	/** The record that has broken a rule, or null. */
+	Trip tripAtFault() {
+		return this.tripAtFault;
+	}
+
+	boolean hasCrashed() {
+		return this.crashed >= 0;
 	}
 
 	void requireKept() {
@@ -161,7 +172,8 @@ final class Rules {
 				requireOrder(trip, before);
 			}
 			before.add(trip);
-			this.busy.put(List.of(run.instance(), trip.lane), this.world.millis());
+			this.attempts.started(trip);
+			this.slots.started(run);
 		}
 		this.running.addAll(call);
 		this.control.started(call, this.running);
@@ -195,12 +207,15 @@ final class Rules {
 		require(now >= ((trip.sent > this.deployed) ? due(trip) : trip.due), "Never early: %s starts", trip);
 		boolean mayBeForgotten = trip.isDelayStored ? trip.causesToRepeat > 0
 				: trip.failed <= this.regrouped + RECOVERY_MILLIS || trip.sent <= this.crashed;
-		require(trip.failed == Trip.NEVER || mayBeForgotten || trip.failed <= this.world.operator.retriesEndUntil
-				|| now >= trip.failed + trip.retryAfter, "Never early: %s is retried", trip);
+		String exemption = mayBeForgotten ? "rebalance"
+				: (trip.failed <= this.world.operator.retriesEndUntil) ? "retry-all" : null;
+		if (trip.failed != Trip.NEVER && this.coverage.applies(Coverage.Rule.RETRY_DELAY, exemption)) {
+			require(now >= trip.failed + trip.retryAfter, "Never early: %s is retried", trip);
+		}
 		trip.failed = Trip.NEVER;
 	}
 
-	private long due(Trip trip) {
+	long due(Trip trip) {
 		QueueProperties.Zone zone = this.world.settings.properties().zone();
 		long failOver = ("west".equals(trip.zone) && zone.mode() == QueueProperties.ZoneMode.STRICT)
 				? zone.failOverAfter().toMillis() : 0;
@@ -226,7 +241,7 @@ final class Rules {
 		return this.world.settings.lanes().served().getOrDefault(trip.lane, this.world.settings);
 	}
 
-	private List<Object> orderKey(Trip trip) {
+	List<Object> orderKey(Trip trip) {
 		return switch (this.world.settings.properties().ordering()) {
 			case UNORDERED -> null;
 			case KEY -> (trip.key != null) ? List.of(trip.source(), trip.lane, trip.key) : null;
@@ -244,7 +259,11 @@ final class Rules {
 		this.running
 			.forEach((other) -> require(!key.equals(orderKey(other.trip())) || !other.instance().member.isMember(),
 					"Order: %s runs beside %s", trip, other.trip()));
-		for (Trip other : (trip.isMerged || trip.hadOtherOrder) ? List.<Trip>of() : this.world.trips) {
+		if (!this.coverage.applies(Coverage.Rule.ORDER,
+				trip.isMerged ? "merged" : trip.hadOtherOrder ? "sent before the order was set" : null)) {
+			return;
+		}
+		for (Trip other : this.world.trips) {
 			require(other.isFinished() || other.isMerged || other.hadOtherOrder || !goesFirst(other, trip)
 					|| sameCall.contains(other) || !key.equals(orderKey(other)), "Order: %s passes %s", trip, other);
 		}
@@ -267,7 +286,7 @@ final class Rules {
 	 * A full window or memory stops an ordered partition: ordering-and-batches.md, "What
 	 * order costs".
 	 */
-	private boolean isCramped() {
+	boolean isCramped() {
 		IntakeLimits limits = this.world.settings.limits();
 		return limits.capacity() < this.world.trips.size()
 				|| limits.partitionBytes() < 1_000L * this.world.trips.size();
@@ -282,24 +301,35 @@ final class Rules {
 				.forEach((view) -> require(!view.commit().truncated(),
 						"Finished work stays finished: the commit of %s is truncated", view.partition()));
 			instance.queue.records().forEach((records) -> records.first(20).forEach(this::requireReason));
-			for (LaneEngine engine : instance.queue.engines()) {
-				if (engine.dispatcher().inFlight() >= engine.dispatcher().limit()) {
-					this.busy.put(List.of(instance, engine.lane()), this.world.millis());
-				}
-			}
 		}
-		if (this.world.millis() > this.regrouped + RECOVERY_MILLIS
-				&& this.world.instances.stream().noneMatch((instance) -> instance.member.isCutOff)) {
+		long now = this.world.millis();
+		boolean isStable = now > this.regrouped + RECOVERY_MILLIS
+				&& this.world.instances.stream().noneMatch((instance) -> instance.member.isCutOff);
+		if (isStable) {
 			LongSummaryStatistics shares = this.world.instances.stream()
 				.mapToLong(Instance::sourcePartitions)
 				.summaryStatistics();
 			require(shares.getMax() - shares.getMin() <= 1, "Shares: instances have %s source partitions", shares);
 		}
-		if (this.world.millis() > this.disturbed + RECOVERY_MILLIS && !this.world.instances.isEmpty()) {
-			requireNoIdleSlot();
+		boolean isCalm = isCalm();
+		this.slots.look(this.running, isCalm);
+		if (isCalm) {
 			this.accounts.requireCounted();
-			this.control.calm(this.world.millis() - this.disturbed);
+			this.control.calm(now - this.disturbed);
 		}
+		if (!this.world.trips.stream().allMatch(Trip::isFinished)) {
+			this.coverage.appliesUnless(Coverage.Rule.SHARES, !isStable, "rebalance");
+			this.coverage.appliesUnless(Coverage.Rule.COUNTS_AND_COMMANDS, !isCalm, "recovery");
+		}
+		if (this.world.hasReports) {
+			this.coverage.appliesUnless(Coverage.Rule.REPORTS,
+					!isCalm || now - this.disturbed <= ControlRules.REPORT_MILLIS, "recovery");
+		}
+	}
+
+	/** Whether the queue has had time to recover from the last disturbance. */
+	boolean isCalm() {
+		return this.world.millis() > this.disturbed + RECOVERY_MILLIS && !this.world.instances.isEmpty();
 	}
 
 	private void requireReason(OpenRecord open) {
@@ -321,98 +351,6 @@ final class Rules {
 			};
 			require(fits, "Every wait has a reason: %s does not wait for %s", trip, reason);
 		}
-	}
-
-	private void requireNoIdleSlot() {
-		long now = this.world.millis();
-		Set<List<Object>> blocked = new HashSet<>();
-		this.world.trips.stream()
-			.filter((trip) -> !trip.isFinished() && (!trip.starts.isEmpty() || this.world.down.contains(trip.tenant)))
-			.forEach((trip) -> blocked.add(orderKey(trip)));
-		blocked.remove(null);
-		Set<String> slowLanes = FairSlots.lanesThatHoldOthers(this.world);
-		for (Trip trip : this.world.trips) {
-			boolean couldRun = trip.starts.isEmpty() && due(trip) + IDLE_MILLIS < now
-					&& !this.world.operator.hasPaused(trip) && !blocked.contains(orderKey(trip))
-					&& !isCircuitPaused(trip)
-					&& (this.world.settings.properties().ordering() == Ordering.UNORDERED || !isCramped());
-			if (couldRun) {
-				Instance owner = owner(trip);
-				if (isBehindFullSidePartition(trip) || !Set.of(trip.lane).containsAll(slowLanes)) {
-					// The time counts from when the partition has room.
-					this.busy.put(List.of(owner, trip.lane), now);
-				}
-				require(wasBusy(owner, trip) || isScheduledInBusyInstance(trip) || isBehindRunningSuspects(trip),
-						"No idle slot: %s waits", trip);
-			}
-		}
-	}
-
-	private boolean wasBusy(Instance instance, Trip trip) {
-		return this.busy.getOrDefault(List.of(instance, trip.lane), 0L) + IDLE_MILLIS > this.world.millis();
-	}
-
-	/** A scheduled copy may lie in a partition of another instance. */
-	private boolean isScheduledInBusyInstance(Trip trip) {
-		return this.world.instances.stream()
-			.filter((instance) -> wasBusy(instance, trip))
-			.flatMap((instance) -> instance.queue.partitions().stream())
-			.filter((view) -> view.partition().topic().endsWith("-scheduled"))
-			.flatMap((view) -> this.world.kafka.log(view.partition()).stream())
-			.anyMatch((copy) -> copy.value() != null && this.world.tripOf(copy.value()) == trip);
-	}
-
-	/**
-	 * Slow suspects prolong a search, but it must go on: failure-details.md, "Records
-	 * that kill the process".
-	 */
-	private boolean isBehindRunningSuspects(Trip trip) {
-		long since = this.world.millis() - IDLE_MILLIS - this.world.settings.properties().timeout().toMillis();
-		List<OpenRecord> open = new ArrayList<>();
-		owner(trip).queue.records().forEach((records) -> open.addAll(records.first(this.world.trips.size())));
-		return open.stream()
-			.anyMatch((waiting) -> waiting.waitsFor() == WaitReason.SUSPECT
-					&& waiting.record().topic().equals(trip.topic) && waiting.record().partition() == trip.partition)
-				&& this.world.trips.stream()
-					.filter((other) -> other.source().equals(trip.source()))
-					.anyMatch((other) -> other.starts.stream().anyMatch((start) -> start > since));
-	}
-
-	private boolean isBehindFullSidePartition(Trip trip) {
-		TopicPartition side = new TopicPartition(trip.topic + "-billing-retry", trip.partition);
-		return owner(trip).queue.partitions()
-			.stream()
-			.filter((view) -> view.partition().equals(side) && view.head() != null)
-			.anyMatch((view) -> isWindowHeld(view) || isMemoryHeld(view));
-	}
-
-	/**
-	 * Running and dropped records do not leave a small window, nor does a paused
-	 * majority: failure-details.md, "The side topic".
-	 */
-	private static boolean isWindowHeld(PartitionView side) {
-		boolean isPaused = side.head().waitsFor() == WaitReason.PAUSE || side.head().waitsFor() == WaitReason.OUTAGE;
-		return side.fill() >= 1 && (side.head().waitsFor() == null || side.head().record().value() == null
-				|| (isPaused && side.outstanding() > side.tracked() / 2));
-	}
-
-	/**
-	 * One copy with its stack trace can fill a tiny buffer: failure-details.md, "The side
-	 * topic".
-	 */
-	private boolean isMemoryHeld(PartitionView side) {
-		return side.paused() && 4L * RangeMemory.sizeOf(side.head().record()) > this.world.settings.limits().bytes();
-	}
-
-	private Instance owner(Trip trip) {
-		FakeConsumer member = this.world.kafka.owners.get(trip.source());
-		return this.world.instances.stream().filter((instance) -> instance.member == member).findAny().orElseThrow();
-	}
-
-	/** Without circuit keys, an outage pauses all records: failures.md, "Pauses". */
-	private boolean isCircuitPaused(Trip trip) {
-		return this.world.down.contains(trip.tenant)
-				|| (this.world.settings.outage().keyHeader() == null && !this.world.down.isEmpty());
 	}
 
 	void atRest() {

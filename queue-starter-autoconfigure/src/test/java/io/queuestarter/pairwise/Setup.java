@@ -2,7 +2,6 @@ package io.queuestarter.pairwise;
 
 import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
@@ -63,7 +62,7 @@ final class Setup {
 	}
 
 	World start() {
-		return new World(this, new SplittableRandom(1));
+		return new World(this, 1);
 	}
 
 	@Override

@@ -11,7 +11,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.queue.LaneEngine;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,20 +27,13 @@ class SlowProviderTests {
 	private static final int SECONDS = Effort.of(20, 120);
 
 	@ParameterizedTest
-	@CsvSource(textBlock = """
-			# by, instances, partitions, slow call, bytes, healthy tenants, slow tenants
-			tenants, 1, 1, 2000, 1000, 1, 1
-			tenants, 1, 12, 20000, 1000, 1, 1
-			tenants, 1, 1, 20000, 8, 1, 1
-			tenants, 2, 12, 2000, 1000, 10000, 1
-			tenants, 1, 1, 2000, 8, 1, 3
-			tenants, 1, 12, 20000, 8, 3, 20
-			tenants, 1, 1, 2000, 8, 1000, 60
-			lanes, 1, 1, 2000, 1000, 1, 1
-			lanes, 1, 1, 20000, 8, 1, 1
-			lanes, 2, 12, 2000, 1000, 1, 1
-			both, 1, 1, 2000, 1000, 1, 5000
-			""")
+	// by, instances, partitions, slow call, bytes, healthy tenants, slow tenants
+	@Cases(value = { "tenants, 1, 1, 2000, 1000, 1, 1", "tenants, 1, 1, 2000, 8, 1, 3",
+			"lanes, 2, 12, 2000, 1000, 1, 1" },
+			variants = { "tenants, 1, 12, 20000, 1000, 1, 1", "tenants, 1, 1, 20000, 8, 1, 1",
+					"tenants, 2, 12, 2000, 1000, 10000, 1", "tenants, 1, 12, 20000, 8, 3, 20",
+					"tenants, 1, 1, 2000, 8, 1000, 60", "lanes, 1, 1, 2000, 1000, 1, 1", "lanes, 1, 1, 20000, 8, 1, 1",
+					"both, 1, 1, 2000, 1000, 1, 5000" })
 	@Tag("slow")
 	void healthyProviderIsPromptAndTheSlowOneKeepsItsRate(String by, int instances, int partitions, int slowMillis,
 			int bytes, int healthyTenants, int slowTenants) {
@@ -74,6 +69,7 @@ class SlowProviderTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "tenants", "lanes" })
 	@Tag("slow")
+	@Variant(of = "healthyProviderIsPromptAndTheSlowOneKeepsItsRate")
 	void tenTimesTheLoadNeedsTenTimesTheSlotsAndNothingElse(String by) {
 		Providers providers = new Providers(by(by).with("dispatch.max-in-flight", 2_500));
 		providers.perSecond = 10_000;
@@ -100,8 +96,8 @@ class SlowProviderTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "tenants, pause", "tenants, restart", "tenants, crash", "lanes, pause", "lanes, restart",
-			"lanes, crash" })
+	@Cases(value = { "tenants, pause", "lanes, restart" },
+			variants = { "tenants, restart", "tenants, crash", "lanes, pause", "lanes, crash" })
 	@Tag("slow")
 	void healthyBacklogDoesNotEndUpBehindTheSlowOne(String by, String event) {
 		Providers providers = new Providers(by(by));
@@ -126,7 +122,7 @@ class SlowProviderTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "20, 1000, 1000", "600, 2000, 200" })
+	@Cases(value = "600, 2000, 200", variants = "20, 1000, 1000")
 	@Tag("slow")
 	void hiccupOfTheHealthyTenantMovesNoneOfItsRecords(int usualMillis, int hiccupMillis, int perSecond) {
 		Providers providers = new Providers(by("tenants"));
@@ -180,7 +176,7 @@ class SlowProviderTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "tenants, 250", "tenants, 50", "tenants, 1", "lanes, 0" })
+	@Cases(value = { "tenants, 50", "tenants, 1" }, variants = { "tenants, 250", "lanes, 0" })
 	@Tag("slow")
 	void timeoutsOfOneProviderLeaveTheOtherItsSlots(String by, int limit) {
 		Setup setup = by(by).with("timeout", "5s");
@@ -197,8 +193,8 @@ class SlowProviderTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "dispatch.adaptive.enabled, true", "fresh-first.after, 5s", "dispatch.rate.records, 2000",
-			"ledger.capacity, 1000", "circuit-breaker.key-header, tenant" })
+	@Cases(value = { "dispatch.adaptive.enabled, true", "ledger.capacity, 1000" },
+			variants = { "fresh-first.after, 5s", "dispatch.rate.records, 2000", "circuit-breaker.key-header, tenant" })
 	@Tag("slow")
 	void otherFeaturesChangeNothing(String key, String value) {
 		for (String by : List.of("tenants", "lanes")) {

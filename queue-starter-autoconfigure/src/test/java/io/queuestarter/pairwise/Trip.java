@@ -46,6 +46,9 @@ final class Trip {
 	/** Whether it fails until it is merged. */
 	boolean isPoison;
 
+	/** Whether it fails like an outage until it is merged, while others succeed. */
+	boolean looksLikeOutage;
+
 	/** Whether it kills the process, after its time. */
 	boolean isDeadly;
 
@@ -97,9 +100,6 @@ final class Trip {
 	/** Whether an attempt has failed, or was too slow, through the record itself. */
 	boolean hasFailed;
 
-	/** Time at which it first found its service down. */
-	long unreachable = NEVER;
-
 	/** Its first attempt that timed out alone because its service hung, or null. */
 	Handler.Run hungIn;
 
@@ -138,6 +138,10 @@ final class Trip {
 
 	TopicPartition source() {
 		return new TopicPartition(this.topic, this.partition);
+	}
+
+	String name() {
+		return source() + "@" + this.offset;
 	}
 
 	@Override

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,9 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -69,6 +73,10 @@ final class World implements TimeSource {
 	/** Tenants whose service does not answer. */
 	final Set<String> hanging = new HashSet<>();
 
+	final History history = new History(this);
+
+	final SplittableRandom random;
+
 	final Rules rules = new Rules(this);
 
 	final Operator operator = new Operator(this);
@@ -91,8 +99,18 @@ final class World implements TimeSource {
 
 	private long looked;
 
-	World(Setup setup, SplittableRandom random) {
-		this.settings = settings(setup, random);
+	private long plannedUntil;
+
+	private int instanceCount;
+
+	/** The seed draws what the queue leaves to chance: retry delays and ids. */
+	World(Setup setup, long seed) {
+		this.random = new SplittableRandom(seed).split();
+		this.settings = settings(setup);
+		this.kafka.onCommit = (offsets) -> this.history.addDetail(() -> "commit " + new TreeMap<>(offsets.entrySet()
+			.stream()
+			.collect(Collectors.toMap((commit) -> commit.getKey().toString(), Map.Entry::getValue))));
+		this.kafka.onAppend = this::appended;
 		this.sources = setup.topics;
 		this.hasReports = setup.hasReports;
 		for (String source : this.sources) {
@@ -106,8 +124,8 @@ final class World implements TimeSource {
 		}
 	}
 
-	private static QueueSettings settings(Setup setup, SplittableRandom random) {
-		return seeded(Settings.of(setup.keys, setup.keys.containsKey("batch.size")), random);
+	private QueueSettings settings(Setup setup) {
+		return seeded(Settings.of(setup.keys, setup.keys.containsKey("batch.size")), this.random);
 	}
 
 	/** The retry delays follow from the seed, too. */
@@ -151,6 +169,14 @@ final class World implements TimeSource {
 		return sent;
 	}
 
+	/** Sends records whose due time counts from now. */
+	void send(List<Trip> drawn) {
+		for (Trip trip : drawn) {
+			trip.due += (trip.due > 0) ? millis() : 0;
+			send(trip);
+		}
+	}
+
 	private void send(Trip trip) {
 		ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(trip.topic, trip.partition,
 				(trip.age != 0) ? Long.valueOf(now().toEpochMilli() - trip.age) : null,
@@ -169,6 +195,27 @@ final class World implements TimeSource {
 		trip.sent = millis();
 		trip.offset = this.kafka.append(record).offset();
 		this.trips.add(trip);
+		this.history.add(trip, "is sent with key %s, lane %s, tenant %s, zone %s, due at %d ms; a call takes %d ms",
+				trip.key, trip.lane, trip.tenant, trip.zone, trip.due, trip.millis);
+	}
+
+	private void appended(ConsumerRecord<byte[], byte[]> record) {
+		if (record.topic().equals(REPORTS)) {
+			// The value begins with the system's date.
+			this.history.addDetail(() -> "report " + new String(record.key(), StandardCharsets.UTF_8));
+		}
+		else if (!this.sources.contains(record.topic())) {
+			this.history.add(tripOf(record.value()), "is copied to %s-%d@%d", record.topic(), record.partition(),
+					record.offset());
+			this.rules.attempts.copied(tripOf(record.value()));
+			this.history.addDetail(() -> "headers " + Stream.of(record.headers().toArray())
+				.map((header) -> header.key() + "=" + Arrays.hashCode(header.value()))
+				.toList());
+		}
+	}
+
+	String nextInstanceName() {
+		return "instance " + ++this.instanceCount;
 	}
 
 	private static byte[] bytes(String text) {
@@ -181,6 +228,8 @@ final class World implements TimeSource {
 
 	void started(List<Handler.Run> runs) {
 		noteLetters();
+		runs.forEach((run) -> this.history.add(run.trip(), "starts on %s, in a call with %d records", run.instance(),
+				runs.size()));
 		if (this.isWatched) {
 			this.rules.started(runs);
 		}
@@ -190,7 +239,9 @@ final class World implements TimeSource {
 	}
 
 	void join() {
-		this.instances.add(new Instance(this).start());
+		Instance instance = new Instance(this).start();
+		this.instances.add(instance);
+		this.history.add(instance + " has started");
 		this.rules.regrouped();
 	}
 
@@ -221,6 +272,7 @@ final class World implements TimeSource {
 		if (instance.isGone) {
 			return;
 		}
+		this.history.add(instance + " is cut off");
 		instance.member.isCutOff = true;
 		this.rules.cutOff(instance, millis);
 		if (millis > SESSION_MILLIS) {
@@ -240,11 +292,11 @@ final class World implements TimeSource {
 	}
 
 	/** Replaces all instances by as many with other settings. */
-	void deploy(Setup setup, SplittableRandom random) {
+	void deploy(Setup setup) {
 		int count = this.instances.size();
 		List.copyOf(this.instances).forEach(this::leave);
 		QueueSettings before = this.settings;
-		this.settings = settings(setup, random);
+		this.settings = settings(setup);
 		if (!setup.keys.containsKey("lanes.header")) {
 			this.trips.forEach((trip) -> trip.lane = "default");
 		}
@@ -255,6 +307,7 @@ final class World implements TimeSource {
 	}
 
 	private void remove(Instance instance) {
+		this.history.add(instance + " has ended");
 		instance.isGone = true;
 		this.rules.left(instance);
 		this.instances.remove(instance);
@@ -271,6 +324,7 @@ final class World implements TimeSource {
 		for (Trip trip : dead) {
 			trip.letter = null;
 			trip.isPoison = false;
+			trip.looksLikeOutage = false;
 			trip.isUnreadable = false;
 			trip.isMerged = true;
 			trip.failed = Trip.NEVER;
@@ -279,6 +333,16 @@ final class World implements TimeSource {
 
 	void later(long millis, Runnable event) {
 		this.events.schedule(event, millis, TimeUnit.MILLISECONDS);
+	}
+
+	/** Like {@link #later}, for an event that {@link #isPlanOver} waits for. */
+	void plan(long millis, Runnable event) {
+		this.plannedUntil = Math.max(this.plannedUntil, millis() + millis + 1_000);
+		later(millis, event);
+	}
+
+	boolean isPlanOver() {
+		return millis() > this.plannedUntil;
 	}
 
 	void run(long millis) {

@@ -11,6 +11,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.base.thread.QueueThreads;
 
 /**
@@ -34,6 +35,10 @@ public class ClientFactory {
 
 	public TimeSource time() {
 		return this.time;
+	}
+
+	public Randomness randomness() {
+		return Randomness.SYSTEM;
 	}
 
 	protected Admin admin(Map<String, Object> properties) {

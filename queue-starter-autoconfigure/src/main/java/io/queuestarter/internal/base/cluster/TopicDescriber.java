@@ -21,6 +21,8 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.internals.KafkaFutureImpl;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
+
 /**
  * Describes topics with few requests, for checks that repeat. Kafka's client needs two
  * requests for a name, but one for an id. A topic that still has its id is the same one,
@@ -48,7 +50,7 @@ final class TopicDescriber {
 		Map<Uuid, String> known = new HashMap<>();
 		topics.forEach((topic) -> Optional.ofNullable(this.ids.get(topic)).ifPresent((id) -> known.put(id, topic)));
 		Set<String> others = new HashSet<>(topics);
-		others.removeAll(Set.copyOf(known.values()));
+		others.removeAll(OrderedCopy.of(known.values()));
 		Map<String, KafkaFuture<TopicDescription>> answers = byName(admin, others, options);
 		if (!known.isEmpty()) {
 			Map<Uuid, KafkaFuture<TopicDescription>> byId = admin

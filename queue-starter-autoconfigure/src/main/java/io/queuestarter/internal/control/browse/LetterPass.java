@@ -7,6 +7,8 @@ import java.util.function.BiConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
+
 /**
  * One pass over all records that a filter may match. It can take several calls of
  * {@link DeadLetterBrowser#advance}. <em>Not thread-safe.</em>
@@ -68,7 +70,7 @@ public final class LetterPass {
 	 * @return next offset by partition
 	 */
 	public Map<TopicPartition, Long> positions() {
-		return Map.copyOf(this.positions);
+		return OrderedCopy.of(this.positions);
 	}
 
 	/**
@@ -76,7 +78,7 @@ public final class LetterPass {
 	 * @return their ids by name
 	 */
 	public Map<String, Uuid> topics() {
-		return Map.copyOf(this.topics);
+		return OrderedCopy.of(this.topics);
 	}
 
 	/**

@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
@@ -52,7 +53,7 @@ public record LetterSource(KafkaCluster cluster, Set<String> topics, String grou
 	 * @return the queue's letters in these
 	 */
 	public LetterSource only(Collection<String> some) {
-		return new LetterSource(this.cluster, Set.copyOf(some), this.group, this.queue, this.consumes);
+		return new LetterSource(this.cluster, OrderedCopy.of(some), this.group, this.queue, this.consumes);
 	}
 
 	private boolean isFromElsewhere(DeadLetter letter) {

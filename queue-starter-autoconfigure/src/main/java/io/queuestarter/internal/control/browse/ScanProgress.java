@@ -12,6 +12,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
+
 /**
  * Progress of a scan. Only records passed to the visitor count as read. The next scan
  * reads the other polled records again. <em>Not thread-safe.</em>
@@ -49,7 +51,7 @@ final class ScanProgress {
 
 	/** Partitions with records left to read. */
 	Set<TopicPartition> open() {
-		return Set.copyOf(this.open);
+		return OrderedCopy.of(this.open);
 	}
 
 	boolean isOpen(TopicPartition partition) {
@@ -104,7 +106,7 @@ final class ScanProgress {
 	}
 
 	Scan result(StoppedBy reason) {
-		return new Scan(this.scanned, Map.copyOf(this.next), reason);
+		return new Scan(this.scanned, OrderedCopy.of(this.next), reason);
 	}
 
 }

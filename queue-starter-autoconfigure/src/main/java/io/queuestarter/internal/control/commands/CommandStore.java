@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Predicate;
 
 import org.apache.kafka.common.TopicPartition;
@@ -21,6 +20,8 @@ import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.UnreadableException;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
+import io.queuestarter.internal.base.repeatable.Randomness;
 
 /**
  * Stores operators' commands as the commit metadata of a consumer group that nobody
@@ -45,7 +46,7 @@ public final class CommandStore {
 
 	private final TimeSource time;
 
-	private final String writer = Integer.toUnsignedString(UUID.randomUUID().hashCode(), Character.MAX_RADIX);
+	private final String writer;
 
 	private Map<TopicPartition, CommandMetadata> known = new HashMap<>();
 
@@ -65,7 +66,8 @@ public final class CommandStore {
 
 	private long readNanos;
 
-	CommandStore(String group, CommandPartitions places, TimeSource time) {
+	CommandStore(String group, CommandPartitions places, TimeSource time, Randomness randomness) {
+		this.writer = Integer.toUnsignedString(randomness.generator().nextInt(), Character.MAX_RADIX);
 		this.places = places;
 		this.commits = new CommandCommits(groupOf(group), places, time);
 		this.time = time;
@@ -82,7 +84,7 @@ public final class CommandStore {
 
 	/** The sheets after the last request. */
 	Map<TopicPartition, CommandMetadata> sheets() {
-		return Map.copyOf(this.known);
+		return OrderedCopy.of(this.known);
 	}
 
 	/** Commands in force after the last request; for each target the latest. */

@@ -1,12 +1,10 @@
 package io.queuestarter.internal.control.commands;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -21,6 +19,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.queue.Directives;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -88,7 +87,7 @@ public final class Commands {
 		this.oneTimeCommands = new OneTimeCommands(queue);
 		CommandPartitions places = new CommandPartitions(queue.id(), topics::consumes, topics.sideTopics(),
 				this::subject, queue::cluster);
-		this.store = new CommandStore(queue.group(), places, this.time);
+		this.store = new CommandStore(queue.group(), places, this.time, queue.randomness());
 		this.announcer = new SideTopicAnnouncer(topics, places);
 		this.migration = new CommandMigration(this.store, places, this.time);
 	}
@@ -185,7 +184,7 @@ public final class Commands {
 
 	private boolean isConfirmed(String target, List<Command> added) {
 		// At random, so that two instances do not repair at the same time.
-		this.time.sleep(Duration.ofMillis(ThreadLocalRandom.current().nextLong(CONFIRM_MILLIS, 2 * CONFIRM_MILLIS)));
+		this.time.sleep(this.queue.randomness().millisBetween(CONFIRM_MILLIS, 2 * CONFIRM_MILLIS));
 		if (Thread.currentThread().isInterrupted()) {
 			throw new UnconfirmedException("The command was stored, but the wait for other instances was interrupted",
 					null);
@@ -293,7 +292,7 @@ public final class Commands {
 	/** Applies the stored commands. */
 	private synchronized void follow(List<Command> found, boolean mayBePaused) {
 		this.mayHidePause = mayBePaused;
-		boolean isNew = !Set.copyOf(found).equals(Set.copyOf(this.known));
+		boolean isNew = !OrderedCopy.of(found).equals(OrderedCopy.of(this.known));
 		this.known = found;
 		apply();
 		this.oneTimeCommands.follow(found);

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -55,7 +56,7 @@ public final class OneTimeCommands {
 	 * @return the number of records or jobs that were affected, by {@link Command#id()}
 	 */
 	public Map<String, Integer> results() {
-		return Map.copyOf(this.results);
+		return OrderedCopy.of(this.results);
 	}
 
 	void follow(List<Command> commands) {

@@ -23,6 +23,7 @@ import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.TopicAdmin;
 import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.host.LogBounds;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -109,7 +110,7 @@ public final class LogBoundsReader {
 					(visible >= 0 && visible < end) ? visible : -1, (millis >= 0) ? Duration.ofMillis(millis) : null,
 					retention(config, TopicConfig.RETENTION_BYTES_CONFIG)));
 		}
-		return Map.copyOf(bounds);
+		return OrderedCopy.of(bounds);
 	}
 
 	/** Returns -1 if there is no limit, or if it is unknown. */

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
@@ -151,7 +152,7 @@ public final class Admission {
 
 	/** Sets the copies that are due when they are polled, whatever their retry delay. */
 	public void endRetryDelays(Map<TopicPartition, RetryCutOff> cutOffs) {
-		this.retryCutOffs = Map.copyOf(cutOffs);
+		this.retryCutOffs = OrderedCopy.of(cutOffs);
 	}
 
 	/** The copies of a partition whose retry delays an operator has ended. */

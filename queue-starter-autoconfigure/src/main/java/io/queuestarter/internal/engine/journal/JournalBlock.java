@@ -20,6 +20,9 @@ public final class JournalBlock {
 
 	private final Key key;
 
+	/** Blocks that were created later have higher numbers. */
+	private final long number;
+
 	private final AtomicLongArray bits = new AtomicLongArray(OFFSETS / Long.SIZE);
 
 	private final AtomicLong earliest = new AtomicLong(Long.MAX_VALUE);
@@ -29,7 +32,8 @@ public final class JournalBlock {
 	/** Volatile; set before the block is read. */
 	private volatile boolean isClosed;
 
-	JournalBlock(Key key) {
+	JournalBlock(Key key, long number) {
+		this.number = number;
 		this.key = key;
 	}
 
@@ -44,6 +48,10 @@ public final class JournalBlock {
 		int index = (int) (offset - this.key.start());
 		this.bits.accumulateAndGet(index / Long.SIZE, 1L << (index % Long.SIZE), (word, bit) -> word | bit);
 		return !this.isClosed;
+	}
+
+	long number() {
+		return this.number;
 	}
 
 	void close() {

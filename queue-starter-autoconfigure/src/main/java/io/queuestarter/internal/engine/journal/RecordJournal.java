@@ -1,9 +1,11 @@
 package io.queuestarter.internal.engine.journal;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -25,6 +27,8 @@ public final class RecordJournal {
 	private static final int MOST_BLOCKS = 32_000;
 
 	private final Map<JournalBlock.Key, JournalBlock> blocks = new ConcurrentHashMap<>();
+
+	private final AtomicLong created = new AtomicLong();
 
 	public void add(Delivery delivery, RecordEvent.Kind kind) {
 		add(delivery, kind, null, null);
@@ -68,13 +72,17 @@ public final class RecordJournal {
 	private void add(JournalBlock.Key key, long offset, long timestamp) {
 		JournalBlock block = this.blocks.get(key);
 		while ((block == null || !block.add(offset, timestamp)) && this.blocks.size() < MOST_BLOCKS) {
-			block = this.blocks.computeIfAbsent(key, JournalBlock::new);
+			block = this.blocks.computeIfAbsent(key,
+					(absent) -> new JournalBlock(absent, this.created.incrementAndGet()));
 		}
 	}
 
 	/** Removes the events so far. One that is added meanwhile may be returned again. */
 	public List<JournalBlock> take() {
-		List<JournalBlock> taken = List.copyOf(this.blocks.values());
+		List<JournalBlock> taken = this.blocks.values()
+			.stream()
+			.sorted(Comparator.comparingLong(JournalBlock::number))
+			.toList();
 		for (JournalBlock block : taken) {
 			this.blocks.remove(block.key(), block);
 			block.close();

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.outage;
 
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -33,6 +34,11 @@ import io.queuestarter.outage.CircuitState;
  */
 public final class Circuit {
 
+	/** Orders circuits by their creation. */
+	public static final Comparator<Circuit> OLDEST_FIRST = Comparator.comparingLong((circuit) -> circuit.number);
+
+	private static final AtomicLong CREATED = new AtomicLong();
+
 	private static final Logger LOGGER = LoggerFactory.getLogger(Circuit.class);
 
 	/** Consecutive failed records that start a pause, whatever the exception. */
@@ -42,6 +48,8 @@ public final class Circuit {
 
 	/** A shorter pause has ended with its first trial, so the service was not down. */
 	private static final long LASTING_NANOS = 2 * TRIAL_INTERVAL_NANOS;
+
+	private final long number = CREATED.incrementAndGet();
 
 	private final CircuitBreaker breaker;
 

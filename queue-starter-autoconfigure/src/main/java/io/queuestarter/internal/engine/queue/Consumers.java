@@ -25,6 +25,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.finding.ActiveFindings;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.log.LogLimit;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.admission.PartitionUnblocker;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
@@ -194,7 +195,7 @@ final class Consumers implements ConsumerHost {
 	}
 
 	Map<String, Integer> sizes() {
-		return Map.copyOf(this.sizes);
+		return OrderedCopy.of(this.sizes);
 	}
 
 	/** Sets the log bounds that the broker reported. */

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.queue;
 import java.util.Map;
 import java.util.Set;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 
 /**
@@ -19,8 +20,8 @@ public record Directives(int request, Set<String> paused, Map<String, Limits> li
 	public static final Directives NONE = new Directives(Integer.MAX_VALUE, Set.of(), Map.of());
 
 	public Directives {
-		paused = Set.copyOf(paused);
-		limits = Map.copyOf(limits);
+		paused = OrderedCopy.of(paused);
+		limits = OrderedCopy.of(limits);
 	}
 
 }

@@ -8,12 +8,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 
 /**
@@ -99,7 +99,7 @@ public final class PausesAndLimits {
 	private synchronized void apply() {
 		Set<String> paused = Stream.of(this.directives.paused(), this.container.targets(), this.cutOff.targets())
 			.flatMap(Set::stream)
-			.collect(Collectors.toUnmodifiableSet());
+			.collect(OrderedCopy.toSet());
 		for (LaneEngine engine : this.engines) {
 			engine.limit(Objects.requireNonNullElseGet(this.directives.limits().get(engine.lane()), engine::ownLimits));
 			engine.room().pause(paused);

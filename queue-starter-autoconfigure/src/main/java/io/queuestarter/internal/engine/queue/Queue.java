@@ -19,6 +19,7 @@ import io.queuestarter.internal.base.cluster.ClusterLink;
 import io.queuestarter.internal.base.cluster.ConsumerOverrides;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.finding.ActiveFindings;
+import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
 import io.queuestarter.internal.engine.consumer.ConsumerGate;
 import io.queuestarter.internal.engine.consumer.QueueConsumer;
@@ -276,6 +277,10 @@ public final class Queue extends QueueFigures {
 	@Override
 	public TimeSource time() {
 		return this.runtime.time();
+	}
+
+	public Randomness randomness() {
+		return this.runtime.randomness();
 	}
 
 	/**

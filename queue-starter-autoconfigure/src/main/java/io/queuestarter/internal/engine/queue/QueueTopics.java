@@ -25,6 +25,7 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.cluster.WrittenTopics;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.admission.NeighbourRule;
 import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.TargetTopic;
@@ -154,7 +155,7 @@ public final class QueueTopics {
 	 * topics.
 	 */
 	void assigned(Set<String> subscribed) {
-		this.current = Set.copyOf(subscribed);
+		this.current = OrderedCopy.of(subscribed);
 		subscribed.stream().map((topic) -> this.sideTopics.role(topic).source()).distinct().forEach((source) -> {
 			if (this.seen.add(source)) {
 				this.settings.lanes().forwardTopics(source).forEach(this::refuseLoop);
@@ -350,7 +351,7 @@ public final class QueueTopics {
 	 * @return the topics, whether they exist or not; empty if dead-lettering is disabled
 	 */
 	public Set<String> deadLetters() {
-		return sources().stream().flatMap(this.lanes::deadLetterTopics).collect(Collectors.toUnmodifiableSet());
+		return sources().stream().flatMap(this.lanes::deadLetterTopics).collect(OrderedCopy.toSet());
 	}
 
 	/**

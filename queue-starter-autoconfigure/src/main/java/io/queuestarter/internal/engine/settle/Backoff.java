@@ -16,6 +16,8 @@ public final class Backoff {
 	/** By the number of failed attempts. */
 	private final IntFunction<Duration> delays;
 
+	private final DoubleSupplier random;
+
 	/**
 	 * Creates a backoff.
 	 * @param initial maximum delay after the first attempt; zero retries immediately
@@ -26,15 +28,26 @@ public final class Backoff {
 	public Backoff(Duration initial, double multiplier, Duration max, DoubleSupplier random) {
 		this((failed) -> Duration
 			.ofNanos((long) (Math.min((double) max.toNanos(), initial.toNanos() * Math.pow(multiplier, failed - 1))
-					* random.getAsDouble())));
+					* random.getAsDouble())),
+				random);
+	}
+
+	private Backoff(IntFunction<Duration> delays, DoubleSupplier random) {
+		this.delays = delays;
+		this.random = random;
 	}
 
 	/**
 	 * Creates a back-off with other delays.
-	 * @param delays the delay after a number of failed attempts
+	 * @param otherDelays the delay after a number of failed attempts
 	 */
-	public Backoff(IntFunction<Duration> delays) {
-		this.delays = delays;
+	public Backoff with(IntFunction<Duration> otherDelays) {
+		return new Backoff(otherDelays, this.random);
+	}
+
+	/** A random time from zero to {@code mostNanos}. */
+	Duration jitter(long mostNanos) {
+		return Duration.ofNanos((long) (mostNanos * this.random.getAsDouble()));
 	}
 
 	/**

@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.log.Errors;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 import io.queuestarter.internal.engine.handler.Failures;
 
@@ -107,8 +108,8 @@ public final class ExceptionTypes {
 		AT_FAULT.forEach((type) -> this.types.put(type, DeadLetterReason.NOT_RETRYABLE));
 		outageFor.forEach((type) -> this.types.put(type, DeadLetterReason.OUTAGE));
 		dlqFor.forEach((type) -> this.types.put(type, DeadLetterReason.NOT_RETRYABLE));
-		this.outageFor = Set.copyOf(outageFor);
-		this.dlqFor = Set.copyOf(dlqFor);
+		this.outageFor = OrderedCopy.of(outageFor);
+		this.dlqFor = OrderedCopy.of(dlqFor);
 		this.retryFor = Set.of();
 	}
 
@@ -125,7 +126,7 @@ public final class ExceptionTypes {
 	 * @return the new table
 	 */
 	public ExceptionTypes retryingOnly(Collection<String> retried) {
-		return new ExceptionTypes(this, Set.copyOf(retried));
+		return new ExceptionTypes(this, OrderedCopy.of(retried));
 	}
 
 	/** The reason for an exception of a handler, after the limit on retried types. */

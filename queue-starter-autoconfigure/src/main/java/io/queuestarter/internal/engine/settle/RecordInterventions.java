@@ -263,8 +263,11 @@ public final class RecordInterventions {
 
 	private static Failure failure(Delivery delivery, DeadLetterReason reason, String why) {
 		String last = delivery.lastError();
-		return new Failure(reason, attempts(delivery),
-				new QueueException((last != null) ? why + " after " + last : why, null));
+		QueueException error = new QueueException((last != null) ? why + " after " + last : why, null);
+		// The queue's own stack says nothing about the record, and would enlarge its
+		// copy.
+		error.setStackTrace(new StackTraceElement[0]);
+		return new Failure(reason, attempts(delivery), error);
 	}
 
 	private static int attempts(Delivery delivery) {

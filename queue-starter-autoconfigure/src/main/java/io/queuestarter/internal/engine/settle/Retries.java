@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.settle;
 
 import java.time.Duration;
-import java.util.concurrent.ThreadLocalRandom;
 
 import io.queuestarter.QueueBusyException;
 import io.queuestarter.QueueRejectException;
@@ -78,7 +77,7 @@ final class Retries {
 			long most = Math.min(failures.startOrReadBusyNanos(now), LONGEST_AFTER_REFUSAL.toNanos());
 			// At random, or records that were refused together would collide again.
 			retry(attempt, "found a resource busy: " + BusyResources.describe(cause), cause,
-					LEAST_BUSY.plusNanos(ThreadLocalRandom.current().nextLong(most + 1)));
+					LEAST_BUSY.plus(this.backoff.jitter(most)));
 		}
 	}
 

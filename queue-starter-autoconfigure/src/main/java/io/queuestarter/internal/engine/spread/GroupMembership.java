@@ -3,6 +3,8 @@ package io.queuestarter.internal.engine.spread;
 import java.util.List;
 import java.util.Set;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
+
 /**
  * The membership of one queue of this instance in its group. <em>Thread-safe.</em>
  */
@@ -74,7 +76,7 @@ public final class GroupMembership {
 	void assigned(List<String> answer) {
 		List<String> ranking = answer.stream().skip(1).toList();
 		this.partitions = answer.isEmpty() ? this.partitions : Integer.parseInt(answer.get(0));
-		this.instances = Set.copyOf(ranking);
+		this.instances = OrderedCopy.of(ranking);
 		this.home = (ranking.indexOf(this.spread.instance()) == 0) ? this.spread.instance() : "";
 	}
 

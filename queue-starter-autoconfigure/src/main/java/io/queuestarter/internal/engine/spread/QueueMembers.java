@@ -18,6 +18,8 @@ import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
+
 /**
  * The members of a group that run the same queue. Several queues may share a group.
  *
@@ -40,11 +42,11 @@ record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<
 			if (claim == null) {
 				return List.of();
 			}
-			byTopics.computeIfAbsent(Set.copyOf(member.getValue().topics()), (topics) -> new ArrayList<>())
-				.add(new Member(member.getKey(), claim, Set.copyOf(member.getValue().ownedPartitions())));
+			byTopics.computeIfAbsent(OrderedCopy.of(member.getValue().topics()), (topics) -> new ArrayList<>())
+				.add(new Member(member.getKey(), claim, OrderedCopy.of(member.getValue().ownedPartitions())));
 		}
 		List<String> topics = byTopics.keySet().stream().flatMap(Set::stream).toList();
-		return (Set.copyOf(topics).size() < topics.size()) ? List.of()
+		return (OrderedCopy.of(topics).size() < topics.size()) ? List.of()
 				: byTopics.entrySet()
 					.stream()
 					.map((same) -> new QueueMembers(same.getValue().get(0).claim().queue(), same.getKey(),

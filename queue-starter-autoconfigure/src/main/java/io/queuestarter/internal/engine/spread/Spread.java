@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
+
 /**
  * The queues that this instance spreads together with others. <em>Thread-safe.</em>
  */
@@ -45,7 +47,7 @@ public final class Spread {
 	 */
 	public void queues(Collection<String> queues) {
 		queues.forEach((queue) -> this.memberships.computeIfAbsent(queue, (id) -> new GroupMembership(this, id)));
-		this.memberships.keySet().retainAll(Set.copyOf(queues));
+		this.memberships.keySet().retainAll(OrderedCopy.of(queues));
 	}
 
 	/**

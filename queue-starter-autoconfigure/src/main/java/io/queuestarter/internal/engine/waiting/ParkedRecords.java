@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -47,7 +48,7 @@ public final class ParkedRecords {
 	/**
 	 * Records by paused dependency: failed records first, then those not yet attempted.
 	 */
-	private final Map<Circuit, Deque<Delivery>> paused = new ConcurrentHashMap<>();
+	private final Map<Circuit, Deque<Delivery>> paused = new ConcurrentSkipListMap<>(Circuit.OLDEST_FIRST);
 
 	/** Records that an operator's pause of their source partition has stopped. */
 	private final Map<TopicPartition, Deque<Delivery>> stopped = new ConcurrentHashMap<>();

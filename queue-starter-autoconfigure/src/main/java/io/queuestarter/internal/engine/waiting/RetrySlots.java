@@ -1,9 +1,8 @@
 package io.queuestarter.internal.engine.waiting;
 
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,7 +33,7 @@ public final class RetrySlots {
 
 	/** The records that may run, each with the attempt that it had then. */
 	@GuardedBy("this")
-	private final Map<Delivery, @Nullable Attempt> admitted = new HashMap<>();
+	private final Map<Delivery, @Nullable Attempt> admitted = new LinkedHashMap<>();
 
 	@GuardedBy("this")
 	private final Map<Delivery, Circuit> waiting = new LinkedHashMap<>();
@@ -102,7 +101,7 @@ public final class RetrySlots {
 	}
 
 	private synchronized Set<Circuit> circuits() {
-		return new HashSet<>(this.waiting.values());
+		return new LinkedHashSet<>(this.waiting.values());
 	}
 
 	private synchronized List<Delivery> takeDue(Set<Circuit> ended, int most) {

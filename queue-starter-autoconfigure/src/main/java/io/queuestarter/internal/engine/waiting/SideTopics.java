@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 
@@ -211,7 +212,7 @@ public final class SideTopics {
 	private synchronized void withdrawDenied() {
 		Map<TopicPartition, TopicPartition> allowed = new HashMap<>(this.places);
 		allowed.keySet().removeIf((partition) -> this.denied.contains(partition.topic()));
-		this.places = Map.copyOf(allowed);
+		this.places = OrderedCopy.of(allowed);
 		orphans(this.orphans);
 	}
 
@@ -246,7 +247,7 @@ public final class SideTopics {
 		}
 		found.keySet().removeAll(taken);
 		if (!found.equals(this.places)) {
-			this.places = Map.copyOf(found);
+			this.places = OrderedCopy.of(found);
 		}
 	}
 
@@ -264,7 +265,7 @@ public final class SideTopics {
 	 * @param topics topics that hold records
 	 */
 	public synchronized void orphans(Set<String> topics) {
-		this.orphans = topics.stream().filter(toRead()::contains).collect(Collectors.toUnmodifiableSet());
+		this.orphans = topics.stream().filter(toRead()::contains).collect(OrderedCopy.toSet());
 	}
 
 	/**

@@ -112,7 +112,7 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 			.toList();
 		FailureRule rule = settings.retry().rule();
 		Backoff first = settings.retry().backoff();
-		Backoff backoff = delays.isEmpty() ? first : new Backoff((failed) -> (failed < rule.maxAttempts())
+		Backoff backoff = delays.isEmpty() ? first : first.with((failed) -> (failed < rule.maxAttempts())
 				? first.after(failed) : delays.get(Math.min(failed - rule.maxAttempts(), delays.size() - 1)));
 		FailureRule longer = new FailureRule(rule.maxAttempts() + delays.size(), rule.giveUpAfter(),
 				rule.exceptions().retryingOnly(retryFor(definition, scopes)));

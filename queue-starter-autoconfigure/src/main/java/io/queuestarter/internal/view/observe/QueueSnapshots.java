@@ -3,10 +3,10 @@ package io.queuestarter.internal.view.observe;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 import io.queuestarter.QueueMonitor;
 import io.queuestarter.QueueSnapshot;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
@@ -36,7 +36,7 @@ public record QueueSnapshots(Queues queues) implements QueueMonitor {
 					.stream()
 					.filter(CircuitState::paused)
 					.map(CircuitState::name)
-					.collect(Collectors.toUnmodifiableSet()),
+					.collect(OrderedCopy.toSet()),
 				queue.partitions().stream().map(QueueSnapshots::of).toList());
 	}
 

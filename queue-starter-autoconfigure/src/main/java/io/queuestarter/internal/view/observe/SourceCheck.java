@@ -16,6 +16,7 @@ import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.base.finding.Finding.Kind;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 
@@ -55,7 +56,7 @@ final class SourceCheck {
 			}
 		}
 		this.idle = idleNow;
-		this.last = Map.copyOf(found);
+		this.last = OrderedCopy.of(found);
 		return this.last;
 	}
 

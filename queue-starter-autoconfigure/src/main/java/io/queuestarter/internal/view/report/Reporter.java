@@ -3,12 +3,12 @@ package io.queuestarter.internal.view.report;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -57,13 +57,14 @@ final class Reporter {
 	private final OutcomeWatch outcomes;
 
 	/** Tells its pages from those of other queues and instances. */
-	private final String pageWriter = UUID.randomUUID().toString();
+	private final String pageWriter;
 
 	/**
 	 * Operators may act days after a record, so their pages are apart, and are read
 	 * whole.
 	 */
-	private final Map<Kind, JournalPages> pages = Map.of(Kind.SAMPLE, new JournalPages(), Kind.JOB, new JournalPages());
+	private final Map<Kind, JournalPages> pages = new EnumMap<>(
+			Map.of(Kind.SAMPLE, new JournalPages(), Kind.JOB, new JournalPages()));
 
 	private final AtomicReference<@Nullable Sample> unwritten = new AtomicReference<>();
 
@@ -85,6 +86,7 @@ final class Reporter {
 		this.queue = queue;
 
 		this.instance = instance;
+		this.pageWriter = queue.randomness().newId();
 		this.board = new ReceivedReports(queue.time());
 		this.sampler = new Sampler(queue);
 		this.outcomes = new OutcomeWatch(queue, instance.deadLetters());

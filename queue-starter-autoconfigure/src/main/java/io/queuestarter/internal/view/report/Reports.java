@@ -7,7 +7,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -30,6 +29,7 @@ import io.queuestarter.internal.control.jobs.model.JobView;
 import io.queuestarter.internal.control.topics.LogBoundsReader;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.internal.view.observe.OutcomeCounts;
@@ -75,14 +75,15 @@ public final class Reports implements AutoCloseable {
 	 * @param doctor provides the findings
 	 * @param deadLetters provides the counts of dead letters
 	 * @param jobs the jobs of this instance
-	 * @param time the clock
+	 * @param runtime has the clock, and draws the id of this instance
 	 */
-	public Reports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs, TimeSource time) {
+	public Reports(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
+			QueueRuntime runtime) {
 		this.queues = queues;
 
 		this.jobs = jobs;
-		this.time = time;
-		this.instance = new Reporter.Instance(jobs.instance(), UUID.randomUUID().toString().substring(0, 8), doctor,
+		this.time = runtime.time();
+		this.instance = new Reporter.Instance(jobs.instance(), runtime.randomness().newId().substring(0, 8), doctor,
 				deadLetters);
 	}
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.TopicChoices;
+import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Broker;
@@ -220,7 +221,7 @@ class CommandPartitionsTests {
 	}
 
 	private CommandStore store(String id) {
-		return new CommandStore(this.topic, places(id), this.clock);
+		return new CommandStore(this.topic, places(id), this.clock, Randomness.SYSTEM);
 	}
 
 	private CommandPartitions places(String id) {

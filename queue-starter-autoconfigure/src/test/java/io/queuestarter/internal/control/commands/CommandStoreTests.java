@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.UnreadableException;
+import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
@@ -194,7 +195,7 @@ class CommandStoreTests {
 		return new CommandStore(this.topic,
 				new CommandPartitions(id, source::equals, new SideTopics(null, source::equals),
 						(target) -> new TopicPartition(source, 0), () -> Broker.cluster(Map.of())),
-				TimeSource.SYSTEM);
+				TimeSource.SYSTEM, Randomness.SYSTEM);
 	}
 
 	private OffsetAndMetadata stored() {

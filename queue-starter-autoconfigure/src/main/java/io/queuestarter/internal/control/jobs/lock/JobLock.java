@@ -16,6 +16,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.cluster.KafkaCluster;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
 /**
  * Ensures that only one job at a time works on a dead-letter topic, across all instances.
@@ -46,7 +47,7 @@ public final class JobLock implements ConsumerRebalanceListener {
 	 * @param topics topics that the job needs exclusively; other topics may be revoked
 	 */
 	public JobLock(Collection<String> topics) {
-		this.topics = Set.copyOf(topics);
+		this.topics = OrderedCopy.of(topics);
 	}
 
 	/**

@@ -16,6 +16,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.control.browse.DeadLetter;
 
 /**
@@ -142,13 +143,13 @@ public final class Job {
 			this.status = JobStatus.RUNNING;
 		}
 		this.started = now;
-		this.ends = Map.copyOf(snapshot);
-		this.positions = Map.copyOf(starts);
+		this.ends = OrderedCopy.of(snapshot);
+		this.positions = OrderedCopy.of(starts);
 		snapshot.forEach((partition, end) -> this.toScan += Math.max(0, end - starts.getOrDefault(partition, 0L)));
 	}
 
 	public synchronized void progress(Map<TopicPartition, Long> positions, int underWay, @Nullable String obstacle) {
-		this.positions = Map.copyOf(positions);
+		this.positions = OrderedCopy.of(positions);
 		this.inFlight = underWay;
 		this.waitsFor = obstacle;
 	}

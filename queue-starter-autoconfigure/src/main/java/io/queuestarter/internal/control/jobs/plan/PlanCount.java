@@ -8,6 +8,7 @@ import java.util.function.Predicate;
 
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.control.browse.CountedNames;
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.LetterPass;
@@ -101,7 +102,7 @@ final class PlanCount {
 	 */
 	Plan plan(Map<String, String> obstacles) {
 		PlanEnds ends = new PlanEnds(
-				(this.moves == this.request.max()) ? Map.copyOf(this.reached) : this.pass.positions(),
+				(this.moves == this.request.max()) ? OrderedCopy.of(this.reached) : this.pass.positions(),
 				this.pass.topics());
 		return new Plan(this.request.until(ends), this.matched, this.moves, this.notDeleted, this.pass.scanned(),
 				this.pass.scanned() + this.pass.left(), this.pass.left() == 0, new TreeMap<>(this.perException),

@@ -11,6 +11,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
+
 /**
  * Pauses and resumes partitions of one consumer. The container's pauses, such as an
  * operator's, are kept apart from those of the queue. The container sees only its own. A
@@ -42,7 +44,7 @@ public final class FetchPauses {
 	}
 
 	public Set<TopicPartition> byContainer() {
-		return this.byContainer.isEmpty() ? Set.of() : Set.copyOf(this.byContainer);
+		return this.byContainer.isEmpty() ? Set.of() : OrderedCopy.of(this.byContainer);
 	}
 
 	/**

@@ -19,6 +19,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.waiting.Readers;
 
 /**
@@ -89,7 +90,7 @@ public final class JoinedConsumer implements InvocationHandler {
 			this.reader = (this.reader != null) ? this.reader : this.readers.open(Readers.Purpose.SIDE);
 			this.reader.assign(partitions);
 		}
-		this.read = Set.copyOf(partitions);
+		this.read = OrderedCopy.of(partitions);
 		this.isIdle = false;
 	}
 

@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.consumer.commit;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -43,7 +44,7 @@ public final class CommitSchedule {
 
 	/** Offsets that the broker is not known to hold. */
 	public static Map<OwnedPartition, OffsetAndMetadata> changes(Collection<OwnedPartition> partitions) {
-		Map<OwnedPartition, OffsetAndMetadata> changes = new HashMap<>();
+		Map<OwnedPartition, OffsetAndMetadata> changes = new LinkedHashMap<>();
 		for (OwnedPartition partition : partitions) {
 			OffsetAndMetadata change = partition.change();
 			if (change != null) {

@@ -2,9 +2,8 @@ package io.queuestarter.internal.engine.consumer.freshfirst;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -50,7 +49,7 @@ public final class FreshFirst {
 
 	private final TimeSource time;
 
-	private final Map<OwnedPartition, BacklogTracker> watched = new HashMap<>();
+	private final Map<OwnedPartition, BacklogTracker> watched = new LinkedHashMap<>();
 
 	/** Partitions whose next record was too old at the last look. */
 	private Set<OwnedPartition> late = Set.of();
@@ -83,7 +82,7 @@ public final class FreshFirst {
 		Instant now = this.time.now();
 		watch(after != null, now, nowNanos);
 		Set<OwnedPartition> before = this.late;
-		Set<OwnedPartition> current = new HashSet<>();
+		Set<OwnedPartition> current = new LinkedHashSet<>();
 		Map<TopicPartition, RangeSplit> cuts = new LinkedHashMap<>();
 		this.watched.forEach((partition, catchUp) -> {
 			boolean isFreshFirst = after != null && !catchUp.isThreatened();

@@ -6,6 +6,7 @@ import java.util.Set;
 
 import org.apache.kafka.common.TopicPartition;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.client.FetchPauses;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
@@ -76,7 +77,7 @@ public final class PausedPartitions {
 
 	public void cutOff(Set<TopicPartition> partitions) {
 		if (!partitions.equals(this.cutOff)) {
-			this.cutOff = Set.copyOf(partitions);
+			this.cutOff = OrderedCopy.of(partitions);
 			this.queue.cutOff(this, this.cutOff);
 		}
 	}

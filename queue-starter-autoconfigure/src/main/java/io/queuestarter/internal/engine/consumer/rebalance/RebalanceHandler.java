@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.KafkaException;
@@ -12,6 +11,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 import io.queuestarter.internal.engine.consumer.intake.Intake;
 import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
@@ -113,7 +113,7 @@ public final class RebalanceHandler {
 
 	/** Hands over revoked partitions, and those that go with them. */
 	public void revoked(Collection<TopicPartition> revoked) {
-		List<TopicPartition> partitions = this.side.with(Set.copyOf(revoked));
+		List<TopicPartition> partitions = this.side.with(OrderedCopy.of(revoked));
 		try {
 			this.revoker.revoked(close(partitions), partitions);
 		}
@@ -124,7 +124,7 @@ public final class RebalanceHandler {
 
 	/** Drops partitions that another member may already own. */
 	public void lost(Collection<TopicPartition> lost) {
-		List<TopicPartition> partitions = this.side.with(Set.copyOf(lost));
+		List<TopicPartition> partitions = this.side.with(OrderedCopy.of(lost));
 		this.revoker.lost(close(partitions), partitions);
 		ended(partitions);
 	}

@@ -14,6 +14,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.consumer.client.JoinedConsumer;
 import io.queuestarter.internal.engine.consumer.host.ConsumerHost;
 
@@ -83,7 +84,7 @@ public final class SidePartitions {
 	void ended(Collection<TopicPartition> partitions) {
 		partitions.forEach(this.sources::remove);
 		this.followed = null;
-		if (this.read.keySet().removeAll(Set.copyOf(partitions))) {
+		if (this.read.keySet().removeAll(OrderedCopy.of(partitions))) {
 			this.consumer.read(this.read.keySet());
 		}
 	}

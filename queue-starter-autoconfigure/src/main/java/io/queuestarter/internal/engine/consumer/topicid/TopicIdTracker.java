@@ -25,6 +25,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.base.cluster.PendingDescriptions;
 import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
 /**
  * Detects topics that were deleted and recreated, by their topic ids. Each time a topic
@@ -79,7 +80,7 @@ public final class TopicIdTracker {
 	 * @throws TimeoutException if the broker does not describe them in time
 	 */
 	void identify(Collection<String> names, Duration limit) {
-		Map<String, Long> before = Map.copyOf(this.descriptions);
+		Map<String, Long> before = OrderedCopy.of(this.descriptions);
 		await(names, limit);
 		if (this.admin != null
 				&& names.stream().anyMatch((name) -> Objects.equals(before.get(name), this.descriptions.get(name)))) {

@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
+import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 /**
@@ -35,7 +36,7 @@ public final class HeapShares {
 	 * @param ids their ids
 	 */
 	public void queues(Collection<String> ids) {
-		this.queues = Set.copyOf(ids);
+		this.queues = OrderedCopy.of(ids);
 	}
 
 	public boolean includes(QueueSettings queue) {

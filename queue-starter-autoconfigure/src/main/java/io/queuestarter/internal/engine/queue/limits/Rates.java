@@ -1,9 +1,9 @@
 package io.queuestarter.internal.engine.queue.limits;
 
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -23,8 +23,8 @@ import io.queuestarter.setting.QueueProperties.Scope;
  */
 public final class Rates {
 
-	/** Written under this object's lock. */
-	private final Map<Dispatcher<Delivery>, Limit> limits = new ConcurrentHashMap<>();
+	/** Volatile; replaced under this object's lock. */
+	private volatile Map<Dispatcher<Delivery>, Limit> limits = Map.of();
 
 	private final DoubleSupplier share;
 
@@ -46,7 +46,9 @@ public final class Rates {
 	 */
 	public synchronized @Nullable Runnable limit(Dispatcher<Delivery> dispatcher, Limits lane) {
 		Limit limit = (lane.rate().records() != null || lane.rate().size() != null) ? limitOf(lane) : null;
-		Limit before = (limit != null) ? this.limits.put(dispatcher, limit) : this.limits.remove(dispatcher);
+		Map<Dispatcher<Delivery>, Limit> changed = new LinkedHashMap<>(this.limits);
+		Limit before = (limit != null) ? changed.put(dispatcher, limit) : changed.remove(dispatcher);
+		this.limits = changed;
 		if (before != null && !before.equals(limit)) {
 			before.throttle().release(dispatcher, (limit != null) ? limit.throttle() : null);
 		}

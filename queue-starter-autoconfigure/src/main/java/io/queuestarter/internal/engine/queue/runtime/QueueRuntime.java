@@ -1,7 +1,6 @@
 package io.queuestarter.internal.engine.queue.runtime;
 
 import java.time.Duration;
-import java.util.UUID;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Consumer;
@@ -15,6 +14,7 @@ import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.ClusterLink;
 import io.queuestarter.internal.base.cluster.Clusters;
+import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.base.thread.BackgroundScheduler;
 import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.engine.crash.SuspectLock;
@@ -52,7 +52,7 @@ public class QueueRuntime implements AutoCloseable {
 
 	private final HeapShares shares = new HeapShares(Runtime.getRuntime().maxMemory());
 
-	private final Spread spread = new Spread(UUID.randomUUID().toString());
+	private final Spread spread;
 
 	private final Supplier<CircuitBreakerRegistry> breakers;
 
@@ -78,6 +78,7 @@ public class QueueRuntime implements AutoCloseable {
 		this.breakers = breakers;
 		this.circuitKey = circuitKey;
 		this.clusters = clusters;
+		this.spread = new Spread(clusters.clients().randomness().newId());
 		this.cpuLimiter = new CpuLimiter(Runtime.getRuntime().availableProcessors(), this.time::nanoTime);
 	}
 
@@ -101,6 +102,10 @@ public class QueueRuntime implements AutoCloseable {
 	 */
 	public QueueThreads threads() {
 		return this.threads;
+	}
+
+	public Randomness randomness() {
+		return this.clusters.clients().randomness();
 	}
 
 	public ScheduledExecutorService timer() {

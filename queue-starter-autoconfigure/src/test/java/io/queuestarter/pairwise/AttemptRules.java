@@ -1,0 +1,253 @@
+package io.queuestarter.pairwise;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * The rules that a record is dead-lettered after {@code max-attempts} or
+ * {@code give-up-after}, and not before. They count what the handlers saw, and never ask
+ * the queue for its own counts. The numbers are those of failures.md.
+ */
+final class AttemptRules {
+
+	private static final int OUTAGES_UNTIL_PAUSE = 50;
+
+	private static final int FAILURES_UNTIL_PAUSE = 200;
+
+	private final KnownFaults knownFaults = new KnownFaults();
+
+	private final World world;
+
+	private final Rules rules;
+
+	private final Map<Trip, Failures> failures = new HashMap<>();
+
+	/** By instance, lane and circuit key. */
+	private final Map<List<Object>, FailureRow> rows = new HashMap<>();
+
+	AttemptRules(World world, Rules rules) {
+		this.world = world;
+		this.rules = rules;
+	}
+
+	void started(Trip trip) {
+		Failures known = this.failures.get(trip);
+		if (known != null && known.rebalances == this.world.kafka.rebalances && trip.causesToRepeat == 0
+				&& !trip.isMerged) {
+			this.rules.require(known.countedFaults < retry(trip).maxAttempts(),
+					"Attempts: %s runs again after %d failures", trip, known.countedFaults);
+			this.rules.require(!known.isOverdue, "Attempts: %s runs again after give-up-after", trip);
+		}
+	}
+
+	void succeeded(Handler.Run run) {
+		this.knownFaults.succeeded(run, this.world.millis());
+		FailureRow row = rowOf(run);
+		// A call from before a pause does not end it.
+		if (run.started() >= row.since) {
+			row.clear(this.world.millis());
+		}
+	}
+
+	/** An attempt has failed, and the queue can tell that it was this record. */
+	void failed(Handler.Run run, Kind kind) {
+		Trip trip = run.trip();
+		long now = this.world.millis();
+		QueueProperties.Retry retry = retry(trip);
+		Failures known = this.failures.computeIfAbsent(trip, (absent) -> new Failures(now));
+		known.add(kind, retry);
+		FailureRow row = rowOf(run);
+		row.add(trip, kind, now, retry.giveUpAfter().toMillis());
+		// failure-details.md: attempts are counted in memory, and not during a pause.
+		if (known.rebalances != this.world.kafka.rebalances || row.mayBePausedSince(known.countedSince)) {
+			known.restart(this.world.kafka.rebalances, now);
+		}
+		String exemption = row.mayBePausedSince(run.started()) ? "outage pause"
+				: (trip.causesToRepeat > 0) ? "second copy" : trip.isMerged ? "merged" : null;
+		if (kind != Kind.TIMEOUT && this.knownFaults.isSlowFailure(run, now)) {
+			exemption = (exemption != null) ? exemption : KnownFaults.SLOW_FAILURE;
+			this.rules.slots.failedSlowly(run);
+		}
+		if (kind == Kind.FAULT && this.rules.coverage.applies(Coverage.Rule.MOST_ATTEMPTS, exemption)) {
+			known.countedFaults++;
+		}
+		if (kind == Kind.OUTAGE) {
+			noteOutage(known, retry, exemption);
+		}
+	}
+
+	private void noteOutage(Failures known, QueueProperties.Retry retry, String exemption) {
+		// The time of an operator's pause does not count either. A second covers the
+		// steps.
+		long limit = this.world.millis() - retry.giveUpAfter().toMillis() - 1_000;
+		boolean isPastLimit = Math.max(known.countedSince, this.world.operator.lastPaused()) < limit;
+		boolean wasRestarted = isPastLimit && known.firstMoved != Trip.NEVER && known.firstMoved >= limit;
+		if (this.rules.coverage.applies(Coverage.Rule.GIVE_UP,
+				(exemption == null && wasRestarted) ? KnownFaults.MOVE_RESTARTS_GIVE_UP : exemption)) {
+			known.isOverdue = ++known.countedOutages >= retry.maxAttempts() && isPastLimit;
+		}
+	}
+
+	void copied(Trip trip) {
+		Failures known = this.failures.get(trip);
+		if (known != null) {
+			known.firstMoved = Math.min(known.firstMoved, this.world.millis());
+		}
+	}
+
+	/** A batch has timed out. That counts for no record, but may start a pause. */
+	void failedTogether(Handler.Run run) {
+		rowOf(run).add(run.trip(), Kind.TIMEOUT, this.world.millis(), retry(run.trip()).giveUpAfter().toMillis());
+	}
+
+	void deadLettered(Trip trip, String reason) {
+		boolean isCounted = List.of("retries_exhausted", "timeout", "outage").contains(reason);
+		if (!this.rules.coverage.appliesUnless(Coverage.Rule.LEAST_ATTEMPTS, !isCounted && !trip.isUnreadable,
+				reason)) {
+			return;
+		}
+		Failures known = this.failures.getOrDefault(trip, new Failures(Trip.NEVER));
+		boolean hasGivenUp = known.outages + known.timeouts >= known.leastAttempts
+				&& this.world.millis() - known.first >= known.leastGiveUpMillis;
+		// dead-letters.md: a merged record goes back without waiting for an outage to
+		// end.
+		int faults = known.faults + known.timeouts + (trip.isMerged ? known.outages : 0);
+		this.rules.require(reason.equals("outage") ? hasGivenUp : !isCounted || faults >= known.leastAttempts,
+				"Attempts: %s is dead-lettered as %s after %d faults, %d timeouts and %d outages", trip, reason,
+				known.faults, known.timeouts, known.outages);
+	}
+
+	/** Whether a record has met an outage for as long as {@code give-up-after}. */
+	boolean isPastGiveUp(Trip trip) {
+		Failures known = this.failures.get(trip);
+		return known != null && known.outages + known.timeouts > 0
+				&& this.world.millis() - known.first >= known.leastGiveUpMillis;
+	}
+
+	private QueueProperties.Retry retry(Trip trip) {
+		return this.rules.lane(trip).properties().retry();
+	}
+
+	private FailureRow rowOf(Handler.Run run) {
+		Trip trip = run.trip();
+		String circuit = (this.world.settings.outage().keyHeader() != null) ? trip.tenant : "";
+		return this.rows.computeIfAbsent(List.of(run.instance(), trip.lane, circuit), (absent) -> new FailureRow());
+	}
+
+	enum Kind {
+
+		/** An exception that blames the record, or a request for a retry. */
+		FAULT,
+
+		/** An exception that looks like an outage. */
+		OUTAGE,
+
+		/** It counts as a fault or as an outage, depending on the other records. */
+		TIMEOUT
+
+	}
+
+	/** The failures of one record. */
+	private static final class Failures {
+
+		final long first;
+
+		int faults;
+
+		int outages;
+
+		int timeouts;
+
+		/** The lowest limits under which it has failed; a deployment may change them. */
+		int leastAttempts = Integer.MAX_VALUE;
+
+		long leastGiveUpMillis = Long.MAX_VALUE;
+
+		/**
+		 * The queue is sure to have counted the failures since this rebalance and time.
+		 */
+		int rebalances = -1;
+
+		long countedSince;
+
+		int countedFaults;
+
+		int countedOutages;
+
+		boolean isOverdue;
+
+		long firstMoved = Trip.NEVER;
+
+		Failures(long first) {
+			this.first = first;
+		}
+
+		void add(Kind kind, QueueProperties.Retry limits) {
+			this.faults += (kind == Kind.FAULT) ? 1 : 0;
+			this.outages += (kind == Kind.OUTAGE) ? 1 : 0;
+			this.timeouts += (kind == Kind.TIMEOUT) ? 1 : 0;
+			this.leastAttempts = Math.min(this.leastAttempts, limits.maxAttempts());
+			this.leastGiveUpMillis = Math.min(this.leastGiveUpMillis, limits.giveUpAfter().toMillis());
+		}
+
+		void restart(int currentRebalances, long now) {
+			this.rebalances = currentRebalances;
+			this.countedSince = now;
+			this.countedFaults = 0;
+			this.countedOutages = 0;
+			this.isOverdue = false;
+		}
+
+	}
+
+	/** The records of one circuit that have failed since its last success. */
+	private static final class FailureRow {
+
+		final Set<Trip> failed = new HashSet<>();
+
+		final Set<Trip> unreachable = new HashSet<>();
+
+		int timeouts;
+
+		/** Time of the first failure, or at which a pause became possible. */
+		long since = Long.MIN_VALUE;
+
+		/** Time until which a pause was possible. */
+		long pausedUntil = Long.MIN_VALUE;
+
+		void add(Trip trip, Kind kind, long now, long giveUpMillis) {
+			this.since = this.failed.isEmpty() ? now : this.since;
+			this.failed.add(trip);
+			this.timeouts += (kind == Kind.TIMEOUT) ? 1 : 0;
+			if (kind != Kind.FAULT) {
+				this.unreachable.add(trip);
+			}
+			// Rules 3 and 4; a few timeouts pause an ordered queue, or are an overload.
+			boolean mayPause = this.failed.size() >= FAILURES_UNTIL_PAUSE
+					|| this.unreachable.size() >= OUTAGES_UNTIL_PAUSE || this.timeouts >= 5
+					|| (this.unreachable.size() > 1 && now - this.since >= giveUpMillis / 2);
+			if (mayPause && this.pausedUntil != Trip.NEVER) {
+				this.pausedUntil = Trip.NEVER;
+				this.since = now;
+			}
+		}
+
+		void clear(long now) {
+			this.failed.clear();
+			this.unreachable.clear();
+			this.timeouts = 0;
+			this.pausedUntil = Math.min(this.pausedUntil, now);
+		}
+
+		boolean mayBePausedSince(long millis) {
+			return this.pausedUntil >= millis;
+		}
+
+	}
+
+}

@@ -1,0 +1,329 @@
+package io.queuestarter.pairwise;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.Ordering;
+import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
+import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.range.RangeMemory;
+import io.queuestarter.setting.QueueProperties;
+
+/**
+ * The rule "No idle slot", judged by the settings and by the handlers that run. It never
+ * asks the queue for its limit, which may be the very thing that is wrong.
+ * <p>
+ * While a record could run, its lane must start some record, and the number of records in
+ * flight must rise until it reaches {@code max-in-flight}. A slow start rises, so it
+ * passes. A limit that is stuck below the setting does not.
+ */
+final class IdleSlots {
+
+	/** Time for which a slot may be idle beside a record that could run. */
+	private static final long IDLE_MILLIS = 4_000;
+
+	/** Time in which a due record is polled, or comes back from another topic. */
+	private static final long ARRIVAL_MILLIS = 1_000;
+
+	/** Time in which successes give back the slots that timeouts have taken. */
+	private static final long TIMEOUT_MILLIS = 10_000;
+
+	/** Time in which the adaptive limit adapts: tuning.md, "Adaptive limit". */
+	private static final long ADAPTIVE_MILLIS = 30_000;
+
+	private final World world;
+
+	private final Rules rules;
+
+	private final Map<List<Object>, LaneUse> lanes = new HashMap<>();
+
+	IdleSlots(World world, Rules rules) {
+		this.world = world;
+		this.rules = rules;
+	}
+
+	void started(Handler.Run run) {
+		LaneUse use = useOf(run.instance(), run.trip());
+		use.busy = this.world.millis();
+		use.starts.add(use.busy);
+	}
+
+	/** A call will time out at that time. */
+	void timesOut(Handler.Run run, long millis) {
+		LaneUse use = useOf(run.instance(), run.trip());
+		use.timedOut = Math.max(use.timedOut, millis);
+	}
+
+	void failedSlowly(Handler.Run run) {
+		useOf(run.instance(), run.trip()).failedSlowly = this.world.millis();
+	}
+
+	private LaneUse useOf(Instance instance, Trip trip) {
+		return this.lanes.computeIfAbsent(List.of(instance, trip.lane), (absent) -> new LaneUse());
+	}
+
+	/** Called once a second. */
+	void look(List<Handler.Run> running, boolean isCalm) {
+		long now = this.world.millis();
+		this.lanes.values().forEach((use) -> use.starts.removeIf((start) -> start <= now - IDLE_MILLIS));
+		Set<LaneUse> judged = new HashSet<>();
+		Set<String> slowLanes = FairSlots.lanesThatHoldOthers(this.world);
+		List<Trip> runnable = runnable(running);
+		String noProgress = runnable.isEmpty() ? null : "recovery";
+		String noFullUse = noProgress;
+		Set<List<Object>> seen = new HashSet<>();
+		for (Trip trip : isCalm ? runnable : List.<Trip>of()) {
+			// The oldest record stands for the others of its partition and lane.
+			if (!seen.add(List.of(trip.source(), trip.lane, trip.due > 0))) {
+				continue;
+			}
+			Instance owner = owner(trip);
+			LaneUse use = useOf(owner, trip);
+			List<Handler.Run> own = running.stream()
+				.filter((run) -> run.instance() == owner && run.trip().lane.equals(trip.lane))
+				.toList();
+			// The limit of a slow start rises only when calls return.
+			long patience = IDLE_MILLIS + 2 * own.stream().mapToLong(this::duration).max().orElse(0);
+			String exemption = exemptionFromProgress(trip, slowLanes);
+			noProgress = (noProgress != null) ? exemption : null;
+			if (exemption != null || own.size() >= limit(trip)) {
+				// The time counts from when there is room.
+				use.busy = now;
+			}
+			this.rules.require(now < Math.max(use.busy, this.rules.due(trip)) + patience, "No idle slot: %s waits",
+					trip);
+			exemption = (exemption != null) ? exemption : exemptionFromFullUse(trip, use);
+			noFullUse = (noFullUse != null) ? exemption : null;
+			if (exemption == null && judged.add(use)) {
+				requireRise(trip, use, own.size(), patience + (isAdaptive(trip) ? ADAPTIVE_MILLIS : 0));
+			}
+		}
+		this.lanes.values().stream().filter((use) -> !judged.contains(use)).forEach((use) -> use.mostInFlight = -1);
+		if (!runnable.isEmpty()) {
+			this.rules.coverage.applies(Coverage.Rule.PROGRESS, noProgress);
+			this.rules.coverage.applies(Coverage.Rule.FULL_USE, noFullUse);
+		}
+	}
+
+	private void requireRise(Trip trip, LaneUse use, int inFlight, long patience) {
+		if (inFlight > use.mostInFlight || inFlight >= fullUse(trip) || usesItsRate(trip)) {
+			use.mostInFlight = inFlight;
+			use.rose = this.world.millis();
+		}
+		this.rules.require(this.world.millis() < use.rose + patience,
+				"No idle slot: %s waits, and at most %d of %d records have been in flight since %d ms", trip,
+				use.mostInFlight, limit(trip), use.rose);
+	}
+
+	/** Records that have never started, and that no setting or command holds back. */
+	private List<Trip> runnable(List<Handler.Run> running) {
+		List<Trip> open = this.world.trips.stream().filter((trip) -> !trip.isFinished()).toList();
+		Map<List<Object>, Long> slots = running.stream()
+			.collect(Collectors.groupingBy((run) -> List.of(run.instance().member, run.trip().lane, run.trip().tenant),
+					Collectors.counting()));
+		Set<List<Object>> blocked = new HashSet<>();
+		open.stream()
+			.filter((trip) -> !trip.starts.isEmpty() || this.world.down.contains(trip.tenant))
+			.forEach((trip) -> blocked.add(this.rules.orderKey(trip)));
+		blocked.remove(null);
+		List<Trip> runnable = new ArrayList<>();
+		for (Trip trip : open) {
+			List<Object> key = this.rules.orderKey(trip);
+			boolean isNext = trip.starts.isEmpty() && this.rules.due(trip) + ARRIVAL_MILLIS < this.world.millis()
+					&& (key == null || blocked.add(key));
+			if (isNext && !this.world.operator.hasPaused(trip) && !isServiceDown(trip)
+					&& !isTenantAtItsLimit(trip, slots)) {
+				runnable.add(trip);
+			}
+		}
+		return runnable;
+	}
+
+	/** Without circuit keys, an outage pauses all records: failures.md, "Pauses". */
+	private boolean isServiceDown(Trip trip) {
+		return this.world.down.contains(trip.tenant)
+				|| (this.world.settings.outage().keyHeader() == null && !this.world.down.isEmpty());
+	}
+
+	private boolean isTenantAtItsLimit(Trip trip, Map<List<Object>, Long> slots) {
+		Integer limit = this.rules.lane(trip).properties().dispatch().tenantMaxInFlight();
+		List<Object> tenant = Arrays.asList(this.world.kafka.owners.get(trip.source()), trip.lane, trip.tenant);
+		return limit != null && slots.getOrDefault(tenant, 0L) > Math.max(0, limit - batchSize(trip));
+	}
+
+	/** Why nothing may start although this record could, or null. */
+	private String exemptionFromProgress(Trip trip, Set<String> slowLanes) {
+		if (this.world.settings.properties().ordering() != Ordering.UNORDERED && this.rules.isCramped()) {
+			return "order in a small window";
+		}
+		if (!Set.of(trip.lane).containsAll(slowLanes)) {
+			return "slow lane in a small window";
+		}
+		if (isBehindFullSidePartition(trip)) {
+			return "full side partition";
+		}
+		if (isScheduledInBusyInstance(trip)) {
+			return "scheduled copy";
+		}
+		return isBehindRunningSuspects(trip) ? "crash search" : null;
+	}
+
+	/** Why fewer records than the limit may be in flight, or null. */
+	private String exemptionFromFullUse(Trip trip, LaneUse use) {
+		// failure-details.md, "Overload".
+		if (this.world.millis() < use.timedOut + TIMEOUT_MILLIS) {
+			return "timeouts";
+		}
+		if (this.world.millis() < use.failedSlowly + TIMEOUT_MILLIS) {
+			return KnownFaults.SLOW_FAILURE;
+		}
+		// tuning.md, "Memory": records outside of window or buffer are not read yet.
+		return this.rules.isCramped() ? "small window" : null;
+	}
+
+	private int limit(Trip trip) {
+		return Objects.requireNonNullElse(this.world.operator.limit(LiveSetting.MAX_IN_FLIGHT),
+				this.rules.lane(trip).properties().dispatch().maxInFlight());
+	}
+
+	/**
+	 * A batch needs slots for all its records. Large tenants leave a reserve: sharing.md,
+	 * "Fair shares for tenants".
+	 */
+	private int fullUse(Trip trip) {
+		int slots = limit(trip) - batchSize(trip) + 1;
+		return (this.rules.lane(trip).properties().sharingHeader() != null) ? (slots + 1) / 2 : slots;
+	}
+
+	private boolean isAdaptive(Trip trip) {
+		return this.rules.lane(trip).properties().dispatch().adaptive().enabled();
+	}
+
+	private int batchSize(Trip trip) {
+		QueueProperties.Batch batch = this.rules.lane(trip).properties().batch();
+		return (batch != null) ? batch.size() : 1;
+	}
+
+	/**
+	 * An instance has the share of the rate that it has of the partitions: sharing.md,
+	 * "Limits per second". Half of that counts as used.
+	 */
+	private boolean usesItsRate(Trip trip) {
+		Integer live = this.world.operator.limit(LiveSetting.RATE);
+		Integer rate = (live != null) ? live : this.rules.lane(trip).properties().dispatch().rate().records();
+		if (rate == null) {
+			return false;
+		}
+		Instance owner = owner(trip);
+		double share = this.world.sources.stream()
+			.flatMap((topic) -> this.world.kafka.partitions(topic).stream())
+			.mapToInt((partition) -> (this.world.kafka.owners.get(partition) == owner.member) ? 1 : 0)
+			.average()
+			.orElseThrow();
+		int starts = this.lanes.entrySet()
+			.stream()
+			.filter((lane) -> lane.getKey().get(0) == owner)
+			.mapToInt((lane) -> lane.getValue().starts.size())
+			.sum();
+		return starts >= (int) (rate * share * IDLE_MILLIS / 1000 / 2);
+	}
+
+	private long duration(Handler.Run run) {
+		return (run.trip().service != null) ? this.world.settings.properties().timeout().toMillis() : run.trip().millis;
+	}
+
+	/** A scheduled copy may lie in a partition of another instance. */
+	private boolean isScheduledInBusyInstance(Trip trip) {
+		return this.world.instances.stream()
+			.filter((instance) -> instance != owner(trip) && !useOf(instance, trip).starts.isEmpty())
+			.flatMap((instance) -> instance.queue.partitions().stream())
+			.filter((view) -> view.partition().topic().endsWith("-scheduled"))
+			.flatMap((view) -> this.world.kafka.log(view.partition()).stream())
+			.anyMatch((copy) -> copy.value() != null && this.world.tripOf(copy.value()) == trip);
+	}
+
+	/**
+	 * Slow suspects prolong a search, but it must go on: failure-details.md, "Records
+	 * that kill the process".
+	 */
+	private boolean isBehindRunningSuspects(Trip trip) {
+		if (!this.rules.hasCrashed()) {
+			return false;
+		}
+		long since = this.world.millis() - IDLE_MILLIS - this.world.settings.properties().timeout().toMillis();
+		List<OpenRecord> open = new ArrayList<>();
+		owner(trip).queue.records().forEach((records) -> open.addAll(records.first(this.world.trips.size())));
+		return open.stream()
+			.anyMatch((waiting) -> waiting.waitsFor() == WaitReason.SUSPECT
+					&& waiting.record().topic().equals(trip.topic) && waiting.record().partition() == trip.partition)
+				&& this.world.trips.stream()
+					.filter((other) -> other.source().equals(trip.source()))
+					.anyMatch((other) -> other.starts.stream().anyMatch((start) -> start > since));
+	}
+
+	private boolean isBehindFullSidePartition(Trip trip) {
+		TopicPartition side = new TopicPartition(trip.topic + "-billing-retry", trip.partition);
+		return owner(trip).queue.partitions()
+			.stream()
+			.filter((view) -> view.partition().equals(side) && view.head() != null)
+			.anyMatch((view) -> isWindowHeld(view) || isMemoryHeld(view));
+	}
+
+	/**
+	 * Running and dropped records do not leave a small window, nor does a paused
+	 * majority: failure-details.md, "The side topic".
+	 */
+	private static boolean isWindowHeld(PartitionView side) {
+		boolean isPaused = side.head().waitsFor() == WaitReason.PAUSE || side.head().waitsFor() == WaitReason.OUTAGE;
+		return side.fill() >= 1 && (side.head().waitsFor() == null || side.head().record().value() == null
+				|| (isPaused && side.outstanding() > side.tracked() / 2));
+	}
+
+	/**
+	 * One copy with its stack trace can fill a tiny buffer: failure-details.md, "The side
+	 * topic".
+	 */
+	private boolean isMemoryHeld(PartitionView side) {
+		return side.paused() && 4L * RangeMemory.sizeOf(side.head().record()) > this.world.settings.limits().bytes();
+	}
+
+	private Instance owner(Trip trip) {
+		FakeConsumer member = this.world.kafka.owners.get(trip.source());
+		return this.world.instances.stream().filter((instance) -> instance.member == member).findAny().orElseThrow();
+	}
+
+	/**
+	 * What the handlers of one lane have done on one instance. Times are milliseconds.
+	 */
+	private static final class LaneUse {
+
+		/** Times of the starts within {@link #IDLE_MILLIS}. */
+		final List<Long> starts = new ArrayList<>();
+
+		/** Time of the last start, or at which none was due. */
+		long busy;
+
+		long timedOut = Long.MIN_VALUE;
+
+		long failedSlowly = Long.MIN_VALUE;
+
+		/** Most records in flight since one began to wait; -1 while none waits. */
+		int mostInFlight = -1;
+
+		/** When that number last rose, or was as high as it can be. */
+		long rose;
+
+	}
+
+}

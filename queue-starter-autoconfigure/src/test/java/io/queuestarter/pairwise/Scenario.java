@@ -1,0 +1,330 @@
+package io.queuestarter.pairwise;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+import io.queuestarter.internal.control.commands.LiveSetting;
+import io.queuestarter.test.ManualClock;
+import io.queuestarter.test.ManualTimer;
+
+/**
+ * What happens in one {@link Life}: its features, its traffic and its faults. All of it
+ * is drawn from the seed before the life starts, so nothing that the queue does can
+ * change it.
+ */
+final class Scenario {
+
+	/** Traffic and faults begin within this time. */
+	static final long MILLIS = 30_000;
+
+	/** Features of the first deployment. */
+	final Set<Feature> firstFeatures;
+
+	final Setup firstSetup;
+
+	/** In the order of their times. */
+	final List<Step> steps = new ArrayList<>();
+
+	/** Whether a backlog follows once the queue has come to rest. */
+	final boolean endsWithBacklog;
+
+	/** Sends records and merges the dead letters, once the queue has come to rest. */
+	final Consumer<World> merge;
+
+	private final SplittableRandom random;
+
+	private final Set<Feature> features = EnumSet.noneOf(Feature.class);
+
+	/** The setup without features. */
+	private final Setup plain = new Setup();
+
+	private Setup setup;
+
+	/**
+	 * Steps are drawn in the order of their times, because a deployment changes later
+	 * ones.
+	 */
+	private final ManualClock clock = new ManualClock();
+
+	private final ManualTimer undrawn = new ManualTimer(this.clock);
+
+	Scenario(long seed) {
+		this.random = new SplittableRandom(seed);
+		for (Feature feature : Feature.values()) {
+			if (happens(40) && this.features.stream().noneMatch(feature::excludes)) {
+				this.features.add(feature);
+			}
+		}
+		this.plain.on(oneOf(1, 2, 2, 3), oneOf(1, 2, 4))
+			.with("dispatch.max-in-flight", oneOf(8, 20, 250))
+			.with("timeout", "3s")
+			.with("shutdown.drain-timeout", "1s");
+		configure();
+		this.firstFeatures = this.features.isEmpty() ? Set.of() : EnumSet.copyOf(this.features);
+		this.firstSetup = this.setup;
+		drawSteps();
+		// An ordered partition runs one record at a time, so it shows nothing of the
+		// limit.
+		this.endsWithBacklog = !"partition".equals(this.setup.keys.get("ordering"));
+		List<Trip> last = traffic();
+		Function<World, Instance> merging = anyInstance();
+		this.merge = (world) -> {
+			world.send(last);
+			world.merge(merging.apply(world));
+		};
+	}
+
+	private void configure() {
+		this.setup = this.plain.copy();
+		this.features.forEach((feature) -> feature.configure(this.setup, this.random));
+	}
+
+	private void drawSteps() {
+		for (int count = 2 + this.random.nextInt(6); count > 0; count--) {
+			later(this.random.nextLong(MILLIS), this::send);
+		}
+		for (int count = this.random.nextInt(4); count > 0; count--) {
+			later(this.random.nextLong(MILLIS), this::disturb);
+		}
+		if (has(Feature.FRESH_FIRST)) {
+			fallBehind();
+		}
+		sometime(Feature.PARTIAL_HANGS, this::hang);
+		sometime(Feature.KILLS, () -> kill(oneOf(2, 3, 4, 8), oneOf(1_500, 3_000)));
+		sometime(Feature.CUT_OFF, this::cutOff);
+		sometime(Feature.DEPLOYMENT, this::deploy);
+		sometime(Feature.LATE_COMMANDS, () -> pause("", oneOf(500, 15_000)));
+		sometime(Feature.LIVE_LIMITS, () -> limit(LiveSetting.MAX_IN_FLIGHT, oneOf(8, 12, 300)));
+		sometime(Feature.BAD_PRODUCER, this::sendUnreadable);
+		sometime(Feature.RETRY_ALL, () -> step("an operator retries all", (world) -> world.operator.retryAll()));
+		for (List<Long> delays = this.undrawn.delaysNanos(); !delays.isEmpty(); delays = this.undrawn.delaysNanos()) {
+			this.clock.advance(Duration.ofNanos(delays.get(0)));
+			this.undrawn.runDue();
+		}
+	}
+
+	private void sendUnreadable() {
+		int count = oneOf(3, 15, 150);
+		step(count + " records are unreadable",
+				(world) -> world.send(count, (trip, number) -> trip.isUnreadable = true));
+	}
+
+	private void send() {
+		List<Trip> trips = traffic();
+		step("%d records are sent to %s".formatted(trips.size(), trips.get(0).topic), (world) -> world.send(trips));
+	}
+
+	/** The due time of each record counts from when it is sent. */
+	private List<Trip> traffic() {
+		int count = oneOf(1, 10, 40, 150);
+		String topic = any(this.setup.topics);
+		String tenant = any(List.of("a", "a", "b", "c"));
+		long due = has(Feature.SCHEDULE) ? oneOf(500, 3_000, 13_000, 30_000, 45_000) : 0;
+		int scheduled = oneOf(0, 10, 100);
+		int troubled = oneOf(0, 2, 10);
+		int keys = oneOf(3, 50);
+		List<Trip> trips = new ArrayList<>();
+		for (int number = 0; number < count; number++) {
+			Trip trip = new Trip();
+			trip.topic = topic;
+			trip.partition = number % this.setup.partitions;
+			trip.tenant = happens(80) ? tenant : "d";
+			trip.key = happens(90) ? "k" + this.random.nextInt(keys) : null;
+			trip.lane = (has(Feature.LANES) && happens(40)) ? "test" : trip.lane;
+			trip.zone = has(Feature.ZONES) ? any(List.of("east", "west")) : null;
+			trip.due = (due > 0 && happens(scheduled)) ? due + oneOf(0, 0, 0, 700) : 0;
+			trip.millis = has(Feature.ASYNCHRONOUS) ? oneOf(1, 100, 300) : 0;
+			trip.millis = (has(Feature.SLOW_TENANT) && trip.tenant.equals("a")) ? 1_000 : trip.millis;
+			trip.isPoison = happens(troubled);
+			trip.retryAfter = (happens(troubled) && happens(50))
+					? oneOf(200, 2_500, has(Feature.LONG_DELAYS) ? 70_000 : 14_000) : 0;
+			trip.hangs = happens(troubled) && happens(20);
+			trip.looksLikeOutage = has(Feature.GIVE_UP) && happens(troubled) && happens(20);
+			trips.add(trip);
+		}
+		return trips;
+	}
+
+	private void disturb() {
+		long millis = oneOf(500, 5_000, 25_000);
+		switch (this.random.nextInt(8)) {
+			case 0 -> pause("", millis);
+			case 1 -> pause(any(this.setup.topics) + "-" + this.random.nextInt(this.setup.partitions), millis);
+			case 2 -> pause(has(Feature.LANES) ? any(List.of("test", "default")) : "", millis);
+			case 3 -> failService(millis);
+			case 4 -> refuseWrites(millis);
+			case 5 -> replace("leaves", World::leave);
+			case 6 -> replace("crashes", World::crash);
+			default -> step("an instance joins, unless there are three", (world) -> {
+				if (world.instances.size() < 3) {
+					world.join();
+				}
+			});
+		}
+	}
+
+	/** A pause leaves a backlog, and an operator may switch off and on meanwhile. */
+	private void fallBehind() {
+		pause("", 4_000);
+		for (int count = 0; count < 6; count++) {
+			later((count < 3) ? 0 : 3_000 + this.random.nextLong(6_000), this::send);
+		}
+		for (int count = oneOf(0, 0, 1, 3); count > 0; count--) {
+			String value = happens(60) ? "off" : "PT1S";
+			later(this.random.nextLong(MILLIS / 2), () -> step("fresh-first is " + value,
+					(world) -> world.operator.limit(LiveSetting.FRESH_FIRST, value)));
+		}
+	}
+
+	/** Tenant d has a fifth of all records. */
+	private void hang() {
+		long millis = oneOf(5_000, 25_000, 40_000);
+		step("the service of d hangs for %d ms".formatted(millis), (world) -> {
+			world.hanging.add("d");
+			world.rules.disturbed(millis + world.settings.properties().timeout().toMillis());
+			world.plan(millis, world.hanging::clear);
+		});
+		send();
+	}
+
+	/** A bad liveness probe kills the newest instance soon after each start. */
+	private void kill(int count, long lifeMillis) {
+		if (count > 0) {
+			send();
+			step("the newest instance is killed", (world) -> {
+				world.crash(world.instances.get(world.instances.size() - 1));
+				world.join();
+				world.rules.killed();
+			});
+			later(World.SESSION_MILLIS + lifeMillis, () -> kill(count - 1, lifeMillis));
+		}
+	}
+
+	private void cutOff() {
+		long millis = oneOf(2_000, 2_800, 5_000, 25_000);
+		Function<World, Instance> choice = anyInstance();
+		send();
+		later(oneOf(100, 300, 1_000), () -> step("an instance is cut off for %d ms".formatted(millis), (world) -> {
+			Instance instance = choice.apply(world);
+			world.cutOff(instance, millis);
+			world.plan(millis, () -> world.reconnect(instance));
+		}));
+	}
+
+	/** All instances stop, and start with some features more or less. */
+	private void deploy() {
+		for (Feature feature : Feature.values()) {
+			// Priorities have topics of their own; only a broker tells of removed ones.
+			// Without GIVE_UP, its failing records would prolong the life by an hour.
+			boolean mayChange = feature != Feature.PRIORITY && feature != Feature.GIVE_UP;
+			if (mayChange && happens(25) && !this.features.remove(feature)
+					&& this.features.stream().noneMatch(feature::excludes)) {
+				this.features.add(feature);
+			}
+		}
+		configure();
+		Setup next = this.setup;
+		step("a deployment brings " + this.features + " with " + next.keys, (world) -> world.deploy(next));
+	}
+
+	private void pause(String target, long millis) {
+		step("'%s' is paused for %d ms".formatted(target, millis), (world) -> {
+			world.operator.pause(target);
+			world.later(millis, () -> world.operator.resume(target));
+		});
+	}
+
+	private void limit(LiveSetting setting, int value) {
+		long millis = oneOf(2_000, 25_000);
+		step("%s is %d for %d ms".formatted(setting.id(), value, millis), (world) -> {
+			world.operator.limit(setting, value);
+			world.plan(millis, () -> world.operator.resume(setting.target("")));
+		});
+		later(millis / 2, this::send);
+	}
+
+	private void failService(long millis) {
+		step("the service of a is down for %d ms".formatted(millis), (world) -> {
+			world.down.add("a");
+			world.later(millis, () -> {
+				world.down.clear();
+				world.rules.disturbed(0);
+			});
+		});
+	}
+
+	/** The queue repeats a write after up to 30 seconds. */
+	private void refuseWrites(long millis) {
+		step("writes are refused for %d ms".formatted(millis), (world) -> {
+			world.kafka.refuses = (topic) -> true;
+			world.rules.writesFail(millis);
+			world.later(millis, () -> world.kafka.refuses = (topic) -> false);
+		});
+	}
+
+	private void replace(String how, BiConsumer<World, Instance> end) {
+		Function<World, Instance> choice = anyInstance();
+		boolean isReplaced = happens(50);
+		step("an instance " + how, (world) -> {
+			end.accept(world, choice.apply(world));
+			if (world.instances.isEmpty() || isReplaced) {
+				world.join();
+			}
+		});
+	}
+
+	private void sometime(Feature fault, Runnable draw) {
+		if (has(fault)) {
+			later(this.random.nextLong(MILLIS), draw);
+		}
+	}
+
+	private void later(long millis, Runnable draw) {
+		this.undrawn.schedule(draw, millis, TimeUnit.MILLISECONDS);
+	}
+
+	private void step(String text, Consumer<World> action) {
+		this.steps.add(new Step(this.clock.nanoTime() / 1_000_000, text, action));
+	}
+
+	private boolean has(Feature feature) {
+		return this.features.contains(feature);
+	}
+
+	private Function<World, Instance> anyInstance() {
+		double share = this.random.nextDouble();
+		return (world) -> world.instances.get((int) (share * world.instances.size()));
+	}
+
+	private <T> T any(List<T> values) {
+		return values.get(this.random.nextInt(values.size()));
+	}
+
+	private int oneOf(int... values) {
+		return values[this.random.nextInt(values.length)];
+	}
+
+	private boolean happens(int percent) {
+		return this.random.nextInt(100) < percent;
+	}
+
+	/**
+	 * One event.
+	 *
+	 * @param millis its time since the start
+	 * @param text how the history describes it
+	 * @param action lets it happen
+	 */
+	record Step(long millis, String text, Consumer<World> action) {
+
+	}
+
+}
