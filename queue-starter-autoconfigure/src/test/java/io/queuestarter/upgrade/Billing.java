@@ -55,17 +55,19 @@ class Billing {
 		}
 	}
 
-	static QueueApp.Builder app(String topic) {
-		return QueueApp.of(Billing.class)
+	static QueueApp.Builder app(String topic, Class<?>... beans) {
+		return QueueApp.of(Stream.concat(Stream.of(Billing.class), Stream.of(beans)).toArray(Class<?>[]::new))
 			.with("topic", topic)
 			// Stuck records would delay each stop.
 			.with("kafka-queue.defaults.shutdown.drain-timeout", "0s");
 	}
 
 	/** The same with all endpoints open. */
-	static QueueApp.Builder web(String topic) {
-		return app(topic).web()
-			.with("management.endpoints.web.exposure.include", "health,prometheus,queues,queuedlq,queuejobs")
+	static QueueApp.Builder web(String topic, Class<?>... beans) {
+		return app(topic, beans).web()
+			.with("management.endpoints.web.exposure.include",
+					"health,prometheus,queues,queuedlq,queuejobs,queuesearch")
+			.with("kafka-queue.dlq.show-payloads", "always")
 			.with("management.endpoints.access.default", "unrestricted")
 			.with("management.endpoint.health.show-details", "always");
 	}
@@ -74,6 +76,26 @@ class Billing {
 		return Stream.of(apps)
 			.flatMap((app) -> app.bean(Billing.class).processed.stream())
 			.map(Map.Entry::getKey)
+			.toList();
+	}
+
+	/**
+	 * What the search says about each finished record, with the events of the journal.
+	 */
+	static List<String> outcomes(QueueApp app) {
+		return Stream.of("bad-", "behind-", "settled-")
+			.flatMap((kind) -> Http.actuator(app)
+				.get("queuesearch/" + ID + "?contains=" + kind)
+				.json()
+				.get("records")
+				.valueStream())
+			.map((hit) -> hit.get("payload").asString() + " " + hit.at("/outcome/kind").asString() + " "
+					+ hit.at("/outcome/events")
+						.valueStream()
+						.map((event) -> event.get("kind").asString())
+						.sorted()
+						.toList())
+			.sorted()
 			.toList();
 	}
 

@@ -6,12 +6,12 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
@@ -28,7 +28,7 @@ class ChangedSettingsTests {
 	private final String topic = Broker.newTopic("changed", 1);
 
 	@ParameterizedTest
-	@ValueSource(strings = { "charges", "earlier-id" })
+	@Cases(value = "earlier-id", variants = "charges")
 	void scheduledRecordsOfARemovedTopicAreCounted(String id) {
 		String removed = Broker.newTopic("removed", 1);
 		Billing.send(removed, "scheduled", 50, QueueSchedule.HEADER, Instant.now().plusSeconds(3_600).toString());

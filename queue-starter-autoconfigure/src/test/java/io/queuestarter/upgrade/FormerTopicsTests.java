@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueContext;
@@ -23,6 +22,7 @@ import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.QueueApp;
@@ -39,7 +39,7 @@ class FormerTopicsTests {
 	private final String topic = "former" + UUID.randomUUID();
 
 	@ParameterizedTest
-	@ValueSource(strings = { "classic", "consumer" })
+	@Cases(value = "classic", variants = "consumer")
 	void scheduledRecordsRunOnTimeOnTwoInstancesAfterARename(String protocol) {
 		int count = Effort.of(1_000, 50_000);
 		Broker.createTopic(this.topic, 2, Map.of());

@@ -30,6 +30,8 @@ record Release(String name) {
 
 	static final Release THIRD = new Release("3520198");
 
+	static final Release FOURTH = new Release("a2dba991");
+
 	/** Also valid from the module for Spring Boot 3. */
 	static final Path FOLDER = Path.of("../queue-starter-autoconfigure/src/test/releases");
 
@@ -39,13 +41,18 @@ record Release(String name) {
 			.sorted()
 			.map(Release::new)
 			.toList();
-		assertThat(all).contains(FIRST, SECOND, THIRD);
+		assertThat(all).contains(FIRST, SECOND, THIRD, FOURTH);
 		return all;
 	}
 
 	/** Those with reports, live limits, notes, gaps and crash marks. */
 	static List<Release> fromThird() {
 		return all().stream().filter((release) -> !List.of(FIRST, SECOND).contains(release)).toList();
+	}
+
+	/** Those with a journal, an outbox and dead-letter listeners. */
+	static List<Release> fromFourth() {
+		return fromThird().stream().filter((release) -> !release.equals(THIRD)).toList();
 	}
 
 	Path file(String file) {

@@ -1,6 +1,7 @@
 package io.queuestarter.upgrade;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Instant;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.Set;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
+import org.springframework.core.io.ClassPathResource;
 
 import io.queuestarter.internal.control.browse.LogSpan;
 import io.queuestarter.internal.control.browse.Resolved;
@@ -59,6 +61,11 @@ class ReleaseRecorder {
 					.map((text) -> new AckedSetCodec().encode(10, text.set(), text.stamp(), text.mark()).text())
 					.toList());
 		Files.write(this.release.file("unfinished.txt"), finish());
+		Files.writeString(this.release.file("inbox.sql"),
+				new ClassPathResource("io/queuestarter/inbox/schema-h2.sql").getContentAsString(StandardCharsets.UTF_8)
+						+ "INSERT INTO kafka_queue_inbox (id) VALUES ('" + ReleasedDataTests.INBOX_ID + "');\n");
+		new StoredOutbox(this.release).record();
+		new StoredLetters(this.release).record();
 	}
 
 	private void resolveSomeDeadLetters() {
@@ -117,9 +124,10 @@ class ReleaseRecorder {
 	}
 
 	/** The values and ids that the release itself processes when it opens its data. */
-	private List<String> finish() {
+	private List<String> finish() throws IOException {
 		QueueApp.Builder builder = Billing.web(this.topic).with("repaired", true);
 		try (QueueApp app = builder.start()) {
+			Files.write(this.release.file("outcomes.txt"), Billing.outcomes(app));
 			Http.actuator(app).post("queues/billing", Map.of("action", "resume"));
 			Billing.runJob(app, "merge", "0@0-99");
 			RigService.patiently().untilAsserted(() -> assertThat(Billing.values(app)).hasSize(20));

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
@@ -12,7 +13,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
@@ -22,6 +22,9 @@ import io.queuestarter.internal.control.browse.ResolvedNotes;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.spring.inbox.JdbcInbox;
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Database;
+import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
@@ -33,12 +36,19 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class ReleasedDataTests {
 
+	/** The one id in each {@code inbox.sql}. */
+	static final String INBOX_ID = "ddaab10d-05e5-8dae-9dde-258e802029fd";
+
 	@Tag("broker")
 
 	@ParameterizedTest
 	@MethodSource("io.queuestarter.upgrade.Release#all")
 	void sameRecordsRunWithTheSameIds(Release release) {
 		StoredData.of(release, release.topic()).restore();
+		boolean hasJournal = Release.fromFourth().contains(release);
+		if (hasJournal) {
+			StoredData.journal(release).restore();
+		}
 		List<String> unfinished = release.lines("unfinished.txt");
 		boolean isFirst = release.equals(Release.FIRST);
 
@@ -53,6 +63,9 @@ class ReleasedDataTests {
 				assertThat(Billing.values(app)).isEmpty();
 				assertThat(http.get("queues/billing").at("/limits/0/value"))
 					.isEqualTo(Release.fromThird().contains(release) ? "77" : "250");
+				if (hasJournal) {
+					assertThat(Billing.outcomes(app)).containsExactlyElementsOf(release.lines("outcomes.txt"));
+				}
 				http.post("queues/billing", Map.of("action", "resume"));
 			}
 			Billing.runJob(app, "merge", "0@0-99");
@@ -85,22 +98,65 @@ class ReleasedDataTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "3c26c42", "3520198" })
-	void inboxKnowsItsRecords(String release) {
+	@MethodSource("releasesWithInbox")
+	void inboxKnowsItsRecords(Release release) {
 		EmbeddedDatabase database = new EmbeddedDatabaseBuilder().setType(EmbeddedDatabaseType.H2)
 			.generateUniqueName(true)
-			.addScript(new Release(release).file("inbox.sql").toUri().toString())
+			.addScript(release.file("inbox.sql").toUri().toString())
 			.build();
 		try {
 			JdbcInbox inbox = new JdbcInbox(database);
 			String unknown = "00000000-0000-8000-8000-000000000000";
 
-			assertThat(inbox.add(Set.of("ddaab10d-05e5-8dae-9dde-258e802029fd", unknown))).containsExactly(unknown);
+			assertThat(inbox.add(Set.of(INBOX_ID, unknown))).containsExactly(unknown);
 			assertThat(inbox.removeBefore(Instant.now().plusSeconds(60))).isEqualTo(2);
 		}
 		finally {
 			database.shutdown();
 		}
+	}
+
+	static Stream<Release> releasesWithInbox() {
+		return Release.all().stream().filter((release) -> !release.equals(Release.FIRST));
+	}
+
+	@Tag("broker")
+	@ParameterizedTest
+	@MethodSource("io.queuestarter.upgrade.Release#fromFourth")
+	void outboxSendsTheSameRecords(Release release) {
+		requireSameRecords(release, "h2", Database.h2());
+	}
+
+	@Tag("slow")
+	@ParameterizedTest
+	@MethodSource("io.queuestarter.upgrade.Release#fromFourth")
+	void outboxSendsTheSameRecordsFromOtherDatabases(Release release) {
+		requireSameRecords(release, "postgresql", Database.postgres());
+		if (Effort.IS_LONG) {
+			requireSameRecords(release, "mariadb", Database.mariadb());
+		}
+	}
+
+	private static void requireSameRecords(Release release, String database, String url) {
+		StoredOutbox outbox = new StoredOutbox(release);
+		outbox.restore(database, url);
+
+		assertThat(outbox.send(url)).hasSize(5).containsExactlyElementsOf(outbox.sentByRelease());
+	}
+
+	@Tag("broker")
+	@ParameterizedTest
+	@MethodSource("io.queuestarter.upgrade.Release#fromFourth")
+	void deadLetterListenerContinuesAndKnowsItsLettersWithoutOffsets(Release release) {
+		String kept = "kept." + release.name();
+		String expired = "expired." + release.name();
+		StoredLetters letters = new StoredLetters(release);
+		letters.under(kept).restore();
+		letters.under(expired).only((topic) -> topic.endsWith("-failed")).withoutCommits().restore();
+		Broker.createTopic(expired, 1, Map.of());
+
+		assertThat(StoredLetters.listen(kept)).containsExactly("bad-unseen-0 nack");
+		assertThat(StoredLetters.listen(expired)).containsExactlyInAnyOrder("bad-seen-0 nack", "bad-unseen-0 nack");
 	}
 
 }

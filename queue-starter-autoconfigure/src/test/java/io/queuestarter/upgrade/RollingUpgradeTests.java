@@ -47,7 +47,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * One record of each partition fails until the end, so every handover depends on the
  * commit metadata. Each version ends a pause and continues a job of the other. The
  * upgrade is then rolled back, and repeated with a kill. From 3520198 on, a push queue
- * has an open gap meanwhile.
+ * has an open gap meanwhile. The earlier releases are variants, and the long run adds the
+ * consumer protocol.
  */
 @Tag("slow")
 class RollingUpgradeTests {
@@ -108,6 +109,10 @@ class RollingUpgradeTests {
 			Stream.of(old, upgraded).forEach(RollingUpgradeTests::awaitReportsOfAll);
 		}
 
+		if (Release.fromFourth().contains(release)) {
+			requireOutcomeKnown(old, upgraded);
+			requireOutcomeKnown(upgraded, old);
+		}
 		assertThat(http(upgraded).post("queues/billing/max-in-flight", Map.of("value", 77, "reason", "INC-7"))
 			.at("/command/carriedOut")).as("3c26c42 does not report").isEqualTo(Boolean.toString(hasGaps));
 		assertThat(
@@ -168,9 +173,22 @@ class RollingUpgradeTests {
 
 	static Stream<Arguments> cases() {
 		return Stream.of("classic", "consumer")
-			.limit(Effort.of(1, 2))
-			.flatMap((protocol) -> Stream.of(Release.THIRD, Release.SECOND)
-				.map((release) -> Arguments.of(release, protocol)));
+			.flatMap((protocol) -> Stream.of(Release.FOURTH, Release.THIRD, Release.SECOND)
+				.map((release) -> Arguments.of(release, protocol)))
+			.limit(Effort.of(1, 3, 6));
+	}
+
+	/** Each version must find in the other's journal what became of a record. */
+	private static void requireOutcomeKnown(ChildJvm processing, ChildJvm asked) {
+		String value = runs(processing).map(Map.Entry::getKey)
+			.filter((each) -> each.startsWith("ok-"))
+			.reduce((earlier, later) -> later)
+			.orElseThrow();
+		RigService.patiently()
+			.pollInterval(Duration.ofSeconds(1))
+			.untilAsserted(
+					() -> assertThat(http(asked).get("queuesearch/billing?key=" + value).at("/records/0/outcome/kind"))
+						.isEqualTo("PROCESSED"));
 	}
 
 	private static void awaitReportsOfAll(ChildJvm worker) {
@@ -184,8 +202,8 @@ class RollingUpgradeTests {
 				"repaired=" + this.folder.resolve("repaired"), "spring.kafka.bootstrap-servers=" + Broker.bootstrap(),
 				"spring.kafka.consumer.properties.group.protocol=" + protocol,
 				"kafka-queue.defaults.retry.max-interval=2s",
-				"management.endpoints.web.exposure.include=queues,queuedlq,queuejobs",
-				"management.endpoints.access.default=unrestricted"));
+				"management.endpoints.web.exposure.include=queues,queuedlq,queuejobs,queuesearch",
+				"kafka-queue.dlq.show-payloads=always", "management.endpoints.access.default=unrestricted"));
 		properties.addAll(this.pushQueue);
 		if (protocol.equals("classic")) {
 			properties.add("spring.kafka.consumer.properties.session.timeout.ms=20000");
@@ -217,8 +235,8 @@ class RollingUpgradeTests {
 		List<String> values = new ArrayList<>();
 		Broker.sendAll(IntStream.generate(this.numbers::getAndIncrement).limit(count).mapToObj((number) -> {
 			String value = kind + "-" + number;
-			ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(this.topic, number % PARTITIONS, null,
-					Broker.bytes(value));
+			ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(this.topic, number % PARTITIONS,
+					Broker.bytes(value), Broker.bytes(value));
 			long due = kind.equals("scheduled") ? System.currentTimeMillis() + 2_000 + 1_000L * (number % 17) : 0;
 			if (due > 0) {
 				record.headers().add(QueueSchedule.HEADER, Broker.bytes(Long.toString(due)));

@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import tools.jackson.databind.JsonNode;
 
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
@@ -39,10 +40,11 @@ final class RunningApi {
 
 	static Set<String> lines(Map<String, String> properties) {
 		String topic = Broker.newTopic("api", 1);
-		QueueApp.Builder builder = Billing.web(topic)
+		QueueApp.Builder builder = Billing.web(topic, Database.Beans.class)
+			.with("url", Database.h2())
+			.with("kafka-queue.outbox.enabled", true)
 			.with("kafka-queue.defaults.lanes.header", "tenancy")
 			.with("management.endpoint.health.probes.enabled", true)
-			.with("kafka-queue.dlq.show-payloads", "always")
 			.with("kafka-queue.doctor.watermark-stuck", "0s");
 		properties.forEach(builder::with);
 		Billing.send(topic, "stuck", 1);
@@ -89,6 +91,13 @@ final class RunningApi {
 		add("queues/{id}", this.http.get("queues/billing"));
 		add("queues/{id}", this.http.get("queues/billing?group=true"));
 		add("queues/{id}/{partition}", this.http.get("queues/billing/" + topic + "-0"));
+		add("queues/{id}/tenants", this.http.get("queues/billing/tenants"));
+		add("queues/{id}/history", QueueApp.eventually()
+			.until(() -> this.http.get("queues/billing/history"), (history) -> history.body().contains("[{")));
+		add("queuesearch/{id}",
+				QueueApp.eventually()
+					.until(() -> this.http.get("queuesearch/billing?contains=ok-"),
+							(found) -> found.body().contains("\"events\":[{")));
 		add("json health .components.queues", this.http.get("health").json().at("/components/queues"), false);
 		add("health/queues", this.http.get("health/queues"));
 		add("health/queues/{id}", this.http.get("health/queues/billing"));
@@ -128,7 +137,7 @@ final class RunningApi {
 			.body()
 			.lines()
 			.filter((line) -> line.startsWith("kafka_queue_"))
-			.forEach((line) -> this.lines.add("prometheus " + line.substring(0, line.indexOf('{'))));
+			.forEach((line) -> this.lines.add("prometheus " + line.split("[{ ]")[0]));
 	}
 
 }

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -27,6 +28,7 @@ import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
+import io.queuestarter.internal.view.report.ReportSamples;
 import io.queuestarter.testkit.Broker;
 
 /**
@@ -41,43 +43,66 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 
 	private static final String COMMITS = "commits.jsonl";
 
+	private static final String JOURNAL = "journal.jsonl";
+
 	/** Writes all that the broker holds under the name of a release's topic. */
 	static void save(Release release) throws IOException {
-		write(release.file(RECORDS),
-				Broker.await(Broker.admin().listTopics().names())
-					.stream()
-					.filter((topic) -> topic.startsWith(release.topic()))
-					.sorted()
-					.flatMap((topic) -> Broker.records(topic).stream())
-					.map(StoredRecord::of));
-		write(release.file(COMMITS), Broker.groups(release.topic()).stream().sorted().flatMap(StoredCommit::allOf));
-		Map<String, StoredRecord> longest = Broker.records("queue-reports-" + release.topic())
+		save(release, "", release.topic());
+		Map<Boolean, List<StoredRecord>> reports = Broker.records("queue-reports-" + release.topic())
 			.stream()
 			.filter((report) -> report.value() != null)
 			.map(StoredRecord::of)
+			.collect(Collectors.partitioningBy((report) -> ReportSamples.isPage(bytes(report.key()))));
+		Map<String, StoredRecord> longest = reports.get(false)
+			.stream()
 			.collect(Collectors.toMap(StoredRecord::key, Function.identity(),
 					BinaryOperator.maxBy(Comparator.comparingInt((report) -> report.value().length())), TreeMap::new));
 		write(release.file(REPORTS), longest.values().stream());
+		write(release.file(JOURNAL), reports.get(true).stream());
+	}
+
+	/** Writes the topics and groups that begin with a name, into files with a prefix. */
+	static void save(Release release, String prefix, String name) throws IOException {
+		write(release.file(prefix + RECORDS),
+				Broker.await(Broker.admin().listTopics().names())
+					.stream()
+					.filter((topic) -> topic.startsWith(name))
+					.sorted()
+					.flatMap((topic) -> Broker.records(topic).stream())
+					.map(StoredRecord::of));
+		write(release.file(prefix + COMMITS), Broker.groups(name).stream().sorted().flatMap(StoredCommit::allOf));
+	}
+
+	/** The pages of the journal, for the report topic. */
+	static StoredData journal(Release release) {
+		return new StoredData(read(release, JOURNAL, UnaryOperator.identity(), StoredRecord.class), List.of());
 	}
 
 	static List<StoredRecord> reports(Release release) {
-		return read(release, REPORTS, release.topic(), StoredRecord.class);
+		return read(release, REPORTS, UnaryOperator.identity(), StoredRecord.class);
 	}
 
-	private static void write(Path file, Stream<?> lines) throws IOException {
+	static void write(Path file, Stream<?> lines) throws IOException {
 		Files.write(file, lines.map(JsonMapper.shared()::writeValueAsString).toList());
 	}
 
 	/** The samples of a release, with another name for source topic and group. */
 	static StoredData of(Release release, String topic) {
-		return new StoredData(read(release, RECORDS, topic, StoredRecord.class),
-				read(release, COMMITS, topic, StoredCommit.class));
+		return of(release, "", release.topic(), topic);
 	}
 
-	private static <T> List<T> read(Release release, String file, String topic, Class<T> type) {
+	/** Reads files with a prefix, and replaces the name that they were saved under. */
+	static StoredData of(Release release, String prefix, String saved, String topic) {
+		UnaryOperator<String> renamed = (line) -> line.replace(saved, topic);
+		return new StoredData(read(release, prefix + RECORDS, renamed, StoredRecord.class),
+				read(release, prefix + COMMITS, renamed, StoredCommit.class));
+	}
+
+	static <T> List<T> read(Release release, String file, UnaryOperator<String> change, Class<T> type) {
 		return release.lines(file)
 			.stream()
-			.map((line) -> JsonMapper.shared().readValue(line.replace(release.topic(), topic), type))
+			.map(change)
+			.map((line) -> JsonMapper.shared().readValue(line, type))
 			.toList();
 	}
 
@@ -103,7 +128,8 @@ record StoredData(List<StoredRecord> records, List<StoredCommit> commits) {
 		return Stream
 			.concat(this.records.stream().map(StoredRecord::topic), this.commits.stream().map(StoredCommit::topic))
 			.distinct()
-			.collect(Collectors.toMap(Function.identity(), (topic) -> topic.endsWith("-scheduled") ? 8 : 1));
+			.collect(Collectors.toMap(Function.identity(),
+					(topic) -> topic.endsWith("-scheduled") ? 8 : topic.startsWith("queue-reports-") ? 3 : 1));
 	}
 
 	private static String text(byte[] bytes) {

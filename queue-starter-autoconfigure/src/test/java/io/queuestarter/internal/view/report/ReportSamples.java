@@ -41,6 +41,11 @@ public final class ReportSamples {
 		return plain.isEnum() ? Stream.of((Enum<?>[]) plain.getEnumConstants()) : Stream.empty();
 	}
 
+	/** Whether a record of the report topic is a page of the journal. */
+	public static boolean isPage(byte[] key) {
+		return ReportKey.of(key).isOfPage();
+	}
+
 	/** Reads a stored report, and writes it again. */
 	public static byte[] rewritten(byte[] key, byte[] value) {
 		Class<? extends Record> type = switch (ReportKey.of(key).kind()) {

@@ -138,10 +138,11 @@ class ReportTextTests {
 			.containsExactly(new Finding(Finding.Kind.STATE_UNREADABLE, null, null, null, Instant.EPOCH, "it is dark"));
 	}
 
-	@Test
-	void everyConstantIsWrittenUnderANameThatEachReleaseKnows() throws IOException {
+	@ParameterizedTest
+	@ValueSource(strings = { "3520198", "a2dba991" })
+	void everyConstantIsWrittenUnderANameThatEachReleaseKnows(String release) throws IOException {
 		List<String> released = Files
-			.readAllLines(Path.of("../queue-starter-autoconfigure/src/test/releases/3520198/report-constants.txt"));
+			.readAllLines(Path.of("../queue-starter-autoconfigure/src/test/releases", release, "report-constants.txt"));
 
 		assertThat(ReportSamples.constants()).contains(WaitReason.UNKNOWN, Finding.Kind.BROKER)
 			.allSatisfy((constant) -> {
