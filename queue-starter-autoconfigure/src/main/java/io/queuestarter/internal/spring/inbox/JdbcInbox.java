@@ -17,7 +17,7 @@ import javax.sql.DataSource;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.PlatformTransactionManager;
 
 import io.queuestarter.QueueInbox;
@@ -62,7 +62,8 @@ public final class JdbcInbox implements QueueInbox {
 	 */
 	void requireTransactionOf(PlatformTransactionManager manager) {
 		if (!this.connection.isSharedBy(manager)) {
-			throw new IllegalTransactionStateException(
+			// The queue takes this exception for an outage, so it blames no record.
+			throw new CannotCreateTransactionException(
 					"The handler has not run, because the inbox would not commit and roll back with its work. "
 							+ SharedConnection.FIX);
 		}

@@ -17,6 +17,7 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.jta.JtaTransactionManager;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -77,11 +78,16 @@ public final class SharedConnection {
 	}
 
 	private boolean isSharedInNewTransaction(PlatformTransactionManager manager) {
-		return manager instanceof JtaTransactionManager
-				|| Boolean.TRUE.equals(new TransactionTemplate(manager).execute((transaction) -> {
-					transaction.setRollbackOnly();
-					return isSharedBy(manager);
-				}));
+		if (manager instanceof JtaTransactionManager) {
+			return true;
+		}
+		// A lazy bean may be created within a transaction, which must not be rolled back.
+		TransactionTemplate template = new TransactionTemplate(manager);
+		template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+		return Boolean.TRUE.equals(template.execute((transaction) -> {
+			transaction.setRollbackOnly();
+			return isSharedBy(manager);
+		}));
 	}
 
 	/**
@@ -113,7 +119,14 @@ public final class SharedConnection {
 	 */
 	private static boolean isBoundByManager(DataSource key, @Nullable Object resource) {
 		return resource instanceof ConnectionHolder holder && holder.getConnectionHandle() != null
-				&& (!holder.isSynchronizedWithTransaction() || hasTransaction(new DataSourceTransactionManager(key)));
+				&& (!holder.isSynchronizedWithTransaction() || hasJdbcTransaction(key));
+	}
+
+	private static boolean hasJdbcTransaction(DataSource database) {
+		DataSourceTransactionManager manager = new DataSourceTransactionManager(database);
+		// Otherwise joining would leave synchronization switched on for this thread.
+		manager.setTransactionSynchronization(AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER);
+		return hasTransaction(manager);
 	}
 
 	/** Whether a manager has a transaction on this thread. */

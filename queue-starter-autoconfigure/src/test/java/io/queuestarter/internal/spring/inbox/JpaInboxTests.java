@@ -22,7 +22,6 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
-import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.orm.jpa.DefaultJpaDialect;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
@@ -33,6 +32,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueOutbox;
+import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.DeadLetter;
@@ -130,7 +130,7 @@ class JpaInboxTests {
 	}
 
 	@Test
-	void inboxThatCouldNotCheckAtStartupRunsNoHandler() {
+	void inboxThatCouldNotCheckAtStartupPausesItsQueue() {
 		String topic = Broker.newTopic("payments", 1);
 		try (QueueApp app = QueueApp.of(Jpa.class, Payments.class)
 			.with("topic", topic)
@@ -139,10 +139,12 @@ class JpaInboxTests {
 			// As if startup had found no database to check.
 			app.bean(JpaTransactionManager.class).setJpaDialect(new DefaultJpaDialect());
 
-			Broker.send(topic, null, "fails once");
+			Broker.sendNumbers(topic, 1, 60);
 
-			assertThat(DeadLetter.await(topic, 1).get(0).text(KafkaHeaders.DLT_EXCEPTION_MESSAGE))
-				.contains("setJpaVendorAdapter");
+			Queue queue = app.queue("payments");
+			QueueApp.eventually().until(queue::isPaused);
+			assertThat(queue.circuitStates().get(0).reason()).contains("CannotCreateTransactionException");
+			assertThat(DeadLetter.count(topic + "-dlq")).isZero();
 			assertThat(app.bean(Payments.class).calls).hasValue(0);
 			assertThat(new JdbcTemplate(app.bean(DataSource.class)).queryForList("SELECT id FROM kafka_queue_inbox"))
 				.isEmpty();
@@ -198,7 +200,7 @@ class JpaInboxTests {
 			this.entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
 		}
 
-		@QueueListener(topics = "${topic}", groupId = "${topic}", inbox = "record")
+		@QueueListener(id = "payments", topics = "${topic}", groupId = "${topic}", inbox = "record")
 		void pay(String name) {
 			Payment payment = new Payment();
 			payment.name = name;

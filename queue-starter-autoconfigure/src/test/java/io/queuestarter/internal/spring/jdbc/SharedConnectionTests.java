@@ -7,6 +7,7 @@ import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
 import org.hibernate.jpa.HibernatePersistenceProvider;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -19,6 +20,8 @@ import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.testkit.Database;
@@ -80,6 +83,21 @@ class SharedConnectionTests {
 				.as("starts")
 				.isEqualTo(isSafe);
 		}
+	}
+
+	@Test
+	void checksLeaveTheThreadAndItsTransactionAsTheyWere() {
+		DataSource database = new DriverManagerDataSource(Database.h2());
+		JdbcTransactionManager manager = new JdbcTransactionManager(database);
+		manager.setTransactionSynchronization(AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER);
+
+		new TransactionTemplate(manager).executeWithoutResult((transaction) -> {
+			new SharedConnection(database).requireAtStartup("The inbox", List.of(manager));
+
+			assertThat(transaction.isRollbackOnly()).isFalse();
+		});
+
+		assertThat(TransactionSynchronizationManager.isSynchronizationActive()).isFalse();
 	}
 
 	enum Wrapper {
