@@ -19,6 +19,11 @@ final class AttemptRules {
 
 	private static final int FAILURES_UNTIL_PAUSE = 200;
 
+	/** So few records that time out are no partial outage, however they count. */
+	private static final int FEW_TIMEOUTS = 2;
+
+	private final Set<Trip> timedOut = new HashSet<>();
+
 	private final KnownFaults knownFaults = new KnownFaults();
 
 	private final World world;
@@ -61,6 +66,9 @@ final class AttemptRules {
 		QueueProperties.Retry retry = retry(trip);
 		Failures known = this.failures.computeIfAbsent(trip, (absent) -> new Failures(now));
 		known.add(kind, retry);
+		if (kind == Kind.TIMEOUT) {
+			this.timedOut.add(trip);
+		}
 		FailureRow row = rowOf(run);
 		row.add(trip, kind, now, retry.giveUpAfter().toMillis());
 		// failure-details.md: attempts are counted in memory, and not during a pause.
@@ -73,7 +81,12 @@ final class AttemptRules {
 			exemption = (exemption != null) ? exemption : KnownFaults.SLOW_FAILURE;
 			this.rules.slots.failedSlowly(run);
 		}
-		if (kind == Kind.FAULT && this.rules.coverage.applies(Coverage.Rule.MOST_ATTEMPTS, exemption)) {
+		// With more, they may count as an outage: failure-details.md, "A service hangs
+		// for some records".
+		if (kind == Kind.TIMEOUT && exemption == null && this.timedOut.size() > FEW_TIMEOUTS) {
+			exemption = "many timeouts";
+		}
+		if (kind != Kind.OUTAGE && this.rules.coverage.applies(Coverage.Rule.MOST_ATTEMPTS, exemption)) {
 			known.countedFaults++;
 		}
 		if (kind == Kind.OUTAGE) {
@@ -106,9 +119,9 @@ final class AttemptRules {
 	}
 
 	void deadLettered(Trip trip, String reason) {
-		boolean isCounted = List.of("retries_exhausted", "timeout", "outage").contains(reason);
-		if (!this.rules.coverage.appliesUnless(Coverage.Rule.LEAST_ATTEMPTS, !isCounted && !trip.isUnreadable,
-				reason)) {
+		// Rule 1 needs no attempts. Accounts judges crashes and commands.
+		if (trip.isUnreadable || !this.rules.coverage.appliesUnless(Coverage.Rule.LEAST_ATTEMPTS,
+				List.of("crash", "operator").contains(reason), reason)) {
 			return;
 		}
 		Failures known = this.failures.getOrDefault(trip, new Failures(Trip.NEVER));
@@ -117,7 +130,7 @@ final class AttemptRules {
 		// dead-letters.md: a merged record goes back without waiting for an outage to
 		// end.
 		int faults = known.faults + known.timeouts + (trip.isMerged ? known.outages : 0);
-		this.rules.require(reason.equals("outage") ? hasGivenUp : !isCounted || faults >= known.leastAttempts,
+		this.rules.require(reason.equals("outage") ? hasGivenUp : faults >= known.leastAttempts,
 				"Attempts: %s is dead-lettered as %s after %d faults, %d timeouts and %d outages", trip, reason,
 				known.faults, known.timeouts, known.outages);
 	}

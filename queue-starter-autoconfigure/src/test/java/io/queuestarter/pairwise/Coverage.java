@@ -103,13 +103,13 @@ final class Coverage {
 		NO_REPEAT("starts", 90),
 
 		/** A record is dead-lettered after {@code max-attempts}. */
-		MOST_ATTEMPTS("failures by a fault of the record", 60),
+		MOST_ATTEMPTS("other failures and timeouts", 60),
 
 		/** A record is dead-lettered after {@code give-up-after}. */
 		GIVE_UP("failures that look like an outage", 20),
 
 		/** No record is dead-lettered before those two limits. */
-		LEAST_ATTEMPTS("dead letters", 90);
+		LEAST_ATTEMPTS("dead letters of readable records", 90);
 
 		private final String occasions;
 

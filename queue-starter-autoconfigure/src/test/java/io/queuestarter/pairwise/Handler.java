@@ -86,9 +86,9 @@ final class Handler {
 		if (millis < timeout - this.world.step) {
 			return;
 		}
-		this.world.rules.slots.timesOut(first, this.world.millis() + timeout);
 		this.instance.timer.schedule(() -> runs.stream().filter((run) -> !run.isOver()).forEach((run) -> {
 			this.world.history.add(run.trip(), "times out");
+			this.world.rules.slots.timedOut(run);
 			if (runs.size() == 1) {
 				this.world.rules.attempts.failed(run, AttemptRules.Kind.TIMEOUT);
 			}
@@ -106,7 +106,7 @@ final class Handler {
 		call.awaitAnswer();
 		this.instance.timer.schedule(() -> {
 			if (millis > service.clientTimeout) {
-				this.world.rules.slots.timesOut(runs.get(0), this.world.millis());
+				this.world.rules.slots.timedOut(runs.get(0));
 				runs.forEach((run) -> this.world.rules.attempts.failed(run, AttemptRules.Kind.TIMEOUT));
 				call.failed(service.timeout);
 			}

@@ -42,6 +42,9 @@ final class IdleSlots {
 	/** Time in which the adaptive limit adapts: tuning.md, "Adaptive limit". */
 	private static final long ADAPTIVE_MILLIS = 30_000;
 
+	/** Beside calls of this length, the reserve for small tenants may grow. */
+	private static final long SLOW_MILLIS = 500;
+
 	private final World world;
 
 	private final Rules rules;
@@ -59,10 +62,8 @@ final class IdleSlots {
 		use.starts.add(use.busy);
 	}
 
-	/** A call will time out at that time. */
-	void timesOut(Handler.Run run, long millis) {
-		LaneUse use = useOf(run.instance(), run.trip());
-		use.timedOut = Math.max(use.timedOut, millis);
+	void timedOut(Handler.Run run) {
+		useOf(run.instance(), run.trip()).timedOut = this.world.millis();
 	}
 
 	void failedSlowly(Handler.Run run) {
@@ -83,11 +84,20 @@ final class IdleSlots {
 		String noProgress = runnable.isEmpty() ? null : "recovery";
 		String noFullUse = noProgress;
 		Set<List<Object>> seen = new HashSet<>();
+		Map<TopicPartition, Boolean> searched = new HashMap<>();
 		for (Trip trip : isCalm ? runnable : List.<Trip>of()) {
 			// The oldest record stands for the others of its partition and lane.
-			if (!seen.add(List.of(trip.source(), trip.lane, trip.due > 0))) {
+			List<Object> place = List.of(trip.source(), trip.lane, trip.due > 0);
+			if (seen.contains(place)) {
 				continue;
 			}
+			String excuse = exemptionOfRecord(trip, searched);
+			if (excuse != null) {
+				noProgress = (noProgress != null) ? excuse : null;
+				noFullUse = (noFullUse != null) ? excuse : null;
+				continue;
+			}
+			seen.add(place);
 			Instance owner = owner(trip);
 			LaneUse use = useOf(owner, trip);
 			List<Handler.Run> own = running.stream()
@@ -106,7 +116,7 @@ final class IdleSlots {
 			exemption = (exemption != null) ? exemption : exemptionFromFullUse(trip, use);
 			noFullUse = (noFullUse != null) ? exemption : null;
 			if (exemption == null && judged.add(use)) {
-				requireRise(trip, use, own.size(), patience + (isAdaptive(trip) ? ADAPTIVE_MILLIS : 0));
+				requireRise(trip, use, own, patience + (isAdaptive(trip) ? ADAPTIVE_MILLIS : 0));
 			}
 		}
 		this.lanes.values().stream().filter((use) -> !judged.contains(use)).forEach((use) -> use.mostInFlight = -1);
@@ -116,8 +126,9 @@ final class IdleSlots {
 		}
 	}
 
-	private void requireRise(Trip trip, LaneUse use, int inFlight, long patience) {
-		if (inFlight > use.mostInFlight || inFlight >= fullUse(trip) || usesItsRate(trip)) {
+	private void requireRise(Trip trip, LaneUse use, List<Handler.Run> own, long patience) {
+		int inFlight = own.size();
+		if (inFlight > use.mostInFlight || inFlight >= fullUse(trip, own) || usesItsRate(trip)) {
 			use.mostInFlight = inFlight;
 			use.rose = this.world.millis();
 		}
@@ -162,7 +173,7 @@ final class IdleSlots {
 		return limit != null && slots.getOrDefault(tenant, 0L) > Math.max(0, limit - batchSize(trip));
 	}
 
-	/** Why nothing may start although this record could, or null. */
+	/** Why its lane may start nothing although this record could run, or null. */
 	private String exemptionFromProgress(Trip trip, Set<String> slowLanes) {
 		if (this.world.settings.properties().ordering() != Ordering.UNORDERED && this.rules.isCramped()) {
 			return "order in a small window";
@@ -170,13 +181,18 @@ final class IdleSlots {
 		if (!Set.of(trip.lane).containsAll(slowLanes)) {
 			return "slow lane in a small window";
 		}
-		if (isBehindFullSidePartition(trip)) {
-			return "full side partition";
+		return isBehindFullSidePartition(trip) ? "full side partition" : null;
+	}
+
+	/**
+	 * Why this record may wait while others of its lane may not, or null.
+	 * @param searched remembers the answer for each partition
+	 */
+	private String exemptionOfRecord(Trip trip, Map<TopicPartition, Boolean> searched) {
+		if (searched.computeIfAbsent(trip.source(), (partition) -> isBehindRunningSuspects(trip))) {
+			return "crash search";
 		}
-		if (isScheduledInBusyInstance(trip)) {
-			return "scheduled copy";
-		}
-		return isBehindRunningSuspects(trip) ? "crash search" : null;
+		return (trip.due > 0 && isScheduledInBusyInstance(trip)) ? "scheduled copy" : null;
 	}
 
 	/** Why fewer records than the limit may be in flight, or null. */
@@ -201,9 +217,12 @@ final class IdleSlots {
 	 * A batch needs slots for all its records. Large tenants leave a reserve: sharing.md,
 	 * "Fair shares for tenants".
 	 */
-	private int fullUse(Trip trip) {
-		int slots = limit(trip) - batchSize(trip) + 1;
-		return (this.rules.lane(trip).properties().sharingHeader() != null) ? (slots + 1) / 2 : slots;
+	private int fullUse(Trip trip, List<Handler.Run> own) {
+		int limit = limit(trip);
+		boolean isSlow = own.stream().anyMatch((run) -> duration(run) >= SLOW_MILLIS);
+		int reserve = (this.rules.lane(trip).properties().sharingHeader() == null) ? 0
+				: isSlow ? limit / 2 : Math.max(1, limit / 16);
+		return limit - reserve - batchSize(trip) + 1;
 	}
 
 	private boolean isAdaptive(Trip trip) {

@@ -1,12 +1,15 @@
 package io.queuestarter.pairwise;
 
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.testkit.Cases;
@@ -107,9 +110,7 @@ class PartialOutageTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = { "ORDERING", "BATCHES", "TENANTS", "SMALL_WINDOW" },
-			variants = { "LANES", "ZONES", "CIRCUIT_KEYS", "DELAY", "PRIORITY", "RATE", "ADAPTIVE", "SMALL_BUFFER",
-					"FRESH_FIRST", "TENANT_LIMIT", "REPORTS", "ATTEMPTS" })
+	@MethodSource("features")
 	void itCostsHardlyAnyWithEachFeature(Feature feature) {
 		World world = start(feature.configure(new Setup().on(2, 2), this.random));
 		SmallService service = hangingUntil(world, 170_000);
@@ -229,6 +230,12 @@ class PartialOutageTests {
 		// About 40 to 90, by seed and size of the copies; almost none without slots.
 		assertThat(world.started.stream().skip(before).filter((trip) -> trip.starts.size() > 2).count())
 			.isGreaterThan(20);
+	}
+
+	/** With GIVE_UP, this outage would outlast give-up-after. */
+	static Set<Feature> features() {
+		return Effort.HAS_VARIANTS ? EnumSet.complementOf(EnumSet.of(Feature.GIVE_UP))
+				: EnumSet.of(Feature.ORDERING, Feature.BATCHES, Feature.TENANTS, Feature.SMALL_WINDOW);
 	}
 
 	private static World start(Setup setup) {

@@ -28,23 +28,12 @@ class RepeatableLifeTests {
 
 	private static final int LIVES = Integer.getInteger("queue.traces", Effort.of(10, 300));
 
-	/**
-	 * Writes the traces into a folder. The lives run in reverse and with their log, so
-	 * that neither earlier lives nor the log can matter.
-	 */
-	public static void main(String[] arguments) throws IOException {
-		ChildJvm.endWithParent();
-		for (long seed = Long.parseLong(arguments[1]); seed >= 1; seed--) {
-			Files.write(Path.of(arguments[0], seed + ".txt"), trace(seed));
-		}
-	}
-
 	/** Sets and hashes have another order in the second JVM, and its stack is shorter. */
 	@Test
 	@Tag("slow")
 	void anotherJvmHasTheSameTraces(@TempDir Path folder) throws IOException {
 		List<List<String>> traces;
-		try (ChildJvm other = ChildJvm.start(getClass(), folder.resolve("log"),
+		try (ChildJvm other = ChildJvm.start(OtherJvm.class, folder.resolve("log"),
 				List.of(folder.toString(), Integer.toString(LIVES)))) {
 			traces = LongStream.rangeClosed(1, LIVES).mapToObj(RepeatableLifeTests::trace).toList();
 			Awaitility.await().atMost(Duration.ofSeconds(120 + LIVES)).until(() -> !other.isAlive());
@@ -98,6 +87,25 @@ class RepeatableLifeTests {
 			.withMessageContainingAll("Planted", "-Dtest=PairwiseSimulationTests -Dqueue.life=3",
 					"instance 1 has started", "-0@0 is sent with key", "-0@0 starts on instance")
 			.withMessageNotContaining("-0@1 ");
+	}
+
+	/** The second JVM. */
+	public static final class OtherJvm {
+
+		private OtherJvm() {
+		}
+
+		/**
+		 * Writes the traces into a folder. The lives run in reverse and with their log,
+		 * so that neither earlier lives nor the log can matter.
+		 */
+		public static void main(String[] arguments) throws IOException {
+			ChildJvm.endWithParent();
+			for (long seed = Long.parseLong(arguments[1]); seed >= 1; seed--) {
+				Files.write(Path.of(arguments[0], seed + ".txt"), trace(seed));
+			}
+		}
+
 	}
 
 }
