@@ -22,7 +22,6 @@ import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
-import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -37,7 +36,6 @@ class CompanyUpgradeTests {
 	private final RigService service = RigService.on(this.rig).grantAll();
 
 	@Test
-	@Variant(of = "ReleasedDataTests#sameRecordsRunWithTheSameIds")
 	void twoInstancesDrainWhatTheyMayReadAndAskForTheRest() {
 		String name = this.service.name();
 		StoredData data = StoredData.of(Release.FIRST, name).only((topic) -> !topic.equals(name));

@@ -172,10 +172,12 @@ class RollingUpgradeTests {
 	}
 
 	static Stream<Arguments> cases() {
+		List<Release> newestFirst = List.of(Release.FOURTH, Release.THIRD, Release.SECOND);
 		return Stream.of("classic", "consumer")
-			.flatMap((protocol) -> Stream.of(Release.FOURTH, Release.THIRD, Release.SECOND)
-				.map((release) -> Arguments.of(release, protocol)))
-			.limit(Effort.of(1, 3, 6));
+			.limit(Effort.of(1, 2))
+			.flatMap((protocol) -> newestFirst.stream()
+				.limit(Effort.HAS_VARIANTS ? newestFirst.size() : 1)
+				.map((release) -> Arguments.of(release, protocol)));
 	}
 
 	/** Each version must find in the other's journal what became of a record. */

@@ -32,7 +32,6 @@ import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
-import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -50,7 +49,6 @@ class ReplicatedClusterTests {
 	}
 
 	@Test
-	@Variant(of = "sharedTopicGetsTheSafestSettingsThatThePolicyAllows")
 	void copiesSurviveTheLossOfABroker() {
 		RigService service = RigService.on(this.rig, Map.of("min.insync.replicas", "2")).grantAll();
 		service.send("bad", 30);

@@ -53,7 +53,6 @@ import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.PaymentWorker;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Seeds;
-import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -68,9 +67,9 @@ class PaymentTests {
 
 	private static final int PARTITIONS = 4;
 
-	private static final int PAYMENTS = Effort.of(4000, 20_000);
+	private static final int PAYMENTS = Effort.of(1000, 4000, 20_000);
 
-	private static final int KILLS = Effort.of(5, 20);
+	private static final int KILLS = Effort.of(2, 5, 20);
 
 	private static final int RESTARTS = Effort.of(1, 5);
 
@@ -87,7 +86,6 @@ class PaymentTests {
 
 	@ParameterizedTest
 	@MethodSource("withAndWithoutAnInbox")
-	@Variant(of = "OrderStoryTests#eachCommittedOrderEndsOnceAndNoOtherDoes")
 	void eachPaymentIsChargedAndBookedOnceWithAnInboxAndTheIdentityAsKey(boolean once, @TempDir Path folder)
 			throws IOException {
 		SplittableRandom random = Seeds.random("payments");

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -33,7 +34,6 @@ import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 
 import io.queuestarter.testkit.Broker;
-import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.QueueApp;
 
@@ -141,7 +141,7 @@ class HttpPushTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = { "400", "422" }, variants = { "413", "415" })
+	@ValueSource(ints = { 400, 413, 415, 422 })
 	void recordAtFaultIsDeadLetteredAfterOneAttempt(int status) {
 		String topic = Broker.newTopic("push", 1);
 		Broker.send(topic, null, "bad");
@@ -175,7 +175,7 @@ class HttpPushTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = { "401", "500" }, variants = { "302", "404", "503" })
+	@ValueSource(ints = { 302, 401, 404, 500, 503 })
 	void anythingElseLooksLikeAnOutage(int status) {
 		String topic = Broker.newTopic("push", 1);
 		Broker.sendNumbers(topic, 1, 60);

@@ -36,7 +36,6 @@ import org.springframework.boot.ssl.SslStoreBundle;
 import org.springframework.util.function.ThrowingSupplier;
 
 import io.queuestarter.testkit.Broker;
-import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Relay;
 
@@ -56,7 +55,7 @@ class TransportTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = "http", variants = "grpc")
+	@ValueSource(strings = { "http", "grpc" })
 	void connectionsThatAreDroppedSilentlyAreReplaced(String scheme) {
 		try (GrpcService grpc = new GrpcService();
 				Relay relay = new Relay();
@@ -224,7 +223,7 @@ class TransportTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = "grpcs", variants = "https")
+	@ValueSource(strings = { "https", "grpcs" })
 	void bundleIsFollowedWithItsAliasOptionsAndReload(String scheme, @TempDir Path folder) throws Exception {
 		Keys keys = Keys.create(folder, "localhost", "first", "second");
 		String cipher = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
