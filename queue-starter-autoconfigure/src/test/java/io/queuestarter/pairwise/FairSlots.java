@@ -7,7 +7,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-import io.queuestarter.internal.engine.admission.Tenants;
 import io.queuestarter.internal.engine.consumer.intake.IntakeLimits;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
