@@ -99,17 +99,8 @@ final class AttemptRules {
 		// steps.
 		long limit = this.world.millis() - retry.giveUpAfter().toMillis() - 1_000;
 		boolean isPastLimit = Math.max(known.countedSince, this.world.operator.lastPaused()) < limit;
-		boolean wasRestarted = isPastLimit && known.firstMoved != Trip.NEVER && known.firstMoved >= limit;
-		if (this.rules.coverage.applies(Coverage.Rule.GIVE_UP,
-				(exemption == null && wasRestarted) ? KnownFaults.MOVE_RESTARTS_GIVE_UP : exemption)) {
+		if (this.rules.coverage.applies(Coverage.Rule.GIVE_UP, exemption)) {
 			known.isOverdue = ++known.countedOutages >= retry.maxAttempts() && isPastLimit;
-		}
-	}
-
-	void copied(Trip trip) {
-		Failures known = this.failures.get(trip);
-		if (known != null) {
-			known.firstMoved = Math.min(known.firstMoved, this.world.millis());
 		}
 	}
 
@@ -193,8 +184,6 @@ final class AttemptRules {
 		int countedOutages;
 
 		boolean isOverdue;
-
-		long firstMoved = Trip.NEVER;
 
 		Failures(long first) {
 			this.first = first;

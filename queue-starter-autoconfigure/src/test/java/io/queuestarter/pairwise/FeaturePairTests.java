@@ -136,10 +136,11 @@ class FeaturePairTests {
 
 	@Test
 	void retryDelaySurvivesAMoveAndACrash() {
+		long delay = Effort.of(5, 30, 30) * MINUTE;
 		World world = new Setup().start();
 		world.run(10_000);
 		List<Trip> trips = world.send(30_000 * SCALE, (trip, number) -> {
-			trip.retryAfter = (number % 25 == 0) ? 30 * MINUTE : 0;
+			trip.retryAfter = (number % 25 == 0) ? delay : 0;
 			trip.bytes = (number % 25 == 0) ? 10_000 / SCALE : 8;
 		});
 		world.run(MINUTE);
@@ -152,10 +153,10 @@ class FeaturePairTests {
 		world.crash(world.instances.get(0));
 		world.join();
 		world.step = 1_000;
-		world.finish(32 * MINUTE);
+		world.finish(delay + 2 * MINUTE);
 
 		assertThat(stored).hasSizeGreaterThan(500)
-			.allMatch((trip) -> trip.starts.size() == 2 && trip.starts.get(1) >= trip.starts.get(0) + 30 * MINUTE);
+			.allMatch((trip) -> trip.starts.size() == 2 && trip.starts.get(1) >= trip.starts.get(0) + delay);
 	}
 
 	@Test
@@ -574,7 +575,8 @@ class FeaturePairTests {
 			world.run(100);
 		}
 		world.kafka.isUnresolvable = false;
-		world.rules.disturbed(0);
+		// The queue tries to create the consumer again after five seconds.
+		world.rules.disturbed(5_000);
 
 		world.finish(MINUTE);
 
@@ -620,8 +622,8 @@ class FeaturePairTests {
 	@Test
 	void longRetryDelaysDoNotHoldTheWindowOfASidePartition() {
 		World world = new Setup().with("dispatch.tenant-header", "tenant").start();
+		world.isWatched = Effort.HAS_VARIANTS;
 		world.run(10_000);
-
 		List<Trip> trips = world.send(60_000, (trip, number) -> {
 			trip.retryAfter = (number % 25 == 0) ? 30 * MINUTE : 0;
 			trip.millis = 1;

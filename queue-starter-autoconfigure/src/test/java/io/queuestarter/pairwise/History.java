@@ -13,6 +13,9 @@ import java.util.stream.Collectors;
  */
 final class History {
 
+	/** A record that is retried for an hour has thousands of events. */
+	private static final int LINES_AT_EACH_END = 60;
+
 	/** Whether commits and the bytes of writes are kept, too, for {@link #trace()}. */
 	boolean isDetailed;
 
@@ -44,10 +47,16 @@ final class History {
 
 	/** The events of a record among those of all; with null, only the latter. */
 	String of(Trip trip) {
-		return this.events.stream()
+		List<String> lines = this.events.stream()
 			.filter((event) -> !event.isDetail() && (event.trip() == null || event.trip() == trip))
 			.map(Event::line)
-			.collect(Collectors.joining("\n"));
+			.collect(Collectors.toCollection(ArrayList::new));
+		int omitted = lines.size() - 2 * LINES_AT_EACH_END;
+		if (omitted > 1) {
+			lines.subList(LINES_AT_EACH_END, LINES_AT_EACH_END + omitted).clear();
+			lines.add(LINES_AT_EACH_END, "... %d more events ...".formatted(omitted));
+		}
+		return String.join("\n", lines);
 	}
 
 	/** All events. */

@@ -18,6 +18,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
+import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -51,6 +52,8 @@ final class IdleSlots {
 
 	private final Map<List<Object>, LaneUse> lanes = new HashMap<>();
 
+	private long faultEnds;
+
 	IdleSlots(World world, Rules rules) {
 		this.world = world;
 		this.rules = rules;
@@ -60,6 +63,11 @@ final class IdleSlots {
 		LaneUse use = useOf(run.instance(), run.trip());
 		use.busy = this.world.millis();
 		use.starts.add(use.busy);
+	}
+
+	/** A fault may keep records from starting until this time. */
+	void faultLastsUntil(long millis) {
+		this.faultEnds = Math.max(this.faultEnds, millis);
 	}
 
 	void timedOut(Handler.Run run) {
@@ -74,18 +82,18 @@ final class IdleSlots {
 		return this.lanes.computeIfAbsent(List.of(instance, trip.lane), (absent) -> new LaneUse());
 	}
 
-	/** Called once a second. */
-	void look(List<Handler.Run> running, boolean isCalm) {
+	/** Called once a second. A lane's time counts from the end of the last fault. */
+	void look(List<Handler.Run> running) {
 		long now = this.world.millis();
 		this.lanes.values().forEach((use) -> use.starts.removeIf((start) -> start <= now - IDLE_MILLIS));
 		Set<LaneUse> judged = new HashSet<>();
 		Set<String> slowLanes = FairSlots.lanesThatHoldOthers(this.world);
 		List<Trip> runnable = runnable(running);
-		String noProgress = runnable.isEmpty() ? null : "recovery";
+		String noProgress = runnable.isEmpty() ? null : "fault";
 		String noFullUse = noProgress;
 		Set<List<Object>> seen = new HashSet<>();
 		Map<TopicPartition, Boolean> searched = new HashMap<>();
-		for (Trip trip : isCalm ? runnable : List.<Trip>of()) {
+		for (Trip trip : (now > this.faultEnds) ? runnable : List.<Trip>of()) {
 			// The oldest record stands for the others of its partition and lane.
 			List<Object> place = List.of(trip.source(), trip.lane, trip.due > 0);
 			if (seen.contains(place)) {
@@ -107,10 +115,12 @@ final class IdleSlots {
 			long patience = IDLE_MILLIS + 2 * own.stream().mapToLong(this::duration).max().orElse(0);
 			String exemption = exemptionFromProgress(trip, slowLanes);
 			noProgress = (noProgress != null) ? exemption : null;
-			if (exemption != null || own.size() >= limit(trip)) {
+			if (exemption != null || own.size() >= limit(trip) || waitsUnreadForTheRate(trip)) {
 				// The time counts from when there is room.
 				use.busy = now;
 			}
+			use.busy = Math.max(use.busy, this.faultEnds);
+			use.rose = Math.max(use.rose, this.faultEnds);
 			this.rules.require(now < Math.max(use.busy, this.rules.due(trip)) + patience, "No idle slot: %s waits",
 					trip);
 			exemption = (exemption != null) ? exemption : exemptionFromFullUse(trip, use);
@@ -189,6 +199,9 @@ final class IdleSlots {
 	 * @param searched remembers the answer for each partition
 	 */
 	private String exemptionOfRecord(Trip trip, Map<TopicPartition, Boolean> searched) {
+		if (this.world.instances.stream().noneMatch((instance) -> isOwner(instance, trip))) {
+			return "no owner";
+		}
 		if (searched.computeIfAbsent(trip.source(), (partition) -> isBehindRunningSuspects(trip))) {
 			return "crash search";
 		}
@@ -258,6 +271,20 @@ final class IdleSlots {
 		return starts >= (int) (rate * share * IDLE_MILLIS / 1000 / 2);
 	}
 
+	/**
+	 * Older records of another lane fill a small window while they use up the rate that
+	 * both lanes share. This record could start only in the place of one of them.
+	 */
+	private boolean waitsUnreadForTheRate(Trip trip) {
+		boolean isShared = this.world.settings.lanes()
+			.served()
+			.values()
+			.stream()
+			.map(QueueSettings::rateOwner)
+			.allMatch(this.rules.lane(trip).rateOwner()::equals);
+		return this.rules.isCramped() && isShared && usesItsRate(trip);
+	}
+
 	private long duration(Handler.Run run) {
 		return (run.trip().service != null) ? this.world.settings.properties().timeout().toMillis() : run.trip().millis;
 	}
@@ -285,7 +312,8 @@ final class IdleSlots {
 		owner(trip).queue.records().forEach((records) -> open.addAll(records.first(this.world.trips.size())));
 		return open.stream()
 			.anyMatch((waiting) -> waiting.waitsFor() == WaitReason.SUSPECT
-					&& waiting.record().topic().equals(trip.topic) && waiting.record().partition() == trip.partition)
+					&& List.of(trip.topic, trip.topic + "-billing-retry").contains(waiting.record().topic())
+					&& waiting.record().partition() == trip.partition)
 				&& this.world.trips.stream()
 					.filter((other) -> other.source().equals(trip.source()))
 					.anyMatch((other) -> other.starts.stream().anyMatch((start) -> start > since));
@@ -318,8 +346,11 @@ final class IdleSlots {
 	}
 
 	private Instance owner(Trip trip) {
-		FakeConsumer member = this.world.kafka.owners.get(trip.source());
-		return this.world.instances.stream().filter((instance) -> instance.member == member).findAny().orElseThrow();
+		return this.world.instances.stream().filter((instance) -> isOwner(instance, trip)).findAny().orElseThrow();
+	}
+
+	private boolean isOwner(Instance instance, Trip trip) {
+		return instance.member == this.world.kafka.owners.get(trip.source());
 	}
 
 	/**

@@ -5,6 +5,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+import io.queuestarter.internal.engine.queue.Queue;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -44,19 +46,23 @@ class KnownFaultTests {
 	}
 
 	@Test
-	void recordThatIsMovedGetsTheTimeOfGiveUpAfterAgain() {
-		assertThat(givenUpAfter(1)).as("without a move").isBetween(60_000L, 65_000L);
-		assertThat(givenUpAfter(100)).as("moved after 50 s").isBetween(110_000L, 115_000L);
+	void giveUpLeavesTheRecordThatThePauseIsTrying() {
+		assertThat(leftAfterGiveUp(0)).as("between two trials").isZero();
+		assertThat(leftAfterGiveUp(1)).as("during a trial").isOne();
 	}
 
-	/** Enough later records fill the window, which moves the failing one. */
-	private static long givenUpAfter(int laterRecords) {
-		World world = new Setup().with("retry.give-up-after", "1m").with("ledger.capacity", 20).start();
-		List<Trip> failing = world.send(1, (trip, number) -> trip.looksLikeOutage = true);
-		world.run(50_000);
-		world.send(laterRecords, Shop.taking(0));
-		world.finish(10 * Shop.MINUTE);
-		return lastLetter(failing);
+	private static long leftAfterGiveUp(int inFlight) {
+		World world = new Setup().start();
+		List<Trip> bad = world.send(60, (trip, number) -> {
+			trip.millis = 300;
+			trip.looksLikeOutage = true;
+		});
+		Queue queue = world.instances.get(0).queue;
+		world.run(10_000);
+		world.runUntil(2_000, () -> queue.inFlight() == inFlight);
+		queue.giveUpPaused(false);
+		world.run(10_000);
+		return bad.stream().filter((trip) -> trip.letter == null).count();
 	}
 
 }

@@ -6,8 +6,8 @@ import java.util.Set;
 
 /**
  * Faults of the queue that the rules have found, and that are not fixed yet. Each has a
- * scenario in {@link KnownFaultTests}. The rules leave out exactly these situations, and
- * {@link Coverage} counts them. Remove an entry with its fault.
+ * scenario in {@link KnownFaultTests}. The lives leave out exactly these situations.
+ * Remove an entry with its fault.
  */
 final class KnownFaults {
 
@@ -17,9 +17,10 @@ final class KnownFaults {
 	static final String SLOW_FAILURE = "known fault: slow failure";
 
 	/**
-	 * The time of {@code give-up-after} starts again when a failed record is first moved.
+	 * The command {@code give-up} leaves a record that the outage pause is trying at that
+	 * moment. So the operator of a life waits up to this time for the trial to end.
 	 */
-	static final String MOVE_RESTARTS_GIVE_UP = "known fault: moved record";
+	static final long GIVE_UP_WAIT_MILLIS = 1_500;
 
 	/** Instances and lanes on which a call has succeeded in a third of a second. */
 	private final Set<List<Object>> hadQuickSuccess = new HashSet<>();

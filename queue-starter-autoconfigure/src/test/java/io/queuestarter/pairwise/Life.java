@@ -106,8 +106,18 @@ final class Life {
 	 */
 	private void giveUpPaused() {
 		this.world.history.add("an operator dead-letters the records of outage pauses");
-		this.world.instances.forEach((instance) -> instance.queue.giveUpPaused(false));
+		long latest = this.world.millis() + KnownFaults.GIVE_UP_WAIT_MILLIS;
+		this.world.instances.forEach((instance) -> giveUpBetweenTrials(instance, latest));
 		this.world.later(GIVE_UP_MILLIS, this::giveUpPaused);
+	}
+
+	private void giveUpBetweenTrials(Instance instance, long latest) {
+		if (instance.queue.inFlight() > 0 && this.world.millis() < latest) {
+			this.world.later(this.world.step, () -> giveUpBetweenTrials(instance, latest));
+		}
+		else {
+			instance.queue.giveUpPaused(false);
+		}
 	}
 
 }

@@ -71,6 +71,59 @@ class LongWaitTests {
 		assertThat(later).allMatch(Trip::isFinished);
 	}
 
+	/** The later records fill the window, which moves the failing record. */
+	@Test
+	void moveDoesNotRestartGiveUpAfter() {
+		World world = givingUpAfterAMinute();
+		Trip failing = world.send(1, (trip, number) -> trip.looksLikeOutage = true).get(0);
+		world.run(50_000);
+
+		world.send(100, Shop.taking(0));
+		world.finish(10 * MINUTE);
+
+		assertThat(world.kafka.records(World.SIDE)).hasSize(1);
+		assertThat(failing.deadLettered - failing.starts.get(0)).isBetween(MINUTE, MINUTE + 5_000);
+	}
+
+	/** The record is moved during a slow call, and its copy waits for two minutes. */
+	@Test
+	void giveUpAfterDoesNotStartBeforeTheFirstFailure() {
+		World world = givingUpAfterAMinute();
+		Trip slow = world.send(1, (trip, number) -> trip.hangs = true).get(0);
+		world.send(100, Shop.taking(0));
+		world.runUntil(MINUTE, () -> !world.kafka.isEmpty(World.SIDE));
+		world.operator.pause("");
+		world.run(2 * MINUTE);
+		assertThat(slow.starts).hasSize(1);
+
+		slow.looksLikeOutage = true;
+		world.operator.resume("");
+		world.finish(10 * MINUTE);
+
+		assertThat(slow.deadLettered - slow.starts.get(1)).isBetween(MINUTE, MINUTE + 5_000);
+	}
+
+	@Test
+	void pauseOfAnOperatorDoesNotCountForAMovedRecord() {
+		World world = givingUpAfterAMinute();
+		Trip failing = world.send(1, (trip, number) -> trip.looksLikeOutage = true).get(0);
+		world.run(10_000);
+		world.send(100, Shop.taking(0));
+		world.runUntil(MINUTE, () -> !world.kafka.isEmpty(World.SIDE));
+
+		world.operator.pause("");
+		world.run(2 * MINUTE);
+		world.operator.resume("");
+		world.finish(10 * MINUTE);
+
+		assertThat(failing.deadLettered - failing.starts.get(0)).isBetween(3 * MINUTE, 3 * MINUTE + 20_000);
+	}
+
+	/** With a small window and a short timeout, a record that blocks is moved soon. */
+	private static World givingUpAfterAMinute() {
+		return new Setup().with("retry.give-up-after", "1m").with("ledger.capacity", 20).with("timeout", "3s").start();
+	}
+
 	@Test
 	void producerWhoseClockIsAheadDoesNotSlowADelayedQueue() {
 		World world = new Setup().with("delay", "10s").start();

@@ -102,8 +102,9 @@ final class Rules {
 				this.writesFailUntil < 0 || this.world.millis() > this.writesFailUntil + ControlRules.REPORT_MILLIS);
 	}
 
+	/** {@link IdleSlots} goes on judging, because it knows the records of a search. */
 	void killed() {
-		disturbed(SEARCH_MILLIS);
+		this.disturbed = Math.max(this.disturbed, this.world.millis() + SEARCH_MILLIS);
 	}
 
 	void cutOff(Instance instance, long millis) {
@@ -128,6 +129,7 @@ final class Rules {
 	/** Records may be late from now on, for some time. */
 	void disturbed(long millis) {
 		this.disturbed = Math.max(this.disturbed, this.world.millis() + millis);
+		this.slots.faultLastsUntil(this.world.millis() + millis);
 	}
 
 	/** The queue would take an exception for a failure of the handler. */
@@ -312,7 +314,7 @@ final class Rules {
 			require(shares.getMax() - shares.getMin() <= 1, "Shares: instances have %s source partitions", shares);
 		}
 		boolean isCalm = isCalm();
-		this.slots.look(this.running, isCalm);
+		this.slots.look(this.running);
 		if (isCalm) {
 			this.accounts.requireCounted();
 			this.control.calm(now - this.disturbed);

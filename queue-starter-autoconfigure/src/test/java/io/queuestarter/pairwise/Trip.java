@@ -146,8 +146,9 @@ final class Trip {
 
 	@Override
 	public String toString() {
-		return "%s@%d (key %s, lane %s, tenant %s, sent %d, due %d, starts %s%s)".formatted(source(), this.offset,
-				this.key, this.lane, this.tenant, this.sent, this.due, this.starts, this.isMerged ? ", merged" : "");
+		return "%s@%d (key %s, lane %s, tenant %s, sent %d, due %d, %d starts%s)".formatted(source(), this.offset,
+				this.key, this.lane, this.tenant, this.sent, this.due, this.starts.size(),
+				this.isMerged ? ", merged" : "");
 	}
 
 }

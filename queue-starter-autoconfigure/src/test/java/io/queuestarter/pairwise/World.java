@@ -4,10 +4,11 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,7 +24,6 @@ import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.autoconfigure.Settings;
@@ -95,7 +95,8 @@ final class World implements TimeSource {
 
 	private final ManualTimer events = new ManualTimer(this.clock);
 
-	private final Map<TopicPartition, Integer> lettersSeen = new HashMap<>();
+	/** Dead letters that the rules have not seen yet. */
+	private final Deque<ConsumerRecord<byte[], byte[]>> newLetters = new ArrayDeque<>();
 
 	private long looked;
 
@@ -200,6 +201,9 @@ final class World implements TimeSource {
 	}
 
 	private void appended(ConsumerRecord<byte[], byte[]> record) {
+		if (record.topic().endsWith("-dlq")) {
+			this.newLetters.add(record);
+		}
 		if (record.topic().equals(REPORTS)) {
 			// The value begins with the system's date.
 			this.history.addDetail(() -> "report " + new String(record.key(), StandardCharsets.UTF_8));
@@ -207,7 +211,6 @@ final class World implements TimeSource {
 		else if (!this.sources.contains(record.topic())) {
 			this.history.add(tripOf(record.value()), "is copied to %s-%d@%d", record.topic(), record.partition(),
 					record.offset());
-			this.rules.attempts.copied(tripOf(record.value()));
 			this.history.addDetail(() -> "headers " + Stream.of(record.headers().toArray())
 				.map((header) -> header.key() + "=" + Arrays.hashCode(header.value()))
 				.toList());
@@ -264,6 +267,7 @@ final class World implements TimeSource {
 		instance.member.isDead = true;
 		remove(instance);
 		this.rules.crashed(instance);
+		this.rules.slots.faultLastsUntil(millis() + SESSION_MILLIS);
 		later(SESSION_MILLIS, () -> this.kafka.remove(instance.member));
 	}
 
@@ -351,7 +355,7 @@ final class World implements TimeSource {
 
 	/** Runs until all records are finished and committed, and fails if they are not. */
 	void finish(long mostMillis) {
-		runUntil(mostMillis, () -> this.trips.stream().allMatch(Trip::isFinished) && this.kafka.lag() == 0);
+		runUntil(mostMillis, () -> this.kafka.lag() == 0 && this.trips.stream().allMatch(Trip::isFinished));
 		run(1_000);
 		this.rules.atRest();
 	}
@@ -382,12 +386,8 @@ final class World implements TimeSource {
 	}
 
 	private void noteLetters() {
-		for (String source : this.sources) {
-			for (TopicPartition partition : this.kafka.partitions(source + "-dlq")) {
-				List<ConsumerRecord<byte[], byte[]>> log = this.kafka.log(partition);
-				log.subList(this.lettersSeen.getOrDefault(partition, 0), log.size()).forEach(this::noteLetter);
-				this.lettersSeen.put(partition, log.size());
-			}
+		while (!this.newLetters.isEmpty()) {
+			noteLetter(this.newLetters.remove());
 		}
 	}
 

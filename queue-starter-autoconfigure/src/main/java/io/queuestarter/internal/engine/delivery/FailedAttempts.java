@@ -1,5 +1,7 @@
 package io.queuestarter.internal.engine.delivery;
 
+import java.util.concurrent.TimeUnit;
+
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.log.Errors;
@@ -49,20 +51,27 @@ public final class FailedAttempts {
 	/**
 	 * What a copy of the record must carry.
 	 * @param nowMillis current time
+	 * @param workingNanos current time on the clock that {@link #add} was given
 	 * @param dueMillis time of the next attempt
-	 * @return the state
 	 */
-	public RetryState toStore(long nowMillis, long dueMillis) {
-		return new RetryState(this.faults, this.outages, this.retries, firstMoved(nowMillis), dueMillis);
+	public RetryState toStore(long nowMillis, long workingNanos, long dueMillis) {
+		long since = isEmpty() ? storedSinceMillis(nowMillis, nowMillis)
+				: nowMillis - TimeUnit.NANOSECONDS.toMillis(workingNanos - this.firstNanos);
+		return new RetryState(this.faults, this.outages, this.retries, since, dueMillis);
 	}
 
 	/**
-	 * Time at which the record was first moved.
-	 * @param unknown the result if its copy does not say so
-	 * @return milliseconds since 1970
+	 * Time from which {@code give-up-after} counts, according to the record's copy. It
+	 * has not started if the record was moved without a counted failure, such as during a
+	 * slow call.
+	 * @param nowMillis the result if it has not started
+	 * @param unknown the result if the copy has no {@link RetryState}
 	 */
-	public long firstMoved(long unknown) {
-		return (this.stored != null) ? this.stored.sinceMillis() : unknown;
+	public long storedSinceMillis(long nowMillis, long unknown) {
+		if (this.stored == null) {
+			return unknown;
+		}
+		return (this.stored.faults() + this.stored.outages() > 0) ? this.stored.sinceMillis() : nowMillis;
 	}
 
 	/**

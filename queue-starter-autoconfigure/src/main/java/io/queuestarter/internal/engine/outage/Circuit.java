@@ -79,6 +79,11 @@ public final class Circuit {
 	/** Volatile; time of the last outcome. */
 	private volatile long lastUsed;
 
+	/**
+	 * Volatile; end of the last pause by an operator, or the creation of this circuit.
+	 */
+	private volatile long resumedNanos;
+
 	private final ReentrantLock changes = new ReentrantLock();
 
 	/** Volatile; written under the changes lock. */
@@ -99,6 +104,7 @@ public final class Circuit {
 		this.onChange = onChange;
 		this.partialOutage = new PartialOutage(this::isPaused, () -> workingNanos(time.nanoTime()), time);
 		this.lastUsed = time.nanoTime();
+		this.resumedNanos = this.lastUsed;
 		this.seen = new Sight(0, time.nanoTime(), new CircuitState(breaker.getName(), false, null, null));
 	}
 
@@ -320,6 +326,7 @@ public final class Circuit {
 
 	/** Excludes a time in which no record could run. */
 	void skip(long nanos) {
+		this.resumedNanos = this.time.nanoTime();
 		this.changes.lock();
 		try {
 			this.seen = new Sight(this.seen.pausedNanos + nanos, this.seen.sinceNanos, this.seen.state);
@@ -347,6 +354,11 @@ public final class Circuit {
 	public long workingSince(long nowNanos) {
 		Sight sight = this.seen;
 		return sight.state.paused() ? 0 : nowNanos - sight.sinceNanos;
+	}
+
+	/** Nanoseconds since the last pause, whether an outage or an operator caused it. */
+	public long sinceAnyPause(long nowNanos) {
+		return Math.min(workingSince(nowNanos), nowNanos - this.resumedNanos);
 	}
 
 	/**

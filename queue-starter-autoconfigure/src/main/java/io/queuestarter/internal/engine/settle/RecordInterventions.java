@@ -86,7 +86,7 @@ public final class RecordInterventions {
 			if (!destination.kind().isRead()) {
 				return publish(delivery, destination, blocking);
 			}
-			Failure failure = (delivery.attempt() != null) ? withRetry(delivery, blocking) : unattempted(delivery);
+			Failure failure = (last != null) ? withRetry(last, blocking) : unattempted(delivery);
 			delivery.waits(WaitReason.MOVE, fallbackNanos(destination));
 			return publish(delivery, destination, failure);
 		});
@@ -110,7 +110,8 @@ public final class RecordInterventions {
 	 * Moves a record that has asked for a long delay to the side topic, where a restart
 	 * does not end it. If that cannot be written, it runs here at its time.
 	 */
-	void storeLongDelay(Delivery delivery, Throwable cause) {
+	void storeLongDelay(Attempt attempt, Throwable cause) {
+		Delivery delivery = attempt.delivery();
 		if (!(cause instanceof QueueRetryException) || this.isOrdered || delivery.range().role().isSecondChance()) {
 			return;
 		}
@@ -119,7 +120,7 @@ public final class RecordInterventions {
 		Destination destination = isLong ? this.routes.delayed(delivery, until) : null;
 		if (destination != null && delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED)) {
 			delivery.cancelBackoff();
-			Failure failure = withRetry(delivery,
+			Failure failure = withRetry(attempt,
 					failure(delivery, DeadLetterReason.BLOCKING, "Asked for a long delay"));
 			delivery.waits(WaitReason.MOVE, until);
 			if (delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING)) {
@@ -134,13 +135,15 @@ public final class RecordInterventions {
 		}
 	}
 
-	private Failure withRetry(Delivery delivery, Failure failure) {
+	private Failure withRetry(Attempt last, Failure failure) {
+		Delivery delivery = last.delivery();
 		long until = delivery.hasFailed() ? delivery.waitsUntil() : Delivery.NOT_KNOWN;
 		long left = (until != Delivery.NOT_KNOWN) ? until - this.time.nanoTime() : 0;
 		Instant now = this.time.now();
 		long due = (left > 0) ? now.plusNanos(left).toEpochMilli() + 1 : now.toEpochMilli();
-		return new Failure(failure.reason(), attempts(delivery), failure.error(),
-				delivery.failed().toStore(now.toEpochMilli(), due));
+		long working = last.circuit().workingNanos(this.time.nanoTime());
+		return new Failure(failure.reason(), last.attempt(), failure.error(),
+				delivery.failed().toStore(now.toEpochMilli(), working, due));
 	}
 
 	/**

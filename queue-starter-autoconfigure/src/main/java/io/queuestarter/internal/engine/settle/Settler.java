@@ -205,7 +205,7 @@ public final class Settler implements AttemptResultListener {
 		this.decisions.answer(attempt, () -> {
 			this.slowdown.after(attempt, cause);
 			this.retries.retryAlone(attempt, "failed in a batch with " + Errors.describe(cause), cause);
-			this.interventions.storeLongDelay(attempt.delivery(), cause);
+			this.interventions.storeLongDelay(attempt, cause);
 		});
 	}
 
@@ -394,7 +394,7 @@ public final class Settler implements AttemptResultListener {
 		Destination destination = givenUp ? this.routes.deadLetter(delivery) : null;
 		if (destination == null) {
 			this.retries.retry(attempt, givenUp ? what + " and has no dead-letter topic" : what, cause);
-			this.interventions.storeLongDelay(delivery, cause);
+			this.interventions.storeLongDelay(attempt, cause);
 			return;
 		}
 		if (delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING)) {

@@ -136,9 +136,10 @@ record SharedFailureCheck(FailureRule rule, Dispatcher<Delivery> dispatcher, Con
 	static long nanosAside(Attempt attempt, TimeSource time, long nowNanos) {
 		Delivery delivery = attempt.delivery();
 		boolean aside = delivery.history().attempts() > 0;
-		long age = time.now().toEpochMilli() - Math.max(0, delivery.failed().firstMoved(delivery.timestamp()));
+		long now = time.now().toEpochMilli();
+		long age = now - Math.max(0, delivery.failed().storedSinceMillis(now, delivery.timestamp()));
 		return aside
-				? Math.min(TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)), attempt.circuit().workingSince(nowNanos))
+				? Math.min(TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)), attempt.circuit().sinceAnyPause(nowNanos))
 				: 0;
 	}
 

@@ -13,12 +13,13 @@ import io.queuestarter.QueueSchedule;
 
 /**
  * How a failed record is retried. Its copies in side and schedule topics carry this, so a
- * move neither shortens its delay nor gives it more attempts.
+ * move neither shortens its delay nor gives it more attempts or time.
  *
  * @param faults counted failures that do not look like an outage
  * @param outages counted failures that do
  * @param retries retries that a gRPC service has caused
- * @param sinceMillis time of the first move
+ * @param sinceMillis time from which {@code give-up-after} counts, if a failure was
+ * counted
  * @param dueMillis time of the next attempt
  */
 /*
@@ -28,8 +29,8 @@ import io.queuestarter.QueueSchedule;
 public record RetryState(int faults, int outages, int retries, long sinceMillis, long dueMillis) {
 
 	/**
-	 * Header with faults, outages and the time of the first move; decimal text, separated
-	 * by slashes.
+	 * Header with faults, outages and {@link #sinceMillis()}; decimal text, separated by
+	 * slashes.
 	 */
 	public static final String HEADER = "kafka_queue-failures";
 
