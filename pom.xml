@@ -77,6 +77,8 @@
 		<checkstyle.version>12.3.1</checkstyle.version>
 		<error-prone.version>2.42.0</error-prone.version>
 		<error-prone.args>-XepExcludedPaths:.*/target/checks/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</error-prone.args>
+		<!-- Error Prone's warnings fail no build; -XepDisableAllWarnings saves their time -->
+		<error-prone.warnings />
 		<nullaway.version>0.14.3</nullaway.version>
 		<nullaway.jspecify.args />
 		<concurrency-limits.version>0.5.4</concurrency-limits.version>
@@ -116,8 +118,9 @@
 		<test.excluded>broker,slow,lincheck,variant</test.excluded>
 		<test.jvms>2</test.jvms>
 		<surefire.includes>**/*Tests.java,**/*Test.java</surefire.includes>
-		<!-- Most code runs a few times only, so the quick compiler alone. That would shrink the code cache to 48 MB -->
-		<test.jvm-options>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xmn256m</test.jvm-options>
+		<!-- Most code runs a few times only, so it gets the quick compiler alone, and late. That would shrink the code cache to 48 MB.
+			Huge pages save page faults, which are slow in virtual machines -->
+		<test.jvm-options>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xmn512m -XX:+UseTransparentHugePages</test.jvm-options>
 	</properties>
 
 	<dependencyManagement>
@@ -542,7 +545,7 @@
 									<arg>-XDcompilePolicy=simple</arg>
 									<arg>--should-stop=ifError=FLOW</arg>
 									<arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-									<arg>-Xplugin:ErrorProne ${error-prone.args} ${nullaway.jspecify.args}</arg>
+									<arg>-Xplugin:ErrorProne ${error-prone.args} ${error-prone.warnings} ${nullaway.jspecify.args}</arg>
 								</compilerArgs>
 								<annotationProcessorPaths>
 									<path>
@@ -653,10 +656,12 @@
 										<dependency>com.deque.html.axe-core:*</dependency>
 										<dependency>com.fasterxml.jackson.core:jackson-annotations</dependency>
 										<dependency>com.tngtech.archunit:*</dependency>
+										<dependency>com.yammer.metrics:metrics-core</dependency>
 										<dependency>io.projectreactor:*</dependency>
 										<dependency>org.apache.kafka:kafka-metadata</dependency>
 										<dependency>org.apache.kafka:kafka_2.13</dependency>
 										<dependency>org.apache.kafka:kafka-test-common-runtime</dependency>
+										<dependency>org.apache.kafka:kafka-server-common</dependency>
 										<dependency>org.assertj:assertj-core</dependency>
 										<dependency>org.awaitility:awaitility</dependency>
 										<dependency>org.jetbrains:annotations</dependency>

@@ -24,6 +24,7 @@ jobs:
         run:
           - .ci/run
           - JAVA_HOME=$NEWEST_JDK .ci/run verify browser slow
+          - .ci/full checks
           - .ci/full variants
           - .ci/full seeds
           - .ci/full long-models

@@ -58,7 +58,9 @@ abstract class BrowserVisits {
 
 	@BeforeAll
 	static void open() throws IOException {
-		List<Path> found = List.of("/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome")
+		List<Path> found = List
+			.of("/usr/bin/chromium-headless-shell", "/usr/bin/chromium", "/usr/bin/chromium-browser",
+					"/usr/bin/google-chrome")
 			.stream()
 			.map(Path::of)
 			.filter(Files::isExecutable)
@@ -73,7 +75,8 @@ abstract class BrowserVisits {
 		playwright = Playwright
 			.create(new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
 		browser = playwright.chromium()
-			.launch(new BrowserType.LaunchOptions().setExecutablePath(found.get(0)).setArgs(List.of("--no-sandbox")));
+			.launch(new BrowserType.LaunchOptions().setExecutablePath(found.get(0))
+				.setArgs(List.of("--no-sandbox", "--disable-gpu")));
 	}
 
 	@AfterAll
@@ -128,8 +131,8 @@ abstract class BrowserVisits {
 
 	/**
 	 * Takes a picture, and looks for what people with disabilities could not use. Unless
-	 * variants run, a narrow window is only measured, and each class tries the dark
-	 * scheme once.
+	 * variants run, there is no picture, a narrow window is only measured, and each class
+	 * tries the dark scheme once.
 	 */
 	static void look(Page page, String name) {
 		page.setViewportSize(400, 800);
@@ -148,8 +151,16 @@ abstract class BrowserVisits {
 	}
 
 	private static void inspect(Page page, String name) {
-		page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + ".png")));
-		assertThat(new AxeBuilder(page).analyze().getViolations()).as(name).isEmpty();
+		if (Effort.HAS_VARIANTS) {
+			page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + ".png")));
+		}
+		// AxeBuilder.analyze would load the script each time, and in a second page, too.
+		if (!Boolean.TRUE.equals(page.evaluate("'axe' in window"))) {
+			page.evaluate(AxeBuilder.getAxeScript());
+		}
+		assertThat(page.evaluate("axe.run({ resultTypes: ['violations'] }).then((result) => result.violations)"))
+			.as(name)
+			.isEqualTo(List.of());
 	}
 
 	/** Sends a command for the only unfinished record. */

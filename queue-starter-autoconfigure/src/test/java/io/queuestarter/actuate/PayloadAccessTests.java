@@ -1,6 +1,7 @@
 package io.queuestarter.actuate;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -171,8 +172,12 @@ class PayloadAccessTests {
 
 		@Bean
 		UserDetailsService users() {
-			return new InMemoryUserDetailsManager(User.withUsername("ops").password("{noop}ops").roles("OPS").build(),
-					User.withUsername("dev").password("{noop}dev").roles("DEV").build());
+			// An InMemoryUserDetailsManager would upgrade the passwords to the slow
+			// bcrypt.
+			return (name) -> User.withUsername(name)
+				.password("{noop}" + name)
+				.roles(name.toUpperCase(Locale.ROOT))
+				.build();
 		}
 
 	}

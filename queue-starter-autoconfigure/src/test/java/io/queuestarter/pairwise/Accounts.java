@@ -174,10 +174,10 @@ final class Accounts {
 		Set<Trip> moving = new HashSet<>(changed);
 		undiscovered(views).forEach(moving::add);
 		// dead-letters.md, "Jobs": the job counts the letters that it merges.
-		long least = this.world.trips.stream()
-			.limit(this.sent.element())
-			.filter((trip) -> !trip.isFinished() && !trip.isMerged && !moving.contains(trip))
-			.count();
+		long least = 0;
+		for (Trip trip : this.world.trips.subList(0, this.sent.element())) {
+			least += (trip.isFinished() || trip.isMerged || moving.contains(trip)) ? 0 : 1;
+		}
 		long most = changed.size() + this.world.trips.stream().mapToLong(Trip::mostOpenCopies).sum();
 		this.rules.require(least <= counted && counted <= most,
 				"Accounted for: %d records count as unfinished, but %d to %d are", counted, least, most);

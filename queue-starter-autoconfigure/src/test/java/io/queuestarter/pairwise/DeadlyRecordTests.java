@@ -6,13 +6,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.control.commands.Command;
@@ -50,8 +51,12 @@ class DeadlyRecordTests {
 		requireFound(world, trips, WITH_WIDENING);
 	}
 
+	static Stream<Feature> features() {
+		return Stream.concat(Feature.ofSetups(), Stream.of(Feature.SCHEDULE, Feature.ASYNCHRONOUS));
+	}
+
 	@ParameterizedTest
-	@EnumSource(Feature.class)
+	@MethodSource("features")
 	void itIsFoundWithEachFeature(Feature feature) {
 		for (int seed = 1; seed <= Effort.of(2, 100); seed++) {
 			SplittableRandom random = new SplittableRandom(seed);

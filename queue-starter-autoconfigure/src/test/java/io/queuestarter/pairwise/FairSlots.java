@@ -64,10 +64,11 @@ final class FairSlots {
 		boolean hasLimit = world.settings.properties().dispatch().tenantMaxInFlight() != null;
 		IntakeLimits limits = world.settings.limits();
 		boolean isTiny = limits.capacity() <= 100 || limits.bytes() <= 100_000;
-		return world.trips.stream()
-			.filter((trip) -> isTiny && !trip.isFinished() && (hasLimit || trip.millis >= 1_000))
-			.map((trip) -> trip.lane)
-			.collect(Collectors.toSet());
+		return !isTiny ? Set.of()
+				: world.trips.stream()
+					.filter((trip) -> !trip.isFinished() && (hasLimit || trip.millis >= 1_000))
+					.map((trip) -> trip.lane)
+					.collect(Collectors.toSet());
 	}
 
 	/** Priority, zone, fresh-first and the share of retries decide first. */

@@ -16,7 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
@@ -123,9 +122,9 @@ final class FakeKafka {
 	}
 
 	List<TopicPartition> partitions(String topic) {
-		return IntStream.range(0, this.topics.getOrDefault(topic, List.of()).size())
-			.mapToObj((number) -> new TopicPartition(topic, number))
-			.toList();
+		TopicPartition[] partitions = new TopicPartition[this.topics.getOrDefault(topic, List.of()).size()];
+		Arrays.setAll(partitions, (number) -> new TopicPartition(topic, number));
+		return Arrays.asList(partitions);
 	}
 
 	List<ConsumerRecord<byte[], byte[]>> log(TopicPartition partition) {
@@ -152,13 +151,16 @@ final class FakeKafka {
 	 * Records behind the commits, in all topics but those of dead letters and reports.
 	 */
 	long lag() {
-		return this.topics.keySet()
-			.stream()
-			.filter((topic) -> !topic.endsWith("-dlq") && !topic.equals(World.REPORTS))
-			.flatMap((topic) -> partitions(topic).stream())
-			.mapToLong((partition) -> log(partition).size()
-					- this.commits.getOrDefault(partition, new OffsetAndMetadata(0)).offset())
-			.sum();
+		long lag = 0;
+		for (String topic : this.topics.keySet()) {
+			if (!topic.endsWith("-dlq") && !topic.equals(World.REPORTS)) {
+				for (TopicPartition partition : partitions(topic)) {
+					OffsetAndMetadata commit = this.commits.get(partition);
+					lag += log(partition).size() - ((commit != null) ? commit.offset() : 0);
+				}
+			}
+		}
+		return lag;
 	}
 
 	ConsumerRecord<byte[], byte[]> append(ProducerRecord<byte[], byte[]> sent) {

@@ -4,6 +4,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /**
  * Features and faults that the simulation combines.
@@ -21,6 +22,14 @@ enum Feature {
 			.of(EnumSet.of(ORDERING, ZONES), EnumSet.of(ORDERING, TENANTS), EnumSet.of(ORDERING, FRESH_FIRST),
 					EnumSet.of(DELAY, FRESH_FIRST))
 			.contains(pair);
+	}
+
+	/** The features that make a difference outside of a {@link Scenario}. */
+	static Stream<Feature> ofSetups() {
+		return Stream.of(values()).filter((feature) -> {
+			Setup setup = feature.configure(new Setup(), new SplittableRandom(1));
+			return !setup.keys.isEmpty() || setup.hasReports;
+		});
 	}
 
 	/** Features without a setting change only the traffic or the events. */

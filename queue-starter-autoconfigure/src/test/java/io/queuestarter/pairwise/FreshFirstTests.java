@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.base.finding.ActiveFindings;
@@ -27,11 +28,16 @@ import static org.assertj.core.api.Assertions.within;
 @ExtendWith(Quiet.class)
 class FreshFirstTests {
 
+	static Stream<Feature> features() {
+		return Feature.ofSetups().filter((feature) -> !feature.excludes(Feature.FRESH_FIRST));
+	}
+
 	@ParameterizedTest
-	@EnumSource(value = Feature.class, mode = EnumSource.Mode.EXCLUDE, names = { "ORDERING", "DELAY", "FRESH_FIRST" })
+	@MethodSource("features")
 	void newRecordsGoFirstWithEachFeature(Feature feature) {
 		for (int seed = 1; seed <= Effort.of(1, 20); seed++) {
-			Setup setup = feature.configure(Shop.setup(2, 3, 20), new SplittableRandom(seed + feature.ordinal()));
+			Setup setup = feature.configure(Shop.setup(2, 3, 20), new SplittableRandom(seed + feature.ordinal()))
+				.with("fresh-first.after", "1m");
 			Shop shop = new Shop(setup, 6_000, (trip, number) -> {
 				trip.millis = 200;
 				trip.tenant = "tenant" + number % 2;

@@ -4,6 +4,7 @@ import java.util.List;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 
 import io.queuestarter.testkit.Cases;
@@ -15,6 +16,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Bad data pauses no queue, and an outage dead-letters no record, with default settings.
  */
 @Tag("slow")
+@ExtendWith(Quiet.class)
 class OutageOrBadDataTests {
 
 	private static final long MINUTE = 60_000;
@@ -72,7 +74,7 @@ class OutageOrBadDataTests {
 		world.down.add("a");
 		List<Trip> trips = world.send(records, (trip, number) -> trip.key = "card" + number % keys);
 
-		world.run(150 * MINUTE);
+		world.run(Effort.of(70, 150, 150) * MINUTE);
 		assertThat(world.instances).allMatch((instance) -> instance.queue.isPaused());
 		world.down.clear();
 		world.rules.disturbed(MINUTE);
@@ -133,7 +135,7 @@ class OutageOrBadDataTests {
 		world.step = 1_000;
 		world.down.add("a");
 		List<Trip> bad = world.send(5, (trip, number) -> trip.key = "card" + number);
-		world.run(90 * MINUTE);
+		world.run(Effort.of(65, 90, 90) * MINUTE);
 
 		Trip good = world.send(1, (trip, number) -> trip.tenant = "b").get(0);
 		world.finish(10 * MINUTE);

@@ -226,10 +226,10 @@ class OutcomeTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = { "unordered, 55000", "key, 3600000" }, variants = "unordered, 3600000")
+	@Cases(value = { "unordered, 55000", "key, 300000" }, variants = "unordered, 3600000")
 	void retryAllEndsEachRetryDelayOnceAndNoSchedule(String ordering, long delay) {
 		start(new Setup().with("ordering", ordering));
-		List<Trip> scheduled = this.world.send(10, (trip, number) -> trip.due = 3_600_000);
+		List<Trip> scheduled = this.world.send(10, (trip, number) -> trip.due = Math.max(delay, 300_000));
 		List<Trip> failed = this.world.send(40, (trip, number) -> {
 			trip.retryAfter = delay;
 			trip.retries = 1 + number % 2;

@@ -5,9 +5,9 @@ import java.util.Random;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.dispatch.limit.LimitReason;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -20,6 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * With default settings, a backlog does not crush a small service, and nothing else
  * lowers the limit for long.
  */
+@ExtendWith(Quiet.class)
 class OverloadTests {
 
 	private static final long MINUTE = 60_000;
@@ -27,7 +28,7 @@ class OverloadTests {
 	private static final int UNLIMITED = 10_000;
 
 	@ParameterizedTest
-	@ValueSource(ints = { 1, 4, 10 })
+	@Cases(value = { "1", "4" }, variants = "10")
 	void serviceWhoseClientTimesOutIsKeptBusy(int instances) {
 		SmallService service = new SmallService(10, () -> 500);
 		service.clientTimeout = 5_000;
@@ -45,7 +46,7 @@ class OverloadTests {
 	}
 
 	@ParameterizedTest
-	@Cases(value = { "1", "4" }, variants = "10")
+	@Cases(value = "4", variants = { "1", "10" })
 	@Tag("slow")
 	void serviceThatOnlyTheQueueTimesOutIsKeptBusy(int instances) {
 		SmallService service = new SmallService(4, () -> 1_000);
@@ -65,7 +66,7 @@ class OverloadTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 1, 10 })
+	@Cases(value = "1", variants = "10")
 	@Tag("slow")
 	void recordsThatCallNoServiceDoNotHideAnOverload(int instances) {
 		World world = idle(new Setup(), instances);

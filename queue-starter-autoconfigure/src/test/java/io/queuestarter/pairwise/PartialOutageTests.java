@@ -153,6 +153,7 @@ class PartialOutageTests {
 	}
 
 	@Test
+	@Variant(of = "oneInAHundredOfABacklogGetsThreeAttempts")
 	void oneInAHundredThatAlwaysHangsGetsThreeAttempts() {
 		World world = start(new Setup());
 
@@ -198,6 +199,7 @@ class PartialOutageTests {
 	void recordsOfAServiceThatIsBackRunAlsoAfterWritesHaveFailed() {
 		World world = start(new Setup().with("circuit-breaker.key-header", "tenant"));
 		world.down.addAll(List.of("a", "b"));
+		world.step = Effort.of(500, 100, 100);
 		world.send(45_000, (trip, number) -> trip.tenant = (number % 2 == 0) ? "a" : "b");
 		world.run(MINUTE);
 		world.kafka.refuses = (topic) -> true;

@@ -67,7 +67,7 @@ public final class Broker {
 	}
 
 	private static String start() {
-		Map<String, String> properties = new HashMap<>();
+		Map<String, String> properties = new HashMap<>(BrokerProcess.LITTLE_IDLE_WORK);
 		properties.put("auto.create.topics.enable", "false");
 		// Records of 1970 stay, unless a topic says otherwise.
 		properties.put("log.retention.ms", "-1");
@@ -79,7 +79,6 @@ public final class Broker {
 		properties.put("transaction.abort.timed.out.transaction.cleanup.interval.ms", "500");
 		// Each round of the cleaner visits the partitions of all tests so far.
 		properties.put("log.cleaner.backoff.ms", "2000");
-		properties.put("log.cleaner.dedupe.buffer.size", "2000000");
 		properties.put("group.consumer.heartbeat.interval.ms", "200");
 		properties.put("group.consumer.min.heartbeat.interval.ms", "100");
 		// Lets groups choose; what they get without a choice stays as it is.

@@ -1,8 +1,10 @@
 package io.queuestarter.testkit;
 
-import java.io.File;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Formats the data folder if it is new, and becomes a broker. Works with all versions of
@@ -16,22 +18,30 @@ public final class BrokerMain {
 	public static void main(String[] args) throws Exception {
 		ChildJvm.endWithParent();
 		String properties = args[0];
-		if (!Files.exists(Path.of(args[1]))) {
-			// Ends its JVM.
-			Process format = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-					"-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"), "kafka.tools.StorageTool",
-					"format", "-t", args[2], "-c", properties)
-				.redirectErrorStream(true)
-				.redirectOutput(new File(properties).toPath().resolveSibling("format.log").toFile())
-				.start();
-			if (format.waitFor() != 0) {
-				throw new IllegalStateException("Not formatted, see format.log beside " + properties);
-			}
+		if (!Files.exists(Path.of(args[1])) && format("format", "-t", args[2], "-c", properties) != 0) {
+			throw new IllegalStateException("Could not format the data folder of " + properties);
 		}
 		// By reflection, since the server is no dependency of the tests' own.
 		Class.forName("kafka.Kafka")
 			.getMethod("main", String[].class)
 			.invoke(null, (Object) new String[] { properties });
+	}
+
+	/** Returns the exit code. */
+	private static int format(String... arguments) throws Exception {
+		Class<?> tool = Class.forName("kafka.tools.StorageTool");
+		try {
+			return (int) tool.getMethod("execute", String[].class, PrintStream.class)
+				.invoke(null, arguments, System.out);
+		}
+		catch (NoSuchMethodException ex) {
+			// The tool of an older Kafka ends its JVM, so it needs one of its own.
+			List<String> command = new ArrayList<>(
+					List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+							"-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"), tool.getName()));
+			command.addAll(List.of(arguments));
+			return new ProcessBuilder(command).inheritIO().start().waitFor();
+		}
 	}
 
 }

@@ -25,6 +25,14 @@ import org.awaitility.Awaitility;
  */
 public final class BrokerProcess implements AutoCloseable {
 
+	/**
+	 * Settings for all brokers of the tests. Otherwise an idle broker would write its
+	 * metadata log twice a second, and a file with all partitions every five seconds.
+	 */
+	static final Map<String, String> LITTLE_IDLE_WORK = Map.of("metadata.max.idle.interval.ms", "0",
+			"replica.high.watermark.checkpoint.interval.ms", "60000", "num.network.threads", "1", "num.io.threads", "4",
+			"log.cleaner.dedupe.buffer.size", "2000000");
+
 	private final Path folder;
 
 	private final int port;
@@ -70,6 +78,7 @@ public final class BrokerProcess implements AutoCloseable {
 				"log.dirs=" + folder.resolve("data"), "auto.create.topics.enable=false",
 				"group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=4",
 				"offsets.topic.replication.factor=1", "group.min.session.timeout.ms=1000"));
+		LITTLE_IDLE_WORK.forEach((name, value) -> lines.add(name + "=" + value));
 		properties.forEach((name, value) -> lines.add(name + "=" + value));
 		try {
 			Files.write(folder.resolve("server.properties"), lines);

@@ -17,6 +17,11 @@ import java.util.stream.Stream;
  */
 public final class ChildJvm implements AutoCloseable {
 
+	/** A small heap and a quick start. Only Linux knows the option for huge pages. */
+	public static final List<String> OPTIONS = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+			"-XX:MetaspaceSize=128m", "-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages",
+			"-XX:CompileThresholdScaling=5", "-Dspring.backgroundpreinitializer.ignore=true");
+
 	private static final long LIMIT_SECONDS = 60;
 
 	private static final Set<Process> ALIVE = ConcurrentHashMap.newKeySet();
@@ -41,18 +46,15 @@ public final class ChildJvm implements AutoCloseable {
 
 	/** The same with another class path. */
 	public static ChildJvm start(String classPath, Class<?> main, Path output, List<String> arguments) {
-		return start(Stream.of(ClassArchive.options(classPath), List.of(main.getName()), arguments)
-			.flatMap(List::stream)
-			.toList(), output);
+		return start(Stream.concat(Stream.of("-cp", classPath, main.getName()), arguments.stream()).toList(), output);
 	}
 
 	/** Starts {@code java} with arguments. */
 	public static ChildJvm start(List<String> arguments, Path output) {
 		List<String> command = new ArrayList<>();
 		command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-		command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:MetaspaceSize=128m",
-				"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
-				"-Dspring.backgroundpreinitializer.ignore=true"));
+		command.addAll(OPTIONS);
+		command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
 		command.addAll(arguments);
 		try {
 			Process process = new ProcessBuilder(command).redirectErrorStream(true)

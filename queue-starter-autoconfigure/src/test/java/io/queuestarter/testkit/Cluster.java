@@ -50,6 +50,7 @@ public final class Cluster implements AutoCloseable {
 		properties.putAll(Map.of("group.min.session.timeout.ms", "1000", "group.consumer.min.session.timeout.ms",
 				"1000", "group.consumer.session.timeout.ms", "2000", "group.consumer.min.heartbeat.interval.ms", "100",
 				"group.consumer.heartbeat.interval.ms", "300"));
+		properties.putAll(BrokerProcess.LITTLE_IDLE_WORK);
 		properties.putAll(config);
 		this.kit = start(brokers, properties);
 	}

@@ -134,7 +134,6 @@ public final class CompanyRig implements AutoCloseable {
 		properties.put("offsets.topic.replication.factor", Integer.toString(count));
 		properties.put("log.retention.hours", "1");
 		properties.put("create.topic.policy.class.name", RigPolicy.class.getName());
-		properties.put("log.cleaner.dedupe.buffer.size", "2000000");
 		properties.put("group.coordinator.rebalance.protocols", "classic,consumer");
 		properties.put("group.consumer.heartbeat.interval.ms", "500");
 		properties.put("group.consumer.min.heartbeat.interval.ms", "500");

@@ -11,6 +11,7 @@ import ch.qos.logback.classic.Level;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Assumptions;
+import org.springframework.boot.ApplicationContextFactory;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -105,7 +106,7 @@ public final class QueueApp implements AutoCloseable {
 		Builder(List<Class<?>> beans) {
 			this.beans = new ArrayList<>(beans);
 			// A consumer that closes waits for its last fetch.
-			with("spring.kafka.consumer.fetch-max-wait", "50ms");
+			with("spring.kafka.consumer.fetch-max-wait", "100ms");
 			with("spring.main.banner-mode", "off");
 		}
 
@@ -152,11 +153,15 @@ public final class QueueApp implements AutoCloseable {
 				Assumptions.assumeTrue(Broker.hasConsumerProtocol(), "The broker has no group.protocol=consumer");
 			}
 			this.beans.add(0, (this.web == WebApplicationType.NONE) ? Plain.class : Web.class);
-			return new QueueApp(new SpringApplicationBuilder(this.beans.toArray(new Class<?>[0])).web(this.web)
-				.properties(this.properties)
-				.initializers((created) -> this.preparations
-					.forEach((preparation) -> preparation.accept((GenericApplicationContext) created)))
-				.run());
+			SpringApplicationBuilder application = new SpringApplicationBuilder(this.beans.toArray(new Class<?>[0]));
+			if (this.web == WebApplicationType.NONE) {
+				application.contextFactory((type) -> (type == WebApplicationType.NONE) ? SpringCaches.newContext()
+						: ApplicationContextFactory.DEFAULT.create(type));
+			}
+			return new QueueApp(application.web(this.web).properties(this.properties).initializers((created) -> {
+				this.preparations.forEach((preparation) -> preparation.accept((GenericApplicationContext) created));
+				SpringCaches.shareClassFiles((GenericApplicationContext) created);
+			}).run());
 		}
 
 	}

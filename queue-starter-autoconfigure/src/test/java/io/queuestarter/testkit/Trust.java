@@ -13,14 +13,19 @@ import io.queuestarter.test.ManualClock;
  */
 public final class Trust {
 
+	/** A disabled breaker keeps no state, so all tests can share it. */
+	private static final CircuitBreakerRegistry BREAKERS = CircuitBreakerRegistry.ofDefaults();
+
+	static {
+		BREAKERS.circuitBreaker("trust").transitionToDisabledState();
+	}
+
 	private Trust() {
 	}
 
 	/** Circuits of a queue. */
 	public static Circuits circuits() {
-		CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
-		breakers.circuitBreaker("trust").transitionToDisabledState();
-		return new Circuits(new OutageSettings("trust", null), breakers, null, new ManualClock());
+		return new Circuits(new OutageSettings("trust", null), BREAKERS, null, new ManualClock());
 	}
 
 	/** One circuit. */

@@ -8,6 +8,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
+import com.deque.html.axecore.args.AxeRunOptions;
 import com.deque.html.axecore.playwright.AxeBuilder;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserType;
@@ -56,7 +57,9 @@ class StoryPageTests {
 
 	@Test
 	void userSeesWhoWaitsAndMergesDeadLetter() throws InterruptedException {
-		List<Path> found = Stream.of("/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome")
+		List<Path> found = Stream
+			.of("/usr/bin/chromium-headless-shell", "/usr/bin/chromium", "/usr/bin/chromium-browser",
+					"/usr/bin/google-chrome")
 			.map(Path::of)
 			.filter(Files::isExecutable)
 			.toList();
@@ -69,7 +72,7 @@ class StoryPageTests {
 			.create(new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")))) {
 			Page page = playwright.chromium()
 				.launch(new BrowserType.LaunchOptions().setExecutablePath(found.get(0))
-					.setArgs(List.of("--no-sandbox")))
+					.setArgs(List.of("--no-sandbox", "--disable-gpu")))
 				.newPage(new Browser.NewPageOptions().setViewportSize(1200, 1000));
 			page.onConsoleMessage((message) -> errors.add(message.text()));
 			page.onPageError(errors::add);
@@ -143,9 +146,12 @@ class StoryPageTests {
 
 	/** Takes pictures, and looks for what people with disabilities could not use. */
 	private static void look(Page page, String name) {
+		AxeRunOptions onlyViolations = new AxeRunOptions();
+		onlyViolations.setResultTypes(List.of("violations"));
 		for (ColorScheme scheme : List.of(ColorScheme.DARK, ColorScheme.LIGHT)) {
 			page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
-			assertThat(new AxeBuilder(page).analyze().getViolations()).as(name + ", " + scheme).isEmpty();
+			assertThat(new AxeBuilder(page).options(onlyViolations).analyze().getViolations()).as(name + ", " + scheme)
+				.isEmpty();
 			page.screenshot(new Page.ScreenshotOptions().setFullPage(true)
 				.setPath(PICTURES.resolve(name + "-" + scheme + ".png")));
 		}

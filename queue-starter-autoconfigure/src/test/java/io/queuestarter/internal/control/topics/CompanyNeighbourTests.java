@@ -23,6 +23,7 @@ import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -39,6 +40,7 @@ class CompanyNeighbourTests {
 	private final String name = this.service.name();
 
 	@Test
+	@Variant(of = "NeighbourTests#topicsStayFixedAndEachServiceHandlesEachRecordOnce")
 	void topicsStayFixedAndEachServiceHandlesEachRecordOnce() {
 		grant(ResourceType.TOPIC, this.name);
 		grant(ResourceType.TOPIC, "queue-reports-" + this.name);

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.consumer.FailingService.Outcome;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -54,7 +55,7 @@ class FailureMatrixTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(doubles = { 0.5, 0.9 })
+	@Cases(value = "0.9", variants = "0.5")
 	void poisonAmongGoodRecordsHoldsUpNobody(double share) {
 		FailingService queue = new FailingService((number) -> !isOneOf(number, share),
 				(number) -> isOneOf(number, share) ? Outcome.THROWS : Outcome.SUCCEEDS);

@@ -34,7 +34,6 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.ChildJvm;
-import io.queuestarter.testkit.ClassArchive;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
@@ -104,7 +103,7 @@ class LargeInputTests {
 	private ChildJvm start(String... properties) {
 		List<String> arguments = new ArrayList<>(List.of("-Xmx128m", "-XX:+ExitOnOutOfMemoryError"));
 		Stream.of(properties).map("-D"::concat).forEach(arguments::add);
-		arguments.addAll(ClassArchive.options(System.getProperty("java.class.path")));
+		arguments.addAll(List.of("-cp", System.getProperty("java.class.path")));
 		arguments.addAll(List.of(Service.class.getName(), Broker.bootstrap(), this.topic));
 		return ChildJvm.start(arguments, this.folder.resolve("output"));
 	}

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Seeds;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -46,7 +47,7 @@ class DispatcherConcurrencyTests {
 	@MethodSource("io.queuestarter.testkit.Threads#kinds")
 	void noWakeUpIsLostInShortRaces(ThreadFactory threads) throws Exception {
 		SplittableRandom random = Seeds.random("DispatcherConcurrencyTests");
-		for (int round = 0; round < 2_000; round++) {
+		for (int round = 0; round < Effort.of(1_000, 2_000, 2_000); round++) {
 			new Run(threads, random.split(), 1 + random.nextInt(3), 1 + random.nextInt(12), 0).run();
 		}
 	}

@@ -17,7 +17,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class AckedSetCodecModelTests {
 
-	private static final int SETS = Effort.of(4_000, 400_000);
+	private static final int SETS = Effort.of(1_500, 4_000, 400_000);
 
 	private final AckedSetCodec codec = new AckedSetCodec();
 

@@ -65,7 +65,7 @@ class OrderStoryTests {
 			this.jdbc = new JdbcTemplate(database);
 			createTables();
 			broker.createTopic(OrderWorker.TOPIC, 6);
-			IntStream.range(0, 3).forEach((number) -> startWorker(broker, url));
+			IntStream.range(0, Effort.of(2, 3, 3)).forEach((number) -> startWorker(broker, url));
 
 			IntStream.range(0, ROUNDS).forEach((round) -> play(round, broker, url));
 

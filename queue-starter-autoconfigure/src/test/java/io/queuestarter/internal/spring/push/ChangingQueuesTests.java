@@ -214,7 +214,8 @@ class ChangingQueuesTests {
 	}
 
 	private QueueApp start() {
-		return app().start();
+		// Dozens of idle consumers would each fetch ten times a second.
+		return app().with("spring.kafka.consumer.fetch-max-wait", "500ms").start();
 	}
 
 	private QueueApp.Builder app() {

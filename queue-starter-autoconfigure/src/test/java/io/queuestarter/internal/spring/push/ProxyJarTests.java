@@ -19,6 +19,7 @@ import java.util.jar.JarOutputStream;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import io.grpc.Status;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,6 +28,7 @@ import org.springframework.core.io.ClassPathResource;
 
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Http;
@@ -41,7 +43,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("slow")
 class ProxyJarTests {
 
-	private static final String[] SMALL = { "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1" };
+	private static final String[] SMALL = ChildJvm.OPTIONS.toArray(String[]::new);
 
 	@TempDir
 	private Path folder;
@@ -165,26 +167,12 @@ class ProxyJarTests {
 		}
 	}
 
-	@Test
-	void loginModuleComesFromAnAddedJar() throws Exception {
-		RigService billing = RigService.on(CompanyRig.standard()).grantAll();
+	private void writeLoginJar() throws IOException {
 		String entry = CompanyLogin.class.getName().replace('.', '/') + ".class";
 		try (JarOutputStream jar = new JarOutputStream(
 				Files.newOutputStream(Files.createDirectory(this.folder.resolve("lib")).resolve("login.jar")))) {
 			jar.putNextEntry(new JarEntry(entry));
 			jar.write(new ClassPathResource(entry).getContentAsByteArray());
-		}
-		try (HttpService http = new HttpService().answering(HttpService.status(422))) {
-			ProxyJar.write(this.folder, file(billing, queue(Charges.ID, billing, http.url()))
-				.replace(ScramLoginModule.class.getName(), CompanyLogin.class.getName()));
-			try (ProxyJar proxy = new ProxyJar(this.folder, with("-Dloader.path=lib"))) {
-				proxy.awaitStart();
-				billing.send("bad", 2);
-
-				billing.awaitCommitted(2);
-
-				assertThat(billing.rig().records(billing.deadLetters())).isEqualTo(2);
-			}
 		}
 	}
 
@@ -218,17 +206,23 @@ class ProxyJarTests {
 		}
 	}
 
+	/** The dead letters need the login module, too. */
 	@Test
-	void grpcCallsFollowANewAddress() throws Exception {
+	void loginModuleComesFromAnAddedJarAndGrpcCallsFollowANewAddress() throws Exception {
+		writeLoginJar();
 		RigService billing = RigService.on(CompanyRig.standard()).grantAll();
 		Path hosts = Files.writeString(this.folder.resolve("hosts"), "127.0.0.1 localhost billing.test\n");
 		try (GrpcService old = new GrpcService(); GrpcService added = new GrpcService("127.0.0.2", old.port(), null)) {
-			ProxyJar.write(this.folder, file(billing, queue(Charges.ID, billing, "grpc://billing.test:" + old.port())));
-			try (ProxyJar proxy = new ProxyJar(this.folder,
-					with("-Djdk.net.hosts.file=" + hosts, "-Dsun.net.inetaddr.ttl=" + Effort.of(1, 30)))) {
+			ProxyJar.write(this.folder, file(billing, queue(Charges.ID, billing, "grpc://billing.test:" + old.port()))
+				.replace(ScramLoginModule.class.getName(), CompanyLogin.class.getName()));
+			old.answering((call) -> Status.INVALID_ARGUMENT);
+			try (ProxyJar proxy = new ProxyJar(this.folder, with("-Dloader.path=lib", "-Djdk.net.hosts.file=" + hosts,
+					"-Dsun.net.inetaddr.ttl=" + Effort.of(1, 30)))) {
 				proxy.awaitStart();
 				billing.send("before", 2);
 				billing.awaitCommitted(2);
+				assertThat(billing.rig().records(billing.deadLetters())).isEqualTo(2);
+				old.answering((call) -> Status.OK);
 
 				Files.writeString(hosts, "127.0.0.2 billing.test\n", StandardOpenOption.APPEND);
 

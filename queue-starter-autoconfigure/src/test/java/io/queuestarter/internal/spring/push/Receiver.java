@@ -53,7 +53,6 @@ final class Receiver implements AutoCloseable {
 	/** Starts a script on Node.js, with its packages. */
 	static Receiver node(String script, String... arguments) {
 		Path folder = Path.of("target", "receivers");
-		requireOrSkip("npm", "--version");
 		try {
 			install(Files.createDirectories(folder));
 		}
@@ -76,8 +75,11 @@ final class Receiver implements AutoCloseable {
 					Files.copy(source, copy, StandardCopyOption.REPLACE_EXISTING);
 				}
 			}
-			if (!Files.exists(folder.resolve("node_modules"))
-					&& !succeeds(folder, "npm", "install", "--no-audit", "--no-fund", "--ignore-scripts")) {
+			if (Files.exists(folder.resolve("node_modules"))) {
+				return;
+			}
+			requireOrSkip("npm", "--version");
+			if (!succeeds(folder, "npm", "install", "--no-audit", "--no-fund", "--ignore-scripts")) {
 				throw new IllegalStateException("npm could not install the packages of " + SOURCES);
 			}
 		}
