@@ -73,10 +73,10 @@ final class Coverage {
 	enum Rule {
 
 		/** Some record starts while one could run. */
-		PROGRESS("seconds in which a record could run", 9),
+		PROGRESS("seconds in which a record could run", 14),
 
 		/** The records in flight rise to the limit. */
-		FULL_USE("seconds in which a record could run", 2),
+		FULL_USE("seconds in which a record could run", 3),
 
 		/** Counts, commands and the placement of partitions are right. */
 		COUNTS_AND_COMMANDS("seconds with unfinished records", 50),

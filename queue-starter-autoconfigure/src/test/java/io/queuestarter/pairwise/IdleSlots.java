@@ -18,7 +18,6 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
-import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -115,7 +114,7 @@ final class IdleSlots {
 			long patience = IDLE_MILLIS + 2 * own.stream().mapToLong(this::duration).max().orElse(0);
 			String exemption = exemptionFromProgress(trip, slowLanes);
 			noProgress = (noProgress != null) ? exemption : null;
-			if (exemption != null || own.size() >= limit(trip) || waitsUnreadForTheRate(trip)) {
+			if (exemption != null || own.size() >= limit(trip)) {
 				// The time counts from when there is room.
 				use.busy = now;
 			}
@@ -191,6 +190,9 @@ final class IdleSlots {
 		if (!Set.of(trip.lane).containsAll(slowLanes)) {
 			return "slow lane in a small window";
 		}
+		if (this.rules.isCramped() && isBehindLaneThatUsesTheRate(trip)) {
+			return "shared rate in a small window";
+		}
 		return isBehindFullSidePartition(trip) ? "full side partition" : null;
 	}
 
@@ -200,7 +202,9 @@ final class IdleSlots {
 	 */
 	private String exemptionOfRecord(Trip trip, Map<TopicPartition, Boolean> searched) {
 		if (this.world.instances.stream().noneMatch((instance) -> isOwner(instance, trip))) {
-			return "no owner";
+			this.rules.require(this.world.millis() < this.faultEnds + IDLE_MILLIS, "No idle slot: %s has no owner",
+					trip);
+			return "handover";
 		}
 		if (searched.computeIfAbsent(trip.source(), (partition) -> isBehindRunningSuspects(trip))) {
 			return "crash search";
@@ -272,17 +276,15 @@ final class IdleSlots {
 	}
 
 	/**
-	 * Older records of another lane fill a small window while they use up the rate that
-	 * both lanes share. This record could start only in the place of one of them.
+	 * Older records of another lane wait for the rate that both lanes share: sharing.md,
+	 * "Limits per second". This record could start only in the place of one of them.
 	 */
-	private boolean waitsUnreadForTheRate(Trip trip) {
-		boolean isShared = this.world.settings.lanes()
-			.served()
-			.values()
-			.stream()
-			.map(QueueSettings::rateOwner)
-			.allMatch(this.rules.lane(trip).rateOwner()::equals);
-		return this.rules.isCramped() && isShared && usesItsRate(trip);
+	private boolean isBehindLaneThatUsesTheRate(Trip trip) {
+		return usesItsRate(trip) && this.world.trips.stream()
+			.takeWhile((older) -> older != trip)
+			.filter((older) -> !older.isFinished() && older.source().equals(trip.source()))
+			.anyMatch((older) -> !older.lane.equals(trip.lane)
+					&& this.rules.lane(older).rateOwner().equals(this.rules.lane(trip).rateOwner()));
 	}
 
 	private long duration(Handler.Run run) {

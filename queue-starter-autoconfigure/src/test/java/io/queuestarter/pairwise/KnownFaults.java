@@ -6,8 +6,8 @@ import java.util.Set;
 
 /**
  * Faults of the queue that the rules have found, and that are not fixed yet. Each has a
- * scenario in {@link KnownFaultTests}. The lives leave out exactly these situations.
- * Remove an entry with its fault.
+ * scenario in {@link KnownFaultTests}. The lives leave these situations out. Remove an
+ * entry with its fault.
  */
 final class KnownFaults {
 
@@ -18,7 +18,7 @@ final class KnownFaults {
 
 	/**
 	 * The command {@code give-up} leaves a record that the outage pause is trying at that
-	 * moment. So the operator of a life waits up to this time for the trial to end.
+	 * moment. So the operator of a life waits up to this time for all calls to end.
 	 */
 	static final long GIVE_UP_WAIT_MILLIS = 1_500;
 

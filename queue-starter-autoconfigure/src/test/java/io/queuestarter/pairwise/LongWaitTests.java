@@ -107,7 +107,7 @@ class LongWaitTests {
 	void pauseOfAnOperatorDoesNotCountForAMovedRecord() {
 		World world = givingUpAfterAMinute();
 		Trip failing = world.send(1, (trip, number) -> trip.looksLikeOutage = true).get(0);
-		world.run(10_000);
+		world.run(50_000);
 		world.send(100, Shop.taking(0));
 		world.runUntil(MINUTE, () -> !world.kafka.isEmpty(World.SIDE));
 
@@ -116,7 +116,7 @@ class LongWaitTests {
 		world.operator.resume("");
 		world.finish(10 * MINUTE);
 
-		assertThat(failing.deadLettered - failing.starts.get(0)).isBetween(3 * MINUTE, 3 * MINUTE + 20_000);
+		assertThat(failing.deadLettered - failing.starts.get(0)).isBetween(3 * MINUTE, 3 * MINUTE + 5_000);
 	}
 
 	/** With a small window and a short timeout, a record that blocks is moved soon. */

@@ -102,7 +102,7 @@ final class Rules {
 				this.writesFailUntil < 0 || this.world.millis() > this.writesFailUntil + ControlRules.REPORT_MILLIS);
 	}
 
-	/** {@link IdleSlots} goes on judging, because it knows the records of a search. */
+	/** {@link IdleSlots} keeps judging, except in a partition with a crash search. */
 	void killed() {
 		this.disturbed = Math.max(this.disturbed, this.world.millis() + SEARCH_MILLIS);
 	}

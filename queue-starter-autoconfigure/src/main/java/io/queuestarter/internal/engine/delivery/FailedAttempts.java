@@ -55,23 +55,26 @@ public final class FailedAttempts {
 	 * @param dueMillis time of the next attempt
 	 */
 	public RetryState toStore(long nowMillis, long workingNanos, long dueMillis) {
-		long since = isEmpty() ? storedSinceMillis(nowMillis, nowMillis)
-				: nowMillis - TimeUnit.NANOSECONDS.toMillis(workingNanos - this.firstNanos);
+		RetryState before = this.stored;
+		long failingNanos = isCounted() ? workingNanos - this.firstNanos : 0;
+		long since = (before != null && before.isCounted()) ? before.sinceMillis()
+				: nowMillis - TimeUnit.NANOSECONDS.toMillis(failingNanos);
 		return new RetryState(this.faults, this.outages, this.retries, since, dueMillis);
 	}
 
 	/**
-	 * Time from which {@code give-up-after} counts, according to the record's copy. It
-	 * has not started if the record was moved without a counted failure, such as during a
+	 * Milliseconds for which the record has been failing, according to its copy. The
+	 * result is 0 if the record was moved without a counted failure, such as during a
 	 * slow call.
-	 * @param nowMillis the result if it has not started
-	 * @param unknown the result if the copy has no {@link RetryState}
+	 * @param nowMillis current time
+	 * @param copiedMillis timestamp of the copy, which counts if it has no
+	 * {@link RetryState}
 	 */
-	public long storedSinceMillis(long nowMillis, long unknown) {
+	public long storedAgeMillis(long nowMillis, long copiedMillis) {
 		if (this.stored == null) {
-			return unknown;
+			return nowMillis - Math.max(0, copiedMillis);
 		}
-		return (this.stored.faults() + this.stored.outages() > 0) ? this.stored.sinceMillis() : nowMillis;
+		return this.stored.isCounted() ? nowMillis - this.stored.sinceMillis() : 0;
 	}
 
 	/**

@@ -84,6 +84,9 @@ public final class Circuit {
 	 */
 	private volatile long resumedNanos;
 
+	/** Total duration of the pauses by operators. */
+	private final AtomicLong skippedNanos = new AtomicLong();
+
 	private final ReentrantLock changes = new ReentrantLock();
 
 	/** Volatile; written under the changes lock. */
@@ -326,6 +329,7 @@ public final class Circuit {
 
 	/** Excludes a time in which no record could run. */
 	void skip(long nanos) {
+		this.skippedNanos.addAndGet(nanos);
 		this.resumedNanos = this.time.nanoTime();
 		this.changes.lock();
 		try {
@@ -356,9 +360,15 @@ public final class Circuit {
 		return sight.state.paused() ? 0 : nowNanos - sight.sinceNanos;
 	}
 
-	/** Nanoseconds since the last pause, whether an outage or an operator caused it. */
-	public long sinceAnyPause(long nowNanos) {
-		return Math.min(workingSince(nowNanos), nowNanos - this.resumedNanos);
+	/**
+	 * The part of the last {@code nanos} in which the lane was certainly not paused. Time
+	 * before the last outage pause, or before this circuit was created, does not count.
+	 */
+	public long withoutPauses(long nanos, long nowNanos) {
+		long known = Math.min(nanos, workingSince(nowNanos));
+		long sinceResumed = Math.min(known, nowNanos - this.resumedNanos);
+		// Only the sum of the operators' pauses is known, and some may be older.
+		return Math.max(sinceResumed, known - this.skippedNanos.get());
 	}
 
 	/**

@@ -136,11 +136,8 @@ record SharedFailureCheck(FailureRule rule, Dispatcher<Delivery> dispatcher, Con
 	static long nanosAside(Attempt attempt, TimeSource time, long nowNanos) {
 		Delivery delivery = attempt.delivery();
 		boolean aside = delivery.history().attempts() > 0;
-		long now = time.now().toEpochMilli();
-		long age = now - Math.max(0, delivery.failed().storedSinceMillis(now, delivery.timestamp()));
-		return aside
-				? Math.min(TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)), attempt.circuit().sinceAnyPause(nowNanos))
-				: 0;
+		long age = delivery.failed().storedAgeMillis(time.now().toEpochMilli(), delivery.timestamp());
+		return aside ? attempt.circuit().withoutPauses(TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)), nowNanos) : 0;
 	}
 
 	private @Nullable Object orderKey(Attempt attempt) {

@@ -13,7 +13,7 @@ import io.queuestarter.QueueSchedule;
 
 /**
  * How a failed record is retried. Its copies in side and schedule topics carry this, so a
- * move neither shortens its delay nor gives it more attempts or time.
+ * move neither shortens its delay nor gives it more attempts.
  *
  * @param faults counted failures that do not look like an outage
  * @param outages counted failures that do
@@ -75,6 +75,11 @@ public record RetryState(int faults, int outages, int retries, long sinceMillis,
 	 */
 	public String text() {
 		return this.faults + "/" + this.outages + "/" + this.sinceMillis;
+	}
+
+	/** Whether a failure was counted. */
+	public boolean isCounted() {
+		return this.faults + this.outages > 0;
 	}
 
 }
