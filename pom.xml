@@ -118,9 +118,9 @@
 		<test.excluded>broker,slow,lincheck,variant</test.excluded>
 		<test.jvms>2</test.jvms>
 		<surefire.includes>**/*Tests.java,**/*Test.java</surefire.includes>
-		<!-- Most code runs a few times only, so it gets the quick compiler alone, and late. That would shrink the code cache to 48 MB.
+		<!-- Most code runs a few times only, so it gets the quick compiler alone. That compiler's default code cache of 48 MB is too small.
 			Huge pages save page faults, which are slow in virtual machines -->
-		<test.jvm-options>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xmn512m -XX:+UseTransparentHugePages</test.jvm-options>
+		<test.jvm-options>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xmn256m -XX:+UseTransparentHugePages</test.jvm-options>
 	</properties>
 
 	<dependencyManagement>

@@ -19,7 +19,6 @@ import org.springframework.security.config.Customizer;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
-import org.springframework.security.provisioning.InMemoryUserDetailsManager;
 import org.springframework.security.web.SecurityFilterChain;
 
 import io.queuestarter.QueueListener;
@@ -172,8 +171,7 @@ class PayloadAccessTests {
 
 		@Bean
 		UserDetailsService users() {
-			// An InMemoryUserDetailsManager would upgrade the passwords to the slow
-			// bcrypt.
+			// Spring's in-memory users would get their passwords upgraded to slow bcrypt.
 			return (name) -> User.withUsername(name)
 				.password("{noop}" + name)
 				.roles(name.toUpperCase(Locale.ROOT))

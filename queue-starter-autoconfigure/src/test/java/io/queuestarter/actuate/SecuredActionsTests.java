@@ -21,7 +21,6 @@ import org.springframework.security.config.Customizer;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
-import org.springframework.security.provisioning.InMemoryUserDetailsManager;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.util.matcher.AndRequestMatcher;
 import org.springframework.security.web.util.matcher.RequestHeaderRequestMatcher;
@@ -161,8 +160,7 @@ class SecuredActionsTests {
 
 		@Bean
 		UserDetailsService users() {
-			// An InMemoryUserDetailsManager would upgrade the passwords to the slow
-			// bcrypt.
+			// Spring's in-memory users would get their passwords upgraded to slow bcrypt.
 			return (name) -> User.withUsername(name)
 				.password("{noop}" + name)
 				.roles(name.toUpperCase(Locale.ROOT))

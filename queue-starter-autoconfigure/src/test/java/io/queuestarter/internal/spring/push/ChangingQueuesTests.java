@@ -214,8 +214,7 @@ class ChangingQueuesTests {
 	}
 
 	private QueueApp start() {
-		// Dozens of idle consumers would each fetch ten times a second.
-		return app().with("spring.kafka.consumer.fetch-max-wait", "500ms").start();
+		return app().start();
 	}
 
 	private QueueApp.Builder app() {
