@@ -20,6 +20,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -619,13 +620,15 @@ class FeaturePairTests {
 		assertThat(world.instances.get(0).handler.calls).isLessThan(hasBatches ? 200 : 2_000);
 	}
 
-	@Test
-	void longRetryDelaysDoNotHoldTheWindowOfASidePartition() {
+	/** A delay of over a minute leaves at once, a shorter one when the window fills. */
+	@ParameterizedTest
+	@Cases(value = "55", variants = "1800")
+	void longRetryDelaysDoNotHoldTheWindowOfASidePartition(int seconds) {
 		World world = new Setup().with("dispatch.tenant-header", "tenant").start();
 		world.isWatched = Effort.HAS_VARIANTS;
 		world.run(10_000);
 		List<Trip> trips = world.send(60_000, (trip, number) -> {
-			trip.retryAfter = (number % 25 == 0) ? 30 * MINUTE : 0;
+			trip.retryAfter = (number % 25 == 0) ? 1_000L * seconds : 0;
 			trip.millis = 1;
 		});
 		world.runUntil(2 * MINUTE, () -> world.started.size() >= trips.size());
