@@ -324,6 +324,21 @@ class SlowProviderTests {
 	}
 
 	@ParameterizedTest
+	@Cases(value = "tenants", variants = "lanes")
+	void surplusMovesAgainOnceItCanBeWritten(String by) {
+		Providers providers = new Providers(by(by));
+		providers.world.kafka.refuses = (topic) -> true;
+		providers.run(10);
+		assertThat(providers.queue().deadLetters().failures()).isPositive();
+
+		providers.world.kafka.refuses = (topic) -> false;
+		providers.run(20);
+
+		assertThat(providers.prompt(5)).isGreaterThan(0.99);
+		assertThat(providers.queue().deadLetters().problem()).isNull();
+	}
+
+	@ParameterizedTest
 	@CsvSource({ "1000, 20, 2000, true", "1000, 20, 20000, true", "100, 20, 2000, false", "1000, 1000, 2000, false" })
 	void slowRecordsAreReportedWhileQuickOnesWaitForThem(int perSecond, int healthyMillis, int slowMillis,
 			boolean isReported) {

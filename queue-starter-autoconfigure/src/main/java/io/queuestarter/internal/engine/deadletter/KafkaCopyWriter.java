@@ -324,6 +324,10 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 				: error;
 		String message = (error instanceof QueueException) ? error.getMessage() : null;
 		backlog.failed((message != null) ? message : cause.getClass().getSimpleName() + " for '" + topic + "'");
+		// A record that can run here does not wait for the topic's retry delay.
+		if (letter.isDue(this.time.nanoTime())) {
+			letter.takeBack();
+		}
 		if (!backlog.isPausing()) {
 			this.ensured.remove(topic);
 			Duration pause = pause(backlog);
@@ -402,7 +406,6 @@ public final class KafkaCopyWriter extends CopyCounts implements CopyWriter, Aut
 		backlog.resume();
 		try {
 			renewSuspect();
-			backlog.takeBack(this.time.nanoTime());
 			for (int count = backlog.size(); count > 0 && !backlog.isPausing(); count--) {
 				send(backlog.remove());
 			}

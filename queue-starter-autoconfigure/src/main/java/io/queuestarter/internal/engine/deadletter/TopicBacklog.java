@@ -74,7 +74,7 @@ final class TopicBacklog {
 	}
 
 	/** Lets records run here that are due by now. */
-	void takeBack(long nowNanos) {
+	private void takeBack(long nowNanos) {
 		this.held.removeIf((letter) -> {
 			boolean isDue = letter.isDue(nowNanos);
 			if (isDue) {
@@ -104,13 +104,17 @@ final class TopicBacklog {
 		return this.pauses.incrementAndGet();
 	}
 
-	/** Ends the retry delay. Clears the error if all waiting records were released. */
+	/**
+	 * Ends the retry delay. Clears the error if no record waits any more, because
+	 * otherwise no write might be tried again.
+	 */
 	void resume() {
 		this.pausing = false;
 		// Only now, so that they stay behind the letters that were in flight.
 		this.queued.forEach(PendingCopy::hold);
 		this.held.addAll(this.queued);
 		this.queued.clear();
+		takeBack(this.nanoTime.getAsLong());
 		if (this.held.stream().allMatch(PendingCopy::isOver)) {
 			this.problem = null;
 		}
