@@ -84,6 +84,9 @@ final class IdleSlots {
 	/** Called once a second. A lane's time counts from the end of the last fault. */
 	void look(List<Handler.Run> running) {
 		long now = this.world.millis();
+		if (this.world.instances.isEmpty()) {
+			faultLastsUntil(now);
+		}
 		this.lanes.values().forEach((use) -> use.starts.removeIf((start) -> start <= now - IDLE_MILLIS));
 		Set<LaneUse> judged = new HashSet<>();
 		Set<String> slowLanes = FairSlots.lanesThatHoldOthers(this.world);
