@@ -72,7 +72,7 @@ class DeadLetterWriteFailureTests {
 
 			awaitSettled(delivery);
 			assertThat(publisher.failures()).isOne();
-			assertThat(publisher.problem()).isNull();
+			QueueApp.eventually().untilAsserted(() -> assertThat(publisher.problem()).isNull());
 			assertThat(output).contains("orders-0@0 could not be written to 'orders-dlq'; 1 records wait in memory")
 				.contains("NoClassDefFoundError: org/xerial/snappy/Snappy");
 		}
@@ -112,7 +112,7 @@ class DeadLetterWriteFailureTests {
 			}
 
 			deliveries.forEach(DeadLetterWriteFailureTests::awaitSettled);
-			assertThat(publisher.waiting()).isZero();
+			QueueApp.eventually().untilAsserted(() -> assertThat(publisher.waiting()).isZero());
 		}
 	}
 
@@ -161,7 +161,8 @@ class DeadLetterWriteFailureTests {
 			awaitSettled(publish(publisher, 0));
 
 			assertThat(this.sent).extracting(ProducerRecord::topic).containsExactly("orders-retry", "orders-dlq");
-			assertThat(publisher.published(DeadLetterReason.REFUSED)).isOne();
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(publisher.published(DeadLetterReason.REFUSED)).isOne());
 			assertThat(publisher.problem()).isNull();
 		}
 	}
@@ -182,7 +183,7 @@ class DeadLetterWriteFailureTests {
 
 			awaitSettled(large);
 			assertThat(headers(this.sent.get(3))).contains(KafkaHeaders.DLT_EXCEPTION_STACKTRACE);
-			assertThat(publisher.problem()).isNull();
+			QueueApp.eventually().untilAsserted(() -> assertThat(publisher.problem()).isNull());
 		}
 	}
 
@@ -226,7 +227,8 @@ class DeadLetterWriteFailureTests {
 			assertThat(this.sent).extracting(ProducerRecord::topic)
 				.containsExactly("orders-retry", "orders-retry", "orders-dlq");
 			assertThat(this.sent.get(2).value()).isNotNull();
-			assertThat(publisher.published(DeadLetterReason.TOO_LARGE)).isOne();
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(publisher.published(DeadLetterReason.TOO_LARGE)).isOne());
 			assertThat(publisher.redirected(Destination.Kind.SIDE)).isZero();
 			assertThat(publisher.waiting()).isZero();
 		}
@@ -308,7 +310,7 @@ class DeadLetterWriteFailureTests {
 			awaitSettled(delivery);
 			awaitSettled(last);
 			assertThat(this.callbacks).hasSize(3);
-			assertThat(publisher.waiting()).isZero();
+			QueueApp.eventually().untilAsserted(() -> assertThat(publisher.waiting()).isZero());
 		}
 	}
 
@@ -384,7 +386,8 @@ class DeadLetterWriteFailureTests {
 			assertThat(delivery.state()).isEqualTo(DeliveryState.REDIRECTED);
 			awaitSettled(publish(publisher, 1, () -> this.callbacks.get(1).onCompletion(null, null)));
 			assertThat(this.callbacks).hasSize(2);
-			assertThat(publisher.published(DeadLetterReason.NACK)).isEqualTo(2);
+			QueueApp.eventually()
+				.untilAsserted(() -> assertThat(publisher.published(DeadLetterReason.NACK)).isEqualTo(2));
 		}
 	}
 
@@ -408,6 +411,7 @@ class DeadLetterWriteFailureTests {
 				this.destination);
 	}
 
+	/** The writer updates its counts and its problem a moment later. */
 	private static void awaitSettled(Delivery delivery) {
 		QueueApp.eventually().until(() -> delivery.state() == DeliveryState.REDIRECTED);
 	}
