@@ -25,11 +25,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.kafka.test.EmbeddedKafkaKraftBroker;
 
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.DeadLetter;
+import io.queuestarter.testkit.InProcessBroker;
 import io.queuestarter.testkit.QueueApp;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -116,14 +116,9 @@ class DeadLetterOutageTests {
 	 */
 	@Test
 	void deniedWriteHoldsRecordsUntilItIsAllowed(CapturedOutput output) {
-		EmbeddedKafkaKraftBroker broker = new EmbeddedKafkaKraftBroker(1, 1);
-		broker
-			.brokerProperties(Map.of("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-					"allow.everyone.if.no.acl.found", "true", "auto.create.topics.enable", "false",
-					"group.initial.rebalance.delay.ms", "0", "offsets.topic.num.partitions", "1"));
-		broker.brokerListProperty("queuestarter.test.guarded-brokers");
-		broker.afterPropertiesSet();
-		try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.getBrokersAsString()))) {
+		try (InProcessBroker broker = InProcessBroker.with(Map.of("authorizer.class.name",
+				"org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found", "true"));
+				Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()))) {
 			denied("outage-topic", admin, broker, output,
 					List.of(acl(ResourceType.TOPIC, "outage-topic-dlq", AclOperation.ALL, AclPermissionType.ALLOW),
 							acl(ResourceType.TOPIC, "outage-topic-dlq", AclOperation.WRITE, AclPermissionType.DENY)));
@@ -133,20 +128,17 @@ class DeadLetterOutageTests {
 					acl(ResourceType.CLUSTER, "kafka-cluster", AclOperation.ALL, AclPermissionType.ALLOW),
 					acl(ResourceType.CLUSTER, "kafka-cluster", AclOperation.IDEMPOTENT_WRITE, AclPermissionType.DENY)));
 		}
-		finally {
-			broker.destroy();
-		}
 	}
 
-	private static void denied(String topic, Admin admin, EmbeddedKafkaKraftBroker broker, CapturedOutput output,
+	private static void denied(String topic, Admin admin, InProcessBroker broker, CapturedOutput output,
 			Collection<AclBinding> acls) {
 		Broker.await(admin
 			.createTopics(List.of(new NewTopic(topic, 1, (short) 1), new NewTopic(topic + "-dlq", 1, (short) 1)))
 			.all());
-		send(topic, broker.getBrokersAsString());
+		send(topic, broker.bootstrap());
 		Broker.await(admin.createAcls(acls).all());
 
-		try (QueueApp app = app(topic, broker.getBrokersAsString()).start()) {
+		try (QueueApp app = app(topic, broker.bootstrap()).start()) {
 			awaitOutage(app, 100, FIRST_BAD);
 
 			assertThat(committed(admin, topic)).isLessThanOrEqualTo(FIRST_BAD);

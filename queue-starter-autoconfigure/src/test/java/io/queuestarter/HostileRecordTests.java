@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.messaging.handler.annotation.Header;
@@ -25,6 +24,7 @@ import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.KafkaBasics;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Seeds;
 
@@ -129,7 +129,7 @@ class HostileRecordTests {
 
 	/** An application that uses whatever depends on headers. */
 	@Configuration(proxyBeanMethods = false)
-	@EnableAutoConfiguration
+	@KafkaBasics
 	public static class App {
 
 		public static void main(String[] args) {

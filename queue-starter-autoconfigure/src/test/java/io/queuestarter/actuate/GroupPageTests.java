@@ -23,6 +23,7 @@ import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.Checkout;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.CompanyRig;
+import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.Http.Answer;
 import io.queuestarter.testkit.QueueApp;
@@ -37,6 +38,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 class GroupPageTests extends BrowserVisits {
 
 	private static final String MARKUP = "<img src=x onerror=console.error('hacked')>";
+
+	/** The balancer must ask each instance. */
+	private static final int RELOADS = Effort.of(3, 6, 6);
 
 	private final RigService service = RigService.on(CompanyRig.standard());
 
@@ -91,7 +95,7 @@ class GroupPageTests extends BrowserVisits {
 	private static void seesTheStuckRecord(Page page, String partition) {
 		sees(page, "Offset 0 has held " + partition);
 		link(page, "Show it").click();
-		for (int look = 0; look < 6; look++) {
+		for (int look = 0; look < RELOADS; look++) {
 			page.reload();
 			sees(page, "in io.queuestarter.testkit.Hold.await");
 		}
@@ -127,7 +131,7 @@ class GroupPageTests extends BrowserVisits {
 		button(page, "Resume").click();
 		sees(page, "resume requested");
 		button(page, "Cancel").click();
-		for (int look = 0; look < 6; look++) {
+		for (int look = 0; look < RELOADS; look++) {
 			sees(page, "cancelled");
 			page.reload();
 		}

@@ -38,6 +38,7 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.testkit.KafkaBasics;
 import io.queuestarter.testkit.LogLines;
+import io.queuestarter.testkit.SpringCaches;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -47,8 +48,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class QueueConfigurationTests {
 
-	private final ApplicationContextRunner runner = new ApplicationContextRunner()
-		.withUserConfiguration(Application.class);
+	private final ApplicationContextRunner runner = SpringCaches.newRunner().withUserConfiguration(Application.class);
 
 	private final ApplicationContextRunner billing = this.runner.withBean(Billing.class);
 

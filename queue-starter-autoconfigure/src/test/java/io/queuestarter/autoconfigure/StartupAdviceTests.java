@@ -26,6 +26,7 @@ import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
 import io.queuestarter.testkit.LogLines;
+import io.queuestarter.testkit.SpringCaches;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -37,7 +38,7 @@ class StartupAdviceTests {
 	private static final String NO_BREAK = Character.toString(0xA0);
 
 	/** No queue starts. */
-	private final ApplicationContextRunner runner = new ApplicationContextRunner()
+	private final ApplicationContextRunner runner = SpringCaches.newRunner()
 		.withUserConfiguration(ExistingBeansTests.Application.class, Stopped.class);
 
 	@ParameterizedTest

@@ -23,6 +23,7 @@ import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.testkit.LogLines;
+import io.queuestarter.testkit.SpringCaches;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.Mockito.mock;
@@ -35,7 +36,7 @@ class TypedSettingsTests {
 
 	private static final String OWN = "kafka-queue.listeners.trip-billing.";
 
-	private final ApplicationContextRunner runner = new ApplicationContextRunner()
+	private final ApplicationContextRunner runner = SpringCaches.newRunner()
 		.withUserConfiguration(QueueConfigurationTests.Application.class)
 		.withBean(Billing.class);
 

@@ -17,7 +17,7 @@ class MainJobTests {
 	@Test
 	void twoInstancesDoTheMainJob(@TempDir Path folder) throws IOException {
 		MainJob job = new MainJob(folder);
-		QueueApp.Builder app = QueueApp.of(PaymentService.class).web();
+		QueueApp.Builder app = QueueApp.of(PaymentService.class).completeWeb();
 		job.properties().forEach(app::with);
 
 		try (QueueApp first = app.start(); QueueApp second = app.start()) {

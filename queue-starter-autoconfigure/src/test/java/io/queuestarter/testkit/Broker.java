@@ -42,7 +42,6 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
-import org.springframework.kafka.test.EmbeddedKafkaKraftBroker;
 import org.springframework.util.Assert;
 import org.springframework.util.FileSystemUtils;
 
@@ -67,12 +66,9 @@ public final class Broker {
 	}
 
 	private static String start() {
-		Map<String, String> properties = new HashMap<>(BrokerProcess.LITTLE_IDLE_WORK);
-		properties.put("auto.create.topics.enable", "false");
+		Map<String, String> properties = new HashMap<>();
 		// Records of 1970 stay, unless a topic says otherwise.
 		properties.put("log.retention.ms", "-1");
-		properties.put("group.initial.rebalance.delay.ms", "0");
-		properties.put("offsets.topic.num.partitions", "4");
 		properties.put("transaction.state.log.num.partitions", "4");
 		properties.put("transaction.state.log.replication.factor", "1");
 		properties.put("transaction.state.log.min.isr", "1");
@@ -82,21 +78,15 @@ public final class Broker {
 		properties.put("group.consumer.heartbeat.interval.ms", "200");
 		properties.put("group.consumer.min.heartbeat.interval.ms", "100");
 		// Lets groups choose; what they get without a choice stays as it is.
-		properties.put("group.min.session.timeout.ms", "1000");
 		properties.put("group.consumer.min.session.timeout.ms", "1000");
 		String other = System.getProperty("test.broker", "");
 		return other.isEmpty() ? embedded(properties) : process(Path.of(other), properties);
 	}
 
 	private static String embedded(Map<String, String> properties) {
-		EmbeddedKafkaKraftBroker broker = new EmbeddedKafkaKraftBroker(1, 1);
-		broker.brokerProperties(properties);
-		// Not the property that applications read, so that a test can name another
-		// broker.
-		broker.brokerListProperty("queuestarter.test.brokers");
-		broker.afterPropertiesSet();
-		Runtime.getRuntime().addShutdownHook(new Thread(broker::destroy));
-		return broker.getBrokersAsString();
+		InProcessBroker broker = InProcessBroker.with(properties);
+		Runtime.getRuntime().addShutdownHook(new Thread(broker::close));
+		return broker.bootstrap();
 	}
 
 	/** Another version of Kafka, in a JVM of its own; a file has its class path. */

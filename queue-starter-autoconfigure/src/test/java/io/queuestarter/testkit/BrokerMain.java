@@ -18,8 +18,8 @@ public final class BrokerMain {
 	public static void main(String[] args) throws Exception {
 		ChildJvm.endWithParent();
 		String properties = args[0];
-		if (!Files.exists(Path.of(args[1])) && format("format", "-t", args[2], "-c", properties) != 0) {
-			throw new IllegalStateException("Could not format the data folder of " + properties);
+		if (!Files.exists(Path.of(args[1]))) {
+			format(properties, args[2]);
 		}
 		// By reflection, since the server is no dependency of the tests' own.
 		Class.forName("kafka.Kafka")
@@ -27,8 +27,14 @@ public final class BrokerMain {
 			.invoke(null, (Object) new String[] { properties });
 	}
 
+	static void format(String properties, String clusterId) throws Exception {
+		if (runStorageTool("format", "-t", clusterId, "-c", properties) != 0) {
+			throw new IllegalStateException("Could not format the data folder of " + properties);
+		}
+	}
+
 	/** Returns the exit code. */
-	private static int format(String... arguments) throws Exception {
+	private static int runStorageTool(String... arguments) throws Exception {
 		Class<?> tool = Class.forName("kafka.tools.StorageTool");
 		try {
 			return (int) tool.getMethod("execute", String[].class, PrintStream.class)

@@ -1,16 +1,9 @@
 package io.queuestarter.testkit;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -25,14 +18,6 @@ import org.awaitility.Awaitility;
  */
 public final class BrokerProcess implements AutoCloseable {
 
-	/**
-	 * Settings for all brokers of the tests. Otherwise an idle broker would write its
-	 * metadata log twice a second, and a file with all partitions every five seconds.
-	 */
-	static final Map<String, String> LITTLE_IDLE_WORK = Map.of("metadata.max.idle.interval.ms", "0",
-			"replica.high.watermark.checkpoint.interval.ms", "60000", "num.network.threads", "1", "num.io.threads", "4",
-			"log.cleaner.dedupe.buffer.size", "2000000");
-
 	private final Path folder;
 
 	private final int port;
@@ -41,10 +26,9 @@ public final class BrokerProcess implements AutoCloseable {
 
 	private final String classPath;
 
-	private final String clusterId;
+	private final String clusterId = Uuid.randomUuid().toString();
 
-	private BrokerProcess(Path folder, int port, String classPath, String clusterId) {
-		this.clusterId = clusterId;
+	private BrokerProcess(Path folder, int port, String classPath) {
 		this.folder = folder;
 		this.port = port;
 		this.classPath = classPath;
@@ -65,42 +49,9 @@ public final class BrokerProcess implements AutoCloseable {
 	 * The same with a class path that has another version of Kafka, and with properties.
 	 */
 	static BrokerProcess start(Path folder, String classPath, Map<String, String> properties) {
-		return start(folder, classPath, Uuid.randomUuid().toString(), freePort(), properties);
-	}
-
-	/** The same for one of the brokers of a cluster. */
-	static BrokerProcess start(Path folder, String classPath, String clusterId, int port,
-			Map<String, String> properties) {
-		int controller = freePort();
-		List<String> lines = new ArrayList<>(List.of("process.roles=broker,controller", "node.id=1",
-				"controller.quorum.voters=1@localhost:" + controller, "controller.listener.names=CONTROLLER",
-				"listeners=PLAINTEXT://localhost:" + port + ",CONTROLLER://localhost:" + controller,
-				"log.dirs=" + folder.resolve("data"), "auto.create.topics.enable=false",
-				"group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=4",
-				"offsets.topic.replication.factor=1", "group.min.session.timeout.ms=1000"));
-		LITTLE_IDLE_WORK.forEach((name, value) -> lines.add(name + "=" + value));
-		properties.forEach((name, value) -> lines.add(name + "=" + value));
-		try {
-			Files.write(folder.resolve("server.properties"), lines);
-		}
-		catch (IOException ex) {
-			throw new UncheckedIOException(ex);
-		}
-		return new BrokerProcess(folder, port, classPath, clusterId);
-	}
-
-	/** Below those that connections get, so that it is free again after a kill. */
-	static int freePort() {
-		for (int attempt = 0; attempt < 100; attempt++) {
-			int port = ThreadLocalRandom.current().nextInt(20_000, 32_000);
-			try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-				return socket.getLocalPort();
-			}
-			catch (IOException ex) {
-				// Taken; another one then.
-			}
-		}
-		throw new IllegalStateException("No free port");
+		int port = BrokerSettings.freePort();
+		BrokerSettings.write(folder, port, properties);
+		return new BrokerProcess(folder, port, classPath);
 	}
 
 	private ChildJvm run() {

@@ -2,6 +2,7 @@ package io.queuestarter.testkit;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
-import kafka.server.BrokerServer;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -24,57 +25,48 @@ import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
-import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.apache.kafka.common.test.KafkaClusterTestKit;
-import org.apache.kafka.common.test.TestKitNodes;
-import org.apache.kafka.common.utils.Utils;
 
 /**
  * Brokers that a test has for itself, since it cuts them off, stops them or guards them.
  */
 public final class Cluster implements AutoCloseable {
 
-	private static final String RELAYED = "RELAYED";
+	private static final int CONTROLLER_ID = 99;
 
-	private final KafkaClusterTestKit kit;
+	private final InProcessBroker controller;
+
+	private final List<InProcessBroker> brokers = new ArrayList<>();
 
 	private final AtomicInteger topics = new AtomicInteger();
 
+	/** The controller is a node of its own, so that tests can stop any broker. */
 	private Cluster(int brokers, Map<String, String> config) {
-		Map<String, String> properties = new HashMap<>(Map.of("auto.create.topics.enable", "false",
-				"group.initial.rebalance.delay.ms", "0", "offsets.topic.num.partitions", "2",
+		Map<String, String> properties = new HashMap<>(Map.of("offsets.topic.num.partitions", "2",
 				"offsets.topic.replication.factor", Integer.toString(brokers), "default.replication.factor",
 				Integer.toString(brokers), "transaction.state.log.num.partitions", "1"));
 		// Members that are silent are soon thrown out.
-		properties.putAll(Map.of("group.min.session.timeout.ms", "1000", "group.consumer.min.session.timeout.ms",
-				"1000", "group.consumer.session.timeout.ms", "2000", "group.consumer.min.heartbeat.interval.ms", "100",
-				"group.consumer.heartbeat.interval.ms", "300"));
-		properties.putAll(BrokerProcess.LITTLE_IDLE_WORK);
+		properties
+			.putAll(Map.of("group.consumer.min.session.timeout.ms", "1000", "group.consumer.session.timeout.ms", "2000",
+					"group.consumer.min.heartbeat.interval.ms", "100", "group.consumer.heartbeat.interval.ms", "300"));
 		properties.putAll(config);
-		this.kit = start(brokers, properties);
-	}
-
-	/**
-	 * With one controller, which a single broker has in itself, so that tests can stop
-	 * any broker.
-	 */
-	private static KafkaClusterTestKit start(int brokers, Map<String, String> properties) {
-		TestKitNodes nodes = new TestKitNodes.Builder().setCombined(brokers == 1)
-			.setNumControllerNodes(1)
-			.setNumBrokerNodes(brokers)
-			.build();
-		KafkaClusterTestKit.Builder builder = new KafkaClusterTestKit.Builder(nodes);
-		properties.forEach(builder::setConfigProp);
-		try {
-			KafkaClusterTestKit kit = builder.build();
-			kit.format();
-			kit.startup();
-			kit.waitForReadyBrokers();
-			return kit;
-		}
-		catch (Exception ex) {
-			throw new IllegalStateException(ex);
+		String clusterId = Uuid.randomUuid().toString();
+		int quorum = BrokerSettings.freePort();
+		properties.put("controller.quorum.voters", CONTROLLER_ID + "@localhost:" + quorum);
+		Map<String, String> ofController = new HashMap<>(properties);
+		ofController.remove("advertised.listeners");
+		ofController.putAll(Map.of("node.id", Integer.toString(CONTROLLER_ID), "process.roles", "controller",
+				"listeners", "CONTROLLER://localhost:" + quorum));
+		this.controller = InProcessBroker.in(clusterId, quorum, ofController);
+		for (int id = 0; id < brokers; id++) {
+			int port = BrokerSettings.freePort();
+			Map<String, String> own = new HashMap<>(properties);
+			own.putAll(Map.of("node.id", Integer.toString(id), "process.roles", "broker"));
+			for (String key : List.of("listeners", "advertised.listeners")) {
+				own.merge(key, "PLAINTEXT://localhost:" + port, (relayed, plain) -> plain + "," + relayed);
+			}
+			this.brokers.add(InProcessBroker.in(clusterId, port, own));
 		}
 	}
 
@@ -86,17 +78,17 @@ public final class Cluster implements AutoCloseable {
 	/** Starts a broker that has a second listener, which is reached by a relay. */
 	public static Cluster behind(Relay relay, String protocol, Map<String, String> config) {
 		Map<String, String> listeners = new HashMap<>(config);
-		listeners.put("listeners", "EXTERNAL://localhost:0,CONTROLLER://localhost:0,RELAYED://localhost:0");
-		listeners.put("advertised.listeners", "EXTERNAL://localhost:0,RELAYED://" + relay.bootstrap());
-		listeners.put("listener.security.protocol.map", "EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT,RELAYED:" + protocol);
-		Cluster cluster = new Cluster(1, listeners);
-		relay.to(cluster.broker(0).boundPort(new ListenerName(RELAYED)));
-		return cluster;
+		int port = BrokerSettings.freePort();
+		listeners.put("listeners", "RELAYED://localhost:" + port);
+		listeners.put("advertised.listeners", "RELAYED://" + relay.bootstrap());
+		listeners.put("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,RELAYED:" + protocol);
+		relay.to(port);
+		return new Cluster(1, listeners);
 	}
 
 	/** Address of the brokers, past any relay. */
 	public String bootstrap() {
-		return this.kit.bootstrapServers();
+		return this.brokers.stream().map(InProcessBroker::bootstrap).collect(Collectors.joining(","));
 	}
 
 	/**
@@ -113,19 +105,14 @@ public final class Cluster implements AutoCloseable {
 		}
 	}
 
-	private BrokerServer broker(int id) {
-		return Objects.requireNonNull(this.kit.brokers().get(id));
-	}
-
 	/** Stops a broker. */
 	public void stop(int id) {
-		broker(id).shutdown(Duration.ofSeconds(5));
-		broker(id).awaitShutdown();
+		this.brokers.get(id).stop();
 	}
 
 	/** Starts a broker again, on the port that it had. */
 	public void start(int id) {
-		broker(id).startup();
+		this.brokers.get(id).start();
 	}
 
 	/**
@@ -210,7 +197,8 @@ public final class Cluster implements AutoCloseable {
 
 	@Override
 	public void close() {
-		Utils.closeQuietly(this.kit, "cluster of the test");
+		this.brokers.forEach(InProcessBroker::close);
+		this.controller.close();
 	}
 
 }

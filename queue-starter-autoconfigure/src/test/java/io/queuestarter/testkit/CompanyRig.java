@@ -1,6 +1,5 @@
 package io.queuestarter.testkit;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -8,14 +7,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -34,9 +31,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Brokers as a company runs them: SASL over TLS, everything denied that is not granted,
- * no topic created by itself. Each runs in a JVM of its own, with the Kafka version of
- * the tests. A rig starts on first use and serves all tests of this JVM; each test has
- * its own {@link RigService}. <em>Thread-safe.</em>
+ * no topic created by itself. A rig starts on first use and serves all tests of this JVM;
+ * each test has its own {@link RigService}. <em>Thread-safe.</em>
  */
 public final class CompanyRig implements AutoCloseable {
 
@@ -44,19 +40,9 @@ public final class CompanyRig implements AutoCloseable {
 
 	private static final Map<String, CompanyRig> RIGS = new ConcurrentHashMap<>();
 
-	private static final String LOGGING = """
-			<configuration>
-			  <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
-			    <encoder><pattern>%d %level %msg%n</pattern></encoder>
-			  </appender>
-			  <logger name="kafka.authorizer.logger" level="INFO" />
-			  <root level="WARN"><appender-ref ref="out" /></root>
-			</configuration>
-			""";
-
 	private final Path folder;
 
-	private final List<BrokerProcess> brokers = new CopyOnWriteArrayList<>();
+	private final List<InProcessBroker> brokers = new CopyOnWriteArrayList<>();
 
 	private final List<String> secured = new ArrayList<>();
 
@@ -66,18 +52,11 @@ public final class CompanyRig implements AutoCloseable {
 		this.folder = Files.createTempDirectory("rig");
 		Runtime.getRuntime().addShutdownHook(new Thread(this::stopBrokers));
 		createKeyStore();
-		Files.writeString(this.folder.resolve("logback-test.xml"), LOGGING);
-		String classPath = this.folder + File.pathSeparator + System.getProperty("java.class.path");
 		String clusterId = Uuid.randomUuid().toString();
-		Iterator<Integer> ports = Stream.generate(BrokerProcess::freePort)
-			.distinct()
-			.limit(2L * count + 1)
-			.toList()
-			.iterator();
-		int controller = ports.next();
+		int controller = BrokerSettings.freePort();
 		for (int id = 1; id <= count; id++) {
-			int internal = ports.next();
-			String address = "localhost:" + ports.next();
+			int internal = BrokerSettings.freePort();
+			String address = "localhost:" + BrokerSettings.freePort();
 			Map<String, String> properties = common(count);
 			properties.put("node.id", Integer.toString(id));
 			properties.put("process.roles", (id == 1) ? "broker,controller" : "broker");
@@ -86,8 +65,7 @@ public final class CompanyRig implements AutoCloseable {
 					+ ((id == 1) ? ",CONTROLLER://localhost:" + controller : ""));
 			properties.putAll(config);
 			this.secured.add(address);
-			this.brokers.add(BrokerProcess.start(Files.createDirectory(this.folder.resolve("broker-" + id)), classPath,
-					clusterId, internal, properties));
+			this.brokers.add(InProcessBroker.in(clusterId, internal, properties));
 		}
 		this.admin = Admin.create(administrator());
 		Awaitility.await()
@@ -133,6 +111,8 @@ public final class CompanyRig implements AutoCloseable {
 		properties.put("ssl.keystore.password", STORE_PASSWORD);
 		properties.put("offsets.topic.replication.factor", Integer.toString(count));
 		properties.put("log.retention.hours", "1");
+		// A broker that stops is lost: it hands nothing over.
+		properties.put("controlled.shutdown.enable", "false");
 		properties.put("create.topic.policy.class.name", RigPolicy.class.getName());
 		properties.put("group.coordinator.rebalance.protocols", "classic,consumer");
 		properties.put("group.consumer.heartbeat.interval.ms", "500");
@@ -219,14 +199,11 @@ public final class CompanyRig implements AutoCloseable {
 
 	/** Requests of a user that the brokers have logged as denied. */
 	public List<String> denials(String user) {
-		return this.brokers.stream()
-			.flatMap((broker) -> broker.output().lines())
-			.filter((line) -> line.contains("User:" + user + " is Denied"))
-			.toList();
+		return RigAuthorizer.denials(user);
 	}
 
 	/** Brokers in the order of their ids, from 1. The first is also the controller. */
-	public List<BrokerProcess> brokers() {
+	public List<InProcessBroker> brokers() {
 		return this.brokers;
 	}
 
@@ -239,7 +216,10 @@ public final class CompanyRig implements AutoCloseable {
 	}
 
 	private void stopBrokers() {
-		this.brokers.forEach(BrokerProcess::close);
+		// The controller stops last.
+		while (!this.brokers.isEmpty()) {
+			this.brokers.remove(this.brokers.size() - 1).close();
+		}
 		FileSystemUtils.deleteRecursively(this.folder.toFile());
 	}
 

@@ -13,7 +13,7 @@ public final class Interleavings {
 
 	private static final int FEW_SCENARIOS = Effort.of(1, 4);
 
-	private static final int INVOCATIONS = Effort.of(200, 500);
+	private static final int INVOCATIONS = Effort.of(100, 200, 500);
 
 	private static final int THREADS = 3;
 

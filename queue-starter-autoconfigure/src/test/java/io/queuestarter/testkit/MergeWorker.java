@@ -25,8 +25,7 @@ import io.queuestarter.internal.control.jobs.model.JobTarget;
 
 /**
  * An application that merges all dead letters of its queue, 500 a second, notes in a
- * {@link DiskJournal} which were handled, and waits for the end of its parent. To be run
- * in a JVM of its own.
+ * {@link DiskJournal} which were handled, and waits for the end of its parent.
  */
 @Configuration(proxyBeanMethods = false)
 @KafkaBasics
@@ -42,6 +41,10 @@ public class MergeWorker {
 
 	public static void main(String[] args) {
 		ChildJvm.endWithParent();
+		merge(args);
+	}
+
+	private static ConfigurableApplicationContext merge(String[] args) {
 		ConfigurableApplicationContext context = SpringApplication.run(MergeWorker.class, args);
 		DeadLetterJobs jobs = context.getBean(DeadLetterJobs.class);
 		JobRequest request = new JobRequest(JobAction.MERGE, LetterFilter.parse(Map.of("exception", WANTED)),
@@ -51,14 +54,24 @@ public class MergeWorker {
 			.atMost(Duration.ofMinutes(1))
 			.ignoreExceptionsInstanceOf(JobRunningException.class)
 			.until(() -> jobs.start(context.getBean(Queues.class).find("worker").orElseThrow(), request) != null);
+		return context;
 	}
 
 	/** Starts a process. */
 	public static ChildJvm start(String bootstrap, String topic, Path folder, int number) {
 		return ChildJvm.start(MergeWorker.class, folder.resolve("merge-" + number + ".log"),
-				List.of("--topic=" + topic, "--journal=" + journal(folder, number),
-						"--spring.kafka.bootstrap-servers=" + bootstrap, "--spring.main.banner-mode=off",
-						"--spring.main.web-application-type=none", "--kafka-queue.defaults.dispatch.max-in-flight=16"));
+				arguments(bootstrap, topic, folder, number));
+	}
+
+	/** Starts it in this JVM, which is quicker if it is not to be killed. */
+	public static ConfigurableApplicationContext startHere(String bootstrap, String topic, Path folder, int number) {
+		return merge(arguments(bootstrap, topic, folder, number).toArray(String[]::new));
+	}
+
+	private static List<String> arguments(String bootstrap, String topic, Path folder, int number) {
+		return List.of("--topic=" + topic, "--journal=" + journal(folder, number),
+				"--spring.kafka.bootstrap-servers=" + bootstrap, "--spring.main.banner-mode=off",
+				"--spring.main.web-application-type=none", "--kafka-queue.defaults.dispatch.max-in-flight=16");
 	}
 
 	/**

@@ -90,9 +90,19 @@ public final class ProcessTrial implements AutoCloseable {
 		return new WorkerProcess(number, this.journals.get(number), jvm);
 	}
 
+	/** Starts a worker in this JVM, which is quicker if it is not to be killed. */
+	public WorkerProcess startHere(String... properties) {
+		int number = this.journals.size();
+		start(QueueApp.of(Worker.class), properties);
+		return new WorkerProcess(number, this.journals.get(number), null);
+	}
+
 	/** Starts a worker within the JVM of the test, with one more bean. */
 	public QueueApp startWithin(Class<?> bean, String... properties) {
-		QueueApp.Builder builder = QueueApp.of(Worker.class, bean);
+		return start(QueueApp.of(Worker.class, bean), properties);
+	}
+
+	private QueueApp start(QueueApp.Builder builder, String... properties) {
 		properties(properties).map((property) -> property.split("=", 2))
 			.forEach((parts) -> builder.with(parts[0], parts[1]));
 		QueueApp app = builder.start();
@@ -299,7 +309,7 @@ public final class ProcessTrial implements AutoCloseable {
 	}
 
 	/**
-	 * A worker in a JVM of its own.
+	 * A worker. It has no {@code jvm} if it runs in that of the test.
 	 *
 	 * @param number in order of start, from 0
 	 * @param journal its journal

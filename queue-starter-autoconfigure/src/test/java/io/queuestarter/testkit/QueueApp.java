@@ -11,7 +11,6 @@ import ch.qos.logback.classic.Level;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Assumptions;
-import org.springframework.boot.ApplicationContextFactory;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -83,18 +82,6 @@ public final class QueueApp implements AutoCloseable {
 	/** Collects what an application is made of. */
 	public static final class Builder {
 
-		private static final List<String> SECURITY = List.of(
-				"org.springframework.boot.security.autoconfigure.UserDetailsServiceAutoConfiguration",
-				"org.springframework.boot.security.autoconfigure.SecurityAutoConfiguration",
-				"org.springframework.boot.security.autoconfigure.web.servlet.SecurityFilterAutoConfiguration",
-				"org.springframework.boot.security.autoconfigure.web.servlet.ServletWebSecurityAutoConfiguration",
-				"org.springframework.boot.security.autoconfigure.actuate.web.servlet.ManagementWebSecurityAutoConfiguration",
-				// Spring Boot 3
-				"org.springframework.boot.autoconfigure.security.servlet.UserDetailsServiceAutoConfiguration",
-				"org.springframework.boot.autoconfigure.security.servlet.SecurityAutoConfiguration",
-				"org.springframework.boot.autoconfigure.security.servlet.SecurityFilterAutoConfiguration",
-				"org.springframework.boot.actuate.autoconfigure.security.servlet.ManagementWebSecurityAutoConfiguration");
-
 		private final List<Class<?>> beans;
 
 		private final Map<String, Object> properties = new LinkedHashMap<>();
@@ -132,13 +119,21 @@ public final class QueueApp implements AutoCloseable {
 
 		/** Has it answer at a free port, without anybody asking who is there. */
 		public Builder web() {
-			with("spring.autoconfigure.exclude", String.join(",", SECURITY));
-			return secured();
+			return secured().with("spring.autoconfigure.exclude",
+					UnusedConfigurations.EXTRAS + "," + UnusedConfigurations.SECURITY);
+		}
+
+		/**
+		 * The same with all else that Spring Boot configures, which takes twice as long.
+		 */
+		public Builder completeWeb() {
+			return secured().with("spring.autoconfigure.exclude", UnusedConfigurations.SECURITY);
 		}
 
 		/** Has it answer at a free port, to those whom Spring Security lets in. */
 		public Builder secured() {
 			this.web = WebApplicationType.SERVLET;
+			with("spring.autoconfigure.exclude", UnusedConfigurations.EXTRAS);
 			return with("server.port", "0").with("server.address", "localhost");
 		}
 
@@ -154,10 +149,7 @@ public final class QueueApp implements AutoCloseable {
 			}
 			this.beans.add(0, (this.web == WebApplicationType.NONE) ? Plain.class : Web.class);
 			SpringApplicationBuilder application = new SpringApplicationBuilder(this.beans.toArray(new Class<?>[0]));
-			if (this.web == WebApplicationType.NONE) {
-				application.contextFactory((type) -> (type == WebApplicationType.NONE) ? SpringCaches.newContext()
-						: ApplicationContextFactory.DEFAULT.create(type));
-			}
+			application.contextFactory(SpringCaches::newContext);
 			return new QueueApp(application.web(this.web).properties(this.properties).initializers((created) -> {
 				this.preparations.forEach((preparation) -> preparation.accept((GenericApplicationContext) created));
 				SpringCaches.shareClassFiles((GenericApplicationContext) created);

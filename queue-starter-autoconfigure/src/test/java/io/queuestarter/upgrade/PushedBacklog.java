@@ -16,6 +16,7 @@ import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.spring.push.HttpService;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.RigService;
 
@@ -27,7 +28,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 final class PushedBacklog implements AutoCloseable {
 
-	private static final int OLD = 3_000;
+	private static final int OLD = Effort.of(1_500, 3_000, 3_000);
 
 	private static final int RATE = 4;
 

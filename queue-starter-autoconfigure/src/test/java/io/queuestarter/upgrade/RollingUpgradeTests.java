@@ -46,9 +46,9 @@ import static org.assertj.core.api.Assertions.assertThat;
  * <p>
  * One record of each partition fails until the end, so every handover depends on the
  * commit metadata. Each version ends a pause and continues a job of the other. The
- * upgrade is then rolled back, and repeated with a kill. From 3520198 on, a push queue
- * has an open gap meanwhile. The earlier releases are variants, and the long run adds the
- * consumer protocol.
+ * upgrade is then rolled back. From 3520198 on, a push queue has an open gap meanwhile.
+ * The earlier releases and a second upgrade with a kill are variants, and the long run
+ * adds the consumer protocol.
  */
 @Tag("slow")
 class RollingUpgradeTests {
@@ -130,11 +130,13 @@ class RollingUpgradeTests {
 		upgraded.terminate();
 		upgraded.awaitEnd();
 		awaitWork(old);
-		ChildJvm last = start(current, protocol);
+		ChildJvm last = Effort.HAS_VARIANTS ? start(current, protocol) : old;
 		awaitWork(last);
 		pushed.ifPresent(PushedBacklog::requireOpenGap);
-		assertThat(runs().map(Map.Entry::getKey)).as("before the kill").doesNotHaveDuplicates();
-		old.kill();
+		assertThat(runs().map(Map.Entry::getKey)).as("without a kill").doesNotHaveDuplicates();
+		if (last != old) {
+			old.kill();
+		}
 		pushed.ifPresent(PushedBacklog::requireOpenGap);
 		pushed.ifPresent((queue) -> queue.finish(http(last)));
 		assertThat(sending).isNotDone();

@@ -8,7 +8,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-import com.deque.html.axecore.args.AxeRunOptions;
 import com.deque.html.axecore.playwright.AxeBuilder;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserType;
@@ -146,12 +145,15 @@ class StoryPageTests {
 
 	/** Takes pictures, and looks for what people with disabilities could not use. */
 	private static void look(Page page, String name) {
-		AxeRunOptions onlyViolations = new AxeRunOptions();
-		onlyViolations.setResultTypes(List.of("violations"));
+		// AxeBuilder.analyze would load the script each time, and in a second page, too.
+		if (!Boolean.TRUE.equals(page.evaluate("'axe' in window"))) {
+			page.evaluate(AxeBuilder.getAxeScript());
+		}
 		for (ColorScheme scheme : List.of(ColorScheme.DARK, ColorScheme.LIGHT)) {
 			page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
-			assertThat(new AxeBuilder(page).options(onlyViolations).analyze().getViolations()).as(name + ", " + scheme)
-				.isEmpty();
+			assertThat(page.evaluate("axe.run({ resultTypes: ['violations'] }).then((result) => result.violations)"))
+				.as(name + ", " + scheme)
+				.isEqualTo(List.of());
 			page.screenshot(new Page.ScreenshotOptions().setFullPage(true)
 				.setPath(PICTURES.resolve(name + "-" + scheme + ".png")));
 		}

@@ -53,7 +53,7 @@ class CommitExpiryTests {
 		this.rig.ask((admin) -> admin
 			.alterConsumerGroupOffsets("witness", Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(0)))
 			.all());
-		RigService.patiently().until(() -> {
+		RigService.patiently().pollInterval(Duration.ofSeconds(1)).until(() -> {
 			meanwhile.run();
 			return this.rig.commits("witness").isEmpty();
 		});

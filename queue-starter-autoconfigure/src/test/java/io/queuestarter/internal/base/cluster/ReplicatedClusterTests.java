@@ -67,7 +67,7 @@ class ReplicatedClusterTests {
 			service.awaitCommitted(42);
 		}
 
-		this.rig.brokers().get(2).kill();
+		this.rig.brokers().get(2).stop();
 		try {
 			awaitBrokers(2);
 			try (QueueApp app = service.app().start()) {
@@ -80,7 +80,7 @@ class ReplicatedClusterTests {
 			}
 		}
 		finally {
-			this.rig.brokers().get(2).restart();
+			this.rig.brokers().get(2).start();
 			awaitBrokers(3);
 		}
 	}

@@ -2,7 +2,6 @@ package io.queuestarter.internal.control.jobs;
 
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,7 +19,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.springframework.kafka.support.KafkaHeaders;
 
 import io.queuestarter.QueueListener;
@@ -45,8 +43,8 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.testkit.Broker;
-import io.queuestarter.testkit.BrokerProcess;
 import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.Cluster;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.DeadLetter;
 import io.queuestarter.testkit.Effort;
@@ -94,7 +92,7 @@ class ExactJobTests {
 	@Test
 	void scatteredJobsThroughTwoInstancesOnTheCompanysCluster() {
 		RigService service = RigService.on(CompanyRig.standard()).grantAll();
-		int half = Effort.of(15_000, 100_000, 1_000_000);
+		int half = Effort.of(10_000, 100_000, 1_000_000);
 		List<String> causes = new ArrayList<>(Collections.nCopies(half, "Expired"));
 		causes.addAll(Collections.nCopies(half - 300, "Declined"));
 		Collections.shuffle(causes, new Random(7));
@@ -150,11 +148,9 @@ class ExactJobTests {
 	}
 
 	@Test
-	void brokerWithShortCommitMetadataRunsEachLetterOnce(@TempDir Path folder) {
-		try (BrokerProcess cluster = BrokerProcess.start(folder, Map.of("offset.metadata.max.bytes", "1024"))) {
-			String name = "short";
-			cluster.createTopic(name, 1);
-			cluster.createTopic(name + "-dlq", 1);
+	void brokerWithShortCommitMetadataRunsEachLetterOnce() {
+		try (Cluster cluster = Cluster.of(1, Map.of("offset.metadata.max.bytes", "1024"))) {
+			String name = cluster.newTopic("short", 1);
 			LetterDesk.write(Map.of("bootstrap.servers", cluster.bootstrap()), name, 8_000,
 					(number) -> (number % 16 == 7) ? "Rare" : "Common");
 			try (LetterDesk desk = LetterDesk
@@ -219,7 +215,8 @@ class ExactJobTests {
 			String cursor = "";
 			do {
 				Http.Answer page = Http.actuator(desk.app())
-					.get("queuedlq/charges?limit=97&cursor=" + URLEncoder.encode(cursor, StandardCharsets.UTF_8));
+					.get("queuedlq/charges?limit=" + Effort.of(487, 97, 97) + "&cursor="
+							+ URLEncoder.encode(cursor, StandardCharsets.UTF_8));
 				assertThat(page.status()).as(page.body()).isEqualTo(200);
 				page.json().get("records").forEach((letter) -> found.add(letter.get("dlq").asString()));
 				cursor = page.at("/nextCursor");

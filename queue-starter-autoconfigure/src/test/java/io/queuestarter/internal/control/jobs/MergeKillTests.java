@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.context.ConfigurableApplicationContext;
 
 import io.queuestarter.QueueListener;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
@@ -22,6 +23,7 @@ import io.queuestarter.internal.view.search.RecordStatus;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.ChildJvm;
+import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.LetterDesk;
 import io.queuestarter.testkit.MergeWorker;
 import io.queuestarter.testkit.ProcessTrial;
@@ -30,16 +32,16 @@ import io.queuestarter.testkit.QueueApp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * A process that merges 10,000 dead letters, 500 a second, and is killed half-way.
+ * A process that merges thousands of dead letters, 500 a second, and is killed half-way.
  */
 @Tag("slow")
 class MergeKillTests {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(MergeKillTests.class);
 
-	private static final int LETTERS = 10_000;
+	private static final int LETTERS = Effort.of(5_000, 10_000, 10_000);
 
-	private static final int PARTITIONS = 2;
+	private static final int PARTITIONS = Effort.of(1, 2, 2);
 
 	/**
 	 * One letter of so many is merged, so that the commits need notes.
@@ -72,12 +74,12 @@ class MergeKillTests {
 					.hasEntrySatisfying(later, (outcome) -> assertThat(outcome.mayHaveRun()).isFalse()));
 		}
 
-		try (ChildJvm second = MergeWorker.start(Broker.bootstrap(), topic, folder, 1);
+		try (ConfigurableApplicationContext second = MergeWorker.startHere(Broker.bootstrap(), topic, folder, 1);
 				LetterDesk desk = LetterDesk.of(QueueApp.of(Charges.class).with("topic", topic))) {
 			ProcessTrial.eventually()
 				.pollInterval(Duration.ofSeconds(1))
 				.until(() -> desk.causes().equals(Map.of("Other", LETTERS * (SPREAD - 1))));
-			assertThat(second.isAlive()).isTrue();
+			assertThat(second.isRunning()).isTrue();
 		}
 		List<String> after = MergeWorker.handled(folder, 1);
 

@@ -27,6 +27,9 @@ class ProcessKillTests {
 
 	private static final int PARTITIONS = 4;
 
+	private static final String[] SHORT_SESSION = { "spring.kafka.consumer.properties.session.timeout.ms=1500",
+			"spring.kafka.consumer.heartbeat-interval=300ms" };
+
 	@Test
 	void nothingIsLostAndOnlyTheUncommittedRunsAgain(@TempDir Path folder) {
 		SplittableRandom random = Seeds.random("nothingIsLostAndOnlyTheUncommittedRunsAgain");
@@ -34,12 +37,12 @@ class ProcessKillTests {
 				PARTITIONS, folder)) {
 			trial.load(400);
 			for (int kill = 0; kill < Effort.of(1, 2, 20); kill++) {
-				ProcessTrial.WorkerProcess worker = start(trial).awaitEnd();
+				ProcessTrial.WorkerProcess worker = trial.start(SHORT_SESSION).awaitEnd();
 				LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(2000)));
 				trial.fault("kill " + kill);
 				worker.jvm().kill();
 			}
-			int last = start(trial).awaitEnd().number();
+			int last = trial.startHere(SHORT_SESSION).awaitEnd().number();
 
 			Deliveries deliveries = trial.awaitAll();
 
@@ -69,11 +72,6 @@ class ProcessKillTests {
 			}
 		}
 		assertThat(deliveries.counted(process)).as("redelivered, by the meter").isBetween(told, bound);
-	}
-
-	private static ProcessTrial.WorkerProcess start(ProcessTrial trial) {
-		return trial.start("spring.kafka.consumer.properties.session.timeout.ms=1500",
-				"spring.kafka.consumer.heartbeat-interval=300ms");
 	}
 
 }

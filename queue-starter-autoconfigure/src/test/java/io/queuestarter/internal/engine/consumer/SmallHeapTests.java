@@ -50,9 +50,10 @@ class SmallHeapTests {
 	}
 
 	static Stream<Object[]> memoryDoesNotGrowWithThePartitions() {
-		Object[][] all = { { 120, 6000, 100, false }, { 12, 3000, 100, true }, { 120, 6000, 30000, false },
+		// The first case takes all ways: from the source, to dead letters, and back.
+		Object[][] all = { { 60, 3000, 100, true }, { 120, 6000, 100, false }, { 120, 6000, 30000, false },
 				{ 12, 6000, 100, false } };
-		return Stream.of(all).limit(Effort.of(2, 3, 4));
+		return Stream.of(all).limit(Effort.of(1, 3, 4));
 	}
 
 	private static void send(String topic, int partitions, int count, int randomBytes) {

@@ -78,7 +78,7 @@ class StaticMembershipTests {
 			trial.awaitEnd();
 			trial.fault("second process with the same id");
 
-			ProcessTrial.WorkerProcess second = trial.start(INSTANCE);
+			ProcessTrial.WorkerProcess second = trial.startHere(INSTANCE);
 
 			ProcessTrial.eventually().until(() -> app.queue("worker").state() == QueueState.FAILED);
 			trial.awaitOwned(second, PARTITIONS);
@@ -106,9 +106,9 @@ class StaticMembershipTests {
 		Broker.await(Broker.admin().incrementalAlterConfigs(Map.of(group, List.of(shorten))).all());
 		String protocol = CONSUMER + "group.protocol=consumer";
 		try (ProcessTrial trial = new ProcessTrial(Broker.bootstrap(), topic, PARTITIONS, folder)) {
-			trial.load(200);
 			ProcessTrial.WorkerProcess first = trial.start(INSTANCE, protocol);
 			trial.awaitOwned(first, PARTITIONS);
+			trial.load(200);
 			first.awaitEnd();
 
 			QueueApp app = trial.startWithin(Other.class, INSTANCE, protocol, "other=" + Broker.newTopic("other", 1));

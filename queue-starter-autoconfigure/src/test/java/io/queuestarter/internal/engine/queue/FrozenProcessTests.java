@@ -37,9 +37,10 @@ class FrozenProcessTests {
 		String topic = Broker.newTopic("frozen", PARTITIONS);
 		shortenSession(topic);
 		try (ProcessTrial trial = new ProcessTrial(Broker.bootstrap(), topic, PARTITIONS, folder)) {
+			ProcessTrial.WorkerProcess frozen = trial.start(settings(protocol));
+			trial.awaitOwned(frozen, PARTITIONS);
 			trial.load(300);
-			ProcessTrial.WorkerProcess frozen = start(trial, protocol);
-			ProcessTrial.WorkerProcess other = start(trial, protocol);
+			ProcessTrial.WorkerProcess other = trial.startHere(settings(protocol));
 			frozen.awaitEnd();
 			other.awaitEnd();
 			trial.awaitOwned(frozen, PARTITIONS / 2);
@@ -66,12 +67,13 @@ class FrozenProcessTests {
 		}
 	}
 
-	private static ProcessTrial.WorkerProcess start(ProcessTrial trial, String protocol) {
+	private static String[] settings(String protocol) {
 		String properties = "spring.kafka.consumer.properties.";
 		if (protocol.equals("consumer")) {
-			return trial.start(properties + "group.protocol=consumer");
+			return new String[] { properties + "group.protocol=consumer" };
 		}
-		return trial.start(properties + "session.timeout.ms=3000", "spring.kafka.consumer.heartbeat-interval=300ms");
+		return new String[] { properties + "session.timeout.ms=3000",
+				"spring.kafka.consumer.heartbeat-interval=300ms" };
 	}
 
 	private static void shortenSession(String group) {

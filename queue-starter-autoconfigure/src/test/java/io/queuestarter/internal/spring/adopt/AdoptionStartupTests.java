@@ -38,6 +38,7 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.testkit.KafkaBasics;
 import io.queuestarter.testkit.LogLines;
+import io.queuestarter.testkit.SpringCaches;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -47,7 +48,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class AdoptionStartupTests {
 
-	private final ApplicationContextRunner runner = new ApplicationContextRunner()
+	private final ApplicationContextRunner runner = SpringCaches.newRunner()
 		.withUserConfiguration(Application.class)
 		.withPropertyValues("spring.kafka.listener.auto-startup=false", "spring.kafka.admin.auto-create=false",
 				"spring.kafka.consumer.group-id=shop", "kafka-queue.adopt=*");

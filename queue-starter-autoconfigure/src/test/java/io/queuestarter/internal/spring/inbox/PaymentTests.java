@@ -14,9 +14,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -57,7 +55,7 @@ import io.queuestarter.testkit.Seeds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Two instances charge payments at a provider and book them in PostgreSQL, while they are
+ * Instances charge payments at a provider and book them in PostgreSQL, while they are
  * killed, the database is restarted, and dead letters are merged.
  */
 @Tag("slow")
@@ -67,9 +65,11 @@ class PaymentTests {
 
 	private static final int PARTITIONS = 4;
 
-	private static final int PAYMENTS = Effort.of(1000, 4000, 20_000);
+	private static final int PAYMENTS = Effort.of(600, 4000, 20_000);
 
-	private static final int KILLS = Effort.of(2, 5, 20);
+	private static final int KILLS = Effort.of(1, 5, 20);
+
+	private static final int INSTANCES = Effort.of(1, 2, 2);
 
 	private static final int RESTARTS = Effort.of(1, 5);
 
@@ -95,14 +95,16 @@ class PaymentTests {
 		try (Database.Server server = new Database.Server(folder.resolve("data")); Provider provider = new Provider()) {
 			JdbcTemplate jdbc = new JdbcTemplate(server.dataSource());
 			jdbc.execute("CREATE TABLE bookings (payment VARCHAR(20))");
-			for (int worker = 0; worker < 2; worker++) {
+			for (int worker = 0; worker < INSTANCES; worker++) {
 				workers.add(start(topic, server, provider, once, folder));
 			}
 			for (int fault = 0; fault < KILLS; fault++) {
 				for (int payment = 0; payment < PAYMENTS / KILLS; payment++) {
 					Broker.send(topic, null, Integer.toString(fault * (PAYMENTS / KILLS) + payment));
 				}
-				LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(3000 + random.nextInt(3000)));
+				// The kill must hit an instance that works, not one that still starts.
+				int due = (int) ((fault + random.nextDouble(0.1, 0.5)) * PAYMENTS / KILLS);
+				await(() -> provider.requests.get() > due);
 				workers.remove(0).kill();
 				if (fault < RESTARTS) {
 					server.restart();

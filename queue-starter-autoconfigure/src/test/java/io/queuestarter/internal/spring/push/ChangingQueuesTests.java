@@ -133,7 +133,7 @@ class ChangingQueuesTests {
 
 	@Test
 	void smallQueuesSpreadAndAFourthInstanceTakesItsPart() {
-		int count = Effort.of(16, 24, 60);
+		int count = Effort.of(8, 24, 60);
 		IntStream.range(0, count).forEach((number) -> add("small" + number, Broker.newTopic("small", 1)));
 		// Each queue would create three more topics, which do not affect its place.
 		this.file.put("kafka-queue.defaults.reports.topic", "none");

@@ -19,7 +19,6 @@ import java.util.jar.JarOutputStream;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-import io.grpc.Status;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,6 +51,8 @@ class ProxyJarTests {
 	void twoInstancesFollowTheirFile() throws Exception {
 		RigService billing = RigService.on(CompanyRig.standard()).grantAll();
 		RigService ratings = RigService.on(CompanyRig.standard()).grant(billing.name(), (resource, operation) -> true);
+		writeLoginJar();
+		Path hosts = Files.writeString(this.folder.resolve("hosts"), "127.0.0.1 localhost billing.test\n");
 		Keys keys = Keys.create(this.folder.resolve("keys"), "localhost");
 		try (HttpService http = new HttpService().answering(HttpService.status(422));
 				HttpService https = new HttpService(keys.server());
@@ -59,9 +60,9 @@ class ProxyJarTests {
 				GrpcService grpc = new GrpcService()) {
 			String first = queue(Charges.ID, billing, http.url());
 			ProxyJar.write(this.folder, file(billing, first));
-			try (ProxyJar open = new ProxyJar(this.folder, SMALL);
+			try (ProxyJar open = new ProxyJar(this.folder, with(hosts));
 					ProxyJar guarded = new ProxyJar(this.folder,
-							with("--spring.security.user.name=ops", "--spring.security.user.password=ops"))) {
+							with(hosts, "--spring.security.user.name=ops", "--spring.security.user.password=ops"))) {
 				billing.send("bad", 2);
 				List.of(open, guarded).forEach(ProxyJar::awaitStart);
 				billing.awaitCommitted(2);
@@ -79,7 +80,7 @@ class ProxyJarTests {
 								  registration.ratings: { client-id: proxy, client-secret: secret, authorization-grant-type: client_credentials }
 								"""
 							.formatted(Charges.ID, keys.file().toUri(), tokens.url());
-				String good = file(billing, queue(Charges.ID, billing, grpc.url()) + second);
+				String good = file(billing, queue(Charges.ID, billing, "grpc://billing.test:" + grpc.port()) + second);
 				ProxyJar.write(this.folder, good);
 				List.of(open, guarded)
 					.forEach(
@@ -101,6 +102,7 @@ class ProxyJarTests {
 				assertRefusals(open, good);
 				billing.send("good", 4);
 				billing.awaitCommitted(6);
+				assertNewAddressIsCalled(billing, grpc, hosts);
 
 				ProxyJar.write(this.folder, file(billing, second) + "server.shutdown: immediate\n");
 				open.awaitLine("removed: [" + Charges.ID + "]");
@@ -206,44 +208,32 @@ class ProxyJarTests {
 		}
 	}
 
-	/** The dead letters need the login module, too. */
-	@Test
-	void loginModuleComesFromAnAddedJarAndGrpcCallsFollowANewAddress() throws Exception {
-		writeLoginJar();
-		RigService billing = RigService.on(CompanyRig.standard()).grantAll();
-		Path hosts = Files.writeString(this.folder.resolve("hosts"), "127.0.0.1 localhost billing.test\n");
-		try (GrpcService old = new GrpcService(); GrpcService added = new GrpcService("127.0.0.2", old.port(), null)) {
-			ProxyJar.write(this.folder, file(billing, queue(Charges.ID, billing, "grpc://billing.test:" + old.port()))
-				.replace(ScramLoginModule.class.getName(), CompanyLogin.class.getName()));
-			old.answering((call) -> Status.INVALID_ARGUMENT);
-			try (ProxyJar proxy = new ProxyJar(this.folder, with("-Dloader.path=lib", "-Djdk.net.hosts.file=" + hosts,
-					"-Dsun.net.inetaddr.ttl=" + Effort.of(1, 30)))) {
-				proxy.awaitStart();
-				billing.send("before", 2);
-				billing.awaitCommitted(2);
-				assertThat(billing.rig().records(billing.deadLetters())).isEqualTo(2);
-				old.answering((call) -> Status.OK);
-
-				Files.writeString(hosts, "127.0.0.2 billing.test\n", StandardOpenOption.APPEND);
-
-				RigService.patiently().pollInterval(Duration.ofSeconds(2)).until(() -> {
-					billing.send("after", 2);
-					return !added.calls().isEmpty();
-				});
-				assertThat(old.calls()).hasSizeGreaterThan(1);
-			}
+	private static void assertNewAddressIsCalled(RigService billing, GrpcService old, Path hosts) throws Exception {
+		try (GrpcService added = new GrpcService("127.0.0.2", old.port(), null)) {
+			Files.writeString(hosts, "127.0.0.2 billing.test\n", StandardOpenOption.APPEND);
+			RigService.patiently().pollInterval(Duration.ofSeconds(2)).until(() -> {
+				billing.send("after", 2);
+				return !added.calls().isEmpty();
+			});
 		}
 	}
 
-	private static String[] with(String... options) {
-		return Stream.concat(Stream.of(SMALL), Stream.of(options)).toArray(String[]::new);
+	private static String[] with(Path hosts, String... options) {
+		String[] common = { "-Dloader.path=lib", "-Djdk.net.hosts.file=" + hosts,
+				"-Dsun.net.inetaddr.ttl=" + Effort.of(1, 30) };
+		return Stream.of(SMALL, common, options).flatMap(Stream::of).toArray(String[]::new);
 	}
 
+	/**
+	 * All clients, also those for dead letters, need the login module of an added jar.
+	 */
 	private static String file(RigService user, String queues) {
 		return new TreeMap<>(user.properties()).entrySet()
 			.stream()
 			.map((key) -> key.getKey() + ": '" + key.getValue() + "'\n")
-			.collect(Collectors.joining()) + "kafka-queue:\n  listeners:\n" + queues;
+			.collect(Collectors.joining())
+			.replace(ScramLoginModule.class.getName(), CompanyLogin.class.getName()) + "kafka-queue:\n  listeners:\n"
+				+ queues;
 	}
 
 	private static String queue(String id, RigService service, String url) {

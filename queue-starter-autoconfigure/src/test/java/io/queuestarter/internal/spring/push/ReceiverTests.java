@@ -1,17 +1,18 @@
 package io.queuestarter.internal.spring.push;
 
+import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,19 +55,22 @@ class ReceiverTests {
 		}
 	}
 
-	@ParameterizedTest
-	@CsvSource({ ", , 1, 0", "ALREADY_EXISTS, , 1, 0", "INVALID_ARGUMENT, , 1, 1", "FAILED_PRECONDITION, , 1, 1",
-			"OUT_OF_RANGE, , 1, 1", "DATA_LOSS, , 1, 1", "INTERNAL, kafka-action=Skip, 1, 0",
-			"INTERNAL, kafka-action=Stash, 1, 1" })
-	void grpcStatusDecides(String status, String trailer, int calls, int dead) {
+	@Test
+	void grpcStatusDecides() {
 		String topic = Broker.newTopic("push", 1);
-		String answer = (status != null) ? "\"answer\":\"" + status + "\"," : "";
-		String[] parts = (trailer != null) ? trailer.split("=") : new String[] { "x", "" };
-		Broker.send(topic, "key", "{" + answer + "\"headers\":{\"" + parts[0] + "\":\"" + parts[1] + "\"}}");
+		String answer = "{\"answer\":\"%s\"}";
+		String action = "{\"answer\":\"INTERNAL\",\"headers\":{\"kafka-action\":\"%s\"}}";
+		List<String> processed = List.of("{}", answer.formatted("ALREADY_EXISTS"), action.formatted("Skip"));
+		List<String> dead = List.of(answer.formatted("INVALID_ARGUMENT"), answer.formatted("FAILED_PRECONDITION"),
+				answer.formatted("OUT_OF_RANGE"), answer.formatted("DATA_LOSS"), action.formatted("Stash"));
+		Stream.concat(processed.stream(), dead.stream()).forEach((value) -> Broker.send(topic, "key", value));
 		try (Receiver receiver = grpc(topic); QueueApp app = app(topic, "grpc://" + receiver.address()).start()) {
-			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 1);
-			assertThat(receiver.lines()).hasSize(calls);
-			assertThat(DeadLetter.count(topic + "-dlq")).isEqualTo(dead);
+			QueueApp.eventually().until(() -> Broker.committedOffset(topic, topic, 0) == 8);
+
+			assertThat(receiver.lines()).as("one call for each").hasSize(8);
+			assertThat(Broker.records(topic + "-dlq"))
+				.map((letter) -> new String(letter.value(), StandardCharsets.UTF_8))
+				.containsExactlyInAnyOrderElementsOf(dead);
 		}
 	}
 
