@@ -14,7 +14,6 @@ import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.Ordering;
 import io.queuestarter.internal.control.commands.LiveSetting;
-import io.queuestarter.internal.engine.consumer.snapshot.OpenRecord;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
@@ -51,11 +50,14 @@ final class IdleSlots {
 
 	private final Map<List<Object>, LaneUse> lanes = new HashMap<>();
 
-	private long faultEnds;
+	private final CrashSearches searches;
+
+private long faultEnds;
 
 	IdleSlots(World world, Rules rules) {
 		this.world = world;
 		this.rules = rules;
+this.searches = new CrashSearches(world, rules);
 	}
 
 	void started(Handler.Run run) {
@@ -74,7 +76,7 @@ final class IdleSlots {
 	}
 
 	void failedSlowly(Handler.Run run) {
-		useOf(run.instance(), run.trip()).failedSlowly = this.world.millis();
+		useOf(run.instance(), run.trip()).hasFailedSlowly = true;
 	}
 
 	private LaneUse useOf(Instance instance, Trip trip) {
@@ -209,7 +211,7 @@ final class IdleSlots {
 					trip);
 			return "handover";
 		}
-		if (searched.computeIfAbsent(trip.source(), (partition) -> isBehindRunningSuspects(trip))) {
+		if (searched.computeIfAbsent(trip.source(), (partition) -> this.searches.delay(trip, owner(trip), IDLE_MILLIS))) {
 			return "crash search";
 		}
 		return (trip.due > 0 && isScheduledInBusyInstance(trip)) ? "scheduled copy" : null;
@@ -221,7 +223,7 @@ final class IdleSlots {
 		if (this.world.millis() < use.timedOut + TIMEOUT_MILLIS) {
 			return "timeouts";
 		}
-		if (this.world.millis() < use.failedSlowly + TIMEOUT_MILLIS) {
+		if (use.hasFailedSlowly) {
 			return KnownFaults.SLOW_FAILURE;
 		}
 		// tuning.md, "Memory": records outside of window or buffer are not read yet.
@@ -304,25 +306,7 @@ final class IdleSlots {
 			.anyMatch((copy) -> copy.value() != null && this.world.tripOf(copy.value()) == trip);
 	}
 
-	/**
-	 * Slow suspects prolong a search, but it must go on: failure-details.md, "Records
-	 * that kill the process".
-	 */
-	private boolean isBehindRunningSuspects(Trip trip) {
-		if (!this.rules.hasCrashed()) {
-			return false;
-		}
-		long since = this.world.millis() - IDLE_MILLIS - this.world.settings.properties().timeout().toMillis();
-		List<OpenRecord> open = new ArrayList<>();
-		owner(trip).queue.records().forEach((records) -> open.addAll(records.first(this.world.trips.size())));
-		return open.stream()
-			.anyMatch((waiting) -> waiting.waitsFor() == WaitReason.SUSPECT
-					&& List.of(trip.topic, trip.topic + "-billing-retry").contains(waiting.record().topic())
-					&& waiting.record().partition() == trip.partition)
-				&& this.world.trips.stream()
-					.filter((other) -> other.source().equals(trip.source()))
-					.anyMatch((other) -> other.starts.stream().anyMatch((start) -> start > since));
-	}
+	
 
 	private boolean isBehindFullSidePartition(Trip trip) {
 		TopicPartition side = new TopicPartition(trip.topic + "-billing-retry", trip.partition);
@@ -371,7 +355,7 @@ final class IdleSlots {
 
 		long timedOut = Long.MIN_VALUE;
 
-		long failedSlowly = Long.MIN_VALUE;
+		boolean hasFailedSlowly;
 
 		/** Most records in flight since one began to wait; -1 while none waits. */
 		int mostInFlight = -1;

@@ -12,7 +12,7 @@ import java.util.Set;
 final class KnownFaults {
 
 	/**
-	 * An exception is taken for a timeout if its call was as slow as the slow successes.
+	 * An exception is taken for a timeout if its call was as slow as the slow successes. The limit that this has lowered may stay low for any time.
 	 */
 	static final String SLOW_FAILURE = "known fault: slow failure";
 

@@ -32,7 +32,10 @@ final class OutcomeRules {
 
 	private static final long INTERVAL_MILLIS = 5_000;
 
-	private final World world;
+	/** Interval of the count of dead letters, and its way into the reports. */
+private static final long COUNT_MILLIS = 30_000 + REPORTED_MILLIS;
+
+private final World world;
 
 	private final Rules rules;
 
@@ -41,7 +44,9 @@ final class OutcomeRules {
 	 */
 	private long lastLeft = -1;
 
-	private long looked;
+	private long lastCutOffEnds = Long.MIN_VALUE;
+
+private long looked;
 
 	private int turn;
 
@@ -56,7 +61,11 @@ final class OutcomeRules {
 		this.rules = rules;
 	}
 
-	void left(Instance instance, boolean couldWrite) {
+	void cutOff(long millis) {
+this.lastCutOffEnds = Math.max(this.lastCutOffEnds, this.world.millis() + millis);
+}
+
+void left(Instance instance, boolean couldWrite) {
 		this.lastLeft = this.world.millis();
 		this.world.trips.stream()
 			.filter((trip) -> trip.processedBy == instance && (!couldWrite
@@ -113,7 +122,9 @@ final class OutcomeRules {
 		long processed = Math.min(count((trip) -> trip.successes > 0),
 				count((trip) -> trip.succeeded > now - MINUTE - REPORTED_MILLIS)
 						+ 40L * this.world.sources.size() * this.world.instances.size());
-		this.rules.require(letters == 0 || verdict.text().contains("unresolved"), "Truth: %s hides %d dead letters",
+		// A count that has failed is repeated after its interval. Until then, the verdict says so.
+boolean awaitsCount = now < this.lastCutOffEnds + COUNT_MILLIS && verdict.text().contains("Dead letters are not counted");
+this.rules.require(letters == 0 || awaitsCount || verdict.text().contains("unresolved"), "Truth: %s hides %d dead letters",
 				verdict, letters);
 		this.rules.require(failed <= 10 || failed < processed / 2 || verdict.level() == Verdict.Level.BAD,
 				"Truth: %s hides %d failures", verdict, failed);

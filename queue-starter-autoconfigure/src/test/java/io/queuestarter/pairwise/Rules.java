@@ -109,7 +109,8 @@ final class Rules {
 
 	void cutOff(Instance instance, long millis) {
 		crashed(instance);
-		writesFail(millis);
+writesFail(millis);
+this.outcomes.cutOff(millis);
 	}
 
 	/** The queue repeats a write after up to as long as writes have failed. */
