@@ -94,6 +94,7 @@ public final class QueueInboxAutoConfiguration {
 					"An inbox needs a transaction manager for its database, but there "
 							+ (able.isEmpty() ? "is none." : "are several and none is @Primary."),
 					"Define a PlatformTransactionManager bean for the DataSource, or mark one as @Primary. "
+							+ "The manager, or its entity manager factory, needs the primary DataSource itself, not a wrapper. "
 							+ "With spring.kafka.producer.transaction-id-prefix, Spring Boot may define only one for Kafka.");
 		}
 		return able.get(0);

@@ -24,7 +24,7 @@ record CrashSearches(World world, Rules rules) {
 		}
 		long since = this.world.millis() - idleMillis - this.world.settings.properties().timeout().toMillis();
 		return (hasSuspects(trip, owner) && hasStarted(trip.source(), since))
-				|| (markOf(trip.source()).step() != CrashMark.Step.NONE && namesASuspect(owner, since));
+				|| (markOf(trip.source()).step() != CrashMark.Step.NONE && runsASuspectAlone(owner, since));
 	}
 
 	private boolean hasSuspects(Trip trip, Instance owner) {
@@ -36,11 +36,18 @@ record CrashSearches(World world, Rules rules) {
 					&& waiting.record().partition() == trip.partition);
 	}
 
-	/** If that record must run alone, other marked partitions wait. Otherwise it would be blamed for their crash. */
-	private boolean namesASuspect(Instance owner, long since) {
-		List<TopicPartition> owned = this.world.kafka.owners.keySet().stream().filter((partition) -> this.world.kafka.owners.get(partition) == owner.member).toList();
-// The suspect may wait for a slot or a rate that other records use.
-return owned.stream().anyMatch((partition) -> markOf(partition).offset() >= 0) && owned.stream().anyMatch((partition) -> hasStarted(partition, since));
+	/**
+	 * Whether a commit of this instance names one record as the suspect. That record runs
+	 * alone, or it would be blamed for a crash in another partition.
+	 */
+	private boolean runsASuspectAlone(Instance owner, long since) {
+		List<TopicPartition> owned = this.world.kafka.owners.keySet()
+			.stream()
+			.filter((partition) -> this.world.kafka.owners.get(partition) == owner.member)
+			.toList();
+		// The suspect may wait for a slot or a rate that other records use.
+		return owned.stream().anyMatch((partition) -> markOf(partition).offset() >= 0)
+				&& owned.stream().anyMatch((partition) -> hasStarted(partition, since));
 	}
 
 	private boolean hasStarted(TopicPartition partition, long since) {
@@ -51,9 +58,9 @@ return owned.stream().anyMatch((partition) -> markOf(partition).offset() >= 0) &
 
 	private CrashMark markOf(TopicPartition partition) {
 		OffsetAndMetadata commit = this.world.kafka.commits.get(partition);
-		return (commit == null) ? CrashMark.NONE
-				: AckedSetText.read(commit.offset(), commit.metadata())
-					.map(AckedSetText::mark).orElse(CrashMark.NONE);
+		return (commit != null)
+				? AckedSetText.read(commit.offset(), commit.metadata()).map(AckedSetText::mark).orElse(CrashMark.NONE)
+				: CrashMark.NONE;
 	}
 
 }

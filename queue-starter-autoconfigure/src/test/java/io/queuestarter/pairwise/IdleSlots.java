@@ -52,12 +52,12 @@ final class IdleSlots {
 
 	private final CrashSearches searches;
 
-private long faultEnds;
+	private long faultEnds;
 
 	IdleSlots(World world, Rules rules) {
 		this.world = world;
 		this.rules = rules;
-this.searches = new CrashSearches(world, rules);
+		this.searches = new CrashSearches(world, rules);
 	}
 
 	void started(Handler.Run run) {
@@ -76,7 +76,7 @@ this.searches = new CrashSearches(world, rules);
 	}
 
 	void failedSlowly(Handler.Run run) {
-		useOf(run.instance(), run.trip()).hasFailedSlowly = true;
+		useOf(run.instance(), run.trip()).failedSlowly = this.world.millis();
 	}
 
 	private LaneUse useOf(Instance instance, Trip trip) {
@@ -127,7 +127,7 @@ this.searches = new CrashSearches(world, rules);
 			use.rose = Math.max(use.rose, this.faultEnds);
 			this.rules.require(now < Math.max(use.busy, this.rules.due(trip)) + patience, "No idle slot: %s waits",
 					trip);
-			exemption = (exemption != null) ? exemption : exemptionFromFullUse(trip, use);
+			exemption = (exemption != null) ? exemption : exemptionFromFullUse(use, own);
 			noFullUse = (noFullUse != null) ? exemption : null;
 			if (exemption == null && judged.add(use)) {
 				requireRise(trip, use, own, patience + (isAdaptive(trip) ? ADAPTIVE_MILLIS : 0));
@@ -211,19 +211,22 @@ this.searches = new CrashSearches(world, rules);
 					trip);
 			return "handover";
 		}
-		if (searched.computeIfAbsent(trip.source(), (partition) -> this.searches.delay(trip, owner(trip), IDLE_MILLIS))) {
+		if (searched.computeIfAbsent(trip.source(),
+				(partition) -> this.searches.delay(trip, owner(trip), IDLE_MILLIS))) {
 			return "crash search";
 		}
 		return (trip.due > 0 && isScheduledInBusyInstance(trip)) ? "scheduled copy" : null;
 	}
 
 	/** Why fewer records than the limit may be in flight, or null. */
-	private String exemptionFromFullUse(Trip trip, LaneUse use) {
+	private String exemptionFromFullUse(LaneUse use, List<Handler.Run> own) {
 		// failure-details.md, "Overload".
 		if (this.world.millis() < use.timedOut + TIMEOUT_MILLIS) {
 			return "timeouts";
 		}
-		if (use.hasFailedSlowly) {
+		boolean staysLow = use.failedSlowly != Long.MIN_VALUE
+				&& own.stream().anyMatch((run) -> duration(run) > KnownFaults.SLOW_FAILURE_MILLIS / 4);
+		if (staysLow || this.world.millis() < use.failedSlowly + TIMEOUT_MILLIS) {
 			return KnownFaults.SLOW_FAILURE;
 		}
 		// tuning.md, "Memory": records outside of window or buffer are not read yet.
@@ -306,8 +309,6 @@ this.searches = new CrashSearches(world, rules);
 			.anyMatch((copy) -> copy.value() != null && this.world.tripOf(copy.value()) == trip);
 	}
 
-	
-
 	private boolean isBehindFullSidePartition(Trip trip) {
 		TopicPartition side = new TopicPartition(trip.topic + "-billing-retry", trip.partition);
 		return owner(trip).queue.partitions()
@@ -355,7 +356,7 @@ this.searches = new CrashSearches(world, rules);
 
 		long timedOut = Long.MIN_VALUE;
 
-		boolean hasFailedSlowly;
+		long failedSlowly = Long.MIN_VALUE;
 
 		/** Most records in flight since one began to wait; -1 while none waits. */
 		int mostInFlight = -1;

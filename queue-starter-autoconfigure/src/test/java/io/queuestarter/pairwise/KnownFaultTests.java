@@ -46,30 +46,30 @@ class KnownFaultTests {
 	}
 
 	@Test
-void limitStaysLowLongAfterSlowFailuresIfCallsAreThenAlmostAsSlow() {
-assertThat(inFlightAMinuteLater(false)).as("after slow successes").isEqualTo(20);
-assertThat(inFlightAMinuteLater(true)).as("after slow failures").isLessThan(10);
-}
+	void limitStaysLowLongAfterSlowFailuresIfCallsAreThenAlmostAsSlow() {
+		assertThat(inFlightAMinuteLater(false)).as("after slow successes").isEqualTo(20);
+		assertThat(inFlightAMinuteLater(true)).as("after slow failures").isLessThan(10);
+	}
 
-private static int inFlightAMinuteLater(boolean fails) {
-World world = new Setup().with("dispatch.max-in-flight", 20).start();
-world.send(1, Shop.taking(100));
-world.send(5, Shop.taking(1_000));
-world.run(2_000);
-world.send(40, (trip, number) -> {
-trip.millis = 1_000;
-trip.isPoison = fails;
-});
-world.finish(10 * Shop.MINUTE);
-world.send(4, Shop.taking(100));
-world.run(1_000);
-world.send(2_000, Shop.taking(700));
-world.run(Shop.MINUTE);
-return world.instances.get(0).queue.inFlight();
-}
+	private static int inFlightAMinuteLater(boolean fails) {
+		World world = new Setup().with("dispatch.max-in-flight", 20).start();
+		world.send(1, Shop.taking(100));
+		world.send(5, Shop.taking(1_000));
+		world.run(2_000);
+		world.send(40, (trip, number) -> {
+			trip.millis = 1_000;
+			trip.isPoison = fails;
+		});
+		world.finish(10 * Shop.MINUTE);
+		world.send(4, Shop.taking(100));
+		world.run(1_000);
+		world.send(2_000, Shop.taking(700));
+		world.run(Shop.MINUTE);
+		return world.instances.get(0).queue.inFlight();
+	}
 
-@Test
-void giveUpLeavesTheRecordThatThePauseIsTrying() {
+	@Test
+	void giveUpLeavesTheRecordThatThePauseIsTrying() {
 		assertThat(leftAfterGiveUp(0)).as("between two trials").isZero();
 		assertThat(leftAfterGiveUp(1)).as("during a trial").isOne();
 	}

@@ -12,9 +12,14 @@ import java.util.Set;
 final class KnownFaults {
 
 	/**
-	 * An exception is taken for a timeout if its call was as slow as the slow successes. The limit that this has lowered may stay low for any time.
+	 * An exception is taken for a timeout if its call was as slow as the slow successes.
+	 * The limit that this has lowered stays low while calls take over a quarter of that
+	 * time.
 	 */
 	static final String SLOW_FAILURE = "known fault: slow failure";
+
+	/** The shortest call whose exception is taken for a timeout. */
+	static final long SLOW_FAILURE_MILLIS = 900;
 
 	/**
 	 * The command {@code give-up} leaves a record that the outage pause is trying at that
@@ -32,7 +37,8 @@ final class KnownFaults {
 	}
 
 	boolean isSlowFailure(Handler.Run run, long now) {
-		return now - run.started() >= 900 && this.hadQuickSuccess.contains(List.of(run.instance(), run.trip().lane));
+		return now - run.started() >= SLOW_FAILURE_MILLIS
+				&& this.hadQuickSuccess.contains(List.of(run.instance(), run.trip().lane));
 	}
 
 }

@@ -33,9 +33,9 @@ final class OutcomeRules {
 	private static final long INTERVAL_MILLIS = 5_000;
 
 	/** Interval of the count of dead letters, and its way into the reports. */
-private static final long COUNT_MILLIS = 30_000 + REPORTED_MILLIS;
+	private static final long COUNT_MILLIS = 30_000 + REPORTED_MILLIS;
 
-private final World world;
+	private final World world;
 
 	private final Rules rules;
 
@@ -44,9 +44,9 @@ private final World world;
 	 */
 	private long lastLeft = -1;
 
-	private long lastCutOffEnds = Long.MIN_VALUE;
+	private long countsFailUntil = Long.MIN_VALUE;
 
-private long looked;
+	private long looked;
 
 	private int turn;
 
@@ -61,11 +61,12 @@ private long looked;
 		this.rules = rules;
 	}
 
-	void cutOff(long millis) {
-this.lastCutOffEnds = Math.max(this.lastCutOffEnds, this.world.millis() + millis);
-}
+	/** Dead letters cannot be counted for some time. */
+	void countsFail(long millis) {
+		this.countsFailUntil = Math.max(this.countsFailUntil, this.world.millis() + millis);
+	}
 
-void left(Instance instance, boolean couldWrite) {
+	void left(Instance instance, boolean couldWrite) {
 		this.lastLeft = this.world.millis();
 		this.world.trips.stream()
 			.filter((trip) -> trip.processedBy == instance && (!couldWrite
@@ -122,10 +123,12 @@ void left(Instance instance, boolean couldWrite) {
 		long processed = Math.min(count((trip) -> trip.successes > 0),
 				count((trip) -> trip.succeeded > now - MINUTE - REPORTED_MILLIS)
 						+ 40L * this.world.sources.size() * this.world.instances.size());
-		// A count that has failed is repeated after its interval. Until then, the verdict says so.
-boolean awaitsCount = now < this.lastCutOffEnds + COUNT_MILLIS && verdict.text().contains("Dead letters are not counted");
-this.rules.require(letters == 0 || awaitsCount || verdict.text().contains("unresolved"), "Truth: %s hides %d dead letters",
-				verdict, letters);
+		// A count that has failed is repeated after its interval. Until then, the verdict
+		// says so.
+		boolean awaitsCount = now < this.countsFailUntil + COUNT_MILLIS
+				&& verdict.text().contains("Dead letters are not counted");
+		this.rules.require(letters == 0 || awaitsCount || verdict.text().contains("unresolved"),
+				"Truth: %s hides %d dead letters", verdict, letters);
 		this.rules.require(failed <= 10 || failed < processed / 2 || verdict.level() == Verdict.Level.BAD,
 				"Truth: %s hides %d failures", verdict, failed);
 		this.rules.require(verdict.level() != Verdict.Level.BAD || !verdict.text().contains("failed: dead-lettered")

@@ -53,6 +53,22 @@ class OutcomeTests {
 	}
 
 	@Test
+	void verdictOfAnyLevelSaysThatDeadLettersAreNotCounted() {
+		start(new Setup());
+		traffic(25, 20, (trip, number) -> trip.isUnreadable = true);
+
+		this.world.kafka.silentGroup = World.GROUP + ".dlq";
+		this.world.rules.outcomes.countsFail(40_000);
+		this.world.run(40_000);
+		assertThat(verdict().level()).isEqualTo(Verdict.Level.BAD);
+		assertThat(verdict().text()).endsWith("Dead letters are not counted.").doesNotContain("unresolved");
+
+		this.world.kafka.silentGroup = null;
+		this.world.run(40_000);
+		assertThat(verdict().text()).endsWith("500 dead letters are unresolved.");
+	}
+
+	@Test
 	void fewBadRecordsOnAQuietQueuePageNobodyButALongRowDoes() {
 		start(new Setup());
 		for (int count = 1; count <= 11; count++) {

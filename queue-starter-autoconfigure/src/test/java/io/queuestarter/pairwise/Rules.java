@@ -109,8 +109,8 @@ final class Rules {
 
 	void cutOff(Instance instance, long millis) {
 		crashed(instance);
-writesFail(millis);
-this.outcomes.cutOff(millis);
+		writesFail(millis);
+		this.outcomes.countsFail(millis);
 	}
 
 	/** The queue repeats a write after up to as long as writes have failed. */

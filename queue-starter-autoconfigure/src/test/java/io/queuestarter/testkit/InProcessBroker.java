@@ -9,7 +9,6 @@ import kafka.server.KafkaRaftServer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Utils;
-
 import org.springframework.util.FileSystemUtils;
 import org.springframework.util.function.ThrowingSupplier;
 

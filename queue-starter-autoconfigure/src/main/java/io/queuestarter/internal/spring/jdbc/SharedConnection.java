@@ -42,7 +42,7 @@ public final class SharedConnection {
 	/** What to change if the check fails. */
 	public static final String FIX = "With JPA, call setJpaVendorAdapter(new HibernateJpaVendorAdapter()) on the "
 			+ "LocalContainerEntityManagerFactoryBean, or use the adapter of your provider. "
-			+ "Give the transaction manager the primary DataSource itself, not one that it wraps. "
+			+ "Give that factory, or a JDBC transaction manager, the primary DataSource itself, not one that it wraps. "
 			+ "If hibernate.connection.provider_disables_autocommit is set, switch the pool's auto-commit off.";
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(SharedConnection.class);

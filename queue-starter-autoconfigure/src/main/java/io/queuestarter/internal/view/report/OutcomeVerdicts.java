@@ -91,17 +91,18 @@ record OutcomeVerdicts(RecentOutcomes recent, @Nullable Long deadLetters) {
 		// After a restart, nothing tells a long retry from a schedule.
 		String remarks = (counts.dropped().isEmpty() ? "" : " " + counts.failureText("") + ".") + ((later > 0)
 				? " Waiting for a schedule, delay or retry: " + Verdict.count(later, "record") + "." : "");
-		return new Verdict(Verdict.Level.GOOD,
-				(remarks.isEmpty() && !hasLetters() && !lacksCount()) ? "All is well: " + text : StringUtils.capitalize(text) + remarks,
-				null);
+		return new Verdict(Verdict.Level.GOOD, (remarks.isEmpty() && !hasLetters() && !lacksCount())
+				? "All is well: " + text : StringUtils.capitalize(text) + remarks, null);
 	}
 
-	/** Adds the unresolved dead letters to any verdict, or that their number is unknown. */
-Verdict withLetters(Verdict verdict) {
-long count = Objects.requireNonNullElse(this.deadLetters, 0L);
-String unresolved = " " + Verdict.count(count, "dead letter") + ((count > 1) ? " are" : " is") + " unresolved.";
-String remark = lacksCount() ? " Dead letters are not counted." : hasLetters() ? unresolved : "";
-return new Verdict(verdict.level(), verdict.text() + remark, verdict.partition(), verdict.exception());
+	/**
+	 * Adds the unresolved dead letters to any verdict, or that their number is unknown.
+	 */
+	Verdict withLetters(Verdict verdict) {
+		long count = Objects.requireNonNullElse(this.deadLetters, 0L);
+		String unresolved = " " + Verdict.count(count, "dead letter") + ((count > 1) ? " are" : " is") + " unresolved.";
+		String remark = lacksCount() ? " Dead letters are not counted." : hasLetters() ? unresolved : "";
+		return new Verdict(verdict.level(), verdict.text() + remark, verdict.partition(), verdict.exception());
 	}
 
 	private boolean hasLetters() {

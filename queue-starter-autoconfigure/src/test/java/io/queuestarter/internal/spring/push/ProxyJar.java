@@ -1,5 +1,6 @@
 package io.queuestarter.internal.spring.push;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,15 +62,10 @@ final class ProxyJar implements AutoCloseable {
 	 * builds one in a copy of the sources.
 	 */
 	private static Path build() throws IOException, InterruptedException {
-		List<Path> sources;
-		try (Stream<Path> files = Files.walk(ROOT)) {
-			sources = files.filter(Files::isRegularFile)
-				.map(ROOT::relativize)
-				.filter((file) -> file.toString()
-					.matches(
-							"(?!.*target/)(.*pom\\.xml|LICENSE|\\.mvn/.*|(queue-starter-autoconfigure|src/proxy)/src/main/.*)"))
-				.toList();
-		}
+		List<Path> sources = filesIn(ROOT.toFile()).map(ROOT::relativize)
+			.filter((file) -> file.toString()
+				.matches(".*pom\\.xml|LICENSE|\\.mvn/.*|(queue-starter-autoconfigure|src/proxy)/src/main/.*"))
+			.toList();
 		long built = ROOT.resolve(JAR + ".original").toFile().lastModified();
 		if (sources.stream().allMatch((file) -> ROOT.resolve(file).toFile().lastModified() < built)) {
 			return ROOT.resolve(JAR);
@@ -90,6 +86,13 @@ final class ProxyJar implements AutoCloseable {
 		maven.environment().remove("MAVEN_PROJECTBASEDIR");
 		assertThat(maven.start().waitFor()).as(() -> Assertions.contentOf(copy.resolve("build.log").toFile())).isZero();
 		return copy.resolve(JAR);
+	}
+
+	/** Leaves out the folders in which other builds create and delete files meanwhile. */
+	private static Stream<Path> filesIn(File folder) {
+		return Stream.of(folder.listFiles())
+			.filter((file) -> !List.of("target", "node_modules", ".git").contains(file.getName()))
+			.flatMap((file) -> file.isDirectory() ? filesIn(file) : Stream.of(file.toPath()));
 	}
 
 	/** Replaces the file at once, as Kubernetes does. */
