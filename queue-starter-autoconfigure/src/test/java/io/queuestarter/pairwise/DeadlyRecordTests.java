@@ -348,6 +348,24 @@ class DeadlyRecordTests {
 	}
 
 	@Test
+	void suspectOfALowPriorityAndTheBacklogOfAHighOneDoNotWaitForEachOther() {
+		World world = start(new Setup().withPriorities());
+		Trip deadly = world.send(1, (trip, number) -> {
+			trip.topic = World.TOPIC;
+			trip.isDeadly = true;
+		}).get(0);
+		world.runUntil(10 * MINUTE, () -> world.crashes == 4);
+		deadly.isDeadly = false;
+		List<Trip> high = world.send(100, (trip, number) -> trip.topic = "high");
+
+		world.runUntil(MINUTE, () -> !world.instances.isEmpty());
+		world.run(4_000);
+
+		assertThat(high).allMatch((trip) -> trip.isFinished() && trip.starts.get(0) >= deadly.succeeded);
+		assertThat(deadly.successes).isOne();
+	}
+
+	@Test
 	void restartsOfARecordThatNeverFinishesAreNoCrashes() {
 		World world = start(new Setup().with("shutdown.drain-timeout", "1s"));
 		Trip slow = world.send(1, (trip, number) -> trip.millis = 20_000).get(0);

@@ -270,7 +270,9 @@ public final class QueueConsumer {
 	/** Polled records stay pending until the pauses of operators are known. */
 	private void admit() {
 		boolean isHeld = !this.queue.arePausesKnown();
-		int floor = this.queue.isRanked() ? this.ranks.floor(this.pauses.byContainer()) : Integer.MIN_VALUE;
+		// Higher priorities may wait for a suspect, so it must not wait for them.
+		boolean isRanked = this.queue.isRanked() && !this.crashes.hasSuspectToRunAlone();
+		int floor = isRanked ? this.ranks.floor(this.pauses.byContainer()) : Integer.MIN_VALUE;
 		this.intake.proceed(isHeld, floor);
 	}
 

@@ -191,6 +191,11 @@ public final class CrashSearch {
 				&& (this.isPostponed || this.watches.values().stream().anyMatch((watch) -> watch.phase.isWaitedFor()));
 	}
 
+	/** Whether a suspect must run alone, so that other watched partitions wait for it. */
+	public boolean hasSuspectToRunAlone() {
+		return this.host != null && !this.watches.isEmpty() && this.host.suspectLock().isWanted();
+	}
+
 	private static final class Watch {
 
 		private final SearchedPartition partition;
