@@ -153,7 +153,8 @@ final class Accounts {
 		// troubleshooting.md, "Act on one record".
 		boolean isCommanded = trip.command == Command.Action.DEAD_LETTER;
 		this.rules.require(trip.hasFailed || isGivenUp || isBlamed || isOneOfFew || isCommanded,
-				"Healthy: %s is dead-lettered as %s", trip, reason);
+				"Healthy: %s is dead-lettered as %s, although it is not at fault and give-up-after has not passed",
+				trip, reason);
 		this.world.history.add(trip, "is dead-lettered as %s", reason);
 		this.rules.attempts.deadLettered(trip, reason);
 	}

@@ -81,6 +81,27 @@ class FeaturePairTests {
 	}
 
 	@ParameterizedTest
+	@ValueSource(longs = { 1_200, 5_000, 20_000 })
+	void recordSentAroundItsDueTimePassesNoneThatWasMoved(long wait) {
+		World world = new Setup().on(2, 2).with("ordering", "key").start();
+		world.run(1_000);
+		long due = world.millis() + wait;
+
+		// From the last second on, an unordered queue would not move the records.
+		while (world.millis() < due + 500) {
+			world.send(1, (trip, number) -> {
+				trip.key = "card";
+				trip.partition = 1;
+				trip.due = due;
+			});
+			world.run(20);
+		}
+		world.finish(MINUTE);
+
+		assertThat(world.started).isEqualTo(world.trips);
+	}
+
+	@ParameterizedTest
 	@ValueSource(ints = { 0, 1 })
 	void mergedRecordNeverRunsBesideOneOfItsKey(int merger) {
 		World world = new Setup().on(2, 2).with("ordering", "key").start();

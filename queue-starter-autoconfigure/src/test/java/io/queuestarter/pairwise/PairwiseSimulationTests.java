@@ -29,7 +29,10 @@ class PairwiseSimulationTests {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger("simulation");
 
-	private static final int LIVES = Integer.getInteger("queue.lives", Effort.of(80, 10_000));
+	/** In fewer lives, a rule may apply too rarely by chance. */
+	private static final int USUAL_LIVES = 80;
+
+	private static final int LIVES = Integer.getInteger("queue.lives", Effort.of(USUAL_LIVES, 10_000));
 
 	private static final int MOST_REPORTED = 10;
 
@@ -64,7 +67,7 @@ class PairwiseSimulationTests {
 			fail("%d lives failed%n%n%s", failures.size(),
 					failures.stream().limit(MOST_REPORTED).collect(Collectors.joining("\n\n")));
 		}
-		if (only == null) {
+		if (seeds.length >= USUAL_LIVES) {
 			assertThat(coverage.blindRules()).as("Rules that have gone blind:%n%s%n", coverage).isEmpty();
 		}
 	}

@@ -236,7 +236,7 @@ final class Scenario {
 	}
 
 	private void pause(String target, long millis) {
-		step("'%s' is paused for %d ms".formatted(target, millis), (world) -> {
+		step("%s is paused for %d ms".formatted(target.isEmpty() ? "the queue" : target, millis), (world) -> {
 			world.operator.pause(target);
 			world.later(millis, () -> world.operator.resume(target));
 		});

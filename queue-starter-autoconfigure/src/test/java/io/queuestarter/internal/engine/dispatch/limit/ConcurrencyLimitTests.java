@@ -42,7 +42,7 @@ class ConcurrencyLimitTests {
 	void successesRaiseItAgainOneByOne() {
 		this.pace.busy(SECOND);
 		int successes = 0;
-		while (this.dispatcher.limit() < 10) {
+		while (this.dispatcher.limit() < 10 && successes < 100) {
 			this.pace.succeeded(0, SECOND);
 			successes++;
 		}
