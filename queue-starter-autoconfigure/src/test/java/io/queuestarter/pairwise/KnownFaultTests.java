@@ -74,6 +74,26 @@ class KnownFaultTests {
 		assertThat(leftAfterGiveUp(1)).as("during a trial").isOne();
 	}
 
+	@Test
+	void giveUpLeavesRecordsThatWaitForTheSlotOfASlowTrial() {
+		assertThat(leftAfterGiveUpDuringATrialOf(300)).as("the tried record alone").isLessThanOrEqualTo(4);
+		assertThat(leftAfterGiveUpDuringATrialOf(5_000)).isGreaterThan(10);
+	}
+
+	private static long leftAfterGiveUpDuringATrialOf(long millis) {
+		World world = new Setup().with("dispatch.max-in-flight", 1).start();
+		// The pause keeps records from starting, although the scenario has no outage.
+		world.isWatched = false;
+		List<Trip> bad = world.send(60, (trip, number) -> {
+			trip.millis = millis;
+			trip.looksLikeOutage = true;
+		});
+		world.run(15 * Shop.MINUTE);
+		world.instances.get(0).queue.giveUpPaused(false);
+		world.run(10_000);
+		return bad.stream().filter((trip) -> trip.letter == null).count();
+	}
+
 	private static long leftAfterGiveUp(int inFlight) {
 		World world = new Setup().start();
 		List<Trip> bad = world.send(60, (trip, number) -> {

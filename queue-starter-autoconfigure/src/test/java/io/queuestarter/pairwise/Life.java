@@ -106,18 +106,11 @@ final class Life {
 	 */
 	private void giveUpPaused() {
 		this.world.history.add("an operator dead-letters the records of outage pauses");
-		long latest = this.world.millis() + KnownFaults.GIVE_UP_WAIT_MILLIS;
-		this.world.instances.forEach((instance) -> giveUpBetweenTrials(instance, latest));
-		this.world.later(GIVE_UP_MILLIS, this::giveUpPaused);
-	}
-
-	private void giveUpBetweenTrials(Instance instance, long latest) {
-		if (instance.queue.inFlight() > 0 && this.world.millis() < latest) {
-			this.world.later(this.world.step, () -> giveUpBetweenTrials(instance, latest));
-		}
-		else {
+		for (Instance instance : this.world.instances) {
 			instance.queue.giveUpPaused(false);
+			KnownFaults.deadLetterWhatGiveUpHasLeft(this.world, instance);
 		}
+		this.world.later(GIVE_UP_MILLIS, this::giveUpPaused);
 	}
 
 }

@@ -52,9 +52,14 @@ final class Operator {
 
 	/** Acts on a record that is still in its source partition. */
 	void command(Command.Action action, Trip trip) {
+		command(action, trip, trip.source() + "@" + trip.offset);
+	}
+
+	/** Acts on a record at its current position, such as {@code trips-0@42}. */
+	void command(Command.Action action, Trip trip, String position) {
 		trip.command = action;
 		Instant now = this.world.now();
-		give(new Command(action, trip.source() + "@" + trip.offset, now, now.plusSeconds(60), "operator", "test"));
+		give(new Command(action, position, now, now.plusSeconds(60), "operator", "test"));
 	}
 
 	void retryAll() {
