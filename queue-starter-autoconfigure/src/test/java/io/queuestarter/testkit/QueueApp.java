@@ -95,6 +95,9 @@ public final class QueueApp implements AutoCloseable {
 			// A consumer that closes waits for its last fetch.
 			with("spring.kafka.consumer.fetch-max-wait", "100ms");
 			with("spring.main.banner-mode", "off");
+			// The tests have no configuration file, so searching each jar for one is a
+			// waste.
+			with("spring.config.location", "optional:file:none.properties");
 		}
 
 		/** Sets a property. */

@@ -51,6 +51,7 @@ import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.PaymentWorker;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.Seeds;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -65,11 +66,11 @@ class PaymentTests {
 
 	private static final int PARTITIONS = 4;
 
-	private static final int PAYMENTS = Effort.of(600, 4000, 20_000);
+	private static final int PAYMENTS = Effort.of(4000, 20_000);
 
-	private static final int KILLS = Effort.of(1, 5, 20);
+	private static final int KILLS = Effort.of(5, 20);
 
-	private static final int INSTANCES = Effort.of(1, 2, 2);
+	private static final int INSTANCES = 2;
 
 	private static final int RESTARTS = Effort.of(1, 5);
 
@@ -86,6 +87,7 @@ class PaymentTests {
 
 	@ParameterizedTest
 	@MethodSource("withAndWithoutAnInbox")
+	@Variant(of = "OrderStoryTests#eachCommittedOrderEndsOnceAndNoOtherDoes")
 	void eachPaymentIsChargedAndBookedOnceWithAnInboxAndTheIdentityAsKey(boolean once, @TempDir Path folder)
 			throws IOException {
 		SplittableRandom random = Seeds.random("payments");
