@@ -88,7 +88,8 @@ class RetryTests {
 			QueueApp.eventually().until(() -> app.queue("retrying").outcomes().acknowledgedCount() == 4);
 
 			assertThat(app.queue("retrying").retryWaiting()).isEqualTo(3);
-			assertThat(app.queue("retrying").inFlight()).isZero();
+			// A record is counted before its slot is released.
+			QueueApp.eventually().untilAsserted(() -> assertThat(app.queue("retrying").inFlight()).isZero());
 			assertThat(app.queue("retrying").buffered()).isZero();
 			assertThat(Broker.committedOffset("retries", topic, 0)).isLessThanOrEqualTo(0);
 		}

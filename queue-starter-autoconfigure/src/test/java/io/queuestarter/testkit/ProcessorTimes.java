@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 import org.junit.platform.engine.TestExecutionResult;
@@ -25,17 +26,17 @@ public class ProcessorTimes implements TestExecutionListener {
 
 	private static final int TICKS_PER_SECOND = 100;
 
-	private long countedTicks;
+	/** Shared, because some tests start a JUnit launcher, which has its own listeners. */
+	private static final AtomicLong COUNTED_TICKS = new AtomicLong();
 
 	@Override
 	public void executionFinished(TestIdentifier test, TestExecutionResult result) {
 		if (FILE != null && Files.exists(STATUS) && test.getSource().orElse(null) instanceof ClassSource source) {
 			try {
 				long ticks = ticks();
-				String line = (ticks - this.countedTicks) / TICKS_PER_SECOND + " "
+				String line = (ticks - COUNTED_TICKS.getAndSet(ticks)) / TICKS_PER_SECOND + " "
 						+ source.getJavaClass().getSimpleName() + "\n";
 				Files.writeString(Path.of(FILE), line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-				this.countedTicks = ticks;
 			}
 			catch (IOException ex) {
 				throw new UncheckedIOException(ex);
