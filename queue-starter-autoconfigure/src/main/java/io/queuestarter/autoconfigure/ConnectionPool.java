@@ -12,4 +12,13 @@ interface ConnectionPool {
 	 */
 	int size();
 
+	/**
+	 * Whether a queue must leave connections to its dead-letter listener.
+	 * @param queue id of the queue
+	 * @return {@code true} if it has such a listener
+	 */
+	default boolean isSharedWithLettersOf(String queue) {
+		return false;
+	}
+
 }

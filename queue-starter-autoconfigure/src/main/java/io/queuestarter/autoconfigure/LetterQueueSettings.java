@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.context.Foreign;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
-import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
@@ -72,8 +71,7 @@ record LetterQueueSettings(Queue first) {
 		Map<String, QueueSettings> served = new LinkedHashMap<>();
 		lanes.served()
 			.keySet()
-			.forEach((lane) -> served.put(lane,
-					own.with(new OutageSettings(own.id() + "-" + lane, own.outage().keyHeader(), true), own.retry())));
+			.forEach((lane) -> served.put(lane, own.with(own.outage().with(own.id() + "-" + lane, true), own.retry())));
 		return own.with(new LaneSettings(lanes.rules(), lanes.defaultLane(), served, Foreign.SKIP, null));
 	}
 

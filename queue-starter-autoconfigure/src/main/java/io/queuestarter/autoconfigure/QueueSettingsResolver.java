@@ -147,7 +147,8 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		lookup.require(!letters.equals("{topic}"), "dlq.topic", "another topic than the source topic");
 		return new QueueSettings(definition.id(), values, lookup.laneThatSets("dispatch.rate."),
 				new OutageSettings(breaker, values.circuitBreaker().keyHeader(),
-						values.retry().rule() == QueueProperties.RetryRule.QUEUE),
+						values.retry().rule() == QueueProperties.RetryRule.QUEUE, values.dlq().enabled(),
+						definition.lettersOf() != null),
 				retry(lookup, values.retry(), definition.id()), LaneSettings.NONE, origins, adopted,
 				definition.lettersOf() != null);
 	}
@@ -247,13 +248,17 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		if (definition.lettersOf() != null) {
 			lookup.lowerDefault(key, LetterQueueSettings.slots(connections), "default for dead-letter listeners");
 		}
+		int forLetters = (connections < Integer.MAX_VALUE && this.pool.isSharedWithLettersOf(definition.id()))
+				? LetterQueueSettings.slots(connections) : 0;
 		// One is left for handlers that need a second connection.
-		int fitting = Math.max(1, connections - 1);
+		int fitting = Math.max(1, connections - forLetters - 1);
 		lookup.lowerDefault(key, fitting, "size of the connection pool");
 		int slots = lookup.get(key, Integer.class);
-		if (slots > connections) {
-			LOGGER.warn("Queue '{}' runs up to {} transactions at a time, but the pool has {} connections; set {} "
-					+ "to {}, or enlarge the pool", definition.id(), slots, connections, key, fitting);
+		if (slots + forLetters > connections) {
+			LOGGER.warn(
+					"Queue '{}' runs up to {} transactions at a time, but the pool has {} connections; set {} "
+							+ "to {}, or enlarge the pool",
+					definition.id(), slots + forLetters, connections, key, fitting);
 		}
 		lookup.derive("dispatch.max-leaked", QueueSettings.defaultMaxLeaked(slots));
 		if (definition.takesBatch()) {

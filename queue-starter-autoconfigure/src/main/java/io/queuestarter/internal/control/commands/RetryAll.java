@@ -97,7 +97,7 @@ public final class RetryAll {
 		records.forEach((delivery) -> {
 			boolean isCovered = delivery.range().role().marks() == TopicRole.Marks.NONE
 					|| cutOff.covers(delivery.offset(), delivery.timestamp());
-			if (isCovered && (includesAttempted || delivery.attempt() == null)
+			if (isCovered && (includesAttempted || !delivery.isBegun())
 					&& this.queue.interventionsFor(delivery).endRetryDelay(delivery)) {
 				count.incrementAndGet();
 			}

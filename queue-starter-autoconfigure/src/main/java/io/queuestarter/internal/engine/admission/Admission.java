@@ -138,8 +138,8 @@ public final class Admission {
 	 * @return the unblocker
 	 */
 	public PartitionUnblocker unblocker(Refetcher refetcher, LogLimit moves, long nowNanos) {
-		return new PartitionUnblocker(this.lanes, this.policy.settings().isOrdered(), refetcher, moves,
-				new QueuedSurplus(this.lanes, this.surplus, this.copies, nowNanos), nowNanos);
+		return new PartitionUnblocker(this.lanes, this.policy.settings().isOrdered(), this.policy.readsLetters(),
+				refetcher, moves, new QueuedSurplus(this.lanes, this.surplus, this.copies, nowNanos), nowNanos);
 	}
 
 	/**

@@ -65,15 +65,15 @@ public final class PartitionUnblocker {
 	 * @param nowNanos current time
 	 */
 	public PartitionUnblocker(List<Lane> lanes, boolean isOrdered, Refetcher refetcher, LogLimit moves, long nowNanos) {
-		this(lanes, isOrdered, refetcher, moves, null, nowNanos);
+		this(lanes, isOrdered, false, refetcher, moves, null, nowNanos);
 	}
 
-	PartitionUnblocker(List<Lane> lanes, boolean isOrdered, Refetcher refetcher, LogLimit moves,
+	PartitionUnblocker(List<Lane> lanes, boolean isOrdered, boolean readsLetters, Refetcher refetcher, LogLimit moves,
 			@Nullable QueuedSurplus surplus, long nowNanos) {
 		this.surplus = surplus;
 		this.lanes = lanes.stream().map((lane) -> new LaneWatch(lane, nowNanos)).toList();
 		this.isOrdered = isOrdered;
-		this.refetchSelector = new RefetchSelector(lanes, isOrdered, refetcher);
+		this.refetchSelector = new RefetchSelector(lanes, isOrdered, readsLetters, refetcher);
 		this.defragmentation = new CommitMetadataDefragmenter(lanes);
 		this.moves = moves;
 		this.lookedNanos = nowNanos;
@@ -158,7 +158,8 @@ public final class PartitionUnblocker {
 			Predicate<Delivery> isOfSlowLane = (delivery) -> this.surplus != null
 					&& this.surplus.isOfSlowLane(delivery, nowNanos);
 			for (Delivery delivery : held.stream()
-				.filter(isBlocking.or(this.refetchSelector.surplus(range, held, isOfSlowLane)))
+				.filter(isBlocking.or(this.refetchSelector::isFailedLetter)
+					.or(this.refetchSelector.surplus(range, held, isOfSlowLane)))
 				.toList()) {
 				this.droppedNanos = this.refetchSelector.drop(delivery) ? nowNanos : this.droppedNanos;
 			}

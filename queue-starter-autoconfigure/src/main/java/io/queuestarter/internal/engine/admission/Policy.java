@@ -15,7 +15,8 @@ import io.queuestarter.setting.QueueProperties;
  * @param neighbours the rule for its topic pattern
  * @param defaultLane index of its default lane, or -1 if this instance does not serve it
  * @param followsSchedules whether the header of a schedule counts
+ * @param readsLetters whether it runs a dead-letter listener
  */
 public record Policy(String group, QueueProperties settings, Routes foreignRoutes, BooleanSupplier hasNoRate,
-		NeighbourRule neighbours, int defaultLane, boolean followsSchedules) {
+		NeighbourRule neighbours, int defaultLane, boolean followsSchedules, boolean readsLetters) {
 }

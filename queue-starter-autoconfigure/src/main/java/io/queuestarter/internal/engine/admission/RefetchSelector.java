@@ -16,7 +16,8 @@ import io.queuestarter.internal.engine.waiting.Refetcher;
 
 /**
  * Chooses the records that wait in their log: those that cannot move, because the queue
- * is ordered or they are in the side topic already. <em>Consumer thread only.</em>
+ * is ordered, or runs a dead-letter listener, or they are in the side topic already.
+ * <em>Consumer thread only.</em>
  */
 final class RefetchSelector {
 
@@ -24,9 +25,12 @@ final class RefetchSelector {
 
 	private final boolean isOrdered;
 
+	private final boolean dropsFailed;
+
 	private final Refetcher refetcher;
 
-	RefetchSelector(List<Lane> lanes, boolean isOrdered, Refetcher refetcher) {
+	RefetchSelector(List<Lane> lanes, boolean isOrdered, boolean readsLetters, Refetcher refetcher) {
+		this.dropsFailed = readsLetters && !isOrdered;
 		this.lanes = lanes;
 		this.isOrdered = isOrdered;
 		this.refetcher = refetcher;
@@ -39,9 +43,16 @@ final class RefetchSelector {
 	/** Whether dropping records would let a partition be read further. */
 	boolean helps(PartitionRange range) {
 		boolean isMoved = PartitionUnblocker.isMoved(range);
-		boolean hidesOthers = this.isOrdered ? this.lanes.size() > 1 : isMoved;
-		return (this.isOrdered || isMoved)
+		boolean hidesOthers = this.isOrdered ? this.lanes.size() > 1 : (isMoved || this.dropsFailed);
+		return (this.isOrdered || isMoved || this.dropsFailed)
 				&& (range.memory().isNearlySpent() || (hidesOthers && range.window().isCrowded()));
+	}
+
+	/**
+	 * A dead-letter listener retries without end, and has no topic to move letters to.
+	 */
+	boolean isFailedLetter(Delivery delivery) {
+		return this.dropsFailed && delivery.hasFailed() && delivery.state() == DeliveryState.BACKOFF;
 	}
 
 	/**
@@ -68,15 +79,25 @@ final class RefetchSelector {
 		};
 	}
 
-	/** A record runs after the dropped ones of its lane and tenant. */
+	/**
+	 * A record runs after the dropped ones of its lane and tenant, unless they have
+	 * failed.
+	 */
 	void follow(Delivery delivery) {
-		if (this.refetcher.isBehindDropped(delivery)) {
+		if (!this.dropsFailed && this.refetcher.isBehindDropped(delivery)) {
 			drop(delivery);
 		}
 	}
 
 	/** Scheduled records of an ordered queue do not run in the order of their offsets. */
 	boolean drop(Delivery delivery) {
+		if (isFailedLetter(delivery)) {
+			delivery.forgetAttempt();
+		}
+		else if (this.dropsFailed && delivery.hasFailed()) {
+			// It is about to be retried, and may have just been fetched for that.
+			return false;
+		}
 		if (!this.isOrdered) {
 			return this.refetcher.put(delivery, true);
 		}

@@ -60,7 +60,7 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Park
 		if (!this.room.retrySlots().lets(delivery, circuit)) {
 			return null;
 		}
-		if (circuit.tryAcquire()) {
+		if ((circuit.permitsFirstAttempts() && !delivery.isBegun()) || circuit.tryAcquire()) {
 			return circuit;
 		}
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.OUTAGE, Delivery.NOT_KNOWN)) {

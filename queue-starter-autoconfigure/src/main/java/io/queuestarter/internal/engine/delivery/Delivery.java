@@ -30,6 +30,9 @@ public final class Delivery extends DeliveryHistory {
 	private static final AtomicReferenceFieldUpdater<Delivery, @Nullable Runnable> LET_GO_ACTION = AtomicReferenceFieldUpdater
 		.newUpdater(Delivery.class, Runnable.class, "letGoAction");
 
+	private static final AtomicReferenceFieldUpdater<Delivery, @Nullable Attempt> ATTEMPT = AtomicReferenceFieldUpdater
+		.newUpdater(Delivery.class, Attempt.class, "attempt");
+
 	/** Set once by the consumer thread, before the delivery is dispatched. */
 	public long sequence;
 
@@ -40,6 +43,9 @@ public final class Delivery extends DeliveryHistory {
 
 	/** Volatile; the current or last attempt; null once settled or released. */
 	private volatile @Nullable Attempt attempt;
+
+	/** Volatile; number of the attempt that {@link #forgetAttempt()} removed, or 0. */
+	private volatile int forgottenAttempt;
 
 	/** Volatile; whether an attempt had started when the delivery was released. */
 	private volatile boolean begun;
@@ -68,14 +74,13 @@ public final class Delivery extends DeliveryHistory {
 			Circuit circuit) {
 		Attempt before = this.attempt;
 		FailedAttempts failed = failures();
-		int number = ((before != null) ? before.attempt() : history().attempts())
-				+ ((failed != null && failed.takeUncounted()) ? 0 : 1);
+		int number = attempts() + ((failed != null && failed.takeUncounted()) ? 0 : 1);
 		ConsumerRecord<byte[], byte[]> current = record();
 		if (current == null) {
 			fetch();
 			return null;
 		}
-		if (before == null) {
+		if (before == null && this.forgottenAttempt == 0) {
 			numberStart(circuit.partialOutage());
 		}
 		Attempt next = new Attempt(this, current, number, answers, slot, time, timeout.toNanos(), circuit);
@@ -90,6 +95,25 @@ public final class Delivery extends DeliveryHistory {
 			restore(current);
 		}
 		return next;
+	}
+
+	/** Number of the current or last attempt, including those before a move. */
+	public int attempts() {
+		Attempt last = this.attempt;
+		return (last != null) ? last.attempt() : Math.max(this.forgottenAttempt, history().attempts());
+	}
+
+	/**
+	 * Keeps only the number of a parked record's last attempt. The attempt refers to the
+	 * content, which can be dropped afterwards. Consumer thread only.
+	 */
+	public void forgetAttempt() {
+		Attempt last = this.attempt;
+		if (last != null && this.state == DeliveryState.BACKOFF) {
+			this.forgottenAttempt = last.attempt();
+			this.begun = true;
+			ATTEMPT.compareAndSet(this, last, null);
+		}
 	}
 
 	/** Lets a queued record wait until its content is fetched again. */
@@ -277,7 +301,7 @@ public final class Delivery extends DeliveryHistory {
 		if (!STATE.compareAndSet(this, from, DeliveryState.LET_GO)) {
 			return false;
 		}
-		this.begun = this.attempt != null;
+		this.begun = isBegun();
 		this.attempt = null;
 		range().released(this);
 		ended();

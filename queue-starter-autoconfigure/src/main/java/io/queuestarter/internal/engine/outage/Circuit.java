@@ -53,6 +53,8 @@ public final class Circuit {
 
 	private final CircuitBreaker breaker;
 
+	private final OutageSettings settings;
+
 	private final TimeSource time;
 
 	private final LogLimit pauses;
@@ -99,8 +101,10 @@ public final class Circuit {
 	 */
 	private final BriefLock entrance = new BriefLock();
 
-	Circuit(CircuitBreaker breaker, TimeSource time, LogLimit pauses, LogLimit faults, Consumer<Boolean> onChange) {
+	Circuit(CircuitBreaker breaker, OutageSettings settings, TimeSource time, LogLimit pauses, LogLimit faults,
+			Consumer<Boolean> onChange) {
 		this.breaker = breaker;
+		this.settings = settings;
 		this.time = time;
 		this.pauses = pauses;
 		this.faults = faults;
@@ -114,6 +118,15 @@ public final class Circuit {
 	/** Whether the breaker is closed and no attempt has ended for a while. */
 	boolean isIdle(long nanos) {
 		return !isPaused() && this.time.nanoTime() - this.lastUsed >= nanos;
+	}
+
+	/**
+	 * Whether records without an attempt run in spite of a pause.
+	 * @return {@code true} for a dead-letter listener, unless an operator has forced the
+	 * circuit breaker open
+	 */
+	public boolean permitsFirstAttempts() {
+		return this.settings.readsLetters() && this.breaker.getState() != State.FORCED_OPEN;
 	}
 
 	/**
@@ -309,9 +322,11 @@ public final class Circuit {
 		if (paused) {
 			this.pauses.warn(LOGGER,
 					"Queue '{}' paused{}; one record per second is tried, and the queue resumes after the first success. "
-							+ "If the records themselves are bad, dead-letter them with endpoint queuedlq, action give-up",
+							+ "If the records themselves are bad, {}",
 					this.breaker.getName(),
-					(next.reason() != null) ? " after repeated failures, last: " + next.reason() : "");
+					(next.reason() != null) ? " after repeated failures, last: " + next.reason() : "",
+					this.settings.writesLetters() ? "dead-letter them with endpoint queuedlq, action give-up"
+							: "correct the method, or use endpoint queues, action skip");
 		}
 		else {
 			LOGGER.info("Queue '{}' resumed after a pause of {} s", this.breaker.getName(),

@@ -112,13 +112,13 @@ public final class Circuits {
 			// Not from the registry, where the application may use the same name.
 			CircuitBreaker disabled = CircuitBreaker.of(name, DEFAULT);
 			disabled.transitionToDisabledState();
-			return new Circuit(disabled, this.time, this.pauses, this.outcomeFaults, this::changed);
+			return new Circuit(disabled, this.settings, this.time, this.pauses, this.outcomeFaults, this::changed);
 		}
 		CircuitBreaker breaker = this.registry.find(name).orElseGet(() -> {
 			this.created.add(name);
 			return this.registry.circuitBreaker(name, config());
 		});
-		return new Circuit(breaker, this.time, this.pauses, this.outcomeFaults, this::changed);
+		return new Circuit(breaker, this.settings, this.time, this.pauses, this.outcomeFaults, this::changed);
 	}
 
 	private CircuitBreakerConfig config() {
@@ -210,10 +210,11 @@ public final class Circuits {
 
 	/**
 	 * Whether records that are not read yet are paused, too.
-	 * @return {@code false} if there are keys, because such a record may have a new one
+	 * @return {@code false} if there are keys, because such a record may have a new one,
+	 * and for a dead-letter listener
 	 */
 	public boolean isPausedForAll() {
-		return this.key == null && this.common.isPaused();
+		return this.key == null && !this.common.permitsFirstAttempts() && this.common.isPaused();
 	}
 
 	/**

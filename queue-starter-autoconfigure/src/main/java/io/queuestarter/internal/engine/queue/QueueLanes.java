@@ -71,7 +71,7 @@ public final class QueueLanes {
 		int defaultLane = this.engines.stream().map(LaneEngine::lane).toList().indexOf(settings.lanes().defaultLane());
 		this.admission = new Admission(this.engines.stream().map(LaneEngine::parts).toList(),
 				new Policy(group, settings.properties(), routes(settings, sideTopics), this.rates::hasNoShare,
-						neighbours, defaultLane, settings.followsSchedules()),
+						neighbours, defaultLane, settings.followsSchedules(), settings.readsLetters()),
 				deadLetters, runtime.time());
 		this.outcomes = new Outcomes(this.engines.stream().map(LaneEngine::outcomes).toList(), deadLetters.journal());
 	}

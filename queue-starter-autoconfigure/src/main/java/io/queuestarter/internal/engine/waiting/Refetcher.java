@@ -1,6 +1,8 @@
 package io.queuestarter.internal.engine.waiting;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -35,6 +37,12 @@ public final class Refetcher {
 
 	private static final long TIDY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+	/**
+	 * Retries come due one by one, at random offsets. They are collected for this time,
+	 * so that one pass through the log fetches many.
+	 */
+	private static final long RETRIES_NANOS = TimeUnit.SECONDS.toNanos(5);
+
 	private static final long IDLE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
 	private static final long BUSY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -50,6 +58,10 @@ public final class Refetcher {
 
 	/** The line whose turn is next comes first. */
 	private final Map<Key, RefetchQueue> lines = new LinkedHashMap<>();
+
+	private final List<Delivery> dueRetries = new ArrayList<>();
+
+	private long retriedNanos;
 
 	private int size;
 
@@ -69,6 +81,7 @@ public final class Refetcher {
 		this.room = new MemoryAllowance(Math.min(partitionBytes, bufferBytes / 2) / 4, RECORDS);
 		this.lost = lost;
 		this.tidiedNanos = time.nanoTime();
+		this.retriedNanos = this.tidiedNanos;
 	}
 
 	/**
@@ -130,6 +143,11 @@ public final class Refetcher {
 		if (isTidyDue || !this.lines.isEmpty()) {
 			ranges.forEach(this::noteWanted);
 		}
+		if (nowNanos - this.retriedNanos >= RETRIES_NANOS) {
+			this.retriedNanos = nowNanos;
+			this.dueRetries.forEach(this::want);
+			this.dueRetries.clear();
+		}
 		if (this.lines.isEmpty()) {
 			return;
 		}
@@ -151,13 +169,22 @@ public final class Refetcher {
 
 	private void noteWanted(PartitionRange range) {
 		for (Delivery next = range.wanted().poll(); next != null; next = range.wanted().poll()) {
-			RefetchQueue line = next.isDropped() ? this.lines.get(Key.of(next)) : null;
-			if (line != null) {
-				line.want(next);
+			if (next.isDropped() && next.isBegun() && !next.isAwaited()) {
+				this.dueRetries.add(next);
 			}
 			else {
-				RefetchQueue.wake(next);
+				want(next);
 			}
+		}
+	}
+
+	private void want(Delivery delivery) {
+		RefetchQueue line = delivery.isDropped() ? this.lines.get(Key.of(delivery)) : null;
+		if (line != null) {
+			line.want(delivery);
+		}
+		else {
+			RefetchQueue.wake(delivery);
 		}
 	}
 

@@ -17,7 +17,6 @@ import org.springframework.util.ClassUtils;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.base.names.Names;
-import io.queuestarter.internal.engine.outage.OutageSettings;
 import io.queuestarter.internal.engine.queue.settings.LaneSettings;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.settle.Backoff;
@@ -117,8 +116,7 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 		FailureRule longer = new FailureRule(rule.maxAttempts() + delays.size(), rule.giveUpAfter(),
 				rule.exceptions().retryingOnly(retryFor(definition, scopes)));
 		return settings.with(
-				new OutageSettings(breaker, settings.outage().keyHeader(),
-						settings.outage().pauses() && isOn(scopes, "circuit-breaker.enabled")),
+				settings.outage().with(breaker, settings.outage().pauses() && isOn(scopes, "circuit-breaker.enabled")),
 				new QueueSettings.Retry(longer, backoff,
 						deadLettersBlocking(settings, scopes) ? null : settings.retry().sideTopic(), former));
 	}

@@ -68,9 +68,8 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 		return new OpenRecord(record, delivery.context().lane(), millis(nowNanos - delivery.admittedNanos()),
 				delivery.state().name(), delivery.waitsFor(),
 				(attempt != null && !attempt.hasLeft()) ? millis(nowNanos - attempt.startedNanos()) : null,
-				(attempt != null) ? attempt.attempt() : delivery.history().attempts(), delivery.lastError(), next,
-				(attempt != null) ? () -> attempt.stack().stream().map(StackTraceElement::toString).toList()
-						: List::of);
+				delivery.attempts(), delivery.lastError(), next, (attempt != null)
+						? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of);
 	}
 
 	private static ConsumerRecord<byte[], byte[]> outline(Delivery delivery) {
