@@ -349,6 +349,27 @@
 					<scope>test</scope>
 				</dependency>
 				<dependency>
+					<groupId>com.atomikos</groupId>
+					<artifactId>transactions-jdbc</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>com.atomikos</groupId>
+					<artifactId>transactions-jta</artifactId>
+					<classifier>jakarta</classifier>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>com.mysql</groupId>
+					<artifactId>mysql-connector-j</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>net.ttddyy</groupId>
+					<artifactId>datasource-proxy</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
 					<groupId>org.mariadb.jdbc</groupId>
 					<artifactId>mariadb-java-client</artifactId>
 					<scope>test</scope>

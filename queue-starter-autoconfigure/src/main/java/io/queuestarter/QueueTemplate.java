@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends records to queues, with the application's producer settings. Text and bytes are
  * sent as they are, a Protobuf message in its binary form, and any other object as JSON.
+ * With {@code kafka-queue.send.application-serializers}, the application's serializers
+ * write keys and payloads instead, and the call throws their exceptions.
  * <p>
  * Each result completes when the broker has acknowledged the record, or fails. As with a
  * {@code KafkaTemplate}, a record that cannot even be buffered makes the call throw.

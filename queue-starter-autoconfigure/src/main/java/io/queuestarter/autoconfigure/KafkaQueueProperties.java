@@ -33,6 +33,7 @@ import io.queuestarter.setting.QueueProperties;
  * @param dlq Access to dead letters, and limits for searching and merging them.
  * @param inbox Table of processed records, for queues with an inbox.
  * @param outbox Table of records that are sent with a transaction.
+ * @param send Records that QueueTemplate and QueueOutbox send.
  * @param metrics Sampling and names of meters.
  * @param mdc Logging context of handlers.
  * @param propagation Headers of records sent by handlers.
@@ -42,8 +43,9 @@ import io.queuestarter.setting.QueueProperties;
 public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @DefaultValue List<String> adopt,
 		@NestedConfigurationProperty @Nullable QueueProperties defaults,
 		@Nullable Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
-		@DefaultValue Inbox inbox, @DefaultValue Outbox outbox, @DefaultValue Metrics metrics, @DefaultValue Mdc mdc,
-		@DefaultValue Propagation propagation, @NestedConfigurationProperty @DefaultValue Compatibility compatibility) {
+		@DefaultValue Inbox inbox, @DefaultValue Outbox outbox, @DefaultValue Send send, @DefaultValue Metrics metrics,
+		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation,
+		@NestedConfigurationProperty @DefaultValue Compatibility compatibility) {
 
 	@Nullable QueueProperties listener(String id) {
 		return (this.listeners != null) ? this.listeners.get(id) : null;
@@ -212,6 +214,16 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Defau
 			return name;
 		}
 
+	}
+
+	/**
+	 * Records that QueueTemplate and QueueOutbox send.
+	 *
+	 * @param applicationSerializers Whether QueueTemplate and QueueOutbox write keys and
+	 * payloads with the serializers of the application's ProducerFactory, such as those
+	 * for Avro.
+	 */
+	public record Send(@DefaultValue("false") boolean applicationSerializers) {
 	}
 
 	/**

@@ -1,6 +1,7 @@
 package io.queuestarter.autoconfigure;
 
 import java.util.List;
+import java.util.Set;
 
 import javax.sql.DataSource;
 
@@ -10,6 +11,7 @@ import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -29,16 +31,17 @@ import org.springframework.core.Ordered;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.jta.JtaTransactionManager;
+import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueInbox;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.background.BackgroundTasks;
 import io.queuestarter.internal.spring.inbox.Inbox;
-import io.queuestarter.internal.spring.inbox.InboxTable;
 import io.queuestarter.internal.spring.inbox.IsolationGuard;
 import io.queuestarter.internal.spring.inbox.JdbcInbox;
-import io.queuestarter.internal.spring.jdbc.SharedConnection;
+import io.queuestarter.internal.spring.letters.DeadLetterListeners;
+import io.queuestarter.internal.spring.listener.Expressions;
 
 /**
  * Auto-configuration of the inbox. Its beans are created when a queue needs them.
@@ -136,11 +139,10 @@ public final class QueueInboxAutoConfiguration {
 				throw new QueueConfigurationException("An inbox needs one DataSource, but there are several.",
 						"Mark one as @Primary, or define a QueueInbox bean.");
 			}
-			if (new InboxTable(database)
-				.prepare((script) -> run(script, database, properties.inbox().initializeSchema()))) {
-				new SharedConnection(database).requireAtStartup("The inbox", List.of(managerOf(database, managers)));
-			}
-			return new JdbcInbox(database);
+			JdbcInbox inbox = new JdbcInbox(database);
+			inbox.prepare((script) -> run(script, database, properties.inbox().initializeSchema()),
+					() -> managerOf(database, managers));
+			return inbox;
 		}
 
 		static void run(String script, DataSource database, KafkaQueueProperties.InitializeSchema when) {
@@ -152,15 +154,28 @@ public final class QueueInboxAutoConfiguration {
 
 		@Bean
 		ConnectionPool queueStarterConnectionPool(ObjectProvider<DataSource> databases,
-				ObjectProvider<DataSourcePoolMetadataProvider> providers) {
-			return () -> {
-				DataSource database = databases.getIfUnique();
-				DataSourcePoolMetadata pool = (database != null)
-						? new CompositeDataSourcePoolMetadataProvider(providers.orderedStream().toList())
-							.getDataSourcePoolMetadata(database)
-						: null;
-				Integer most = (pool != null) ? pool.getMax() : null;
-				return (most != null && most > 0) ? most : Integer.MAX_VALUE;
+				ObjectProvider<DataSourcePoolMetadataProvider> providers, ConfigurableListableBeanFactory beans,
+				Expressions expressions) {
+			SingletonSupplier<Set<String>> listened = SingletonSupplier
+				.of(() -> DeadLetterListeners.queuesIn(beans, expressions));
+			return new ConnectionPool() {
+
+				@Override
+				public boolean isSharedWithLettersOf(String queue) {
+					return listened.obtain().contains(queue);
+				}
+
+				@Override
+				public int size() {
+					DataSource database = databases.getIfUnique();
+					DataSourcePoolMetadata pool = (database != null)
+							? new CompositeDataSourcePoolMetadataProvider(providers.orderedStream().toList())
+								.getDataSourcePoolMetadata(database)
+							: null;
+					Integer most = (pool != null) ? pool.getMax() : null;
+					return (most != null && most > 0) ? most : Integer.MAX_VALUE;
+				}
+
 			};
 		}
 

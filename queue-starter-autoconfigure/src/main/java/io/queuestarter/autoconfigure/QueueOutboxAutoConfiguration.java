@@ -49,7 +49,7 @@ import io.queuestarter.internal.spring.outbox.OutboxRelay;
 import io.queuestarter.internal.spring.outbox.OutboxTable;
 import io.queuestarter.internal.spring.outbox.OutboxWatch;
 import io.queuestarter.internal.spring.send.LaneHeaders;
-import io.queuestarter.internal.spring.send.ProducerCopies;
+import io.queuestarter.internal.spring.send.RecordSerializers;
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -101,14 +101,20 @@ public final class QueueOutboxAutoConfiguration {
 				.validService(environment.getProperty("spring.application.name", "application")));
 		}
 
+		@Bean
+		SharedConnection queueStarterOutboxConnection(OutboxTable table) {
+			return new SharedConnection(this.database, table::check);
+		}
+
 		/** Runs after the application's migrations. */
 		@Bean
-		SmartInitializingSingleton queueStarterOutboxSchema(OutboxTable table, ApplicationContext context) {
+		SmartInitializingSingleton queueStarterOutboxSchema(OutboxTable table, SharedConnection connection,
+				ApplicationContext context) {
 			KafkaQueueProperties.InitializeSchema when = this.properties.outbox().initializeSchema();
 			return () -> {
 				if (table.prepare((script) -> QueueInboxAutoConfiguration.Jdbc.run(script, this.database, when),
 						when == KafkaQueueProperties.InitializeSchema.ALWAYS)) {
-					new SharedConnection(this.database).requireAtStartup("The outbox", managers(context).toList());
+					connection.requireAtStartup("The outbox", managers(context).toList());
 				}
 			};
 		}
@@ -123,6 +129,13 @@ public final class QueueOutboxAutoConfiguration {
 		OutboxProducer queueStarterOutboxProducer(ObjectProvider<ProducerFactory<?, ?>> factories,
 				QueueRuntime runtime) {
 			return new OutboxProducer(ApplicationLookup.required(factories, PRODUCERS), runtime.time());
+		}
+
+		@Bean
+		RecordSerializers queueStarterOutboxSerializers(ObjectProvider<ProducerFactory<?, ?>> factories,
+				ObjectProvider<JsonPayloads> json) {
+			return RecordSerializers.of(ApplicationLookup.required(factories, PRODUCERS), json.getIfUnique(),
+					this.properties.send().applicationSerializers());
 		}
 
 		@Bean
@@ -145,12 +158,10 @@ public final class QueueOutboxAutoConfiguration {
 		@Bean
 		@ConditionalOnMissingBean
 		QueueOutbox queueStarterOutbox(OutboxTable table, OutboxRelay relay, OutboxProducer producer,
-				ObjectProvider<ProducerFactory<?, ?>> factories, Queues queues, ApplicationContext context) {
-			CallerTransaction caller = new CallerTransaction(this.database, () -> managers(context));
+				SharedConnection connection, RecordSerializers serializers, Queues queues, ApplicationContext context) {
+			CallerTransaction caller = new CallerTransaction(this.database, connection, () -> managers(context));
 			QueueProperties defaults = this.properties.defaults();
-			return new Outbox(new JdbcOutboxStore(table, caller, relay.task()::wake),
-					ProducerCopies.payloads(ApplicationLookup.required(factories, PRODUCERS),
-							context.getBeanProvider(JsonPayloads.class).getIfUnique()),
+			return new Outbox(new JdbcOutboxStore(table, caller, relay::rowCommitted), serializers,
 					new LaneHeaders(queues, (defaults != null) ? defaults.lanes() : null),
 					this.properties.propagation().enabled(), tracing(context), producer.mostBytes());
 		}

@@ -17,6 +17,7 @@ import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.spring.send.LaneHeaders;
+import io.queuestarter.internal.spring.send.RecordSerializers;
 import io.queuestarter.internal.spring.send.Sender;
 import io.queuestarter.setting.QueueProperties;
 
@@ -39,8 +40,10 @@ public final class QueueTemplateAutoConfiguration {
 	Sender queueStarterTemplate(ObjectProvider<ProducerFactory<?, ?>> factories, ObjectProvider<JsonPayloads> json,
 			Queues queues, KafkaQueueProperties properties, ApplicationContext context) {
 		QueueProperties defaults = properties.defaults();
+		JsonPayloads mapper = json.getIfUnique();
 		return new Sender(() -> ApplicationLookup.required(factories, "QueueTemplate needs a ProducerFactory bean"),
-				json.getIfUnique(), new LaneHeaders(queues, (defaults != null) ? defaults.lanes() : null),
+				(factory) -> RecordSerializers.of(factory, mapper, properties.send().applicationSerializers()),
+				new LaneHeaders(queues, (defaults != null) ? defaults.lanes() : null),
 				(template) -> observe(template, context), new QueueThreads(context.getClassLoader()));
 	}
 

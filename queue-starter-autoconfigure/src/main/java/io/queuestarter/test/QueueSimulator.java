@@ -31,7 +31,6 @@ import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
-import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.queue.Directives;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
@@ -42,7 +41,7 @@ import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
 import io.queuestarter.internal.spring.listener.QueueSettingsSource;
 import io.queuestarter.internal.spring.outbox.Outbox;
 import io.queuestarter.internal.spring.send.LaneHeaders;
-import io.queuestarter.internal.spring.send.Payloads;
+import io.queuestarter.internal.spring.send.RecordSerializers;
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -80,7 +79,7 @@ public final class QueueSimulator implements AutoCloseable {
 
 	private final ConfigurableApplicationContext context;
 
-	private final Payloads payloads;
+	private final RecordSerializers serializers;
 
 	private final SimulatedRows rows = new SimulatedRows(this.clock, this.journal);
 
@@ -100,10 +99,10 @@ public final class QueueSimulator implements AutoCloseable {
 			.properties("spring.main.banner-mode=off", "spring.main.log-startup-info=false")
 			.initializers((created) -> register((GenericApplicationContext) created, beans))
 			.run();
-		this.payloads = new Payloads(this.context.getBeanProvider(JsonPayloads.class).getIfUnique(), true);
+		this.serializers = QueueTester.serializersOf(this.context);
 		KafkaQueueProperties properties = this.context.getBean(KafkaQueueProperties.class);
 		QueueProperties defaults = properties.defaults();
-		this.outbox.connect(new Outbox(this.rows, this.payloads,
+		this.outbox.connect(new Outbox(this.rows, this.serializers,
 				new LaneHeaders(this.context.getBean(Queues.class), (defaults != null) ? defaults.lanes() : null),
 				properties.propagation().enabled(), (record) -> {
 				}, this.context.getEnvironment()
@@ -161,7 +160,7 @@ public final class QueueSimulator implements AutoCloseable {
 	 */
 	public TestRecord send(String queue, @Nullable String key, Object payload) {
 		SimulatedConsumer target = this.running.computeIfAbsent(queue, this::start);
-		return send(target, QueueTester.recordOf(this.payloads, target.firstPartition().topic(), key, payload));
+		return send(target, QueueTester.recordOf(this.serializers, target.firstPartition().topic(), key, payload));
 	}
 
 	/**

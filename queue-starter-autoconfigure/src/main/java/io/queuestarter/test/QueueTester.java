@@ -17,13 +17,16 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.context.annotation.Bean;
+import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.autoconfigure.KafkaQueueProperties;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.Compression;
 import io.queuestarter.internal.base.cluster.CopyProducers;
@@ -34,6 +37,7 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.outbox.OutboxWatch;
 import io.queuestarter.internal.spring.send.Payloads;
+import io.queuestarter.internal.spring.send.RecordSerializers;
 
 /**
  * Sends records to the queues of a {@link QueueTest}.
@@ -46,7 +50,7 @@ public final class QueueTester implements AutoCloseable {
 
 	private final Queues queues;
 
-	private final Payloads payloads;
+	private final RecordSerializers serializers;
 
 	private final TestBed bed;
 
@@ -56,11 +60,11 @@ public final class QueueTester implements AutoCloseable {
 
 	private final Consumer<byte[], byte[]> consumer;
 
-	QueueTester(Queues queues, QueueRuntime runtime, Payloads payloads, AttemptJournal journal,
+	QueueTester(Queues queues, QueueRuntime runtime, RecordSerializers serializers, AttemptJournal journal,
 			@Nullable OutboxWatch outbox) {
 		this.outbox = outbox;
 		this.queues = queues;
-		this.payloads = payloads;
+		this.serializers = serializers;
 		KafkaCluster cluster = runtime.clusters().of(Map.of());
 		this.producers = cluster.producers();
 		this.consumer = cluster.newConsumer(Map.of());
@@ -74,7 +78,7 @@ public final class QueueTester implements AutoCloseable {
 	 * @return the record
 	 */
 	public TestRecord send(String queue, Object payload) {
-		return send(recordOf(this.payloads, topicOf(queue), null, payload));
+		return send(recordOf(this.serializers, topicOf(queue), null, payload));
 	}
 
 	/**
@@ -85,19 +89,21 @@ public final class QueueTester implements AutoCloseable {
 	 * @return the record
 	 */
 	public TestRecord send(String queue, String key, Object payload) {
-		return send(recordOf(this.payloads, topicOf(queue), key, payload));
+		return send(recordOf(this.serializers, topicOf(queue), key, payload));
 	}
 
-	@SuppressWarnings("NullAway") // Kafka's types do not say that key and value are
-									// optional.
-	static ProducerRecord<byte[], byte[]> recordOf(Payloads payloads, String topic, @Nullable String key,
+	static ProducerRecord<byte[], byte[]> recordOf(RecordSerializers serializers, String topic, @Nullable String key,
 			Object payload) {
 		if (payload instanceof ProducerRecord) {
 			throw new IllegalArgumentException("Call send(ProducerRecord) without the queue's id");
 		}
-		Headers headers = new RecordHeaders();
-		byte[] value = payloads.serialize(topic, headers, payload);
-		return new ProducerRecord<>(topic, null, payloads.serialize(topic, key), value, headers);
+		return serializers.serialize(topic, new RecordHeaders(), key, payload);
+	}
+
+	static RecordSerializers serializersOf(BeanFactory beans) {
+		return beans.getBean(KafkaQueueProperties.class).send().applicationSerializers()
+				? RecordSerializers.of(beans.getBean(ProducerFactory.class), null, true) : RecordSerializers
+					.builtIn(new Payloads(beans.getBeanProvider(JsonPayloads.class).getIfUnique(), true));
 	}
 
 	private String topicOf(String queue) {
@@ -243,10 +249,9 @@ public final class QueueTester implements AutoCloseable {
 		}
 
 		@Bean
-		QueueTester queueTester(Queues queues, QueueRuntime runtime, ObjectProvider<JsonPayloads> json,
-				AttemptJournal journal, ObjectProvider<OutboxWatch> outboxes) {
-			return new QueueTester(queues, runtime, new Payloads(json.getIfUnique(), true), journal,
-					outboxes.getIfAvailable());
+		QueueTester queueTester(Queues queues, QueueRuntime runtime, BeanFactory beans, AttemptJournal journal,
+				ObjectProvider<OutboxWatch> outboxes) {
+			return new QueueTester(queues, runtime, serializersOf(beans), journal, outboxes.getIfAvailable());
 		}
 
 	}

@@ -2,7 +2,11 @@ package io.queuestarter.testkit;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.UUID;
 
 import javax.sql.DataSource;
@@ -16,11 +20,13 @@ import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.boot.jdbc.metadata.HikariDataSourcePoolMetadata;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 
 /**
- * Databases for tests: H2, PostgreSQL and MariaDB.
+ * Databases for tests: H2, PostgreSQL, MariaDB and MySQL.
  */
 public final class Database {
 
@@ -43,6 +49,53 @@ public final class Database {
 	public static String mariadb() {
 		return "jdbc:mariadb://localhost:" + Maria.SERVER.getConfiguration().getPort() + "/t"
 				+ UUID.randomUUID().toString().replace("-", "") + "?user=root&createDatabaseIfNotExist=true";
+	}
+
+	/** Address of a new database of this JVM's MySQL server. */
+	public static String mysql() {
+		return "jdbc:mysql://localhost:" + MySql.SERVER.port() + "/t" + UUID.randomUUID().toString().replace("-", "")
+				+ "?user=root&createDatabaseIfNotExist=true";
+	}
+
+	/** Address of a new database, by the name that the product has in our scripts. */
+	public static String of(String product) {
+		return switch (product) {
+			case "h2" -> h2();
+			case "postgresql" -> postgres();
+			case "mariadb" -> mariadb();
+			case "mysql" -> mysql();
+			default -> throw new IllegalArgumentException(product);
+		};
+	}
+
+	public static int portOf(String url) {
+		return URI.create(url.substring("jdbc:".length())).getPort();
+	}
+
+	/** The address of a database behind a proxy. */
+	public static String through(int port, String url) {
+		return url.replace(":" + portOf(url), ":" + port);
+	}
+
+	/** Runs a script of the class path. */
+	public static void run(String script, DataSource database) {
+		new ResourceDatabasePopulator(new ClassPathResource(script)).execute(database);
+	}
+
+	/** Returns its name, which has no letter whose case a database could change. */
+	public static String newSchema(DataSource database) {
+		String name = "_" + Long.toUnsignedString(System.nanoTime());
+		new JdbcTemplate(database).execute("CREATE SCHEMA " + name);
+		return name;
+	}
+
+	/** With {@code null}, the connection keeps the schema of its last user. */
+	public static void useSchema(Connection connection, String schema) throws SQLException {
+		if (schema != null) {
+			// Each driver ignores one of the two.
+			connection.setSchema(schema);
+			connection.setCatalog(schema);
+		}
 	}
 
 	/** A PostgreSQL server that can be restarted. */
@@ -133,6 +186,13 @@ public final class Database {
 	}
 
 	/** Started on first use. */
+	private static final class MySql {
+
+		static final ServerProcess SERVER = ServerProcess.mysql();
+
+	}
+
+	/** Started on first use. */
 	private static final class Maria {
 
 		static final DB SERVER = start();
@@ -141,10 +201,15 @@ public final class Database {
 			try {
 				DB server = DB.newEmbeddedDB(DBConfigurationBuilder.newBuilder()
 					.setPort(0)
+					.setSecurityDisabled(false)
+					.addArg("--init-file=" + Files.writeString(Files.createTempFile("mariadb", ".sql"),
+							"ALTER USER root@localhost IDENTIFIED BY '';"))
 					.addArg("--user=" + System.getProperty("user.name"))
 					// Otherwise it creates a certificate first, which takes up to a
 					// minute.
 					.addArg("--skip-ssl")
+					// The default since version 11.6.2.
+					.addArg("--innodb-snapshot-isolation=ON")
 					.build());
 				server.start();
 				return server;

@@ -52,7 +52,7 @@ record StoredOutbox(Release release) {
 	}
 
 	void record() throws IOException {
-		for (String database : List.of("h2", "postgresql", "mariadb")) {
+		for (String database : List.of("h2", "postgresql", "mariadb", "mysql")) {
 			Files.copy(new ClassPathResource("io/queuestarter/outbox/schema-" + database + ".sql").getInputStream(),
 					schema(database));
 		}

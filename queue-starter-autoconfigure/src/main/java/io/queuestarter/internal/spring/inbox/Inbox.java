@@ -3,10 +3,15 @@ package io.queuestarter.internal.spring.inbox;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +29,6 @@ import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
-import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 
 /**
  * Calls handlers in a transaction that also remembers their records. So a record has its
@@ -72,7 +76,7 @@ public final class Inbox implements AutoCloseable {
 	 * @return calls the handler once for each record
 	 */
 	public AcknowledgingConsumerAwareMessageListener<Object, Object> guard(
-			AcknowledgingConsumerAwareMessageListener<Object, Object> handler, IdentityRule identities, int isolation) {
+			AcknowledgingConsumerAwareMessageListener<Object, Object> handler, InboxIds identities, int isolation) {
 		return (record, acknowledgment, consumer) -> run(callOf(acknowledgment), identities, isolation,
 				() -> handler.onMessage(record, acknowledgment, consumer));
 	}
@@ -85,7 +89,7 @@ public final class Inbox implements AutoCloseable {
 	 * @return calls the handler once for each record
 	 */
 	public BatchAcknowledgingConsumerAwareMessageListener<Object, Object> guard(
-			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> handler, IdentityRule identities,
+			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> handler, InboxIds identities,
 			int isolation) {
 		return (records, acknowledgment, consumer) -> {
 			HandlerCall call = callOf(acknowledgment);
@@ -103,22 +107,34 @@ public final class Inbox implements AutoCloseable {
 		return (HandlerCall) Objects.requireNonNull(acknowledgment);
 	}
 
-	private void run(HandlerCall call, IdentityRule identities, int isolation, Runnable handler) {
-		Map<String, Attempt> attempts = new HashMap<>();
+	private void run(HandlerCall call, InboxIds identities, int isolation, Runnable handler) {
+		Map<Attempt, List<String>> attempts = new LinkedHashMap<>();
+		Set<String> ownIds = new HashSet<>();
 		List<Attempt> repeated = new ArrayList<>();
 		for (Attempt attempt : call.attempts()) {
-			if (identities.isMissingIn(attempt)) {
+			if (identities.records().isMissingIn(attempt)) {
 				this.unnamed.warn(LOGGER,
 						"{} has no '{}' for the inbox of group '{}'; it runs again if it is sent again", attempt,
-						identities.part(), identities.group());
+						identities.records().part(), identities.records().group());
 			}
-			if (attempts.putIfAbsent(identities.of(attempt), attempt) != null) {
+			List<String> ids = identities.of(attempt);
+			if (ownIds.add(ids.get(0))) {
+				attempts.put(attempt, ids);
+			}
+			else {
 				repeated.add(attempt);
 				call.omit(attempt);
 			}
 		}
 		try {
-			new InboxTransaction(this.manager, this.store, isolation).run(() -> run(call, attempts, handler));
+			if (this.store instanceof JdbcInbox table) {
+				table.checkIfUnchecked(this.manager);
+			}
+			InboxTransaction.End end;
+			do {
+				end = new InboxTransaction(this.manager, this.store, isolation).run(() -> run(call, attempts, handler));
+			}
+			while (end == InboxTransaction.End.BEGIN_AGAIN);
 		}
 		catch (Throwable ex) {
 			call.undone();
@@ -130,30 +146,47 @@ public final class Inbox implements AutoCloseable {
 		}
 	}
 
-	/** Returns whether to commit. */
-	private boolean run(HandlerCall call, Map<String, Attempt> attempts, Runnable handler) {
-		if (this.store instanceof JdbcInbox table) {
-			table.requireTransactionOf(this.manager);
+	private InboxTransaction.End run(HandlerCall call, Map<Attempt, List<String>> attempts, Runnable handler) {
+		Optional<Set<String>> stored = add(attempts);
+		if (stored.isEmpty()) {
+			return InboxTransaction.End.BEGIN_AGAIN;
 		}
-		Set<String> added = this.store.add(attempts.keySet());
-		attempts.forEach((id, attempt) -> {
-			if (!added.contains(id)) {
+		Set<String> added = stored.get();
+		attempts.forEach((attempt, ids) -> {
+			if (!added.containsAll(ids)) {
 				call.omit(attempt);
 				attempt.duplicate();
 			}
 		});
-		attempts.keySet().retainAll(added);
+		attempts.values().removeIf((ids) -> !added.containsAll(ids));
 		if (attempts.isEmpty()) {
-			return false;
+			return InboxTransaction.End.ROLLBACK;
+		}
+		if (!idsOf(attempts).containsAll(added)) {
+			// A skipped record must leave none of its ids, or its merge would be skipped.
+			return InboxTransaction.End.BEGIN_AGAIN;
 		}
 		handler.run();
 		if (call.isRefused()) {
-			return false;
+			return InboxTransaction.End.ROLLBACK;
 		}
 		if (this.store instanceof JdbcInbox table) {
 			table.requireAdded(added.iterator().next());
 		}
-		return true;
+		return InboxTransaction.End.COMMIT;
+	}
+
+	/** Returns the new ids, or nothing if the store needs a new transaction. */
+	private Optional<Set<String>> add(Map<Attempt, List<String>> attempts) {
+		if (this.store instanceof JdbcInbox table) {
+			table.requireTransactionOf(this.manager);
+			return table.tryAdd(idsOf(attempts), attempts.size() == 1);
+		}
+		return Optional.of(Set.copyOf(this.store.add(idsOf(attempts))));
+	}
+
+	private static Set<String> idsOf(Map<Attempt, List<String>> attempts) {
+		return attempts.values().stream().flatMap(List::stream).collect(Collectors.toCollection(TreeSet::new));
 	}
 
 	@Override

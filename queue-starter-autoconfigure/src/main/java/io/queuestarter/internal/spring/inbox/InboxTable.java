@@ -11,35 +11,47 @@ import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.TransactionException;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.internal.spring.jdbc.TableCheck;
+import io.queuestarter.internal.spring.jdbc.Tables;
 
 /**
  * Creates and checks the table {@code kafka_queue_inbox} at startup.
+ * <em>Thread-safe.</em>
  */
 public final class InboxTable {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(InboxTable.class);
 
-	private static final String NAME = "kafka_queue_inbox";
+	static final String NAME = "kafka_queue_inbox";
 
-	private static final Set<String> TESTED = Set.of("postgresql", "mariadb", "h2");
+	private static final Set<String> TESTED = Set.of("postgresql", "mariadb", "mysql", "h2");
 
 	private static final String SCRIPTS = "io/queuestarter/inbox/schema";
 
+	private final DataSource database;
+
 	private final JdbcTemplate jdbc;
+
+	/** Volatile; null until the table is checked. */
+	private volatile @Nullable String qualifiedName;
 
 	/**
 	 * Creates the check.
 	 * @param database the database
 	 */
 	public InboxTable(DataSource database) {
+		this.database = database;
 		this.jdbc = new JdbcTemplate(database);
 	}
 
@@ -65,7 +77,46 @@ public final class InboxTable {
 		if (!exists() || !ask(InboxTable::hasIndex)) {
 			create(product, initializer);
 		}
+		try {
+			qualifiedName();
+		}
+		catch (DataAccessException | TransactionException ex) {
+			LOGGER.warn("The table of the inbox cannot be written now, so it is checked before the first record: {}",
+					ex.toString());
+		}
 		return true;
+	}
+
+	/**
+	 * The name with its schema. The first call that succeeds checks the table.
+	 * @throws QueueConfigurationException if the table is missing or not fit for use
+	 */
+	String qualifiedName() {
+		String known = this.qualifiedName;
+		return (known != null) ? known : findAndCheck();
+	}
+
+	private String findAndCheck() {
+		String name = Tables.qualifiedName(this.jdbc, NAME)
+			.orElseThrow(() -> new QueueConfigurationException(
+					"An inbox needs the table '" + NAME + "', which does not exist or may not be read.",
+					"Create it with a migration."));
+		check(name).require(new DataSourceTransactionManager(this.database), null);
+		this.qualifiedName = name;
+		return name;
+	}
+
+	/** A pool may hand out a connection that still has the schema of a tenant. */
+	String nameForRemoval() {
+		return Objects.requireNonNullElse(this.qualifiedName, NAME);
+	}
+
+	TableCheck check() {
+		return check(qualifiedName());
+	}
+
+	private TableCheck check(String name) {
+		return new TableCheck(this.database, name, "(id) VALUES (?)");
 	}
 
 	private void create(String product, Consumer<String> initializer) {
@@ -81,9 +132,10 @@ public final class InboxTable {
 					ex.getMostSpecificCause().toString());
 		}
 		if (!exists()) {
-			throw new QueueConfigurationException("An inbox needs the table '" + NAME + "', which does not exist.",
+			throw new QueueConfigurationException(
+					"An inbox needs the table '" + NAME + "', which does not exist or may not be read.",
 					TESTED.contains(product) ? "Create it with a migration that contains " + script
-							+ " of queue-starter-autoconfigure, or set kafka-queue.inbox.initialize-schema to always."
+							+ " of queue-starter-autoconfigure, or set kafka-queue.inbox.initialize-schema to always. Grant SELECT, INSERT and DELETE on it."
 							: "There is no tested script for " + product
 									+ ". Create the table with the primary key 'id' of type CHAR(36), "
 									+ "and an indexed column 'processed_at' whose default is the current date and time.");

@@ -1,8 +1,9 @@
 package io.queuestarter.internal.spring.inbox;
 
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -39,24 +40,23 @@ final class InboxTransaction {
 		this.isolation = isolation;
 	}
 
-	/**
-	 * Commits if the work returns true.
-	 */
-	void run(BooleanSupplier work) {
+	End run(Supplier<End> work) {
 		TransactionTemplate template = new TransactionTemplate(this.manager);
 		template.setName(NAME);
 		template.setIsolationLevel(this.isolation);
 		CURRENT.set(this);
 		try {
-			template.executeWithoutResult((transaction) -> {
-				if (!work.getAsBoolean()) {
+			return Objects.requireNonNull(template.execute((transaction) -> {
+				End end = work.get();
+				if (end != End.COMMIT) {
 					transaction.setRollbackOnly();
 				}
 				else if (this.refusal != null) {
 					// The handler has caught it.
 					throw this.refusal;
 				}
-			});
+				return end;
+			}));
 		}
 		finally {
 			CURRENT.remove();
@@ -104,6 +104,16 @@ final class InboxTransaction {
 		// No common database has a weaker default.
 		return (this.store instanceof JdbcInbox table) ? table.isolation()
 				: TransactionDefinition.ISOLATION_READ_COMMITTED;
+	}
+
+	/** How the work wants its transaction to end. */
+	enum End {
+
+		COMMIT, ROLLBACK,
+
+		/** Roll back and repeat the work; the handler has not run. */
+		BEGIN_AGAIN
+
 	}
 
 }

@@ -1,37 +1,52 @@
 package io.queuestarter.internal.spring.inbox;
 
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.dao.DuplicateKeyException;
+import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.PreparedStatementCallback;
 import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.PlatformTransactionManager;
 
+import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueInbox;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
 import io.queuestarter.internal.spring.jdbc.SharedConnection;
+import io.queuestarter.internal.spring.jdbc.Tables;
 
 /**
  * Remembers processed records in the table {@code kafka_queue_inbox}.
  * <em>Thread-safe.</em>
  */
+/*
+ * A transaction uses the table that its connection sees, because a tenant may have its
+ * own. If it sees none, it uses the table of the default schema.
+ */
 public final class JdbcInbox implements QueueInbox {
 
-	private static final String INSERT = "INSERT INTO kafka_queue_inbox (id) VALUES (?)";
+	private static final Logger LOGGER = LoggerFactory.getLogger(JdbcInbox.class);
 
 	private static final int MOST_REMOVED = 1_000;
 
@@ -43,17 +58,43 @@ public final class JdbcInbox implements QueueInbox {
 
 	private final SharedConnection connection;
 
+	private final InboxTable table;
+
+	/** Volatile; set once a transaction has not found the table in its own schema. */
+	private volatile boolean looksForTable;
+
 	/**
 	 * Creates an inbox.
 	 * @param dataSource the database
 	 */
 	public JdbcInbox(DataSource dataSource) {
 		this.jdbc = new JdbcTemplate(dataSource);
-		// An earlier attempt that is stuck may hold the row.
-		this.jdbc.setQueryTimeout(MOST_SECONDS);
+		this.table = new InboxTable(dataSource);
 		this.old = new JdbcTemplate(dataSource);
 		this.old.setMaxRows(MOST_REMOVED);
-		this.connection = new SharedConnection(dataSource);
+		this.connection = new SharedConnection(dataSource, this.table::check);
+	}
+
+	/**
+	 * Creates and checks the table at startup.
+	 * @param initializer runs a script of the class path, if the settings allow that
+	 * @param manager returns the manager of the handlers' transactions
+	 */
+	public void prepare(Consumer<String> initializer, Supplier<PlatformTransactionManager> manager) {
+		if (this.table.prepare(initializer)) {
+			this.connection.requireAtStartup("The inbox", List.of(manager.get()));
+		}
+	}
+
+	/** Makes the checks that startup could not make. Call it outside of a transaction. */
+	void checkIfUnchecked(PlatformTransactionManager manager) {
+		try {
+			this.table.qualifiedName();
+			this.connection.prepare(manager);
+		}
+		catch (QueueConfigurationException ex) {
+			throw new CannotCreateTransactionException("The handler has not run. " + ex.getMessage());
+		}
 	}
 
 	/**
@@ -61,7 +102,7 @@ public final class JdbcInbox implements QueueInbox {
 	 * of a failed record would be skipped as a duplicate.
 	 */
 	void requireTransactionOf(PlatformTransactionManager manager) {
-		if (!this.connection.isSharedBy(manager)) {
+		if (!this.connection.join(manager)) {
 			// The queue takes this exception for an outage, so it blames no record.
 			throw new CannotCreateTransactionException(
 					"The handler has not run, because the inbox would not commit and roll back with its work. "
@@ -71,25 +112,87 @@ public final class JdbcInbox implements QueueInbox {
 
 	@Override
 	public Set<String> add(Set<String> ids) {
-		if (ids.size() == 1) {
-			return addOne(ids);
+		return (ids.size() == 1) ? addAllOrNone(ids) : addUnknown(ids);
+	}
+
+	/**
+	 * Adds ids.
+	 * @param areOfOneRecord whether the caller rolls back unless all are new
+	 * @return the new ids, or nothing if the caller must try again in a new transaction
+	 */
+	Optional<Set<String>> tryAdd(Set<String> ids, boolean areOfOneRecord) {
+		boolean hasLooked = this.looksForTable;
+		try {
+			return Optional.of(areOfOneRecord ? addAllOrNone(ids) : addUnknown(ids));
 		}
-		Set<String> unknown = new HashSet<>(ids);
-		unknown.removeAll(this.jdbc.queryForList("SELECT id FROM kafka_queue_inbox WHERE id IN ("
+		catch (BadSqlGrammarException ex) {
+			if (hasLooked) {
+				// A missing table or grant is no fault of the record.
+				throw new CannotCreateTransactionException(
+						"The handler has not run, because the inbox cannot use its table", ex);
+			}
+			LOGGER.debug("From now on, each transaction of the inbox looks for its table", ex);
+			this.looksForTable = true;
+			return Optional.empty();
+		}
+	}
+
+	private String tableName() {
+		return this.looksForTable ? findTable() : InboxTable.NAME;
+	}
+
+	private String findTable() {
+		return Tables.qualifiedName(this.jdbc, InboxTable.NAME).orElseGet(this.table::qualifiedName);
+	}
+
+	private Set<String> addUnknown(Set<String> ids) {
+		String name = tableName();
+		Set<String> unknown = new TreeSet<>(ids);
+		unknown.removeAll(this.jdbc.queryForList("SELECT id FROM " + name + " WHERE id IN ("
 				+ String.join(",", Collections.nCopies(ids.size(), "?")) + ")", String.class, ids.toArray()));
-		this.jdbc.batchUpdate(INSERT, rows(unknown));
-		return unknown;
+		return insert(name, (statement) -> {
+			for (String id : unknown) {
+				statement.setString(1, id);
+				statement.addBatch();
+			}
+			statement.executeBatch();
+			return unknown;
+		});
 	}
 
 	/** Most records are unknown, so ask no question first. */
-	private Set<String> addOne(Set<String> ids) {
+	private Set<String> addAllOrNone(Set<String> ids) {
 		try {
-			this.jdbc.update(INSERT, ids.toArray());
-			return ids;
+			return insert(tableName(), (statement) -> {
+				for (String id : new TreeSet<>(ids)) {
+					statement.setString(1, id);
+					statement.executeUpdate();
+				}
+				return ids;
+			});
 		}
 		catch (DuplicateKeyException ex) {
 			return Set.of();
 		}
+	}
+
+	/** Insert the ids in order, so that two transactions cannot wait for each other. */
+	private Set<String> insert(String name, PreparedStatementCallback<Set<String>> inserts) {
+		return Objects.requireNonNull(
+				this.jdbc.execute("INSERT INTO " + name + " (id) VALUES (?)", (PreparedStatement statement) -> {
+					int usual = statement.getQueryTimeout();
+					// An earlier attempt that is stuck may hold the row.
+					statement.setQueryTimeout(MOST_SECONDS);
+					try {
+						return inserts.doInPreparedStatement(statement);
+					}
+					finally {
+						// H2 would keep the timeout for the application's statements.
+						if (!statement.isClosed()) {
+							statement.setQueryTimeout(usual);
+						}
+					}
+				}));
 	}
 
 	/**
@@ -99,8 +202,21 @@ public final class JdbcInbox implements QueueInbox {
 	void requireAdded(String id) {
 		// A query would cause conflicts between PostgreSQL's serializable transactions.
 		boolean isChecked = Boolean.TRUE.equals(this.jdbc.execute((ConnectionCallback<Boolean>) HiddenRollback::check));
-		if (!isChecked && this.jdbc.queryForList("SELECT id FROM kafka_queue_inbox WHERE id = ?", id).isEmpty()) {
+		if (!isChecked && !contains(id)) {
 			throw HiddenRollback.failure();
+		}
+	}
+
+	/** The handler may have changed the connection's schema since the id was added. */
+	private boolean contains(String id) {
+		Predicate<String> isIn = (
+				name) -> !this.jdbc.queryForList("SELECT id FROM " + name + " WHERE id = ?", id).isEmpty();
+		try {
+			return isIn.test(tableName()) || isIn.test(this.table.qualifiedName());
+		}
+		catch (BadSqlGrammarException ex) {
+			this.looksForTable = true;
+			return isIn.test(this.table.qualifiedName());
 		}
 	}
 
@@ -119,22 +235,22 @@ public final class JdbcInbox implements QueueInbox {
 
 	@Override
 	public int removeBefore(Instant time) {
+		String name = this.table.nameForRemoval();
 		// The database has written the times, with its own clock and time zone.
-		Timestamp now = this.jdbc.queryForObject(
-				"SELECT CURRENT_TIMESTAMP, COUNT(*) FROM kafka_queue_inbox WHERE 1 = 0",
+		Timestamp now = this.jdbc.queryForObject("SELECT CURRENT_TIMESTAMP, COUNT(*) FROM " + name + " WHERE 1 = 0",
 				(row, number) -> row.getTimestamp(1));
 		Timestamp limit = Timestamp
 			.from(Objects.requireNonNull(now).toInstant().minus(Duration.between(time, TimeSource.SYSTEM.now())));
 		// MySQL would lock all rows that the DELETE reads, and so block handlers.
 		List<Object[]> rows = this.old
-			.queryForList("SELECT id FROM kafka_queue_inbox WHERE processed_at < ?", String.class, limit)
+			.queryForList("SELECT id FROM " + name + " WHERE processed_at < ?", String.class, limit)
 			.stream()
 			.map(Objects::requireNonNull)
 			.sorted()
 			.map((id) -> new Object[] { id, limit })
 			.toList();
 		// Another instance may have removed an id and added it again.
-		this.jdbc.batchUpdate("DELETE FROM kafka_queue_inbox WHERE id = ? AND processed_at < ?", rows);
+		this.jdbc.batchUpdate("DELETE FROM " + name + " WHERE id = ? AND processed_at < ?", rows);
 		return rows.size();
 	}
 

@@ -3,6 +3,10 @@ package io.queuestarter.internal.spring.jdbc;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
@@ -34,8 +38,8 @@ import io.queuestarter.QueueConfigurationException;
  * connection without a word. That one commits each statement at once, or never. So the
  * check looks at the connection that a statement would get.
  *
- * JTA enlists connections behind the DataSource, where Spring cannot see them. Its
- * transactions are not checked.
+ * JTA enlists connections behind the DataSource, where Spring cannot see them. So a test
+ * row is committed and rolled back once with each such manager.
  */
 public final class SharedConnection {
 
@@ -43,7 +47,8 @@ public final class SharedConnection {
 	public static final String FIX = "With JPA, call setJpaVendorAdapter(new HibernateJpaVendorAdapter()) on the "
 			+ "LocalContainerEntityManagerFactoryBean, or use the adapter of your provider. "
 			+ "Give that factory, or a JDBC transaction manager, the primary DataSource itself, not one that it wraps. "
-			+ "If hibernate.connection.provider_disables_autocommit is set, switch the pool's auto-commit off.";
+			+ "If hibernate.connection.provider_disables_autocommit is set, switch the pool's auto-commit off. "
+			+ "With JTA, use a DataSource that enlists its connections.";
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(SharedConnection.class);
 
@@ -52,7 +57,13 @@ public final class SharedConnection {
 
 	private final DataSource database;
 
-	public SharedConnection(DataSource database) {
+	private final Supplier<TableCheck> table;
+
+	/** For each manager of JTA, whether the test row followed its transactions. */
+	private final Map<PlatformTransactionManager, Boolean> enlisting = new ConcurrentHashMap<>();
+
+	public SharedConnection(DataSource database, Supplier<TableCheck> table) {
+		this.table = table;
 		this.database = database;
 	}
 
@@ -63,7 +74,7 @@ public final class SharedConnection {
 	 */
 	public void requireAtStartup(String feature, List<PlatformTransactionManager> managers) {
 		try {
-			if (managers.isEmpty() || managers.stream().anyMatch(this::isSharedInNewTransaction)) {
+			if (managers.isEmpty() || managers.stream().map(this::isSharedInNewTransaction).toList().contains(true)) {
 				return;
 			}
 		}
@@ -79,37 +90,60 @@ public final class SharedConnection {
 
 	private boolean isSharedInNewTransaction(PlatformTransactionManager manager) {
 		if (manager instanceof JtaTransactionManager) {
-			return true;
+			return enlists(manager);
 		}
 		// A lazy bean may be created within a transaction, which must not be rolled back.
 		TransactionTemplate template = new TransactionTemplate(manager);
 		template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 		return Boolean.TRUE.equals(template.execute((transaction) -> {
 			transaction.setRollbackOnly();
-			return isSharedBy(manager);
+			return join(manager);
 		}));
 	}
 
 	/**
-	 * Whether statements take part in the transaction that a manager has on this thread.
+	 * Returns whether statements take part in the transaction that a manager has on this
+	 * thread. If so, no other manager can end that transaction from now on.
 	 */
-	public boolean isSharedBy(PlatformTransactionManager manager) {
-		return manager instanceof JtaTransactionManager || Boolean.TRUE.equals(new JdbcTemplate(this.database)
-			.execute((Connection connection) -> isManaged(connection) && !connection.getAutoCommit()));
+	public boolean join(PlatformTransactionManager manager) {
+		if (manager instanceof JtaTransactionManager) {
+			return enlists(manager);
+		}
+		Optional<DataSource> key = Objects.requireNonNull(
+				new JdbcTemplate(this.database).execute((Connection connection) -> connection.getAutoCommit()
+						? Optional.<DataSource>empty() : managedKeyOf(connection)));
+		key.ifPresent(JoinableConnectionHolder::bind);
+		return key.isPresent();
 	}
 
-	private boolean isManaged(Connection connection) {
+	/**
+	 * Makes the part of the check that would need a second connection in a transaction.
+	 */
+	public void prepare(PlatformTransactionManager manager) {
+		if (manager instanceof JtaTransactionManager) {
+			enlists(manager);
+		}
+	}
+
+	private boolean enlists(PlatformTransactionManager manager) {
+		return this.enlisting.computeIfAbsent(manager, (first) -> this.table.get().followsTransactionsOf(manager));
+	}
+
+	/** The key under which a manager has bound the connection to this thread. */
+	private Optional<DataSource> managedKeyOf(Connection connection) {
 		if (isBoundByManager(this.database, TransactionSynchronizationManager.getResource(this.database))) {
-			return true;
+			return Optional.of(this.database);
 		}
 		// A TransactionAwareDataSourceProxy passes on the connection of another key.
 		Connection target = DataSourceUtils.getTargetConnection(connection);
 		return Map.copyOf(TransactionSynchronizationManager.getResourceMap())
 			.entrySet()
 			.stream()
-			.anyMatch((resource) -> resource.getKey() instanceof DataSource other
+			.filter((resource) -> resource.getKey() instanceof DataSource other
 					&& resource.getValue() instanceof ConnectionHolder holder && isBoundByManager(other, holder)
-					&& DataSourceUtils.getTargetConnection(holder.getConnection()).equals(target));
+					&& DataSourceUtils.getTargetConnection(holder.getConnection()).equals(target))
+			.map((resource) -> (DataSource) resource.getKey())
+			.findAny();
 	}
 
 	/**

@@ -24,6 +24,7 @@ import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.inbox.Inbox;
+import io.queuestarter.internal.spring.inbox.InboxIds;
 
 /**
  * Connects the lanes of one queue to their handlers, and owns what runs before those.
@@ -94,19 +95,18 @@ final class QueueBinding implements AutoCloseable {
 		String part = queue.settings().inbox();
 		IdentityRule identities = queue.identities(engine.lane());
 		int isolation = QueueDefinition.isolationOf(handler.methods());
+		InboxIds ids = new InboxIds(identities, () -> queue.deadLetters().listenerGroup());
 		Inbox own = (part != null) ? inbox(id) : null;
 		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer);
 		Consumer<?, ?> consumer = new WorkerConsumer(queue).proxy();
 		if (adapter instanceof BatchAcknowledgingConsumerAwareMessageListener<?, ?>) {
-			var batches = handler.batches(engine,
-					(inner) -> (own != null) ? own.guard(inner, identities, isolation) : inner);
+			var batches = handler.batches(engine, (inner) -> (own != null) ? own.guard(inner, ids, isolation) : inner);
 			var runner = new BatchHandlerRunner(decoder, this.screening.guard(batches), consumer, engine.opener(),
 					environment);
 			engine.runners().bind((batch) -> runner.run(handler.arrange(batch)));
 		}
 		else {
-			var records = handler.records(engine,
-					(inner) -> (own != null) ? own.guard(inner, identities, isolation) : inner);
+			var records = handler.records(engine, (inner) -> (own != null) ? own.guard(inner, ids, isolation) : inner);
 			engine.runners()
 				.bind(new HandlerRunner(decoder, this.screening.guard(records), consumer, engine.opener(),
 						environment));

@@ -31,8 +31,9 @@ public final class CallerTransaction {
 	 * Creates the check.
 	 * @param beans returns the application's transaction managers for the database
 	 */
-	public CallerTransaction(DataSource database, Supplier<Stream<PlatformTransactionManager>> beans) {
-		this.connection = new SharedConnection(database);
+	public CallerTransaction(DataSource database, SharedConnection connection,
+			Supplier<Stream<PlatformTransactionManager>> beans) {
+		this.connection = connection;
 		// The last one also sees the transactions of a manager that is no bean.
 		this.managers = SingletonSupplier
 			.of(() -> Stream.concat(beans.get(), Stream.of(new DataSourceTransactionManager(database)))
@@ -67,7 +68,7 @@ public final class CallerTransaction {
 		if (manager == null) {
 			return "the transaction is not on the DataSource of its table. Use the transaction manager of the primary DataSource";
 		}
-		return this.connection.isSharedBy(manager) ? null
+		return this.connection.join(manager) ? null
 				: "its row would not commit and roll back with the transaction. " + SharedConnection.FIX;
 	}
 

@@ -1,5 +1,7 @@
 package io.queuestarter.internal.spring.outbox;
 
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
@@ -8,41 +10,60 @@ import java.util.stream.Stream;
 
 import io.queuestarter.QueueConfigurationException;
 
-/** What differs between the databases. */
+/** The SQL that differs between the databases. */
 enum Dialect {
 
-	POSTGRESQL("CAST(FLOOR(EXTRACT(EPOCH FROM statement_timestamp()) * 1000) AS BIGINT)"),
+	POSTGRESQL, MARIADB, MYSQL, H2;
 
-	MARIADB("(TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)) DIV 1000)"),
+	/** The first version with {@code SKIP LOCKED}. */
+	private static final int OLDEST_MYSQL = 8;
 
-	H2("CAST(FLOOR(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000) AS BIGINT)");
-
-	/** Milliseconds since 1970, whatever the session's time zone is. */
-	final String now;
-
-	Dialect(String now) {
-		this.now = now;
-	}
-
-	static Dialect of(String product) {
+	static Dialect of(DatabaseMetaData database) throws SQLException {
+		String version = database.getDatabaseProductVersion();
+		// MySQL's driver calls each server MySQL.
+		String product = version.contains("MariaDB") ? "MariaDB" : database.getDatabaseProductName();
+		int major = database.getDatabaseMajorVersion();
 		return Stream.of(values())
-			.filter((dialect) -> dialect.name().equalsIgnoreCase(product))
+			.filter((dialect) -> dialect.name().equalsIgnoreCase(product)
+					&& (dialect != MYSQL || major >= OLDEST_MYSQL))
 			.findAny()
 			.orElseThrow(() -> new QueueConfigurationException(
-					"kafka-queue.outbox.enabled is true, but the database is " + product + ".",
-					"Use PostgreSQL, MariaDB with its own driver, or H2; or switch the outbox off."));
+					"kafka-queue.outbox.enabled is true, but the database is " + product + " " + version + ".",
+					"Use PostgreSQL, MySQL 8.0 or later, MariaDB or H2; or switch the outbox off."));
 	}
 
 	String script() {
 		return "io/queuestarter/outbox/schema-" + name().toLowerCase(Locale.ROOT) + ".sql";
 	}
 
+	/** Milliseconds since 1970, whatever the session's time zone is. */
+	String now() {
+		return switch (this) {
+			case POSTGRESQL -> "CAST(FLOOR(EXTRACT(EPOCH FROM statement_timestamp()) * 1000) AS BIGINT)";
+			case MARIADB, MYSQL -> "(TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)) DIV 1000)";
+			case H2 -> "CAST(FLOOR(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000) AS BIGINT)";
+		};
+	}
+
+	/**
+	 * A query whose answer is equal for two connections if a qualified name means the
+	 * same table to both. A copy of the database gives another answer.
+	 */
+	String identityQuery() {
+		return switch (this) {
+			case POSTGRESQL -> "SELECT current_database() || ' ' || EXTRACT(EPOCH FROM pg_postmaster_start_time())";
+			case MARIADB -> "SELECT CONCAT_WS(' ', @@hostname, @@port, @@datadir)";
+			case MYSQL -> "SELECT CONCAT_WS(' ', @@hostname, @@port, @@server_uuid)";
+			case H2 -> "SELECT CONCAT_WS(' ', DATABASE(), DATABASE_PATH())";
+		};
+	}
+
 	/**
 	 * Inserts a row, or replaces the one with its id. On PostgreSQL, a duplicate key
 	 * would abort the caller's transaction.
 	 */
-	String upsert(List<String> columns, String values) {
-		String into = "INTO kafka_queue_outbox (" + String.join(", ", columns) + ") ";
+	String upsert(String table, List<String> columns, String values) {
+		String into = "INTO " + table + " (" + String.join(", ", columns) + ") ";
 		Function<String, String> changes = (form) -> columns.stream()
 			.skip(1)
 			.map((column) -> form.replace("#", column))
@@ -50,9 +71,22 @@ enum Dialect {
 		return switch (this) {
 			case POSTGRESQL ->
 				"INSERT " + into + values + " ON CONFLICT (id) DO UPDATE SET " + changes.apply("# = EXCLUDED.#");
-			case MARIADB -> "INSERT " + into + values + " ON DUPLICATE KEY UPDATE " + changes.apply("# = VALUES(#)");
+			case MARIADB, MYSQL ->
+				"INSERT " + into + values + " ON DUPLICATE KEY UPDATE " + changes.apply("# = VALUES(#)");
 			case H2 -> "MERGE " + into + "KEY (id) " + values;
 		};
+	}
+
+	/**
+	 * Compares a column with the {@link #arguments} for some values. An array keeps the
+	 * statement the same for any number of values.
+	 */
+	String among(int count) {
+		return (this != POSTGRESQL) ? " IN (?" + ", ?".repeat(count - 1) + ")" : " = ANY (?)";
+	}
+
+	Object[] arguments(Object[] values) {
+		return (this != POSTGRESQL) ? values : new Object[] { values };
 	}
 
 }

@@ -1,11 +1,14 @@
 package io.queuestarter.internal.spring.outbox;
 
+import java.sql.PreparedStatement;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntSupplier;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.BadSqlGrammarException;
+import org.springframework.jdbc.core.JdbcTemplate;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
@@ -28,14 +31,14 @@ public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runna
 
 	@Override
 	public void add(ProducerRecord<byte[], byte[]> record, @Nullable Name name, @Nullable Due due) {
-		this.caller.require(record.topic());
-		Dialect dialect = this.table.dialect();
+		OutboxSchema schema = checkedSchema(record.topic());
+		Dialect dialect = schema.dialect();
 		boolean isOrdered = name == null && due == null;
 		long millis = (due != null) ? due.millis() : 0;
-		String time = (due == null || due.isDelay()) ? dialect.now + " + ?" : "GREATEST(" + dialect.now + ", ?)";
+		String time = (due == null || due.isDelay()) ? dialect.now() + " + ?" : "GREATEST(" + dialect.now() + ", ?)";
 		String values = "VALUES (?, ?, ?, ?, ?, ?, ?, ?, " + time + ", " + (isOrdered ? "?" : time) + ")";
-		String sql = (name != null) ? dialect.upsert(COLUMNS, values)
-				: "INSERT INTO kafka_queue_outbox (" + String.join(", ", COLUMNS) + ") " + values;
+		String sql = (name != null) ? schema.withoutSnapshot() + dialect.upsert(schema.table(), COLUMNS, values)
+				: "INSERT INTO " + schema.table() + " (" + String.join(", ", COLUMNS) + ") " + values;
 		explained(() -> this.table.jdbc().update(sql, (row) -> {
 			row.setString(1, (name != null) ? idOf(name) : OutboxTable.newId());
 			row.setString(2, this.table.service());
@@ -56,24 +59,58 @@ public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runna
 
 	@Override
 	public boolean cancel(Name name) {
-		this.caller.require(name.topic());
-		return explained(() -> delete(idOf(name))) > 0;
+		OutboxSchema schema = checkedSchema(name.topic());
+		return explained(() -> (schema.dialect() == Dialect.POSTGRESQL) ? deleteByAddress(schema, idOf(name))
+				: delete(schema, idOf(name))) > 0;
+	}
+
+	/** Throws unless a row would follow the caller's transaction, and would be sent. */
+	private OutboxSchema checkedSchema(String topic) {
+		this.caller.require(topic);
+		OutboxSchema schema = this.table.schema();
+		this.table.relayDatabase().require(this.table.jdbc(), schema.dialect());
+		return schema;
 	}
 
 	/**
-	 * The row is first made to exist, and locked. InnoDB would lock the gap of a missing
-	 * one, and PostgreSQL would miss one that is being replaced.
+	 * The row is first made to exist, because InnoDB would lock the gap of a missing one.
 	 */
-	private int delete(String id) {
-		boolean reserves = this.table.dialect() != Dialect.H2;
+	private int delete(OutboxSchema schema, String id) {
+		JdbcTemplate jdbc = this.table.jdbc();
+		boolean reserves = schema.dialect() != Dialect.H2;
 		if (reserves) {
-			this.table.reserve(id);
+			jdbc.update(schema.reserve(), id, this.table.service());
 		}
-		int deleted = this.table.jdbc().update("DELETE FROM kafka_queue_outbox WHERE id = ? AND topic IS NOT NULL", id);
+		String delete = schema.withoutSnapshot() + "DELETE FROM " + schema.table() + " WHERE id = ?";
+		int deleted = jdbc.update(delete + " AND topic IS NOT NULL", id);
 		if (reserves && deleted == 0) {
-			this.table.jdbc().update("DELETE FROM kafka_queue_outbox WHERE id = ?", id);
+			jdbc.update(delete, id);
 		}
 		return deleted;
+	}
+
+	/**
+	 * For PostgreSQL, a search by id reads a page of the index or the whole table, so
+	 * serializable transactions with different names would conflict. The upsert does not
+	 * count as a read, also finds a row that is being replaced, and returns its address.
+	 */
+	private int deleteByAddress(OutboxSchema schema, String id) {
+		JdbcTemplate jdbc = this.table.jdbc();
+		Map<String, @Nullable Object> row = jdbc.queryForMap(
+				schema.reserve()
+						+ " RETURNING ctid::text AS address, topic, current_setting('enable_seqscan') AS scans",
+				id, this.table.service());
+		// The planner would rather scan a small table. The caller gets its setting back.
+		jdbc.execute(
+				"SET LOCAL enable_seqscan = off; DELETE FROM " + schema.table()
+						+ " WHERE ctid = ?::tid AND CONCAT(id, '') = ?; SELECT set_config('enable_seqscan', ?, true)",
+				(PreparedStatement statement) -> {
+					statement.setObject(1, row.get("address"));
+					statement.setString(2, id);
+					statement.setObject(3, row.get("scans"));
+					return statement.execute();
+				});
+		return (row.get("topic") != null) ? 1 : 0;
 	}
 
 	private String idOf(Name name) {
@@ -82,11 +119,10 @@ public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runna
 
 	private int explained(IntSupplier statement) {
 		try {
-			this.table.requireOwnDatabase();
 			return statement.getAsInt();
 		}
 		catch (BadSqlGrammarException ex) {
-			QueueConfigurationException missing = this.table.missing();
+			QueueConfigurationException missing = OutboxSchema.missing(this.table.schema().dialect());
 			missing.addSuppressed(ex);
 			throw missing;
 		}

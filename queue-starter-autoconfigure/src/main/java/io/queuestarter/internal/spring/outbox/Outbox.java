@@ -19,7 +19,7 @@ import io.queuestarter.internal.base.context.CurrentContext;
 import io.queuestarter.internal.base.log.Text;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.spring.send.LaneHeaders;
-import io.queuestarter.internal.spring.send.Payloads;
+import io.queuestarter.internal.spring.send.RecordSerializers;
 
 /**
  * Completes and checks records on the caller's thread, which alone knows their lane, zone
@@ -38,7 +38,7 @@ public final class Outbox implements QueueOutbox {
 
 	private final OutboxStore store;
 
-	private final Payloads payloads;
+	private final RecordSerializers serializers;
 
 	private final LaneHeaders lanes;
 
@@ -54,10 +54,10 @@ public final class Outbox implements QueueOutbox {
 	 * @param tracing adds the headers of the current trace
 	 * @param mostBytes size of the largest record that the producer accepts
 	 */
-	public Outbox(OutboxStore store, Payloads payloads, LaneHeaders lanes, boolean propagates,
+	public Outbox(OutboxStore store, RecordSerializers serializers, LaneHeaders lanes, boolean propagates,
 			Consumer<ProducerRecord<?, ?>> tracing, long mostBytes) {
 		this.store = store;
-		this.payloads = payloads;
+		this.serializers = serializers;
 		this.lanes = lanes;
 		this.propagates = propagates;
 		this.tracing = tracing;
@@ -77,15 +77,12 @@ public final class Outbox implements QueueOutbox {
 		return this.lanes;
 	}
 
-	// Kafka's types do not say that key and value are optional.
-	@SuppressWarnings("NullAway")
 	void send(OutboxDraft draft, @Nullable Object payload) {
 		Headers headers = headersOf(draft);
-		byte[] value = this.payloads.serialize(draft.topic(), headers, payload);
 		headers.remove(IdentityRule.OUTBOX_ID)
 			.add(IdentityRule.OUTBOX_ID, UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8));
-		ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(draft.topic(), null,
-				this.payloads.serialize(draft.topic(), draft.key()), value, headers);
+		ProducerRecord<byte[], byte[]> record = this.serializers.serialize(draft.topic(), headers, draft.key(),
+				payload);
 		this.tracing.accept(record);
 		long size = sizeOf(record);
 		if (size > this.mostBytes) {

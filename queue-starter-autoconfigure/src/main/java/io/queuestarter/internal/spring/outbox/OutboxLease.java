@@ -4,13 +4,17 @@ import java.time.Duration;
 import java.util.UUID;
 
 /**
- * The right to send the rows of a service, which one instance has at a time. Call it
- * within a transaction. <em>Relay thread only.</em>
+ * The right to claim the rows of a service, which one instance has at a time. Its row
+ * names the last holder, also after that has freed it. Each change locks the row until
+ * the transaction ends. <em>Relay thread only.</em>
  */
 final class OutboxLease {
 
 	/** After a crash, the other instances wait this long. */
 	static final Duration LIFE = Duration.ofSeconds(10);
+
+	/** Time after which the holder renews it. */
+	static final Duration RENEWAL = LIFE.dividedBy(4);
 
 	private final OutboxTable table;
 
@@ -18,42 +22,91 @@ final class OutboxLease {
 
 	private final String holder = "lease of " + UUID.randomUUID();
 
+	private boolean isHeld;
+
 	OutboxLease(OutboxTable table) {
 		this.table = table;
-		this.id = table.idOf("lease");
+		this.id = table.leaseId();
+	}
+
+	/** Whether this instance had it at its last statement. */
+	boolean isHeld() {
+		return this.isHeld;
+	}
+
+	State read(OutboxSession session) {
+		State state = session.jdbc()
+			.query("SELECT " + session.dialect().now() + ", MAX(name), MAX(due_at) FROM " + this.table.name()
+					+ " WHERE id = ?",
+					(row, number) -> new State(row.getLong(1), this.holder.equals(row.getString(2)), row.getLong(3)),
+					this.id)
+			.get(0);
+		this.isHeld = state.isOwn() && !state.isFree();
+		return state;
 	}
 
 	/** Returns false if another instance has it. */
-	boolean take() {
-		if (update("OR due_at <= " + this.table.dialect().now)) {
+	boolean take(OutboxSession session) {
+		if (update(session, "OR due_at <= " + session.dialect().now())) {
 			return true;
 		}
-		if (this.table.has(this.id)) {
+		if (session.number("SELECT COUNT(*) FROM " + this.table.name() + " WHERE id = ?", this.id) > 0) {
 			return false;
 		}
-		this.table.reserve(this.id);
-		return update("OR due_at = 0");
+		session.jdbc().update(this.table.schema().reserve(), this.id, this.table.service());
+		return update(session, "OR due_at = 0");
 	}
 
-	/** Returns false if another instance has taken it meanwhile. */
-	boolean renew() {
-		return update("");
+	/**
+	 * Locks the lease, and renews it if that is due. A change for each round would leave
+	 * versions of the row that the database must keep while any old transaction is open.
+	 * @return false if another instance has taken it since this one had it
+	 */
+	boolean keep(OutboxSession session, State state) {
+		if (state.end() - state.now() < LIFE.minus(RENEWAL).toMillis()) {
+			return renew(session);
+		}
+		this.isHeld = !session.jdbc()
+			.queryForList("SELECT id FROM " + this.table.name() + " WHERE id = ? AND name = ? FOR UPDATE", this.id,
+					this.holder)
+			.isEmpty();
+		return this.isHeld;
 	}
 
-	private boolean update(String otherwise) {
-		return this.table.jdbc()
-			.update("UPDATE kafka_queue_outbox SET name = ?, due_at = " + this.table.dialect().now
+	/** Returns false if another instance has taken it since this one had it. */
+	boolean renew(OutboxSession session) {
+		return update(session, "");
+	}
+
+	private boolean update(OutboxSession session, String otherwise) {
+		this.isHeld = session.jdbc()
+			.update("UPDATE " + this.table.name() + " SET name = ?, due_at = " + session.dialect().now()
 					+ " + ? WHERE id = ? AND (name = ? " + otherwise + ")", this.holder, LIFE.toMillis(), this.id,
+					this.holder) > 0;
+		return this.isHeld;
+	}
+
+	/** Returns whether this instance still had it. */
+	boolean free(OutboxSession session) {
+		this.isHeld = false;
+		return session.jdbc()
+			.update("UPDATE " + this.table.name() + " SET due_at = 0 WHERE id = ? AND name = ?", this.id,
 					this.holder) > 0;
 	}
 
 	/**
-	 * Returns whether this instance still had it. Nobody takes it before the transaction
-	 * ends.
+	 * The row of the lease.
+	 *
+	 * @param now the database's time, in milliseconds since 1970
+	 * @param isOwn whether this instance was the last to take it
+	 * @param end when it expires
 	 */
-	boolean free() {
-		return this.table.jdbc()
-			.update("UPDATE kafka_queue_outbox SET due_at = 0 WHERE id = ? AND name = ?", this.id, this.holder) > 0;
+	record State(long now, boolean isOwn, long end) {
+
+		boolean isFree() {
+			return this.end <= this.now;
+		}
+
 	}
 
 }

@@ -9,15 +9,20 @@ import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.utils.Utils;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.ProducerFactory;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.spring.send.Payloads;
 import io.queuestarter.internal.spring.send.ProducerCopies;
+import io.queuestarter.internal.spring.send.RecordSerializers;
 
 /**
  * Hands rows to a producer of its own. A topic that is missing or denied delays the
@@ -41,7 +46,9 @@ public final class OutboxProducer implements AutoCloseable {
 			ProducerConfig.LINGER_MS_CONFIG, 0, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 10_000,
 			ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 15_000);
 
-	private final DefaultKafkaProducerFactory<String, Object> factory;
+	private final DefaultKafkaProducerFactory<Object, Object> factory;
+
+	private final boolean hashesKeys;
 
 	private final TimeSource time;
 
@@ -51,7 +58,10 @@ public final class OutboxProducer implements AutoCloseable {
 
 	public OutboxProducer(ProducerFactory<?, ?> application, TimeSource time) {
 		this.time = time;
-		this.factory = ProducerCopies.of(application, "-outbox", null);
+		this.factory = ProducerCopies.of(application, "-outbox", RecordSerializers.builtIn(new Payloads(null, false)));
+		Map<String, Object> settings = this.factory.getConfigurationProperties();
+		this.hashesKeys = settings.get(ProducerConfig.PARTITIONER_CLASS_CONFIG) == null
+				&& !Boolean.parseBoolean(String.valueOf(settings.get(ProducerConfig.PARTITIONER_IGNORE_KEYS_CONFIG)));
 		this.factory.updateConfigs(FORCED);
 		this.factory.setPhysicalCloseTimeout(1);
 	}
@@ -73,10 +83,8 @@ public final class OutboxProducer implements AutoCloseable {
 	CompletableFuture<Optional<Exception>> send(OutboxRow row) {
 		CompletableFuture<Optional<Exception>> result = new CompletableFuture<>();
 		try {
-			Producer<String, Object> producer = this.factory.createProducer();
-			requireTopic(producer, row.topic());
-			Future<?> unused = producer.send(row.record(),
-					(written, error) -> result.complete(Optional.ofNullable(error)));
+			Future<?> unused = this.factory.createProducer()
+				.send(row.record(), (written, error) -> result.complete(Optional.ofNullable(error)));
 		}
 		catch (RuntimeException ex) {
 			result.complete(Optional.of(ex));
@@ -84,7 +92,17 @@ public final class OutboxProducer implements AutoCloseable {
 		return result;
 	}
 
-	private void requireTopic(Producer<?, ?> producer, String topic) {
+	/**
+	 * The partition that Kafka's hash gives to a row's key, or else
+	 * {@link RecordMetadata#UNKNOWN_PARTITION}. Throws if the topic is missing or denied.
+	 */
+	TopicPartition partitionOf(OutboxRow row) {
+		int count = partitionCount(this.factory.createProducer(), row.topic());
+		return new TopicPartition(row.topic(), (this.hashesKeys && row.key() != null && count > 0)
+				? Utils.toPositive(Utils.murmur2(row.key())) % count : RecordMetadata.UNKNOWN_PARTITION);
+	}
+
+	private int partitionCount(Producer<?, ?> producer, String topic) {
 		long start = this.time.nanoTime();
 		Unavailable known = this.unavailable.get(topic);
 		if (known != null && start - known.nanos() < ASK_AGAIN_NANOS) {
@@ -92,10 +110,10 @@ public final class OutboxProducer implements AutoCloseable {
 		}
 		while (true) {
 			try {
-				producer.partitionsFor(topic);
+				int count = producer.partitionsFor(topic).size();
 				this.unavailable.remove(topic);
 				this.patienceNanos = NEW_TOPIC_NANOS;
-				return;
+				return count;
 			}
 			catch (KafkaException ex) {
 				boolean isSilent = ex instanceof RetriableException;

@@ -3,7 +3,6 @@ package io.queuestarter.internal.spring.outbox;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 import org.slf4j.Logger;
@@ -18,12 +17,13 @@ import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.thread.RecurringTask;
 
 /**
- * Sends the due rows of the outbox: after each local commit, and once a second.
+ * Sends the due rows of the outbox: after each local commit, and at least once a second.
  * <em>Thread-safe.</em>
  */
 /*
- * An instance that finds the lease taken need not try again. Its row was committed
- * before, and the holder looks for more rows after it has freed the lease.
+ * An instance keeps the lease while it finds rows and the broker acknowledges them. While
+ * a topic fails, it frees the lease after each round, because another instance may reach
+ * Kafka.
  */
 public final class OutboxRelay implements SmartLifecycle {
 
@@ -31,25 +31,30 @@ public final class OutboxRelay implements SmartLifecycle {
 
 	private static final Duration INTERVAL = Duration.ofSeconds(1);
 
+	/** The holder of the lease also sends the rows that other instances commit. */
+	private static final Duration ACTIVE_INTERVAL = Duration.ofMillis(20);
+
+	/** An idle holder frees the lease after this time, and others ask for it as often. */
+	private static final Duration HANDOVER_INTERVAL = Duration.ofMillis(100);
+
 	/** Shortest round, so that many commits share the cost of one. */
 	private static final Duration SHORTEST = Duration.ofMillis(5);
 
-	private static final long RELEASE_NANOS = TimeUnit.SECONDS.toNanos(5);
-
 	private static final long STOP_SECONDS = 3;
 
-	private static final long DRAIN_SECONDS = 3;
+	private final RelayConnection connection;
 
 	private final OutboxClaims claims;
+
+	private final UnansweredSends unanswered;
+
+	private final OutboxSends sends;
 
 	private final OutboxProducer producer;
 
 	private final TimeSource time;
 
 	private final RecurringTask task = new RecurringTask(this::relay, () -> this.isClosed);
-
-	/** Held during each run of the task. */
-	private final Semaphore turn = new Semaphore(1);
 
 	private final LogLimit refusals;
 
@@ -60,33 +65,41 @@ public final class OutboxRelay implements SmartLifecycle {
 	/** Opens when a run ends that has begun after it was set. */
 	private volatile CountDownLatch nextRun = new CountDownLatch(0);
 
-	/** Confined to the task. */
-	private long releasedNanos;
+	/** Confined to the task; end of the last round that had rows. */
+	private long activeNanos;
 
 	/** Confined to the task. */
 	private boolean isFailing;
 
 	public OutboxRelay(OutboxTable table, OutboxProducer producer, TimeSource time) {
-		this.claims = new OutboxClaims(table);
+		this.connection = new RelayConnection(table, time);
+		this.claims = new OutboxClaims(table, this.connection, time);
+		this.unanswered = new UnansweredSends(time);
+		this.sends = new OutboxSends(this.claims, producer, this.unanswered, time);
 		this.producer = producer;
 		this.time = time;
 		this.refusals = new LogLimit(time::nanoTime);
-		this.releasedNanos = time.nanoTime();
+		this.activeNanos = time.nanoTime();
 	}
 
 	public RecurringTask task() {
 		return this.task;
 	}
 
+	/** Call it after this instance has committed a row that is due. */
+	public void rowCommitted() {
+		this.connection.expectRows();
+		this.task.wake();
+	}
+
 	private Duration relay() {
-		this.turn.acquireUninterruptibly();
 		CountDownLatch finished = this.nextRun;
 		try {
-			OutboxSends sends = new OutboxSends(this.claims, this.producer, this.time);
-			boolean goesOn = this.isRunning;
-			while (goesOn) {
-				goesOn = round(sends);
+			Duration pause = round();
+			while (pause.isZero() && !this.isClosed) {
+				pause = round();
 			}
+			return pause;
 		}
 		catch (DataAccessException | TransactionException | QueueException ex) {
 			if (!this.isFailing && this.isRunning) {
@@ -94,37 +107,61 @@ public final class OutboxRelay implements SmartLifecycle {
 						OutboxClaims.textOf(ex));
 			}
 			this.isFailing = true;
-			// Commits must not repeat it sooner: the rows may have been sent.
+			// Otherwise each commit would repeat the failure.
 			this.time.sleep(INTERVAL);
-			return Duration.ZERO;
+			return this.isRunning ? Duration.ZERO : INTERVAL;
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
+			return INTERVAL;
 		}
 		finally {
+			if (!this.isRunning) {
+				this.connection.release();
+			}
 			finished.countDown();
-			this.turn.release();
 		}
-		return INTERVAL;
 	}
 
-	/** Returns whether more rows may be due, or sends are open. */
-	private boolean round(OutboxSends sends) throws InterruptedException {
+	/** Returns the time until the next round. */
+	private Duration round() throws InterruptedException {
 		long start = this.time.nanoTime();
-		boolean releases = start - this.releasedNanos >= RELEASE_NANOS;
-		this.releasedNanos = releases ? start : this.releasedNanos;
-		boolean wereOpen = sends.areOpen();
-		OutboxClaims.Claim claim = (this.isRunning && sends.haveRoom()) ? this.claims.claim(releases, wereOpen)
-				: OutboxClaims.Claim.NONE;
-		if (!claim.rows().isEmpty() || wereOpen) {
-			log(sends.round(claim.rows()));
+		OutboxClaims.Claim claim = (this.isRunning && this.sends.mayClaim())
+				? this.claims.claim(this.unanswered.failingTopics()) : OutboxClaims.Claim.NOTHING_DUE;
+		OutboxClaims.Results results = this.sends.round(claim.rows());
+		log(results.refused());
+		boolean isActive = claim.mayHaveMore() || !results.isEmpty();
+		this.activeNanos = isActive ? this.time.nanoTime() : this.activeNanos;
+		boolean yields = !this.unanswered.failingTopics().isEmpty();
+		if (yields || !this.isRunning || this.time.nanoTime() - this.activeNanos > HANDOVER_INTERVAL.toNanos()) {
+			this.claims.freeLease();
 		}
-		if (this.isFailing) {
+		if (claim.kind() == OutboxClaims.Claim.Kind.BACKLOG) {
+			this.connection.expectRows();
+		}
+		if (claim.kind() == OutboxClaims.Claim.Kind.LEASE_TAKEN) {
+			this.connection.release();
+		}
+		this.connection.releaseUnlessScarce();
+		if (this.isFailing && this.isRunning) {
 			this.isFailing = false;
 			LOGGER.info("The outbox can use its table again");
 		}
-		this.time.sleep(SHORTEST.minusNanos(this.time.nanoTime() - start));
-		return claim.mayHaveMore() || wereOpen;
+		// The longer pause lets another instance take the lease.
+		this.time.sleep(yields ? ACTIVE_INTERVAL : SHORTEST.minusNanos(this.time.nanoTime() - start));
+		return isActive ? Duration.ZERO : idlePause(claim);
+	}
+
+	private Duration idlePause(OutboxClaims.Claim claim) {
+		// A relay that is stopping ends its run only when it has all answers.
+		if (this.nextRun.getCount() > 0 && !this.unanswered.isEmpty()) {
+			return Duration.ZERO;
+		}
+		if (this.claims.hasLease() || this.connection.isBorrowed()) {
+			return ACTIVE_INTERVAL;
+		}
+		return (claim.kind() == OutboxClaims.Claim.Kind.LEASE_TAKEN || !this.unanswered.isEmpty()) ? HANDOVER_INTERVAL
+				: INTERVAL;
 	}
 
 	/** Once for each row, and within a limit; the table has the later errors. */
@@ -151,36 +188,25 @@ public final class OutboxRelay implements SmartLifecycle {
 	 */
 	@Override
 	public void stop() {
-		drain();
+		if (!awaitRun()) {
+			LOGGER.info("The outbox stops while rows are due; another instance or the next start sends them");
+		}
 		this.isRunning = false;
-		if (!awaitRound()) {
-			// The open sends then fail, which ends the round.
+		if (!awaitRun()) {
+			// The open sends then fail, which ends the run.
 			this.producer.close();
-			if (!awaitRound()) {
+			if (!awaitRun()) {
 				LOGGER.warn("The outbox stops within a round; its rows are sent again after {} s",
 						OutboxLease.LIFE.toSeconds());
 			}
 		}
 	}
 
-	private void drain() {
+	private boolean awaitRun() {
 		this.nextRun = new CountDownLatch(1);
 		this.task.wake();
 		try {
-			if (!this.nextRun.await(DRAIN_SECONDS, TimeUnit.SECONDS)) {
-				LOGGER.info("The outbox stops while rows are due; another instance or the next start sends them");
-			}
-		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-		}
-	}
-
-	private boolean awaitRound() {
-		try {
-			boolean hasEnded = this.turn.tryAcquire(STOP_SECONDS, TimeUnit.SECONDS);
-			this.turn.release(hasEnded ? 1 : 0);
-			return hasEnded;
+			return this.nextRun.await(STOP_SECONDS, TimeUnit.SECONDS);
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();

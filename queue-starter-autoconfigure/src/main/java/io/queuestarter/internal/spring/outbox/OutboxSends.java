@@ -13,22 +13,21 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Sends claimed rows: keys in parallel, and the rows of one key one after the other. It
- * holds no database connection. <em>Relay thread only.</em>
+ * Sends claimed rows: keys in parallel, and the rows of one key one after the other.
+ * <em>Relay thread only.</em>
  */
 /*
  * A round does not wait for a slow send, or a partition without a leader would stop all
- * others. Its row is put off in the table, the lease is kept, and a later round takes the
- * answer.
+ * others. Its row is delayed in the table, and a later round takes the answer.
  */
 final class OutboxSends {
-
-	private static final long RENEW_NANOS = OutboxLease.LIFE.toNanos() / 4;
 
 	/**
 	 * After this time without an answer, the open sends are slow.
@@ -38,8 +37,6 @@ final class OutboxSends {
 	/** After this time, the remaining rows of a busy key wait for the next round. */
 	private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-	private static final long MOST_OPEN_BYTES = 8L * 1024 * 1024;
-
 	private static final int MOST_REPEATS = 2;
 
 	private final OutboxClaims claims;
@@ -48,112 +45,169 @@ final class OutboxSends {
 
 	private final TimeSource time;
 
+	private final UnansweredSends unanswered;
+
 	private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
 
-	/** The open sends of this round. */
-	private final Set<Send> awaited = new HashSet<>();
+	/** The open sends that this round has started. */
+	private final Set<Send> started = new HashSet<>();
 
-	/** Of all open sends. */
-	private long openBytes;
+	/** Results that the table does not have yet. */
+	private OutboxClaims.Results results = new OutboxClaims.Results();
 
 	private long startNanos;
 
 	private long renewedNanos;
 
-	private boolean hasLease;
-
-	OutboxSends(OutboxClaims claims, OutboxProducer producer, TimeSource time) {
+	OutboxSends(OutboxClaims claims, OutboxProducer producer, UnansweredSends unanswered, TimeSource time) {
 		this.claims = claims;
 		this.producer = producer;
+		this.unanswered = unanswered;
 		this.time = time;
 	}
 
-	boolean areOpen() {
-		return this.openBytes > 0;
+	/**
+	 * Whether more rows may be claimed. While sent rows cannot be deleted, each claim
+	 * would send them again.
+	 */
+	boolean mayClaim() {
+		return this.results.isEmpty() && this.unanswered.haveRoom();
 	}
 
-	boolean haveRoom() {
-		return this.openBytes < MOST_OPEN_BYTES;
-	}
-
-	/** Sends the rows, stores all answers so far, and returns the refusals. */
-	Map<OutboxRow, Exception> round(List<OutboxRow> rows) throws InterruptedException {
+	/** Sends the rows, and stores and returns all answers so far. */
+	OutboxClaims.Results round(List<OutboxRow> rows) throws InterruptedException {
 		this.startNanos = this.time.nanoTime();
 		this.renewedNanos = this.startNanos;
-		this.hasLease = true;
-		Map<Object, Send> byKey = new LinkedHashMap<>();
-		rows.forEach((row) -> byKey.computeIfAbsent((row.orderKey() != null) ? row.orderKey() : row.id(),
-				(key) -> new Send()).rows
+		Map<Object, Deque<OutboxRow>> byKey = new LinkedHashMap<>();
+		rows.forEach((row) -> byKey
+			.computeIfAbsent((row.orderKey() != null) ? row.orderKey() : row.id(), (key) -> new ArrayDeque<>())
 			.add(row));
-		byKey.values().forEach(this::start);
-		OutboxClaims.Results results = new OutboxClaims.Results();
-		Answer answer = this.answers.poll(SLOW_NANOS, TimeUnit.NANOSECONDS);
-		while (answer != null) {
-			answered(answer.send(), answer.error(), results);
-			renewIfDue();
-			answer = this.answers.poll(this.awaited.isEmpty() ? 0 : SLOW_NANOS, TimeUnit.NANOSECONDS);
+		try {
+			byKey.values().forEach(this::startFirst);
+			for (Answer answer = nextAnswer(); answer != null; answer = nextAnswer()) {
+				answered(answer.send(), answer.error());
+				renewLeaseIfDue();
+			}
 		}
-		this.awaited.forEach((send) -> results.slow().add(send.rows.element()));
-		this.awaited.clear();
-		this.claims.finish(results, areOpen());
-		results.refused().values().forEach(this.producer::recoverFrom);
-		return results.refused();
+		finally {
+			for (Send send : this.started) {
+				this.unanswered.noteSlow(send.partition);
+				this.results.slow().add(send.row);
+				send.later.clear();
+			}
+			this.started.clear();
+		}
+		return store();
+	}
+
+	private @Nullable Answer nextAnswer() throws InterruptedException {
+		boolean waits = this.answers.isEmpty()
+				&& this.started.stream().anyMatch((send) -> !this.unanswered.isSilent(send.partition));
+		return this.answers.poll(waits ? SLOW_NANOS : 0, TimeUnit.NANOSECONDS);
+	}
+
+	private OutboxClaims.Results store() {
+		OutboxClaims.Results stored = this.results;
+		if (!stored.isEmpty()) {
+			this.claims.finish(stored);
+			this.results = new OutboxClaims.Results();
+			stored.refused().values().forEach(this.producer::recoverFrom);
+		}
+		return stored;
+	}
+
+	private void startFirst(Deque<OutboxRow> rowsOfKey) {
+		renewLeaseIfDue();
+		if (!this.claims.hasLease()) {
+			return;
+		}
+		OutboxRow row = rowsOfKey.remove();
+		TopicPartition partition;
+		try {
+			partition = this.producer.partitionOf(row);
+		}
+		catch (RuntimeException ex) {
+			refuse(row, ex);
+			return;
+		}
+		if (this.unanswered.contain(partition, row)) {
+			this.results.slow().add(row);
+		}
+		else if (this.unanswered.isStalled(partition)) {
+			refuse(row, new QueueException("Earlier records for '"
+					+ ((partition.partition() >= 0) ? partition : row.topic())
+					+ "' are not acknowledged yet; their partition has no leader, or its broker does not answer",
+					null));
+		}
+		else {
+			Send send = new Send(partition, row, rowsOfKey);
+			this.started.add(send);
+			start(send);
+		}
 	}
 
 	private void start(Send send) {
-		renewIfDue();
-		if (this.hasLease) {
-			this.awaited.add(send);
-			this.openBytes += send.rows.element().bytes();
-			Future<?> unused = this.producer.send(send.rows.element())
-				.thenAccept((error) -> this.answers.add(new Answer(send, error.orElse(null))));
-		}
+		this.unanswered.add(send.partition, send.row);
+		Future<?> unused = this.producer.send(send.row)
+			.thenAccept((error) -> this.answers.add(new Answer(send, error.orElse(null))));
 	}
 
-	private void answered(Send send, @Nullable Exception error, OutboxClaims.Results results) {
-		OutboxRow row = send.rows.element();
-		boolean isPrompt = this.awaited.remove(send);
-		this.openBytes -= row.bytes();
-		if (error == null) {
-			results.sent().add(send.rows.remove());
-			if (row.orderKey() != null && (!isPrompt || row.attempts() > 0)) {
-				results.freedKeys().add(row.orderKey());
-			}
-			if (isPrompt && !send.rows.isEmpty() && this.time.nanoTime() - this.startNanos < BUSY_NANOS) {
-				start(send);
-			}
-		}
+	private void answered(Send send, @Nullable Exception error) {
+		OutboxRow row = send.row;
+		this.unanswered.remove(send.partition, row);
 		// A valid record gets this error if its batch has an invalid one. After the same
 		// delay, they would meet again.
-		else if (error.getClass() == KafkaException.class && send.repeats++ < MOST_REPEATS) {
+		if (error != null && error.getClass() == KafkaException.class && send.repeats++ < MOST_REPEATS) {
 			start(send);
-			if (!isPrompt) {
-				this.awaited.remove(send);
-			}
+			return;
 		}
-		else {
-			results.refused().put(row, error);
+		boolean isPrompt = this.started.remove(send);
+		if (error != null) {
+			refuse(row, error);
+			return;
+		}
+		this.unanswered.noteAcknowledged(send.partition);
+		this.results.sent().add(row);
+		if (row.orderKey() != null && (!isPrompt || row.attempts() > 0)) {
+			this.results.freedKeys().add(row.orderKey());
+		}
+		if (!send.later.isEmpty() && this.time.nanoTime() - this.startNanos < BUSY_NANOS) {
+			startFirst(send.later);
 		}
 	}
 
-	private void renewIfDue() {
-		if (this.hasLease && this.time.nanoTime() - this.renewedNanos >= RENEW_NANOS) {
+	private void refuse(OutboxRow row, Exception error) {
+		this.unanswered.noteFailing(row.topic());
+		this.results.refused().put(row, error);
+	}
+
+	private void renewLeaseIfDue() {
+		if (this.claims.hasLease() && this.time.nanoTime() - this.renewedNanos >= OutboxLease.RENEWAL.toNanos()) {
 			this.renewedNanos = this.time.nanoTime();
-			this.hasLease = this.claims.renew();
+			this.claims.renewLease();
 		}
 	}
 
-	/** The claimed rows of one key, of which the first is on its way. */
+	/** A row that is on its way, and the claimed rows of its key that follow it. */
 	private static final class Send {
 
-		private final Deque<OutboxRow> rows = new ArrayDeque<>();
+		private final TopicPartition partition;
+
+		private final OutboxRow row;
+
+		private final Deque<OutboxRow> later;
 
 		private int repeats;
+
+		Send(TopicPartition partition, OutboxRow row, Deque<OutboxRow> later) {
+			this.partition = partition;
+			this.row = row;
+			this.later = later;
+		}
 
 	}
 
 	private record Answer(Send send, @Nullable Exception error) {
-
 	}
 
 }

@@ -1,35 +1,39 @@
 package io.queuestarter.internal.spring.outbox;
 
 import java.nio.charset.StandardCharsets;
-import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HexFormat;
-import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
+import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
-import org.springframework.transaction.IllegalTransactionStateException;
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.transaction.TransactionException;
 
 import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.thread.QueueThreads;
 import io.queuestarter.internal.engine.delivery.Digests;
+import io.queuestarter.internal.spring.jdbc.TableCheck;
 
 /**
  * The rows of one service in the table {@code kafka_queue_outbox}, and the way to them.
@@ -39,99 +43,143 @@ public final class OutboxTable {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(OutboxTable.class);
 
-	private static final int TIMEOUT_SECONDS = 30;
+	private static final long LONGEST_WAIT_SECONDS = 90;
 
-	/**
-	 * The size of the table changes faster than its statistics, so a plan for an empty
-	 * table could meet a million rows. And a frozen instance must not keep its locks.
-	 */
-	private static final String POSTGRESQL_SETTINGS = "SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off; SET LOCAL jit = off; "
-			+ "SET LOCAL idle_in_transaction_session_timeout = '" + OutboxLease.LIFE.toSeconds() + "s'";
-
-	private final JdbcTemplate jdbc;
-
-	private final TransactionTemplate transactions;
+	private final DataSource database;
 
 	private final String service;
 
-	private final boolean isRouted;
+	private final RelayDatabase relayDatabase = new RelayDatabase();
+
+	private final QueueThreads threads = QueueThreads.likeCurrent();
+
+	/** The latest search for the table. */
+	@GuardedBy("this")
+	private @Nullable CompletableFuture<OutboxSchema> search;
 
 	/** Volatile; whether the service had never sent a row when this instance started. */
 	private volatile boolean isNewService;
 
-	/** Volatile; null until the database has answered. */
-	private volatile @Nullable Dialect dialect;
-
 	public OutboxTable(DataSource database, String service) {
-		this.jdbc = new JdbcTemplate(database);
+		this.database = database;
 		this.service = service;
-		this.isRouted = isRouted(database);
-		this.transactions = new TransactionTemplate(new DataSourceTransactionManager(database));
-		this.transactions.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-		this.transactions.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
-		this.transactions.setTimeout(TIMEOUT_SECONDS);
-	}
-
-	private static boolean isRouted(@Nullable DataSource database) {
-		return database instanceof AbstractRoutingDataSource
-				|| (database instanceof DelegatingDataSource wrapper && isRouted(wrapper.getTargetDataSource()));
 	}
 
 	/**
-	 * The relay reads only the default target of a routing data source, which has a row
-	 * to say so.
+	 * Checks the table at startup.
+	 * @param initializer runs a script of the class path, if the settings allow that
+	 * @param mustCreate whether nobody else would create the table, so that startup needs
+	 * the database
+	 * @return whether the database was available
 	 */
-	void requireOwnDatabase() {
-		if (this.isRouted && !has(idOf("default target"))) {
-			throw new IllegalTransactionStateException(
-					"QueueOutbox has done nothing, because this transaction is routed to a database whose rows it would never send. Use it only on the default target of the DataSource");
+	public boolean prepare(Consumer<String> initializer, boolean mustCreate) {
+		try {
+			await(search(initializer));
+			return true;
+		}
+		catch (DataAccessException | TransactionException ex) {
+			if (!ex.contains(SQLException.class) && !ex.contains(TimeoutException.class)) {
+				throw new QueueConfigurationException(
+						"The outbox got no connection on a thread of its own: " + ex.getMostSpecificCause(),
+						"Give the DataSource a default target or schema for threads without a tenant.");
+			}
+			if (ex instanceof BadSqlGrammarException || (mustCreate && !(ex instanceof ConcurrencyFailureException))) {
+				throw ex;
+			}
+			LOGGER.warn("The database is not available, so the table of the outbox is checked later: {}",
+					ex.toString());
+			return false;
 		}
 	}
 
-	boolean has(String id) {
-		return number("SELECT COUNT(*) FROM kafka_queue_outbox WHERE id = ?", id) > 0;
+	/** Waits for the check of the table if startup has not made it. */
+	OutboxSchema schema() {
+		return await(search((script) -> LOGGER.debug("Only startup may run {}", script)));
+	}
+
+	private synchronized CompletableFuture<OutboxSchema> search(Consumer<String> initializer) {
+		if (this.search == null || this.search.isCompletedExceptionally()) {
+			this.search = onOwnThread(() -> find(initializer));
+		}
+		return this.search;
+	}
+
+	private OutboxSchema find(Consumer<String> initializer) {
+		OutboxSchema schema = OutboxSchema.find(this.database, initializer);
+		this.isNewService = OutboxSession.once(this.database, (session) -> {
+			this.relayDatabase.learnFrom(session);
+			return session.number("SELECT COUNT(*) FROM " + schema.table() + " WHERE id = ?", leaseId()) == 0;
+		});
+		LOGGER.info("The outbox sends the rows of service '{}' in table {}", this.service, schema.table());
+		return schema;
+	}
+
+	/** Like the relay's thread, a new one has neither a tenant nor a transaction. */
+	private <T> CompletableFuture<T> onOwnThread(Supplier<T> work) {
+		return CompletableFuture.supplyAsync(work, (task) -> this.threads.create("queue-outbox", task).start());
+	}
+
+	private static <T> T await(CompletableFuture<T> result) {
+		try {
+			return result.orTimeout(LONGEST_WAIT_SECONDS, TimeUnit.SECONDS).get();
+		}
+		catch (ExecutionException ex) {
+			throw (ex.getCause() instanceof RuntimeException cause) ? cause : new DataAccessResourceFailureException(
+					"The table of the outbox could not be read", ex.getCause());
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new QueueException("Interrupted while reading the table of the outbox", ex);
+		}
+	}
+
+	/** Borrows a connection. For the outbox's own threads only. */
+	OutboxSession open(Duration timeout) {
+		// The check needs a connection, too, and the pool may have only one.
+		schema();
+		return OutboxSession.open(this.database, timeout);
+	}
+
+	/** Runs one transaction. For the outbox's own threads only. */
+	<T> T inTransaction(Function<OutboxSession, T> work) {
+		try (OutboxSession session = open(OutboxSession.LONG_TIMEOUT)) {
+			return session.inTransaction(work);
+		}
+	}
+
+	/** Runs one transaction apart from any that the calling thread has. */
+	<T> T inSeparateTransaction(Function<OutboxSession, T> work) {
+		return await(onOwnThread(() -> inTransaction(work)));
+	}
+
+	public TableCheck check() {
+		return schema().check(this.database);
+	}
+
+	RelayDatabase relayDatabase() {
+		return this.relayDatabase;
 	}
 
 	boolean isNewService() {
 		return this.isNewService;
 	}
 
+	/** Runs statements in the transaction of the calling thread. */
 	JdbcTemplate jdbc() {
-		return this.jdbc;
+		return new JdbcTemplate(this.database);
+	}
+
+	/** The name for statements. */
+	String name() {
+		return schema().table();
 	}
 
 	String service() {
 		return this.service;
 	}
 
-	Dialect dialect() {
-		Dialect known = this.dialect;
-		if (known == null) {
-			known = Dialect.of(String.valueOf(
-					this.jdbc.execute((Connection connection) -> connection.getMetaData().getDatabaseProductName())));
-			this.dialect = known;
-		}
-		return known;
-	}
-
-	/** The database's time, in milliseconds since 1970. */
-	long now() {
-		return number("SELECT " + dialect().now);
-	}
-
-	/** The result of a query for one number; 0 for {@code NULL}. */
-	long number(String sql, Object... arguments) {
-		return Objects.requireNonNullElse(this.jdbc.queryForObject(sql, Long.class, arguments), 0L);
-	}
-
-	/** Runs a short transaction of the outbox itself. */
-	<T> T inTransaction(Supplier<T> work) {
-		return Objects.requireNonNull(this.transactions.execute((status) -> {
-			if (dialect() == Dialect.POSTGRESQL) {
-				this.jdbc.execute(POSTGRESQL_SETTINGS);
-			}
-			return work.get();
-		}));
+	String leaseId() {
+		return idOf("lease");
 	}
 
 	/**
@@ -157,83 +205,13 @@ public final class OutboxTable {
 				+ UUID.randomUUID().toString().replace("-", "").substring(8);
 	}
 
-	/** Creates a row without a record unless it exists, and locks it. */
-	void reserve(String id) {
-		this.jdbc.update(dialect().upsert(List.of("id", "service"), "VALUES (?, ?)"), id, this.service);
-	}
-
-	/**
-	 * Checks the table at startup.
-	 * @param initializer runs a script of the class path, if the settings allow that
-	 * @param mustCreate whether nobody else would create the table, so that startup needs
-	 * the database
-	 * @return whether the database was available
-	 */
-	public boolean prepare(Consumer<String> initializer, boolean mustCreate) {
-		try {
-			dialect();
-		}
-		catch (DataAccessException ex) {
-			if (mustCreate || this.isRouted) {
-				throw ex;
-			}
-			LOGGER.warn("The database is not available, so the table of the outbox is not checked: {}", ex.toString());
-			return false;
-		}
-		if (!exists()) {
-			create(initializer);
-		}
-		if (!exists()) {
-			throw missing();
-		}
-		this.isNewService = inTransaction(() -> {
-			if (this.isRouted) {
-				reserve(idOf("default target"));
-			}
-			return !has(idOf("lease"));
-		});
-		LOGGER.info("The outbox sends the rows of service '{}' in table kafka_queue_outbox", this.service);
-		return true;
-	}
-
-	/** Another instance may be creating it, too. */
-	private void create(Consumer<String> initializer) {
-		try {
-			initializer.accept(dialect().script());
-		}
-		catch (DataAccessException ex) {
-			if (!exists()) {
-				throw ex;
-			}
-			LOGGER.info("Using the existing table of the outbox, although its script failed: {}",
-					ex.getMostSpecificCause().toString());
-		}
-	}
-
-	private boolean exists() {
-		try {
-			this.jdbc.queryForList("SELECT held_key FROM kafka_queue_outbox WHERE 1 = 0");
-			return true;
-		}
-		catch (BadSqlGrammarException ex) {
-			return false;
-		}
-	}
-
-	QueueConfigurationException missing() {
-		return new QueueConfigurationException(
-				"The outbox needs the table 'kafka_queue_outbox', which does not exist or may not be used.",
-				"Create it with a migration that contains " + dialect().script()
-						+ " of queue-starter-autoconfigure, or set kafka-queue.outbox.initialize-schema to always. "
-						+ "Grant SELECT, INSERT, UPDATE and DELETE on it.");
-	}
-
 	/** For tests: brings the time of all scheduled rows forward. */
 	public void advance(Duration time) {
-		inTransaction(() -> this.jdbc.update(
-				"UPDATE kafka_queue_outbox SET send_at = GREATEST(send_at - ?, #), due_at = GREATEST(due_at - ?, #) WHERE service = ? AND send_at > #"
-					.replace("#", dialect().now),
-				time.toMillis(), time.toMillis(), this.service));
+		inSeparateTransaction((session) -> session.jdbc()
+			.update("UPDATE " + name()
+					+ " SET send_at = GREATEST(send_at - ?, #), due_at = GREATEST(due_at - ?, #) WHERE service = ? AND send_at > #"
+						.replace("#", session.dialect().now()),
+					time.toMillis(), time.toMillis(), this.service));
 	}
 
 }

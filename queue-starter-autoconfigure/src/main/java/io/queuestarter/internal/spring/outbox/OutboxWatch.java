@@ -98,7 +98,7 @@ public final class OutboxWatch implements AutoCloseable {
 
 	/** The number of due rows now. Waits for the database. */
 	public long countDue() {
-		return this.table.inTransaction(this::due).stream().mapToLong(Due::rows).sum();
+		return this.table.inSeparateTransaction(this::due).stream().mapToLong(Due::rows).sum();
 	}
 
 	private Duration look() {
@@ -122,10 +122,12 @@ public final class OutboxWatch implements AutoCloseable {
 	}
 
 	/** A refused row is due, although its next attempt is not. */
-	private List<Due> due() {
-		long now = this.table.now();
-		String select = "SELECT topic, COUNT(*), MIN(due_at), COUNT(last_error), MAX(last_error) FROM kafka_queue_outbox WHERE ";
-		List<Due> parts = this.table.jdbc()
+	private List<Due> due(OutboxSession session) {
+		this.table.relayDatabase().learnFrom(session);
+		long now = session.now();
+		String select = "SELECT topic, COUNT(*), MIN(due_at), COUNT(last_error), MAX(last_error) FROM "
+				+ this.table.name() + " WHERE ";
+		List<Due> parts = session.jdbc()
 			.query(select + "service = ? AND send_at <= ? GROUP BY topic UNION ALL " + select
 					+ "held_key IS NOT NULL AND CONCAT(service, '') = ? AND send_at + 0 > ? GROUP BY topic",
 					(row, number) -> new Due(row.getString(1), row.getLong(2), Math.max(0, now - row.getLong(3)),
@@ -141,9 +143,9 @@ public final class OutboxWatch implements AutoCloseable {
 			if (this.scheduled < 0) {
 				warnOfStrandedRows();
 			}
-			this.scheduled = this.table.inTransaction(() -> this.table.number(
-					"SELECT COUNT(*) FROM kafka_queue_outbox WHERE service = ? AND send_at > ? AND attempts = 0",
-					this.table.service(), this.table.now()));
+			this.scheduled = this.table.inTransaction((session) -> session.number(
+					"SELECT COUNT(*) FROM " + this.table.name() + " WHERE service = ? AND send_at > ? AND attempts = 0",
+					this.table.service(), session.now()));
 			// One slow answer is no sign of a large table.
 			long took = this.time.nanoTime() - start;
 			this.nextScheduledNanos = start
@@ -157,12 +159,13 @@ public final class OutboxWatch implements AutoCloseable {
 	 * name.
 	 */
 	private void warnOfStrandedRows() {
-		List<String> others = this.table.inTransaction(() -> {
+		List<String> others = this.table.inTransaction((session) -> {
 			boolean isNew = this.table.isNewService();
-			return this.table.jdbc()
-				.query("SELECT DISTINCT service FROM kafka_queue_outbox WHERE service <> ? AND send_at IS NOT NULL AND due_at < ?",
+			return session.jdbc()
+				.query("SELECT DISTINCT service FROM " + this.table.name()
+						+ " WHERE service <> ? AND send_at IS NOT NULL AND due_at < ?",
 						(row, number) -> row.getString(1), this.table.service(),
-						isNew ? Long.MAX_VALUE : this.table.now() - BEHIND_MILLIS);
+						isNew ? Long.MAX_VALUE : session.now() - BEHIND_MILLIS);
 		});
 		if (!others.isEmpty()) {
 			LOGGER.warn(

@@ -1,8 +1,10 @@
 package io.queuestarter.internal.spring.send;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -17,7 +19,6 @@ import org.springframework.util.function.SingletonSupplier;
 
 import io.queuestarter.QueueTemplate;
 import io.queuestarter.internal.base.thread.QueueThreads;
-import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 
 /**
  * A {@link QueueTemplate} with a producer of its own, created with the first record. The
@@ -34,20 +35,26 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 	/** Volatile; null before the first record. */
 	private volatile @Nullable DefaultKafkaProducerFactory<String, Object> producers;
 
+	/** Volatile; null before the first record. */
+	private volatile @Nullable RecordSerializers serializers;
+
 	/**
 	 * Creates a sender.
 	 * @param application returns the application's producer factory
-	 * @param json the application's JSON mapper, or {@code null}
+	 * @param serializers creates the serializers of keys and payloads
 	 * @param lanes the headers of lanes
 	 * @param preparation sets up the observation of sends
 	 * @param threads has the class loader for the producer
 	 */
-	public Sender(Supplier<ProducerFactory<?, ?>> application, @Nullable JsonPayloads json, LaneHeaders lanes,
+	public Sender(Supplier<ProducerFactory<?, ?>> application,
+			Function<ProducerFactory<?, ?>, RecordSerializers> serializers, LaneHeaders lanes,
 			Consumer<KafkaTemplate<?, ?>> preparation, QueueThreads threads) {
 		this.threads = threads;
 		this.lanes = lanes;
 		this.kafka = SingletonSupplier.of(() -> {
-			DefaultKafkaProducerFactory<String, Object> own = ProducerCopies.of(application.get(), "-queues", json);
+			RecordSerializers created = serializers.apply(application.get());
+			this.serializers = created;
+			DefaultKafkaProducerFactory<String, Object> own = ProducerCopies.of(application.get(), "-queues", created);
 			this.producers = own;
 			KafkaTemplate<String, Object> template = new KafkaTemplate<>(own);
 			LoggingProducerListener<String, Object> failures = new LoggingProducerListener<>();
@@ -78,6 +85,7 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 		DefaultKafkaProducerFactory<String, Object> own = this.producers;
 		if (own != null) {
 			own.destroy();
+			Objects.requireNonNull(this.serializers).close();
 		}
 	}
 

@@ -1,10 +1,12 @@
 package io.queuestarter.internal.spring.inbox;
 
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -22,6 +24,7 @@ import org.springframework.core.io.ClassPathResource;
 import org.springframework.core.io.FileSystemResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -34,8 +37,10 @@ import io.queuestarter.internal.engine.queue.runtime.ManualRuntime;
 import io.queuestarter.internal.spring.background.BackgroundTasks;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.test.ManualTimer;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.Effort;
+import io.queuestarter.testkit.Variant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -51,6 +56,30 @@ class InboxTableTests {
 		// A database whose clock shows another time than that of the application.
 		return Stream.of(Database.h2(), Database.postgres(),
 				Database.mariadb() + "&forceConnectionTimeZoneToSession=false&sessionVariables=time_zone='-08:00'");
+	}
+
+	@Test
+	@Variant(of = "newInstanceRemovesOldIds")
+	void newInstanceRemovesOldIdsOnMySql() {
+		newInstanceRemovesOldIds(Database.mysql() + "&sessionVariables=time_zone='-08:00'");
+	}
+
+	@ParameterizedTest
+	@Cases(value = { "h2", "postgresql", "mariadb" }, variants = "mysql")
+	void tenantUsesItsOwnTableOrElseTheSharedOne(String product) throws SQLException {
+		try (SingleConnectionDataSource database = new SingleConnectionDataSource(Database.of(product), true)) {
+			JdbcInbox inbox = new JdbcInbox(database);
+			inbox.prepare((script) -> Database.run(script, database), () -> new JdbcTransactionManager(database));
+			String shared = UUID.randomUUID().toString();
+			inbox.add(Set.of(shared));
+
+			Database.useSchema(database.getConnection(), Database.newSchema(database));
+			assertThat(inbox.tryAdd(Set.of(shared), true)).as("needs a new transaction, once").isEmpty();
+			assertThat(inbox.tryAdd(Set.of(shared, "new"), false)).contains(Set.of("new"));
+			inbox.requireAdded("new");
+			create(database);
+			assertThat(inbox.tryAdd(Set.of(shared), true)).contains(Set.of(shared));
+		}
 	}
 
 	@ParameterizedTest

@@ -2,14 +2,23 @@ package io.queuestarter.internal.spring.jdbc;
 
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
+import com.atomikos.icatch.jta.UserTransactionManager;
+import com.atomikos.jdbc.AtomikosNonXADataSourceBean;
 import com.zaxxer.hikari.HikariDataSource;
+import net.ttddyy.dsproxy.support.ProxyDataSource;
 import org.hibernate.jpa.HibernatePersistenceProvider;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -20,6 +29,9 @@ import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -35,54 +47,129 @@ import static org.assertj.core.api.Assertions.catchThrowable;
  */
 class SharedConnectionTests {
 
+	private final String url = Database.h2();
+
+	private final JdbcTemplate outside = new JdbcTemplate(new DriverManagerDataSource(this.url));
+
+	private final HikariDataSource pool = new HikariDataSource();
+
+	@BeforeEach
+	void createTable() {
+		this.outside.execute("CREATE TABLE outcome (id VARCHAR(36) PRIMARY KEY)");
+		this.pool.setJdbcUrl(this.url);
+		this.pool.setMinimumIdle(0);
+	}
+
+	@AfterEach
+	void close() {
+		this.pool.close();
+	}
+
+	static Stream<Arguments> setUps() {
+		return Stream.of(Manager.values())
+			.flatMap((kind) -> Stream.of(Wrapper.values())
+				// In this pair, Hibernate and the proxy ask each other for the connection
+				// forever.
+				.filter((wrapper) -> kind != Manager.JPA_THAT_LEAVES_AUTO_COMMIT_SET
+						|| wrapper != Wrapper.TRANSACTION_AWARE)
+				.flatMap((wrapper) -> Stream.of(true, false)
+					.map((autoCommit) -> Arguments.of(kind, wrapper, autoCommit))));
+	}
+
+	@ParameterizedTest
+	@MethodSource("setUps")
+	void setUpIsAcceptedOnlyIfRowsFollowTheTransaction(Manager kind, Wrapper wrapper, boolean autoCommit) {
+		this.pool.setAutoCommit(autoCommit);
+		DataSource database = wrapper.around(this.pool);
+
+		assertAcceptedOnlyIfSafe(database, kind.of(database, this.pool), switch (kind) {
+			case JDBC, JPA -> true;
+			case JDBC_BEHIND_WRAPPER -> wrapper == Wrapper.PLAIN || wrapper == Wrapper.TRANSACTION_AWARE;
+			case JPA_WITHOUT_ADAPTER -> false;
+			case JPA_THAT_LEAVES_AUTO_COMMIT_SET -> !autoCommit;
+		});
+	}
+
+	@Test
+	void jtaIsAcceptedOnlyWithADataSourceThatEnlists() throws Exception {
+		UserTransactionManager atomikos = new UserTransactionManager();
+		atomikos.init();
+		AtomikosNonXADataSourceBean enlisting = new AtomikosNonXADataSourceBean();
+		try {
+			enlisting.setUniqueResourceName("outcomes");
+			enlisting.setDriverClassName("org.h2.Driver");
+			enlisting.setUrl(this.url);
+			enlisting.setMaxPoolSize(2);
+			JtaTransactionManager manager = new JtaTransactionManager(atomikos, atomikos);
+
+			assertAcceptedOnlyIfSafe(enlisting, manager, true);
+			assertAcceptedOnlyIfSafe(this.pool, manager, false);
+			assertAcceptedOnlyIfSafe(new DriverManagerDataSource(this.url + ";AUTOCOMMIT=OFF"), manager, false);
+		}
+		finally {
+			enlisting.close();
+			atomikos.close();
+		}
+	}
+
+	private void assertAcceptedOnlyIfSafe(DataSource database, PlatformTransactionManager manager, boolean isSafe) {
+		this.outside.update("DELETE FROM outcome");
+		SharedConnection connection = checkOf(database);
+		for (String outcome : List.of("rollback", "commit")) {
+			new TransactionTemplate(manager).executeWithoutResult((transaction) -> {
+				assertThat(connection.join(manager)).as("before a statement").isEqualTo(isSafe);
+				new JdbcTemplate(database).update("INSERT INTO outcome VALUES (?)", outcome);
+				assertThat(connection.join(manager)).as("after a statement").isEqualTo(isSafe);
+				if (outcome.equals("rollback")) {
+					transaction.setRollbackOnly();
+				}
+			});
+		}
+		assertThat(stored().equals(List.of("commit"))).as("only the committed row is stored").isEqualTo(isSafe);
+		assertThat(catchThrowable(() -> connection.requireAtStartup("The inbox", List.of(manager))) == null)
+			.as("starts")
+			.isEqualTo(isSafe);
+		assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
+	}
+
 	@ParameterizedTest
 	@CsvSource(textBlock = """
-			JDBC,                            PLAIN,             true,  true
-			JDBC,                            PLAIN,             false, true
-			JDBC,                            TRANSACTION_AWARE, true,  true
-			JDBC,                            LAZY,              true,  true
-			JDBC_BEHIND_WRAPPER,             LAZY,              true,  false
-			JDBC_BEHIND_WRAPPER,             LAZY,              false, false
-			JPA,                             PLAIN,             true,  true
-			JPA,                             PLAIN,             false, true
-			JPA,                             TRANSACTION_AWARE, true,  true
-			JPA,                             LAZY,              true,  true
-			JPA_WITHOUT_ADAPTER,             PLAIN,             true,  false
-			JPA_WITHOUT_ADAPTER,             PLAIN,             false, false
-			JPA_WITHOUT_ADAPTER,             TRANSACTION_AWARE, false, false
-			JPA_THAT_LEAVES_AUTO_COMMIT_SET, PLAIN,             true,  false
-			JPA_THAT_LEAVES_AUTO_COMMIT_SET, PLAIN,             false, true
+			REQUIRED,     nothing, inner outer
+			REQUIRED,     outer,   ''
+			REQUIRED,     inner,   ''
+			REQUIRES_NEW, outer,   inner
+			REQUIRES_NEW, inner,   outer
+			NESTED,       outer,   ''
+			NESTED,       inner,   outer
 			""")
-	void setUpIsAcceptedOnlyIfRowsFollowTheTransaction(Manager kind, Wrapper wrapper, boolean autoCommit,
-			boolean isSafe) {
-		String url = Database.h2();
-		JdbcTemplate outside = new JdbcTemplate(new DriverManagerDataSource(url));
-		outside.execute("CREATE TABLE outcome (name VARCHAR(20))");
-		try (HikariDataSource pool = new HikariDataSource()) {
-			pool.setJdbcUrl(url);
-			pool.setAutoCommit(autoCommit);
-			DataSource database = wrapper.around(pool);
-			PlatformTransactionManager manager = kind.of(database, pool);
-			SharedConnection connection = new SharedConnection(database);
-
-			for (String outcome : List.of("rollback", "commit")) {
-				new TransactionTemplate(manager).executeWithoutResult((transaction) -> {
-					assertThat(connection.isSharedBy(manager)).as("before a statement").isEqualTo(isSafe);
-					new JdbcTemplate(database).update("INSERT INTO outcome VALUES (?)", outcome);
-					assertThat(connection.isSharedBy(manager)).as("after a statement").isEqualTo(isSafe);
-					if (outcome.equals("rollback")) {
-						transaction.setRollbackOnly();
-					}
-				});
+	void jdbcManagerCannotEndTheTransactionOfJpa(String propagation, String failing, String expected) {
+		PlatformTransactionManager jpa = Manager.JPA.of(this.pool, this.pool);
+		TransactionTemplate inner = new TransactionTemplate(new JdbcTransactionManager(this.pool));
+		inner.setPropagationBehaviorName("PROPAGATION_" + propagation);
+		BiConsumer<String, TransactionStatus> work = (name, transaction) -> {
+			new JdbcTemplate(this.pool).update("INSERT INTO outcome VALUES (?)", name);
+			if (name.equals(failing)) {
+				transaction.setRollbackOnly();
 			}
+		};
 
-			assertThat(outside.queryForList("SELECT name FROM outcome", String.class).equals(List.of("commit")))
-				.as("only the committed row is stored")
-				.isEqualTo(isSafe);
-			assertThat(catchThrowable(() -> connection.requireAtStartup("The inbox", List.of(manager))) == null)
-				.as("starts")
-				.isEqualTo(isSafe);
-		}
+		Throwable error = catchThrowable(() -> new TransactionTemplate(jpa).executeWithoutResult((outer) -> {
+			checkOf(this.pool).join(jpa);
+			work.accept("outer", outer);
+			inner.executeWithoutResult((transaction) -> work.accept("inner", transaction));
+		}));
+
+		assertThat(String.join(" ", stored())).isEqualTo(expected);
+		assertThat((error != null) ? error.getClass() : null).isEqualTo(
+				(propagation.equals("REQUIRED") && failing.equals("inner")) ? UnexpectedRollbackException.class : null);
+	}
+
+	private List<String> stored() {
+		return this.outside.queryForList("SELECT id FROM outcome ORDER BY id", String.class);
+	}
+
+	private static SharedConnection checkOf(DataSource database) {
+		return new SharedConnection(database, () -> new TableCheck(database, "outcome", "VALUES (?)"));
 	}
 
 	@Test
@@ -92,7 +179,7 @@ class SharedConnectionTests {
 		manager.setTransactionSynchronization(AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER);
 
 		new TransactionTemplate(manager).executeWithoutResult((transaction) -> {
-			new SharedConnection(database).requireAtStartup("The inbox", List.of(manager));
+			checkOf(database).requireAtStartup("The inbox", List.of(manager));
 
 			assertThat(transaction.isRollbackOnly()).isFalse();
 		});
@@ -102,13 +189,14 @@ class SharedConnectionTests {
 
 	enum Wrapper {
 
-		PLAIN, TRANSACTION_AWARE, LAZY;
+		PLAIN, TRANSACTION_AWARE, LAZY, PROXY;
 
 		DataSource around(DataSource pool) {
 			return switch (this) {
 				case PLAIN -> pool;
 				case TRANSACTION_AWARE -> new TransactionAwareDataSourceProxy(pool);
 				case LAZY -> new LazyConnectionDataSourceProxy(pool);
+				case PROXY -> new ProxyDataSource(pool);
 			};
 		}
 

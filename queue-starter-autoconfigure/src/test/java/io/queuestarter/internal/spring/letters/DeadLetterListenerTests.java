@@ -1,6 +1,8 @@
 package io.queuestarter.internal.spring.letters;
 
+import java.io.IOException;
 import java.lang.reflect.Type;
+import java.net.ConnectException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 import ch.qos.logback.classic.Level;
@@ -30,6 +33,7 @@ import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.kafka.support.converter.MessagingMessageConverter;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.Assert;
 
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueDeadLetter;
@@ -45,12 +49,15 @@ import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 import io.queuestarter.internal.view.observe.Doctor;
 import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Charges;
 import io.queuestarter.testkit.CompanyRig;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.DeadLetter;
+import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.Http;
 import io.queuestarter.testkit.LetterDesk;
+import io.queuestarter.testkit.ProcessTrial;
 import io.queuestarter.testkit.QueueApp;
 import io.queuestarter.testkit.RigService;
 
@@ -125,6 +132,10 @@ class DeadLetterListenerTests {
 		try (QueueApp app = app(Failures.class, Database.Beans.class).with("url", Database.h2())
 			.with("kafka-queue.defaults.inbox", "record")
 			.start(); QueueApp neighbour = app(Failures.class).with("group", this.topic + "-mail").start()) {
+			assertThat(Stream.of(Charges.ID, Charges.ID + "-letters")
+				.map((id) -> app.queue(id).settings().properties().dispatch().maxInFlight()))
+				.as("one of ten connections stays free for REQUIRES_NEW")
+				.containsExactly(7, 2);
 			Broker.send(this.topic, null, "trip");
 			assertThat(callsOf(app, 2)).containsExactly("nack trip 0");
 			assertThat(Charges.runJob(app, JobAction.MERGE, JobTarget.HANDLER)).isEqualTo(1);
@@ -133,6 +144,31 @@ class DeadLetterListenerTests {
 
 			assertThat(callsOf(app, 7)).containsExactly("nack trip 0", "nack trip 1");
 			assertThat(callsOf(neighbour, 7)).as("without an inbox").containsExactly("nack trip 0", "nack trip 0");
+		}
+	}
+
+	/**
+	 * The failing letters are larger than the buffer, and more than would pause a queue.
+	 */
+	@ParameterizedTest
+	@Cases(value = "bug", variants = "outage")
+	void lettersThatAlwaysFailHoldNoOthersAndRunOnceTheMethodIsRepaired(String failure) {
+		int count = Effort.of(300, 3_000, 30_000);
+		try (QueueApp app = app(Broken.class).start()) {
+			Broken listener = app.bean(Broken.class);
+			Broker.sendAll(Stream
+				.generate(() -> new ProducerRecord<>(this.topic, Broker.bytes(failure), new byte[12_000_000 / count]))
+				.limit(count));
+			ProcessTrial.eventually().until(() -> DeadLetter.count(this.letters) == count);
+
+			Broker.sendNumbers(this.topic, 1, 50);
+			ProcessTrial.eventually().untilAsserted(() -> assertThat(listener.calls).hasValue(50));
+			assertThat(Broker.committedSum(this.topic + ".letters", this.letters)).isZero();
+			listener.isRepaired = true;
+
+			ProcessTrial.eventually()
+				.until(() -> Broker.committedSum(this.topic + ".letters", this.letters) == count + 50);
+			assertThat(listener.calls).hasValue(count + 50);
 		}
 	}
 
@@ -337,6 +373,23 @@ class DeadLetterListenerTests {
 		@QueueDeadLetterListener(queue = Charges.ID)
 		void failed(QueueDeadLetter letter, @Nullable String trip) {
 			this.calls.add(letter.reason() + " " + trip + " " + letter.mergeCount());
+		}
+
+	}
+
+	static class Broken {
+
+		final AtomicInteger calls = new AtomicInteger();
+
+		volatile boolean isRepaired;
+
+		@QueueDeadLetterListener(queue = Charges.ID)
+		void failed(QueueDeadLetter letter) throws IOException {
+			Assert.state(this.isRepaired || !"bug".equals(letter.key()), "No such order");
+			if (!this.isRepaired && "outage".equals(letter.key())) {
+				throw new ConnectException("The tenant's service is down");
+			}
+			this.calls.incrementAndGet();
 		}
 
 	}

@@ -223,7 +223,7 @@ abstract class AbstractOutboxTests {
 	}
 
 	@Test
-	void unansweredSendKeepsTheLeaseAndHoldsOnlyItsKey() {
+	void unansweredSendHoldsOnlyItsKeyAndNotTheLease() {
 		this.one
 			.commit((outbox) -> Stream.of("silent", "held").forEach((value) -> outbox.send(this.topic, "key", value)));
 		QueueApp.eventually().until(() -> !OutboxApp.valuesOf(this.topic).isEmpty());
@@ -231,9 +231,7 @@ abstract class AbstractOutboxTests {
 			this.other.commit((outbox) -> outbox.send(this.topic, "other", "free"));
 
 			QueueApp.eventually().until(() -> this.one.rowsOf(this.topic) == 2);
-			long leaseEnd = leaseEnd();
-			QueueApp.eventually().until(() -> leaseEnd() > leaseEnd);
-			assertThat(leaseEnd).isPositive();
+			QueueApp.eventually().until(() -> leaseEnd() == 0);
 		}
 		finally {
 			this.answer.complete(null);

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -27,22 +26,29 @@ import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.Effort;
 import io.queuestarter.testkit.ProcessTrial;
+import io.queuestarter.testkit.Relay;
+import io.queuestarter.testkit.ServerProcess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Three instances take orders from the commit to their end, through kills and an outage
- * of the broker.
+ * Three instances take orders from the commit to their end, through kills, an outage of
+ * the broker and a silent network. PostgreSQL is behind PgBouncer.
  */
 @Tag("slow")
 class OrderStoryTests {
 
 	private static final int ORDERS = Effort.of(1_000, 1_500, 20_000);
 
-	/** The broker is down in the second one; in each other one an instance is killed. */
+	/**
+	 * The broker is down in the second, the network goes silent in the third, and each
+	 * other one kills an instance.
+	 */
 	private static final int ROUNDS = Effort.of(2, 3, 10);
 
 	private final List<ChildJvm> workers = new ArrayList<>();
+
+	private final Relay network = new Relay();
 
 	@TempDir
 	private Path folder;
@@ -50,20 +56,24 @@ class OrderStoryTests {
 	private JdbcTemplate jdbc;
 
 	static Stream<String> databases() {
-		return Stream.<Supplier<String>>of(Database::postgres, Database::mariadb)
-			.limit(Effort.of(1, 2))
-			.map(Supplier::get);
+		return Stream.of("postgresql", "mariadb", "mysql").limit(Effort.of(1, 3));
 	}
 
 	@ParameterizedTest
 	@MethodSource("databases")
-	void eachCommittedOrderEndsOnceAndNoOtherDoes(String url) {
-		try (HikariDataSource database = new HikariDataSource();
+	void eachCommittedOrderEndsOnceAndNoOtherDoes(String product) {
+		String direct = Database.of(product);
+		boolean isPostgres = product.equals("postgresql");
+		try (this.network;
+				ServerProcess bouncer = isPostgres ? ServerProcess.pgBouncer(direct, 40) : null;
+				HikariDataSource database = new HikariDataSource();
 				BrokerProcess broker = BrokerProcess.start(this.folder,
 						Map.of("broker.session.timeout.ms", "4000", "broker.heartbeat.interval.ms", "500"))) {
-			database.setJdbcUrl(url);
+			database.setJdbcUrl(direct);
 			this.jdbc = new JdbcTemplate(database);
 			createTables();
+			this.network.to(isPostgres ? bouncer.port() : Database.portOf(direct));
+			String url = Database.through(this.network.port(), direct) + limitShopTransactions(isPostgres);
 			broker.createTopic(OrderWorker.TOPIC, 6);
 			IntStream.range(0, Effort.of(2, 3, 3)).forEach((number) -> startWorker(broker, url));
 
@@ -79,6 +89,19 @@ class OrderStoryTests {
 		finally {
 			this.workers.forEach(ChildJvm::close);
 		}
+	}
+
+	/**
+	 * In a silent network, the shop's own transactions need limits. They are longer than
+	 * those of the outbox. Returns the parameters for the address.
+	 */
+	private String limitShopTransactions(boolean isPostgres) {
+		if (!isPostgres) {
+			return "&socketTimeout=20000&sessionVariables=wait_timeout=20";
+		}
+		this.jdbc.execute("ALTER DATABASE " + this.jdbc.queryForObject("SELECT current_database()", String.class)
+				+ " SET idle_in_transaction_session_timeout = '20s'");
+		return "&socketTimeout=20&prepareThreshold=0";
 	}
 
 	private void createTables() {
@@ -109,6 +132,9 @@ class OrderStoryTests {
 			broker.kill();
 			awaitCount("requests", (count) -> count == 0);
 			broker.restart();
+		}
+		else if (round == 2) {
+			this.network.forget();
 		}
 		else {
 			this.workers.remove(0).kill();
@@ -146,6 +172,7 @@ class OrderStoryTests {
 				case 0 -> "";
 				case 1 -> "failed";
 				case 2, 3 -> "cancelled|charged";
+				case 4 -> "failed|charged";
 				default -> "charged";
 			});
 		}

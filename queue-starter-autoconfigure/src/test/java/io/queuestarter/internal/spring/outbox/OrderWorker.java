@@ -1,17 +1,22 @@
 package io.queuestarter.internal.spring.outbox;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.function.IntConsumer;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import io.queuestarter.QueueDeadLetter;
@@ -19,6 +24,8 @@ import io.queuestarter.QueueDeadLetterListener;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueOutbox;
 import io.queuestarter.QueueRejectException;
+import io.queuestarter.QueueTemplate;
+import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.testkit.ChildJvm;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.KafkaBasics;
@@ -27,6 +34,7 @@ import io.queuestarter.testkit.KafkaBasics;
  * A shop that places, cancels and charges the orders of the table {@code requests}, and
  * notes each effect. To be run in a JVM of its own. Of ten orders, number 0 is rolled
  * back, 1 is declined, and 2 and 3 are scheduled and then cancelled near their time.
+ * Number 4 gets a second copy, and only that one is accepted.
  */
 @Configuration(proxyBeanMethods = false)
 @KafkaBasics
@@ -43,11 +51,14 @@ public class OrderWorker {
 
 	private final QueueOutbox outbox;
 
+	private final QueueTemplate template;
+
 	private final TransactionTemplate transactions;
 
-	OrderWorker(JdbcTemplate jdbc, QueueOutbox outbox, PlatformTransactionManager manager) {
+	OrderWorker(JdbcTemplate jdbc, QueueOutbox outbox, QueueTemplate template, PlatformTransactionManager manager) {
 		this.jdbc = jdbc;
 		this.outbox = outbox;
+		this.template = template;
 		this.transactions = new TransactionTemplate(manager);
 		this.transactions.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
 	}
@@ -56,8 +67,13 @@ public class OrderWorker {
 		ChildJvm.endWithParent();
 		OrderWorker worker = SpringApplication.run(OrderWorker.class, args).getBean(OrderWorker.class);
 		while (true) {
-			if (!worker.serve("cancel", worker::cancel) && !worker.serve("place", worker::place)) {
-				Thread.sleep(30);
+			try {
+				if (!worker.serve("cancel", worker::cancel) && !worker.serve("place", worker::place)) {
+					Thread.sleep(30);
+				}
+			}
+			catch (DataAccessException | TransactionException ex) {
+				LoggerFactory.getLogger(OrderWorker.class).warn("The request stays: {}", ex.toString());
 			}
 		}
 	}
@@ -107,7 +123,17 @@ public class OrderWorker {
 	}
 
 	@QueueListener(id = TOPIC, topics = TOPIC, groupId = TOPIC, inbox = "record")
-	void charge(String order) {
+	void charge(ConsumerRecord<String, String> record) {
+		String order = record.value();
+		if (order.endsWith("4") && record.headers().lastHeader("second") == null) {
+			String id = new String(record.headers().lastHeader(IdentityRule.OUTBOX_ID).value(), StandardCharsets.UTF_8);
+			this.template.to(TOPIC)
+				.key(record.key())
+				.header(IdentityRule.OUTBOX_ID, id)
+				.header("second", "")
+				.send(order);
+			throw new QueueRejectException("Card declined");
+		}
 		note(Integer.parseInt(order), "charged");
 		if (order.endsWith("1")) {
 			throw new QueueRejectException("Card declined");

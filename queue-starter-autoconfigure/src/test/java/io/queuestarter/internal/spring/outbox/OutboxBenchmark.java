@@ -4,6 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,9 +42,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Measures the outbox on PostgreSQL, with the broker in another process. It is here for
- * the database, and is no test; the page on benchmarks has its command. One service has a
- * table with a million future rows, and another has one without. They take turns, so that
- * a change of the machine hits both.
+ * the database, and is no test; the page on benchmarks has its command. One service has
+ * an empty table, one has a million future rows, and one has a transaction that stays
+ * open. They take turns, so that a change of the machine hits both.
  */
 public class OutboxBenchmark {
 
@@ -53,6 +56,11 @@ public class OutboxBenchmark {
 
 	private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+	private static final long OPEN_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+	private static final Map<String, String> LABELS = Map.of("empty", "empty table", "filled", "filled table", "open",
+			"open transaction");
+
 	private static final String PADDING = " " + "x".repeat(200);
 
 	private static final Path RESULTS = Path.of("target", "outbox.txt");
@@ -60,37 +68,51 @@ public class OutboxBenchmark {
 	@Test
 	void measure(@TempDir Path folder) throws IOException {
 		Files.deleteIfExists(RESULTS);
-		// The library's defaults would leave out the flush of each commit.
+		// An open transaction also keeps deleted rows in other databases of its server.
 		try (BrokerProcess broker = BrokerProcess.start(folder);
-				EmbeddedPostgres server = EmbeddedPostgres.builder()
-					.setServerConfig("synchronous_commit", "on")
-					.setServerConfig("fsync", "on")
-					.start()) {
-			for (String name : List.of("empty", "filled")) {
+				EmbeddedPostgres server = startServer();
+				EmbeddedPostgres other = startServer()) {
+			for (String name : List.of("empty", "filled", "open")) {
 				broker.createTopic(name, 4);
 				new JdbcTemplate(server.getPostgresDatabase()).execute("CREATE DATABASE " + name);
 			}
-			try (ChildJvm services = ChildJvm.start(List.of("-XX:TieredStopAtLevel=4", "-cp",
-					System.getProperty("java.class.path"), OutboxBenchmark.class.getName(), broker.bootstrap(),
-					server.getJdbcUrl("postgres", "empty"), server.getJdbcUrl("postgres", "filled")),
+			try (ChildJvm services = ChildJvm.start(
+					List.of("-XX:TieredStopAtLevel=4", "-cp", System.getProperty("java.class.path"),
+							OutboxBenchmark.class.getName(), broker.bootstrap(), server.getJdbcUrl("postgres", "empty"),
+							server.getJdbcUrl("postgres", "filled"), other.getJdbcUrl("postgres", "postgres")),
 					Path.of("target", "outbox.log"))) {
 				Awaitility.await().atMost(Duration.ofMinutes(20)).until(() -> !services.isAlive());
 			}
 		}
-		assertThat(RESULTS).content().hasLineCount(5);
+		assertThat(RESULTS).content().hasLineCount(7);
 	}
 
-	/** Runs both services in a heap of 256 MB. */
-	public static void main(String[] args) throws IOException {
+	/** The library's defaults would leave out the flush of each commit. */
+	private static EmbeddedPostgres startServer() throws IOException {
+		return EmbeddedPostgres.builder()
+			.setServerConfig("synchronous_commit", "on")
+			.setServerConfig("fsync", "on")
+			.start();
+	}
+
+	/** Runs the services in a heap of 256 MB. */
+	public static void main(String[] args) throws IOException, SQLException {
 		ChildJvm.endWithParent();
-		try (OutboxApp empty = start("empty", args[0], args[1]); OutboxApp filled = start("filled", args[0], args[2])) {
+		try (OutboxApp empty = start("empty", args[0], args[1]);
+				OutboxApp filled = start("filled", args[0], args[2]);
+				OutboxApp open = start("open", args[0], args[3]);
+				Connection transaction = DriverManager.getConnection(args[3])) {
+			transaction.setAutoCommit(false);
+			transaction.createStatement()
+				.execute("INSERT INTO kafka_queue_outbox (id, service) VALUES ('uncommitted', '')");
+			long opened = System.nanoTime();
 			filled.jdbc()
 				.update("INSERT INTO kafka_queue_outbox (id, service, topic, name, due_at, send_at, bytes, payload) "
 						+ "SELECT 'n' || md5(n::text), 'application', 'filled', n, 9e12 + n, 9e12 + n, 400, ? FROM generate_series(1, 1000000) n",
 						(Object) Broker.bytes(PADDING));
 			filled.jdbc().execute("CHECKPOINT");
-			Map<String, OutboxApp> services = new TreeMap<>(Map.of("empty", empty, "filled", filled));
-			compareRates(services);
+			Map<String, OutboxApp> services = new TreeMap<>(Map.of("empty", empty, "filled", filled, "open", open));
+			compareRates(services, opened);
 			compareDelays(services);
 		}
 	}
@@ -103,18 +125,18 @@ public class OutboxBenchmark {
 			.start());
 	}
 
-	/** As many rounds again warm up. */
-	private static void compareRates(Map<String, OutboxApp> services) throws IOException {
+	/** The last rounds count, which end when the transaction is ten minutes old. */
+	private static void compareRates(Map<String, OutboxApp> services, long opened) throws IOException {
 		Map<String, List<Flood>> floods = new TreeMap<>();
-		for (int round = 0; round < 2 * ROUNDS; round++) {
+		for (int round = 0; round < 2 * ROUNDS || System.nanoTime() - opened < OPEN_NANOS; round++) {
 			services.forEach(
 					(topic, app) -> floods.computeIfAbsent(topic, (first) -> new ArrayList<>()).add(flood(topic, app)));
 		}
 		for (String topic : floods.keySet()) {
-			List<Flood> measured = floods.get(topic).subList(ROUNDS, 2 * ROUNDS);
+			List<Flood> measured = floods.get(topic).stream().skip(floods.get(topic).size() - ROUNDS).toList();
 			DoubleSummaryStatistics rates = measured.stream().mapToDouble(Flood::perSecond).summaryStatistics();
-			print("%d writers, %s table | %,.0f records a second (%,.0f to %,.0f); no record later than %d ms", WRITERS,
-					topic, rates.getAverage(), rates.getMin(), rates.getMax(),
+			print("%d writers, %s | %,.0f records a second (%,.0f to %,.0f); no record later than %d ms", WRITERS,
+					LABELS.get(topic), rates.getAverage(), rates.getMin(), rates.getMax(),
 					measured.stream().mapToLong(Flood::longestNanos).max().orElseThrow() / 1_000_000);
 		}
 	}
@@ -141,7 +163,7 @@ public class OutboxBenchmark {
 		for (int round = 0; round <= ROUNDS; round++) {
 			delays.computeIfAbsent("direct send", (first) -> new ArrayList<>())
 				.addAll(trickle(direct, (value) -> direct.app().bean(QueueTemplate.class).send("empty", value)));
-			services.forEach((topic, app) -> delays.computeIfAbsent(topic + " table", (first) -> new ArrayList<>())
+			services.forEach((topic, app) -> delays.computeIfAbsent(LABELS.get(topic), (first) -> new ArrayList<>())
 				.addAll(trickle(app, (value) -> app.commit((outbox) -> outbox.send(topic, value)))));
 			if (round == 0) {
 				delays.clear();

@@ -1,5 +1,7 @@
 package io.queuestarter.internal.spring.outbox;
 
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -7,16 +9,12 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 
-import javax.sql.DataSource;
-
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -25,6 +23,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 import io.queuestarter.QueueContext;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueOutbox;
+import io.queuestarter.QueueTemplate;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.Database;
 import io.queuestarter.testkit.QueueApp;
@@ -154,31 +153,29 @@ class OutboxTests {
 	}
 
 	@Test
-	void routedTransactionIsRefusedUnlessItsRowsWouldBeSent() {
-		DataSource tenant = new DriverManagerDataSource(Database.h2());
-		new JdbcTemplate(tenant).execute("RUNSCRIPT FROM 'classpath:io/queuestarter/outbox/schema-h2.sql'");
-		ThreadLocal<String> route = new ThreadLocal<>();
-		AbstractRoutingDataSource routing = new AbstractRoutingDataSource() {
-			@Override
-			protected Object determineCurrentLookupKey() {
-				return route.get();
-			}
-		};
-		routing.setDefaultTargetDataSource(new DriverManagerDataSource(this.url));
-		routing.setTargetDataSources(Map.of("tenant", tenant));
-		try (OutboxApp app = new OutboxApp(
-				QueueApp.of().with("kafka-queue.outbox.enabled", "true").prepare((context) -> {
-					context.registerBean(DataSource.class, () -> routing);
-					context.registerBean(DataSourceTransactionManager.class,
-							() -> new DataSourceTransactionManager(routing));
-				}).start())) {
-			route.set("tenant");
-			assertFails(() -> app.commit((outbox) -> outbox.send(this.topic, "stranded")),
-					"only on the default target");
+	void applicationsSerializersWriteKeysAndPayloadsOnlyIfAskedTo() {
+		for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16)) {
+			String own = Broker.newTopic("serializers", 1);
+			boolean isEnabled = charset.equals(StandardCharsets.UTF_16);
+			try (OutboxApp app = new OutboxApp(OutboxApp.on(this.url)
+				.with("spring.kafka.producer.properties.serializer.encoding", "UTF-16")
+				.with("kafka-queue.send.application-serializers", isEnabled)
+				.start())) {
+				QueueTemplate template = app.app().bean(QueueTemplate.class);
+				if (isEnabled) {
+					assertFails(() -> template.send(own, 42), "cannot write a java.lang.Integer as the value");
+					assertFails(() -> app.commit((outbox) -> outbox.send(own, 42)), "value-serializer");
+				}
 
-			route.remove();
-			app.commit((outbox) -> outbox.send(this.topic, "sent"));
-			assertThat(app.sentTo(this.topic)).containsExactly("sent");
+				template.send(own, "key", "value").join();
+				app.commit((outbox) -> outbox.send(own, "key", "value"));
+
+				assertThat(app.sentTo(own)).hasSize(2);
+				assertThat(Broker.records(own)).allSatisfy((record) -> {
+					assertThat(record.key()).isEqualTo("key".getBytes(charset));
+					assertThat(record.value()).isEqualTo("value".getBytes(charset));
+				});
+			}
 		}
 	}
 

@@ -67,7 +67,7 @@ class OutboxWatchTests {
 	}
 
 	private void schedule() {
-		long tomorrow = this.table.now() + Duration.ofDays(1).toMillis();
+		long tomorrow = this.table.inTransaction(OutboxSession::now) + Duration.ofDays(1).toMillis();
 		this.table.jdbc()
 			.update("INSERT INTO kafka_queue_outbox (id, service, topic, send_at, due_at) VALUES (?, 'shop', 'orders', ?, ?)",
 					OutboxTable.newId(), tomorrow, tomorrow);

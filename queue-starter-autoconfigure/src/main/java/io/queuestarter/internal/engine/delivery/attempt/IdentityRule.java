@@ -98,8 +98,7 @@ public record IdentityRule(String group, String part, String lane) {
 	 */
 	public String of(ConsumerRecord<byte[], byte[]> record, TopicRole role) {
 		if (this.part.equals(LETTER)) {
-			return hash(sourceOf(record, Origin.of(record, true)) + "\n"
-					+ HeaderHistory.number(record, HeaderHistory.MERGES), record.key(), record.value());
+			return ofLetter(record, Origin.of(record, true), HeaderHistory.number(record, HeaderHistory.MERGES));
 		}
 		byte[] named = named(record);
 		return (named != null)
@@ -107,10 +106,27 @@ public record IdentityRule(String group, String part, String lane) {
 				: hash(sourceOf(record, role.origin(record)), record.key(), record.value());
 	}
 
-	private static String sourceOf(ConsumerRecord<?, ?> record, Origin origin) {
+	/**
+	 * The identity that a record's first dead letter would have for a listener's group.
+	 */
+	public static String ofFirstLetter(String group, AttemptContext attempt) {
+		ConsumerRecord<byte[], byte[]> record = attempt.record();
+		return new IdentityRule(group, LETTER).ofLetter(record, attempt.delivery().range().role().origin(record), 0);
+	}
+
+	private String ofLetter(ConsumerRecord<byte[], byte[]> record, Origin origin, int merges) {
+		return hash(sourceOf(record, origin) + "\n" + merges, record.key(), record.value());
+	}
+
+	public static boolean isFromOutbox(ConsumerRecord<?, ?> record) {
 		Header id = record.headers().lastHeader(OUTBOX_ID);
-		return (id != null && id.value() != null && id.value().length > 0)
-				? origin.topic() + " outbox " + HexFormat.of().formatHex(id.value()) : origin.text();
+		return id != null && id.value() != null && id.value().length > 0;
+	}
+
+	private static String sourceOf(ConsumerRecord<?, ?> record, Origin origin) {
+		return isFromOutbox(record)
+				? origin.topic() + " outbox " + HexFormat.of().formatHex(record.headers().lastHeader(OUTBOX_ID).value())
+				: origin.text();
 	}
 
 	private byte @Nullable [] named(ConsumerRecord<byte[], byte[]> record) {

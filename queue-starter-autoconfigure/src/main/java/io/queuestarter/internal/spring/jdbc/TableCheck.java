@@ -1,0 +1,106 @@
+package io.queuestarter.internal.spring.jdbc;
+
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import io.queuestarter.QueueConfigurationException;
+
+/**
+ * Tries what the inbox or outbox will do with its table, on a row that means nothing to
+ * either. <em>Thread-safe.</em>
+ *
+ * @param database has the table
+ * @param table name of the table, whose primary key is {@code id}
+ * @param values the columns and values of an {@code INSERT}, with a parameter for the id
+ */
+public record TableCheck(DataSource database, String table, String values) {
+
+	/** SQL states of PostgreSQL and H2 for a missing grant. */
+	private static final Set<String> DENIED_STATES = Set.of("42501", "90096");
+
+	/** Error codes of MySQL and MariaDB for a missing grant on a table or column. */
+	private static final Set<Integer> DENIED_CODES = Set.of(1142, 1143);
+
+	/**
+	 * Refuses a role that lacks a grant, and a table that ignores transactions.
+	 * @param manager runs the transactions of the check
+	 * @param updatedColumn a column that the role must be able to update, or {@code null}
+	 */
+	public void require(PlatformTransactionManager manager, @Nullable String updatedColumn) {
+		requireGrant(manager, "SELECT", "SELECT * FROM " + this.table + " WHERE id = ?");
+		requireGrant(manager, "DELETE", delete());
+		if (updatedColumn != null) {
+			requireGrant(manager, "UPDATE",
+					"UPDATE " + this.table + " SET " + updatedColumn + " = " + updatedColumn + " WHERE id = ?");
+		}
+		if (!withGrant("INSERT", () -> followsTransactionsOf(manager))) {
+			throw new QueueConfigurationException(
+					"A test row in table " + this.table
+							+ " did not commit and roll back with its transaction, or could not be deleted.",
+					"On MySQL and MariaDB, use ENGINE = InnoDB. Remove any policy, rule or trigger that hides or keeps rows of this table.");
+		}
+	}
+
+	private void requireGrant(PlatformTransactionManager manager, String grant, String sql) {
+		withGrant(grant, () -> run(manager, sql, UUID.randomUUID().toString(), false));
+	}
+
+	private boolean withGrant(String grant, BooleanSupplier statements) {
+		try {
+			return statements.getAsBoolean();
+		}
+		catch (DataAccessException ex) {
+			if (ex.getMostSpecificCause() instanceof SQLException cause
+					&& (DENIED_STATES.contains(String.valueOf(cause.getSQLState()))
+							|| DENIED_CODES.contains(cause.getErrorCode()))) {
+				throw new QueueConfigurationException("The application's database role lacks " + grant + " on table "
+						+ this.table + ": " + cause.getMessage(),
+						"Run GRANT " + grant + " ON " + this.table + " TO that role.");
+			}
+			throw ex;
+		}
+	}
+
+	/** Whether a row is gone after a rollback, and is there after a commit. */
+	boolean followsTransactionsOf(PlatformTransactionManager manager) {
+		return !isStored(manager, false) && isStored(manager, true);
+	}
+
+	private boolean isStored(PlatformTransactionManager manager, boolean commits) {
+		String id = UUID.randomUUID().toString();
+		run(manager, "INSERT INTO " + this.table + " " + this.values, id, commits);
+		return run(manager, delete(), id, true);
+	}
+
+	private String delete() {
+		return "DELETE FROM " + this.table + " WHERE id = ?";
+	}
+
+	/** Runs a statement in a new transaction, and returns whether it changed a row. */
+	private boolean run(PlatformTransactionManager manager, String sql, String id, boolean commits) {
+		TransactionTemplate template = new TransactionTemplate(manager);
+		template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+		return Boolean.TRUE.equals(template.execute((transaction) -> {
+			if (!commits) {
+				transaction.setRollbackOnly();
+			}
+			return new JdbcTemplate(this.database).execute(sql, (PreparedStatement statement) -> {
+				statement.setString(1, id);
+				return !statement.execute() && statement.getUpdateCount() > 0;
+			});
+		}));
+	}
+
+}

@@ -1,0 +1,220 @@
+package io.queuestarter.internal.spring.outbox;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Objects;
+import java.util.function.Function;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.dao.DataAccessException;
+import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+import io.queuestarter.internal.spring.jdbc.NetworkTimeout;
+
+/**
+ * A connection of the application's pool, borrowed for the outbox's own transactions. It
+ * goes back with the settings that it had. Its thread must have no other transaction.
+ * <em>Not thread-safe.</em>
+ */
+/*
+ * If the network goes silent, both ends must give up. This instance stops waiting for the
+ * answer. The database ends the transaction, whose locks would stop the other instances.
+ */
+final class OutboxSession implements AutoCloseable {
+
+	/** Time for a statement that may read many rows. */
+	static final Duration LONG_TIMEOUT = Duration.ofSeconds(30);
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(OutboxSession.class);
+
+	private static final String READ_COMMITTED = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED";
+
+	/**
+	 * These settings end with the transaction, because PgBouncer then gives the session
+	 * to another client. The table grows faster than its statistics change, so the plan
+	 * for an empty table could meet a million rows. The limit of TCP applies while the
+	 * server sends a result, and exists on Linux since version 12.
+	 */
+	private static final String POSTGRESQL_BEGIN = READ_COMMITTED + """
+			; SELECT set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),
+			set_config('jit', 'off', true), set_config('statement_timeout', ?, true),
+			set_config('idle_in_transaction_session_timeout', '#s', true),
+			CASE WHEN version() LIKE '%linux%' AND current_setting('tcp_user_timeout', true) IS NOT NULL
+			THEN set_config('tcp_user_timeout', '#s', true) END""".replace("#",
+			Long.toString(OutboxLease.LIFE.toSeconds()));
+
+	/** MySQL has no limit for an idle transaction, but these also end one. */
+	private static final String MYSQL_TIMEOUTS = "SET SESSION wait_timeout = ?, net_read_timeout = ?, net_write_timeout = ?";
+
+	private final Connection connection;
+
+	private final JdbcTemplate jdbc;
+
+	private final Duration timeout;
+
+	/** Each undoes one change of the connection; the latest is first. */
+	private final Deque<Step> resets = new ArrayDeque<>();
+
+	private @Nullable Dialect dialect;
+
+	private OutboxSession(Connection connection, Duration timeout) {
+		this.connection = connection;
+		this.timeout = timeout;
+		this.jdbc = new JdbcTemplate(new SingleConnectionDataSource(connection, true));
+	}
+
+	/**
+	 * Waits for a connection of the pool.
+	 * @param timeout longest wait for each answer of the database
+	 */
+	static OutboxSession open(DataSource database, Duration timeout) {
+		OutboxSession session = new OutboxSession(connect(database), timeout);
+		// A lazy DataSource chooses its target now, and must not choose a replica.
+		TransactionSynchronizationManager.setActualTransactionActive(true);
+		try {
+			session.run(session::configure);
+			return session;
+		}
+		catch (RuntimeException ex) {
+			session.close();
+			throw ex;
+		}
+		finally {
+			TransactionSynchronizationManager.setActualTransactionActive(false);
+		}
+	}
+
+	/**
+	 * Wrappers throw exceptions of their own, for example if the thread has no tenant.
+	 */
+	private static Connection connect(DataSource database) {
+		try {
+			return database.getConnection();
+		}
+		catch (SQLException | RuntimeException ex) {
+			throw new DataAccessResourceFailureException("The outbox got no connection", ex);
+		}
+	}
+
+	/** Runs one transaction on a connection of its own. */
+	static <T> T once(DataSource database, Function<OutboxSession, T> work) {
+		try (OutboxSession session = open(database, LONG_TIMEOUT)) {
+			return session.inTransaction(work);
+		}
+	}
+
+	private void configure() throws SQLException {
+		Duration usualTimeout = NetworkTimeout.set(this.connection, this.timeout);
+		this.resets.push(() -> NetworkTimeout.set(this.connection, usualTimeout));
+		this.dialect = Dialect.of(this.connection.getMetaData());
+		if (this.connection.getAutoCommit()) {
+			this.connection.setAutoCommit(false);
+			this.resets.push(() -> this.connection.setAutoCommit(true));
+		}
+		else {
+			// A wrapper may have run a statement, after which the isolation is fixed.
+			this.connection.commit();
+		}
+		if (this.dialect == Dialect.H2) {
+			int usualIsolation = this.connection.getTransactionIsolation();
+			this.connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+			this.resets.push(() -> this.connection.setTransactionIsolation(usualIsolation));
+		}
+		else if (this.dialect != Dialect.POSTGRESQL) {
+			Object[] usual = this.jdbc
+				.query("SELECT @@wait_timeout, @@net_read_timeout, @@net_write_timeout",
+						(row, number) -> new Object[] { row.getLong(1), row.getLong(2), row.getLong(3) })
+				.get(0);
+			long seconds = OutboxLease.LIFE.toSeconds();
+			this.jdbc.update(MYSQL_TIMEOUTS, seconds, seconds, seconds);
+			this.resets.push(() -> this.jdbc.update(MYSQL_TIMEOUTS, usual));
+		}
+	}
+
+	Dialect dialect() {
+		return Objects.requireNonNull(this.dialect);
+	}
+
+	JdbcTemplate jdbc() {
+		return this.jdbc;
+	}
+
+	/** The database's time, in milliseconds since 1970. */
+	long now() {
+		return number("SELECT " + dialect().now());
+	}
+
+	/** The result of a query for one number; 0 for {@code NULL}. */
+	long number(String sql, Object... arguments) {
+		return Objects.requireNonNullElse(this.jdbc.queryForObject(sql, Long.class, arguments), 0L);
+	}
+
+	/** Commits the work. If it fails, close the session, which rolls back. */
+	<T> T inTransaction(Function<OutboxSession, T> work) {
+		this.resets.push(this.connection::rollback);
+		begin();
+		T result = work.apply(this);
+		run(this.connection::commit);
+		this.resets.pop();
+		return result;
+	}
+
+	private void begin() {
+		if (dialect() == Dialect.POSTGRESQL) {
+			this.jdbc.execute(POSTGRESQL_BEGIN, (PreparedStatement statement) -> {
+				statement.setString(1, Long.toString(this.timeout.toMillis()));
+				return statement.execute();
+			});
+		}
+		else if (dialect() != Dialect.H2) {
+			// The isolation applies to the next transaction, so that must be this one.
+			this.jdbc.execute(READ_COMMITTED);
+			this.jdbc.execute("START TRANSACTION");
+		}
+	}
+
+	/** Translates the step's exception. */
+	private void run(Step step) {
+		this.jdbc.execute((Connection unused) -> {
+			step.run();
+			return true;
+		});
+	}
+
+	@Override
+	public void close() {
+		try (Connection borrowed = this.connection) {
+			try {
+				while (!this.resets.isEmpty()) {
+					this.resets.pop().run();
+				}
+			}
+			catch (SQLException | DataAccessException ex) {
+				LOGGER.debug("The outbox discards a connection that it could not reset", ex);
+				borrowed.abort(Runnable::run);
+			}
+		}
+		catch (SQLException ex) {
+			LOGGER.debug("A connection of the outbox was broken when it was closed", ex);
+		}
+	}
+
+	@FunctionalInterface
+	private interface Step {
+
+		void run() throws SQLException;
+
+	}
+
+}

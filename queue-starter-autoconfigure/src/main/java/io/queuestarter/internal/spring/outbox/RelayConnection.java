@@ -1,0 +1,101 @@
+package io.queuestarter.internal.spring.outbox;
+
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * Decides how long the relay keeps its connection. Usually that is one round. But if the
+ * application's threads queue for the pool, the relay would get one round for hundreds of
+ * their commits. So it then keeps the connection while rows keep coming. <em>Relay thread
+ * only</em>, except {@link #expectRows()}.
+ */
+final class RelayConnection {
+
+	/** After a longer wait for the pool, connections count as scarce. */
+	private static final long SCARCE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+	/**
+	 * Without new rows, a connection is kept for a quarter of the time that it was
+	 * awaited. The application may be unable to commit until it gets this connection.
+	 */
+	private static final int IDLE_DIVISOR = 4;
+
+	/** Some pools close a connection that was borrowed a minute ago. */
+	private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(50);
+
+	private final OutboxTable table;
+
+	private final TimeSource time;
+
+	private @Nullable OutboxSession session;
+
+	private long borrowedNanos;
+
+	private long waitedNanos;
+
+	/** Short, to notice a vanished host soon; long after a failure, for a slow host. */
+	private Duration timeout = OutboxLease.LIFE;
+
+	/** Volatile; the last call of {@link #expectRows()}. */
+	private volatile long expectedNanos;
+
+	RelayConnection(OutboxTable table, TimeSource time) {
+		this.table = table;
+		this.time = time;
+		this.expectedNanos = time.nanoTime();
+	}
+
+	<T> T inTransaction(Function<OutboxSession, T> work) {
+		try {
+			T result = session().inTransaction(work);
+			this.timeout = OutboxLease.LIFE;
+			return result;
+		}
+		catch (RuntimeException | Error ex) {
+			this.timeout = OutboxSession.LONG_TIMEOUT;
+			release();
+			throw ex;
+		}
+	}
+
+	private OutboxSession session() {
+		if (this.session == null) {
+			long start = this.time.nanoTime();
+			this.session = this.table.open(this.timeout);
+			this.borrowedNanos = this.time.nanoTime();
+			this.waitedNanos = this.borrowedNanos - start;
+		}
+		return this.session;
+	}
+
+	/** Notes that this instance has committed a row, or that the table has a backlog. */
+	void expectRows() {
+		this.expectedNanos = this.time.nanoTime();
+	}
+
+	boolean isBorrowed() {
+		return this.session != null;
+	}
+
+	void releaseUnlessScarce() {
+		long now = this.time.nanoTime();
+		if (this.waitedNanos < SCARCE_NANOS || now - this.expectedNanos > this.waitedNanos / IDLE_DIVISOR
+				|| now - this.borrowedNanos > LONGEST_NANOS) {
+			release();
+		}
+	}
+
+	void release() {
+		OutboxSession borrowed = this.session;
+		this.session = null;
+		if (borrowed != null) {
+			borrowed.close();
+		}
+	}
+
+}

@@ -1,0 +1,113 @@
+package io.queuestarter.internal.spring.outbox;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
+
+import io.queuestarter.delivery.TimeSource;
+
+/**
+ * The rows that the producer holds, and the partitions that do not answer. Such a
+ * partition gets no further rows, or it would use up the memory of all. <em>Relay thread
+ * only.</em>
+ */
+final class UnansweredSends {
+
+	/** A silent partition gets no further rows once a send has been open this long. */
+	private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+	/** A silent partition also gets none while all open sends have this size. */
+	private static final long STALLED_BYTES = 2L * 1024 * 1024;
+
+	private static final long MOST_BYTES = 16L * 1024 * 1024;
+
+	/** Longer than a refused row waits for its next attempt. */
+	private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+	private final TimeSource time;
+
+	/** For each partition, the ids of its open sends with their start, oldest first. */
+	private final Map<TopicPartition, Map<String, Long>> open = new HashMap<>();
+
+	/** Partitions that have acknowledged nothing since a send was slow. */
+	private final Set<TopicPartition> silent = new HashSet<>();
+
+	/** For each failing topic, the time of its last slow or refused send. */
+	private final Map<String, Long> failing = new HashMap<>();
+
+	private long bytes;
+
+	UnansweredSends(TimeSource time) {
+		this.time = time;
+	}
+
+	boolean isEmpty() {
+		return this.open.isEmpty();
+	}
+
+	boolean haveRoom() {
+		return this.bytes < MOST_BYTES;
+	}
+
+	boolean contain(TopicPartition partition, OutboxRow row) {
+		return this.open.getOrDefault(partition, Map.of()).containsKey(row.id());
+	}
+
+	boolean isSilent(TopicPartition partition) {
+		return this.silent.contains(partition);
+	}
+
+	/**
+	 * Whether a row should stay in the table. If the producer chooses its partition, that
+	 * may be a healthy one, so only the memory counts.
+	 */
+	boolean isStalled(TopicPartition partition) {
+		Map<String, Long> starts = this.open.get(partition);
+		return starts != null && isSilent(partition)
+				&& (this.bytes >= STALLED_BYTES || (partition.partition() != RecordMetadata.UNKNOWN_PARTITION
+						&& this.time.nanoTime() - starts.values().iterator().next() >= STALLED_NANOS));
+	}
+
+	Set<String> failingTopics() {
+		long now = this.time.nanoTime();
+		this.failing.values().removeIf((nanos) -> now - nanos > FORGET_NANOS);
+		this.silent.removeIf((partition) -> !this.failing.containsKey(partition.topic()));
+		return new TreeSet<>(this.failing.keySet());
+	}
+
+	void add(TopicPartition partition, OutboxRow row) {
+		this.open.computeIfAbsent(partition, (first) -> new LinkedHashMap<>()).put(row.id(), this.time.nanoTime());
+		this.bytes += row.bytes();
+	}
+
+	void remove(TopicPartition partition, OutboxRow row) {
+		Objects.requireNonNull(this.open.get(partition)).remove(row.id());
+		this.open.remove(partition, Map.of());
+		this.bytes -= row.bytes();
+	}
+
+	void noteAcknowledged(TopicPartition partition) {
+		this.silent.remove(partition);
+		if (this.silent.stream().noneMatch((other) -> other.topic().equals(partition.topic()))) {
+			this.failing.remove(partition.topic());
+		}
+	}
+
+	void noteSlow(TopicPartition partition) {
+		this.silent.add(partition);
+		noteFailing(partition.topic());
+	}
+
+	void noteFailing(String topic) {
+		this.failing.put(topic, this.time.nanoTime());
+	}
+
+}
