@@ -19,9 +19,11 @@ public interface QueueInbox {
 	/**
 	 * Adds records in the transaction of the calling thread. If another transaction has
 	 * added one of them and is still open, waits for its end.
-	 * @param ids identities of the records, as in {@link QueueContext#id()}
+	 * @param ids identities of the records, as in {@link QueueContext#id()}. A record of
+	 * an outbox has a second id if its queue has a dead-letter listener.
 	 * @return those that were added now; the others were processed before. If it is
-	 * empty, the caller rolls the transaction back.
+	 * empty, or has only one of a record's two ids, the caller rolls the transaction
+	 * back.
 	 */
 	Set<String> add(Set<String> ids);
 

@@ -47,7 +47,7 @@ public final class Delivery extends DeliveryHistory {
 	/** Volatile; number of the attempt that {@link #forgetAttempt()} removed, or 0. */
 	private volatile int forgottenAttempt;
 
-	/** Volatile; whether an attempt had started when the delivery was released. */
+	/** Volatile; whether there was an attempt that is no longer kept. */
 	private volatile boolean begun;
 
 	/** Set before each retry delay; removed by the thread that runs it. */
@@ -73,13 +73,13 @@ public final class Delivery extends DeliveryHistory {
 	public @Nullable Attempt start(AttemptResultListener answers, int slot, TimeSource time, Duration timeout,
 			Circuit circuit) {
 		Attempt before = this.attempt;
-		FailedAttempts failed = failures();
-		int number = attempts() + ((failed != null && failed.takeUncounted()) ? 0 : 1);
 		ConsumerRecord<byte[], byte[]> current = record();
 		if (current == null) {
 			fetch();
 			return null;
 		}
+		FailedAttempts failed = failures();
+		int number = attempts() + ((failed != null && failed.takeUncounted()) ? 0 : 1);
 		if (before == null && this.forgottenAttempt == 0) {
 			numberStart(circuit.partialOutage());
 		}
@@ -273,7 +273,7 @@ public final class Delivery extends DeliveryHistory {
 	 * waits for no time.
 	 */
 	public boolean isReturnable() {
-		return isUntouched() && (this.state == DeliveryState.QUEUED || reason() == WaitReason.OUTAGE
+		return isUntouched() && !this.begun && (this.state == DeliveryState.QUEUED || reason() == WaitReason.OUTAGE
 				|| reason() == WaitReason.PAUSE);
 	}
 
@@ -368,8 +368,8 @@ public final class Delivery extends DeliveryHistory {
 
 	/**
 	 * The current or last attempt.
-	 * @return the attempt, or {@code null} before the first attempt and once the record
-	 * is settled or released
+	 * @return the attempt, or {@code null} before the first attempt, after
+	 * {@link #forgetAttempt()}, and once the record is settled or released
 	 */
 	public @Nullable Attempt attempt() {
 		return this.attempt;

@@ -270,12 +270,7 @@ public final class RecordInterventions {
 		// The queue's own stack says nothing about the record, and would enlarge its
 		// copy.
 		error.setStackTrace(new StackTraceElement[0]);
-		return new Failure(reason, attempts(delivery), error);
-	}
-
-	private static int attempts(Delivery delivery) {
-		Attempt attempt = delivery.attempt();
-		return (attempt != null) ? attempt.attempt() : delivery.history().attempts();
+		return new Failure(reason, delivery.attempts(), error);
 	}
 
 }

@@ -19,7 +19,8 @@ import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.transaction.TransactionException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.jta.JtaTransactionManager;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.spring.jdbc.TableCheck;
@@ -77,37 +78,31 @@ public final class InboxTable {
 		if (!exists() || !ask(InboxTable::hasIndex)) {
 			create(product, initializer);
 		}
-		try {
-			qualifiedName();
-		}
-		catch (DataAccessException | TransactionException ex) {
-			LOGGER.warn("The table of the inbox cannot be written now, so it is checked before the first record: {}",
-					ex.toString());
-		}
 		return true;
 	}
 
 	/**
-	 * The name with its schema. The first call that succeeds checks the table.
+	 * Finds and checks the table, unless that has succeeded before.
+	 * @param manager the manager of the handlers' transactions
 	 * @throws QueueConfigurationException if the table is missing or not fit for use
 	 */
-	String qualifiedName() {
-		String known = this.qualifiedName;
-		return (known != null) ? known : findAndCheck();
-	}
-
-	private String findAndCheck() {
+	void requireUsable(PlatformTransactionManager manager) {
+		if (this.qualifiedName != null) {
+			return;
+		}
 		String name = Tables.qualifiedName(this.jdbc, NAME)
 			.orElseThrow(() -> new QueueConfigurationException(
 					"An inbox needs the table '" + NAME + "', which does not exist or may not be read.",
 					"Create it with a migration."));
-		check(name).require(new DataSourceTransactionManager(this.database), null);
+		// A pool for JTA may forbid other transactions.
+		check(name).require(
+				(manager instanceof JtaTransactionManager) ? manager : new DataSourceTransactionManager(this.database),
+				null);
 		this.qualifiedName = name;
-		return name;
 	}
 
-	/** A pool may hand out a connection that still has the schema of a tenant. */
-	String nameForRemoval() {
+	/** The name with its schema, once the table is checked. */
+	String qualifiedName() {
 		return Objects.requireNonNullElse(this.qualifiedName, NAME);
 	}
 

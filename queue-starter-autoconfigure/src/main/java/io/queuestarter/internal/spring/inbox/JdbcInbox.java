@@ -21,6 +21,7 @@ import javax.sql.DataSource;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.ConnectionCallback;
@@ -28,6 +29,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.PreparedStatementCallback;
 import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionException;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.QueueInbox;
@@ -81,19 +83,27 @@ public final class JdbcInbox implements QueueInbox {
 	 * @param manager returns the manager of the handlers' transactions
 	 */
 	public void prepare(Consumer<String> initializer, Supplier<PlatformTransactionManager> manager) {
-		if (this.table.prepare(initializer)) {
-			this.connection.requireAtStartup("The inbox", List.of(manager.get()));
+		if (!this.table.prepare(initializer)) {
+			return;
 		}
+		try {
+			this.table.requireUsable(manager.get());
+		}
+		catch (DataAccessException | TransactionException ex) {
+			LOGGER.warn("The table of the inbox cannot be written now, so it is checked before the first record: {}",
+					ex.toString());
+		}
+		this.connection.requireAtStartup("The inbox", List.of(manager.get()));
 	}
 
 	/** Makes the checks that startup could not make. Call it outside of a transaction. */
 	void checkIfUnchecked(PlatformTransactionManager manager) {
 		try {
-			this.table.qualifiedName();
+			this.table.requireUsable(manager);
 			this.connection.prepare(manager);
 		}
-		catch (QueueConfigurationException ex) {
-			throw new CannotCreateTransactionException("The handler has not run. " + ex.getMessage());
+		catch (QueueConfigurationException | DataAccessException ex) {
+			throw new CannotCreateTransactionException("The handler has not run. " + ex.getMessage(), ex);
 		}
 	}
 
@@ -235,7 +245,8 @@ public final class JdbcInbox implements QueueInbox {
 
 	@Override
 	public int removeBefore(Instant time) {
-		String name = this.table.nameForRemoval();
+		// A pool may hand out a connection that still has the schema of a tenant.
+		String name = this.table.qualifiedName();
 		// The database has written the times, with its own clock and time zone.
 		Timestamp now = this.jdbc.queryForObject("SELECT CURRENT_TIMESTAMP, COUNT(*) FROM " + name + " WHERE 1 = 0",
 				(row, number) -> row.getTimestamp(1));

@@ -4,6 +4,7 @@ import java.util.Objects;
 
 import javax.sql.DataSource;
 
+import org.springframework.core.Ordered;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -19,6 +20,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * An id of the inbox would then stay although the handler fails.
  */
 final class JoinableConnectionHolder extends ConnectionHolder implements TransactionSynchronization {
+
+	private boolean isOver;
 
 	private JoinableConnectionHolder(ConnectionHolder original) {
 		super(Objects.requireNonNull(original.getConnectionHandle()));
@@ -36,12 +39,13 @@ final class JoinableConnectionHolder extends ConnectionHolder implements Transac
 			TransactionSynchronizationManager.unbindResource(key);
 			TransactionSynchronizationManager.bindResource(key, joinable);
 			TransactionSynchronizationManager.registerSynchronization(joinable);
+			TransactionSynchronizationManager.registerSynchronization(joinable.new End());
 		}
 	}
 
 	@Override
 	protected boolean isTransactionActive() {
-		return true;
+		return !this.isOver || super.isTransactionActive();
 	}
 
 	/** JPA's manager does not read the mark that a JDBC manager leaves here. */
@@ -51,6 +55,27 @@ final class JoinableConnectionHolder extends ConnectionHolder implements Transac
 			throw new UnexpectedRollbackException(
 					"The transaction is rolled back, because a JDBC transaction that had joined it has failed");
 		}
+	}
+
+	/** Lets the application's callbacks after the end begin transactions of their own. */
+	private final class End implements TransactionSynchronization {
+
+		@Override
+		public int getOrder() {
+			return Ordered.HIGHEST_PRECEDENCE;
+		}
+
+		@Override
+		public void afterCommit() {
+			JoinableConnectionHolder.this.isOver = true;
+		}
+
+		@Override
+		public void afterCompletion(int status) {
+			JoinableConnectionHolder.this.isOver = true;
+			resetRollbackOnly();
+		}
+
 	}
 
 }

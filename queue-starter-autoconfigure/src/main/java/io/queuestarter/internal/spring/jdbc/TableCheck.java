@@ -39,7 +39,7 @@ public record TableCheck(DataSource database, String table, String values) {
 	 * @param updatedColumn a column that the role must be able to update, or {@code null}
 	 */
 	public void require(PlatformTransactionManager manager, @Nullable String updatedColumn) {
-		requireGrant(manager, "SELECT", "SELECT * FROM " + this.table + " WHERE id = ?");
+		requireGrant(manager, "SELECT", select());
 		requireGrant(manager, "DELETE", delete());
 		if (updatedColumn != null) {
 			requireGrant(manager, "UPDATE",
@@ -47,9 +47,8 @@ public record TableCheck(DataSource database, String table, String values) {
 		}
 		if (!withGrant("INSERT", () -> followsTransactionsOf(manager))) {
 			throw new QueueConfigurationException(
-					"A test row in table " + this.table
-							+ " did not commit and roll back with its transaction, or could not be deleted.",
-					"On MySQL and MariaDB, use ENGINE = InnoDB. Remove any policy, rule or trigger that hides or keeps rows of this table.");
+					"A test row in table " + this.table + " did not commit and roll back with its transaction.",
+					"On MySQL and MariaDB, use ENGINE = InnoDB. With JTA, use a DataSource that enlists its connections. Remove any policy, rule or trigger that hides rows of this table.");
 		}
 	}
 
@@ -81,14 +80,27 @@ public record TableCheck(DataSource database, String table, String values) {
 	private boolean isStored(PlatformTransactionManager manager, boolean commits) {
 		String id = UUID.randomUUID().toString();
 		run(manager, "INSERT INTO " + this.table + " " + this.values, id, commits);
-		return run(manager, delete(), id, true);
+		if (!run(manager, select(), id, true)) {
+			return false;
+		}
+		run(manager, delete(), id, true);
+		if (run(manager, select(), id, true)) {
+			throw new QueueConfigurationException(
+					"The test row " + id + " is still in table " + this.table + " after it was deleted.",
+					"Remove any policy, rule or trigger that keeps rows of this table.");
+		}
+		return true;
+	}
+
+	private String select() {
+		return "SELECT * FROM " + this.table + " WHERE id = ?";
 	}
 
 	private String delete() {
 		return "DELETE FROM " + this.table + " WHERE id = ?";
 	}
 
-	/** Runs a statement in a new transaction, and returns whether it changed a row. */
+	/** Runs a statement in a new transaction, and returns whether it found a row. */
 	private boolean run(PlatformTransactionManager manager, String sql, String id, boolean commits) {
 		TransactionTemplate template = new TransactionTemplate(manager);
 		template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
@@ -98,7 +110,7 @@ public record TableCheck(DataSource database, String table, String values) {
 			}
 			return new JdbcTemplate(this.database).execute(sql, (PreparedStatement statement) -> {
 				statement.setString(1, id);
-				return !statement.execute() && statement.getUpdateCount() > 0;
+				return statement.execute() && statement.getResultSet().next();
 			});
 		}));
 	}

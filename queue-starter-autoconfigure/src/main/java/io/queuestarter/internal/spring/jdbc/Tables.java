@@ -2,9 +2,14 @@ package io.queuestarter.internal.spring.jdbc;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 
+import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.BadSqlGrammarException;
+import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Finds a table in the way that a statement on the connection would. */
@@ -23,26 +28,38 @@ public final class Tables {
 			.equals(jdbc.execute((Connection connection) -> connection.getMetaData().getDatabaseProductName()))) {
 			// The table may be in any schema of the search path.
 			return jdbc.query(
-					"SELECT quote_ident(nspname) FROM pg_namespace WHERE oid = (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('"
+					"SELECT nspname FROM pg_namespace WHERE oid = (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('"
 							+ table + "'))",
-					(row, number) -> row.getString(1) + "." + table)
+					(row, number) -> qualified(row.getStatement().getConnection(), row.getString(1), table))
 				.stream()
 				.findAny();
 		}
 		if (!isReadable(jdbc, table)) {
 			return Optional.empty();
 		}
-		String qualified = jdbc.execute(Tables::quotedSchema) + "." + table;
-		// The name may also be a synonym for a table of another schema.
-		return Optional.of(isReadable(jdbc, qualified) ? qualified : table);
+		try {
+			// The drivers of MySQL and MariaDB call a schema a catalog.
+			String name = String.valueOf(jdbc.execute((Connection connection) -> qualified(connection,
+					Objects.toString(connection.getSchema(), connection.getCatalog()), table)));
+			// The plain name may also lead to another schema, as a synonym does.
+			return Optional.of(isReadable(jdbc, name) ? name : table);
+		}
+		catch (UncategorizedSQLException ex) {
+			// SQL Server reports a missing table in this way.
+			return Optional.of(table);
+		}
 	}
 
-	/** The drivers of MySQL and MariaDB call a schema a catalog. */
-	private static String quotedSchema(Connection connection) throws SQLException {
-		String schema = connection.getSchema();
+	/** The qualified names of all such tables that the connection's role can see. */
+	public static List<String> inAllSchemas(JdbcTemplate jdbc, String table) {
+		return jdbc.query("SELECT TABLE_SCHEMA FROM INFORMATION_SCHEMA.TABLES WHERE TABLE_NAME IN (?, ?)",
+				(row, number) -> qualified(row.getStatement().getConnection(), row.getString(1), table), table,
+				table.toUpperCase(Locale.ROOT));
+	}
+
+	private static String qualified(Connection connection, @Nullable String schema, String table) throws SQLException {
 		String quote = connection.getMetaData().getIdentifierQuoteString();
-		return quote + String.valueOf((schema != null) ? schema : connection.getCatalog()).replace(quote, quote + quote)
-				+ quote;
+		return (schema != null) ? quote + schema.replace(quote, quote + quote) + quote + "." + table : table;
 	}
 
 	private static boolean isReadable(JdbcTemplate jdbc, String table) {

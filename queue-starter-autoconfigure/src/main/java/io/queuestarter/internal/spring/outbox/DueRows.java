@@ -145,7 +145,7 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 	private List<OutboxRow> read(List<Entry> entries, String rest) {
 		Dialect dialect = this.session.dialect();
 		return entries.isEmpty() ? List.of() : this.session.jdbc()
-			.query("SELECT id, name, topic, record_key, headers, payload, send_at, held_key, attempts, due_at, bytes FROM "
+			.query("SELECT id, name, topic, record_key, headers, payload, send_at, held_key, attempts, bytes FROM "
 					+ this.table.name() + " WHERE id" + dialect.among(entries.size()) + rest,
 					(row, number) -> rowOf(row),
 					dialect.arguments(entries.stream().map(Entry::id).toArray(String[]::new)));
@@ -159,8 +159,7 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 			.wrap(this.table.digest(topic, OutboxRow.asText(key).orElseGet(() -> HexFormat.of().formatHex(key))))
 			.getLong() : null;
 		return new OutboxRow(row.getString("id"), row.getString("name") != null, topic, key, row.getBytes("headers"),
-				row.getBytes("payload"), orderKey, row.getInt("attempts"),
-				Math.max(0, this.now - row.getLong("due_at")) / 1_000, Math.max(1, row.getLong("bytes")));
+				row.getBytes("payload"), orderKey, row.getInt("attempts"), Math.max(1, row.getLong("bytes")));
 	}
 
 	private static @Nullable ByteBuffer keyOf(ResultSet row) throws SQLException {

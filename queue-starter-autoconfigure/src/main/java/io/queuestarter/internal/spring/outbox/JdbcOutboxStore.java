@@ -67,7 +67,7 @@ public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runna
 	/** Throws unless a row would follow the caller's transaction, and would be sent. */
 	private OutboxSchema checkedSchema(String topic) {
 		this.caller.require(topic);
-		OutboxSchema schema = this.table.schema();
+		OutboxSchema schema = this.table.schemaForCaller();
 		this.table.relayDatabase().require(this.table.jdbc(), schema.dialect());
 		return schema;
 	}

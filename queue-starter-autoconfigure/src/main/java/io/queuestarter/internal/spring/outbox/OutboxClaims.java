@@ -31,8 +31,6 @@ final class OutboxClaims {
 
 	private static final long LONGEST_DELAY_SECONDS = 30 - DueRows.YIELD_SECONDS;
 
-	private static final long SHORTEST_SLOW_SECONDS = 2;
-
 	/** Time between two searches for rows to release, as a multiple of its duration. */
 	private static final int RELEASE_PAUSE_FACTOR = 50;
 
@@ -82,7 +80,7 @@ final class OutboxClaims {
 			DueRows.Found found = this.scanStart.search(session, due::find);
 			if (!failingTopics.isEmpty()) {
 				// The search has left due rows to other instances.
-				this.scanStart.reset();
+				this.scanStart.resetTimed();
 			}
 			if (found.isEmpty()) {
 				return Claim.NOTHING_DUE;
@@ -181,27 +179,19 @@ final class OutboxClaims {
 
 	/**
 	 * Deletes the rows that the broker has, and delays the refused and slow ones. That
-	 * needs no lease, because no earlier row of their keys is left.
+	 * needs no lease, because no earlier row of their keys is left. A slow row waits as
+	 * long as after a crash, and then any instance may send it.
 	 */
 	void finish(Results results) {
 		this.connection.inTransaction((session) -> {
 			release(session, results.freedKeys());
 			delete(session, results.sent());
-			delay(session, results.slow(), OutboxClaims::secondsAfterSlowSend, (row) -> null);
+			delay(session, results.slow(), (row) -> OutboxLease.LIFE.toSeconds(), (row) -> null);
 			delay(session, results.refused().keySet(),
 					(row) -> Math.min(1L << Math.min(row.attempts(), Byte.SIZE), LONGEST_DELAY_SECONDS),
 					(row) -> textOf(Objects.requireNonNull(results.refused().get(row))));
 			return results;
 		});
-	}
-
-	/**
-	 * After this time, any instance may send the row. A row that has already waited
-	 * behind a slow one of its key does not wait as long again.
-	 */
-	private static long secondsAfterSlowSend(OutboxRow row) {
-		return Math.max(SHORTEST_SLOW_SECONDS,
-				OutboxLease.LIFE.toSeconds() - ((row.attempts() == 0) ? row.ageSeconds() : 0));
 	}
 
 	/**

@@ -21,9 +21,9 @@ import io.queuestarter.internal.base.thread.RecurringTask;
  * <em>Thread-safe.</em>
  */
 /*
- * An instance keeps the lease while it finds rows and the broker acknowledges them. While
- * a topic fails, it frees the lease after each round, because another instance may reach
- * Kafka.
+ * An instance keeps the lease while it finds rows and the broker acknowledges them. It
+ * frees the lease after a round that has sent nothing, and while a partition is silent,
+ * because another instance may reach Kafka.
  */
 public final class OutboxRelay implements SmartLifecycle {
 
@@ -75,7 +75,7 @@ public final class OutboxRelay implements SmartLifecycle {
 		this.connection = new RelayConnection(table, time);
 		this.claims = new OutboxClaims(table, this.connection, time);
 		this.unanswered = new UnansweredSends(time);
-		this.sends = new OutboxSends(this.claims, producer, this.unanswered, time);
+		this.sends = new OutboxSends(this.claims, producer, this.unanswered, this::isRunning, time);
 		this.producer = producer;
 		this.time = time;
 		this.refusals = new LogLimit(time::nanoTime);
@@ -88,7 +88,7 @@ public final class OutboxRelay implements SmartLifecycle {
 
 	/** Call it after this instance has committed a row that is due. */
 	public void rowCommitted() {
-		this.connection.expectRows();
+		this.connection.rowCommitted();
 		this.task.wake();
 	}
 
@@ -132,17 +132,14 @@ public final class OutboxRelay implements SmartLifecycle {
 		log(results.refused());
 		boolean isActive = claim.mayHaveMore() || !results.isEmpty();
 		this.activeNanos = isActive ? this.time.nanoTime() : this.activeNanos;
-		boolean yields = !this.unanswered.failingTopics().isEmpty();
+		boolean yields = this.unanswered.isAnySilent() || (isActive && results.sent().isEmpty());
 		if (yields || !this.isRunning || this.time.nanoTime() - this.activeNanos > HANDOVER_INTERVAL.toNanos()) {
 			this.claims.freeLease();
-		}
-		if (claim.kind() == OutboxClaims.Claim.Kind.BACKLOG) {
-			this.connection.expectRows();
 		}
 		if (claim.kind() == OutboxClaims.Claim.Kind.LEASE_TAKEN) {
 			this.connection.release();
 		}
-		this.connection.releaseUnlessScarce();
+		this.connection.releaseUnlessScarce(claim.kind() == OutboxClaims.Claim.Kind.BACKLOG);
 		if (this.isFailing && this.isRunning) {
 			this.isFailing = false;
 			LOGGER.info("The outbox can use its table again");

@@ -19,16 +19,15 @@ import org.jspecify.annotations.Nullable;
  * @param orderKey the same for all rows that must keep their order; {@code null} if it
  * has none
  * @param attempts failed or slow sends so far
- * @param ageSeconds how long it had been due when it was claimed
  * @param bytes size of its record, above 0
  */
 @SuppressWarnings("ArrayRecordComponent") // Nothing compares or changes the bytes.
 record OutboxRow(String id, boolean isNamed, String topic, byte @Nullable [] key, byte @Nullable [] headers,
-		byte @Nullable [] payload, @Nullable Long orderKey, int attempts, long ageSeconds, long bytes) {
+		byte @Nullable [] payload, @Nullable Long orderKey, int attempts, long bytes) {
 
 	OutboxRow withoutName() {
 		return new OutboxRow(OutboxTable.newId(), false, this.topic, this.key, this.headers, this.payload,
-				this.orderKey, this.attempts, this.ageSeconds, this.bytes);
+				this.orderKey, this.attempts, this.bytes);
 	}
 
 	/**

@@ -1,14 +1,11 @@
 package io.queuestarter.internal.spring.outbox;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 
 import io.queuestarter.QueueConfigurationException;
@@ -26,41 +23,21 @@ import io.queuestarter.internal.spring.jdbc.Tables;
  */
 record OutboxSchema(Dialect dialect, String table, String withoutSnapshot) {
 
-	private static final Logger LOGGER = LoggerFactory.getLogger(OutboxSchema.class);
-
-	private static final String NAME = "kafka_queue_outbox";
+	static final String NAME = "kafka_queue_outbox";
 
 	/**
-	 * Finds the table.
-	 * @param initializer runs a script of the class path, if the settings allow that
-	 * @throws QueueConfigurationException if the table is missing or not fit for use
+	 * Finds and checks the table, with no other connection than that of the session.
+	 * @return empty if it is missing
+	 * @throws QueueConfigurationException if it is not fit for use
 	 */
-	static OutboxSchema find(DataSource database, Consumer<String> initializer) {
-		OutboxSchema schema = read(database).orElseGet(() -> create(database, initializer));
-		schema.check(database).require(new DataSourceTransactionManager(database), "held_key");
-		return schema;
-	}
-
-	/** Another instance may be creating it, too. */
-	private static OutboxSchema create(DataSource database, Consumer<String> initializer) {
-		Dialect dialect = OutboxSession.once(database, OutboxSession::dialect);
-		try {
-			initializer.accept(dialect.script());
-		}
-		catch (DataAccessException ex) {
-			if (read(database).isEmpty()) {
-				throw ex;
-			}
-			LOGGER.info("Using the existing table of the outbox, although its script failed: {}",
-					ex.getMostSpecificCause().toString());
-		}
-		return read(database).orElseThrow(() -> missing(dialect));
-	}
-
-	private static Optional<OutboxSchema> read(DataSource database) {
-		return OutboxSession.once(database, (session) -> Tables.qualifiedName(session.jdbc(), NAME)
-			.map((table) -> new OutboxSchema(session.dialect(), table,
-					hasSnapshotIsolation(session) ? "SET STATEMENT innodb_snapshot_isolation = OFF FOR " : "")));
+	static Optional<OutboxSchema> find(OutboxSession session) {
+		Optional<OutboxSchema> found = session.inTransaction((own) -> Tables.qualifiedName(own.jdbc(), NAME)
+			.map((table) -> new OutboxSchema(own.dialect(), table,
+					hasSnapshotIsolation(own) ? "SET STATEMENT innodb_snapshot_isolation = OFF FOR " : "")));
+		DataSource connection = Objects.requireNonNull(session.jdbc().getDataSource());
+		found.ifPresent(
+				(schema) -> schema.check(connection).require(new DataSourceTransactionManager(connection), "held_key"));
+		return found;
 	}
 
 	private static boolean hasSnapshotIsolation(OutboxSession session) {

@@ -11,6 +11,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
@@ -47,6 +48,8 @@ final class OutboxSends {
 
 	private final UnansweredSends unanswered;
 
+	private final BooleanSupplier isRunning;
+
 	private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
 
 	/** The open sends that this round has started. */
@@ -59,7 +62,9 @@ final class OutboxSends {
 
 	private long renewedNanos;
 
-	OutboxSends(OutboxClaims claims, OutboxProducer producer, UnansweredSends unanswered, TimeSource time) {
+	OutboxSends(OutboxClaims claims, OutboxProducer producer, UnansweredSends unanswered, BooleanSupplier isRunning,
+			TimeSource time) {
+		this.isRunning = isRunning;
 		this.claims = claims;
 		this.producer = producer;
 		this.unanswered = unanswered;
@@ -156,8 +161,9 @@ final class OutboxSends {
 		OutboxRow row = send.row;
 		this.unanswered.remove(send.partition, row);
 		// A valid record gets this error if its batch has an invalid one. After the same
-		// delay, they would meet again.
-		if (error != null && error.getClass() == KafkaException.class && send.repeats++ < MOST_REPEATS) {
+		// delay, they would meet again. A producer that is closed reports it, too.
+		if (error != null && error.getClass() == KafkaException.class && this.isRunning.getAsBoolean()
+				&& send.repeats++ < MOST_REPEATS) {
 			start(send);
 			return;
 		}

@@ -107,13 +107,6 @@ final class OutboxSession implements AutoCloseable {
 		}
 	}
 
-	/** Runs one transaction on a connection of its own. */
-	static <T> T once(DataSource database, Function<OutboxSession, T> work) {
-		try (OutboxSession session = open(database, LONG_TIMEOUT)) {
-			return session.inTransaction(work);
-		}
-	}
-
 	private void configure() throws SQLException {
 		Duration usualTimeout = NetworkTimeout.set(this.connection, this.timeout);
 		this.resets.push(() -> NetworkTimeout.set(this.connection, usualTimeout));

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -45,6 +46,10 @@ public final class OutboxTable {
 
 	private static final long LONGEST_WAIT_SECONDS = 90;
 
+	private static final long CALLERS_WAIT_SECONDS = 5;
+
+	private static final Consumer<String> NO_SCRIPT = (script) -> LOGGER.debug("Only startup may run {}", script);
+
 	private final DataSource database;
 
 	private final String service;
@@ -56,6 +61,10 @@ public final class OutboxTable {
 	/** The latest search for the table. */
 	@GuardedBy("this")
 	private @Nullable CompletableFuture<OutboxSchema> search;
+
+	/** That search with a shorter limit; null until a caller waits for it. */
+	@GuardedBy("this")
+	private @Nullable CompletableFuture<OutboxSchema> callersWait;
 
 	/** Volatile; whether the service had never sent a row when this instance started. */
 	private volatile boolean isNewService;
@@ -94,24 +103,64 @@ public final class OutboxTable {
 
 	/** Waits for the check of the table if startup has not made it. */
 	OutboxSchema schema() {
-		return await(search((script) -> LOGGER.debug("Only startup may run {}", script)));
+		return await(search(NO_SCRIPT));
+	}
+
+	/**
+	 * Like {@link #schema()}, for a thread that holds a connection. Such threads wait
+	 * five seconds in all, because the check may need one of their connections.
+	 */
+	OutboxSchema schemaForCaller() {
+		CompletableFuture<OutboxSchema> result;
+		synchronized (this) {
+			result = search(NO_SCRIPT);
+			if (!result.isDone()) {
+				result = (this.callersWait != null) ? this.callersWait
+						: result.copy().orTimeout(CALLERS_WAIT_SECONDS, TimeUnit.SECONDS);
+				this.callersWait = result;
+			}
+		}
+		return await(result);
 	}
 
 	private synchronized CompletableFuture<OutboxSchema> search(Consumer<String> initializer) {
 		if (this.search == null || this.search.isCompletedExceptionally()) {
-			this.search = onOwnThread(() -> find(initializer));
+			this.search = onOwnThread(() -> find().orElseGet(() -> create(initializer)));
+			this.callersWait = null;
 		}
 		return this.search;
 	}
 
-	private OutboxSchema find(Consumer<String> initializer) {
-		OutboxSchema schema = OutboxSchema.find(this.database, initializer);
-		this.isNewService = OutboxSession.once(this.database, (session) -> {
-			this.relayDatabase.learnFrom(session);
-			return session.number("SELECT COUNT(*) FROM " + schema.table() + " WHERE id = ?", leaseId()) == 0;
-		});
-		LOGGER.info("The outbox sends the rows of service '{}' in table {}", this.service, schema.table());
-		return schema;
+	private Optional<OutboxSchema> find() {
+		try (OutboxSession session = OutboxSession.open(this.database, OutboxSession.LONG_TIMEOUT)) {
+			Optional<OutboxSchema> found = OutboxSchema.find(session);
+			found.ifPresent((schema) -> {
+				this.isNewService = session.inTransaction((own) -> {
+					this.relayDatabase.learnFrom(own);
+					return own.number("SELECT COUNT(*) FROM " + schema.table() + " WHERE id = ?", leaseId()) == 0;
+				});
+				LOGGER.info("The outbox sends the rows of service '{}' in table {}", this.service, schema.table());
+			});
+			return found;
+		}
+	}
+
+	/** Another instance may be creating it, too. */
+	private OutboxSchema create(Consumer<String> initializer) {
+		Dialect dialect;
+		try (OutboxSession session = OutboxSession.open(this.database, OutboxSession.LONG_TIMEOUT)) {
+			dialect = session.dialect();
+		}
+		try {
+			initializer.accept(dialect.script());
+		}
+		catch (DataAccessException ex) {
+			OutboxSchema existing = find().orElseThrow(() -> ex);
+			LOGGER.info("Using the existing table of the outbox, although its script failed: {}",
+					ex.getMostSpecificCause().toString());
+			return existing;
+		}
+		return find().orElseThrow(() -> OutboxSchema.missing(dialect));
 	}
 
 	/** Like the relay's thread, a new one has neither a tenant nor a transaction. */
@@ -125,7 +174,8 @@ public final class OutboxTable {
 		}
 		catch (ExecutionException ex) {
 			throw (ex.getCause() instanceof RuntimeException cause) ? cause : new DataAccessResourceFailureException(
-					"The table of the outbox could not be read", ex.getCause());
+					"The outbox could not read its table; the database does not answer, or the pool has no free connection",
+					ex.getCause());
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
@@ -153,7 +203,7 @@ public final class OutboxTable {
 	}
 
 	public TableCheck check() {
-		return schema().check(this.database);
+		return schemaForCaller().check(this.database);
 	}
 
 	RelayDatabase relayDatabase() {

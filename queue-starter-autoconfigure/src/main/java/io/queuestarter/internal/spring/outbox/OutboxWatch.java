@@ -141,7 +141,9 @@ public final class OutboxWatch implements AutoCloseable {
 		long start = this.time.nanoTime();
 		if (start - this.nextScheduledNanos >= 0) {
 			if (this.scheduled < 0) {
-				warnOfStrandedRows();
+				StrandedRows stranded = new StrandedRows(this.table);
+				stranded.warnOfOtherServices(BEHIND_MILLIS);
+				stranded.warnOfOtherSchemas();
 			}
 			this.scheduled = this.table.inTransaction((session) -> session.number(
 					"SELECT COUNT(*) FROM " + this.table.name() + " WHERE service = ? AND send_at > ? AND attempts = 0",
@@ -151,26 +153,6 @@ public final class OutboxWatch implements AutoCloseable {
 			this.nextScheduledNanos = start
 					+ Math.min(REST_AFTER_SCHEDULED * Math.min(took, this.lastCountNanos), LONGEST_REST_NANOS);
 			this.lastCountNanos = took;
-		}
-	}
-
-	/**
-	 * A renamed service no longer sends its old rows. It has no lease yet under its new
-	 * name.
-	 */
-	private void warnOfStrandedRows() {
-		List<String> others = this.table.inTransaction((session) -> {
-			boolean isNew = this.table.isNewService();
-			return session.jdbc()
-				.query("SELECT DISTINCT service FROM " + this.table.name()
-						+ " WHERE service <> ? AND send_at IS NOT NULL AND due_at < ?",
-						(row, number) -> row.getString(1), this.table.service(),
-						isNew ? Long.MAX_VALUE : session.now() - BEHIND_MILLIS);
-		});
-		if (!others.isEmpty()) {
-			LOGGER.warn(
-					"The outbox of service '{}' does not send the waiting rows of {}. If this service had such a name before, set kafka-queue.outbox.service to it",
-					this.table.service(), others);
 		}
 	}
 

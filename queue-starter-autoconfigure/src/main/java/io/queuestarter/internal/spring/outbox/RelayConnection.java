@@ -12,7 +12,7 @@ import io.queuestarter.delivery.TimeSource;
  * Decides how long the relay keeps its connection. Usually that is one round. But if the
  * application's threads queue for the pool, the relay would get one round for hundreds of
  * their commits. So it then keeps the connection while rows keep coming. <em>Relay thread
- * only</em>, except {@link #expectRows()}.
+ * only</em>, except {@link #rowCommitted()}.
  */
 final class RelayConnection {
 
@@ -41,13 +41,13 @@ final class RelayConnection {
 	/** Short, to notice a vanished host soon; long after a failure, for a slow host. */
 	private Duration timeout = OutboxLease.LIFE;
 
-	/** Volatile; the last call of {@link #expectRows()}. */
-	private volatile long expectedNanos;
+	/** Volatile; the last call of {@link #rowCommitted()}. */
+	private volatile long committedNanos;
 
 	RelayConnection(OutboxTable table, TimeSource time) {
 		this.table = table;
 		this.time = time;
-		this.expectedNanos = time.nanoTime();
+		this.committedNanos = time.nanoTime();
 	}
 
 	<T> T inTransaction(Function<OutboxSession, T> work) {
@@ -73,19 +73,22 @@ final class RelayConnection {
 		return this.session;
 	}
 
-	/** Notes that this instance has committed a row, or that the table has a backlog. */
-	void expectRows() {
-		this.expectedNanos = this.time.nanoTime();
+	/** Notes that this instance has committed a row. */
+	void rowCommitted() {
+		this.committedNanos = this.time.nanoTime();
 	}
 
 	boolean isBorrowed() {
 		return this.session != null;
 	}
 
-	void releaseUnlessScarce() {
+	/** For a backlog alone, it keeps the connection as long as it has waited for it. */
+	void releaseUnlessScarce(boolean hasBacklog) {
 		long now = this.time.nanoTime();
-		if (this.waitedNanos < SCARCE_NANOS || now - this.expectedNanos > this.waitedNanos / IDLE_DIVISOR
-				|| now - this.borrowedNanos > LONGEST_NANOS) {
+		long held = now - this.borrowedNanos;
+		boolean isNeeded = now - this.committedNanos <= this.waitedNanos / IDLE_DIVISOR
+				|| (hasBacklog && held < this.waitedNanos);
+		if (this.waitedNanos < SCARCE_NANOS || !isNeeded || held > LONGEST_NANOS) {
 			release();
 		}
 	}

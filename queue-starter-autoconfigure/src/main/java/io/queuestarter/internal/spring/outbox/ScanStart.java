@@ -19,9 +19,10 @@ import io.queuestarter.delivery.TimeSource;
  * reached. So the search may start there while all those transactions are still running.
  * If one has ended, the search is repeated from the beginning.
  *
- * Each second, a mark notes the position and the next transaction id. The start is the
- * position of the third-last mark. Its writers had their ids by the second-last mark, and
- * the quick ones have ended by the last.
+ * Each second, a mark notes the position and the next transaction id. Say that row 900
+ * was reached at second 1. By second 2, each writer of an earlier row has its id, so that
+ * id is below the one noted then. At second 3, the transactions with such an id that
+ * still run are remembered, and searches start at row 900.
  *
  * An operator may also make an old row due. So a complete search runs now and then.
  */
@@ -55,6 +56,12 @@ final class ScanStart {
 	/** Makes the next search complete, because old rows may have become due. */
 	void reset() {
 		this.start = Start.FIRST;
+	}
+
+	/** Like {@link #reset()}, but only for the rows that have a time. */
+	void resetTimed() {
+		this.start = new Start(new Position(this.start.position().seq(), Position.FIRST.sendAt()),
+				this.start.writers());
 	}
 
 	/** Runs a search from a position before which no row is due. */

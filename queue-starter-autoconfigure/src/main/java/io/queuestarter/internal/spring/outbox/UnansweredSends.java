@@ -61,6 +61,10 @@ final class UnansweredSends {
 		return this.open.getOrDefault(partition, Map.of()).containsKey(row.id());
 	}
 
+	boolean isAnySilent() {
+		return !this.silent.isEmpty();
+	}
+
 	boolean isSilent(TopicPartition partition) {
 		return this.silent.contains(partition);
 	}

@@ -36,10 +36,12 @@ import org.springframework.transaction.support.AbstractPlatformTransactionManage
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
+import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 import io.queuestarter.testkit.Database;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.fail;
 
 /**
  * Holds the check against what the database does: a set-up is accepted exactly if a row
@@ -162,6 +164,21 @@ class SharedConnectionTests {
 		assertThat(String.join(" ", stored())).isEqualTo(expected);
 		assertThat((error != null) ? error.getClass() : null).isEqualTo(
 				(propagation.equals("REQUIRED") && failing.equals("inner")) ? UnexpectedRollbackException.class : null);
+	}
+
+	@Test
+	void jdbcTransactionAfterTheCommitOfJpaStillCommits() {
+		this.pool.setAutoCommit(false);
+		PlatformTransactionManager jpa = Manager.JPA.of(this.pool, this.pool);
+		Runnable later = () -> new TransactionTemplate(new JdbcTransactionManager(this.pool)).executeWithoutResult(
+				(transaction) -> new JdbcTemplate(this.pool).update("INSERT INTO outcome VALUES ('later')"));
+
+		new TransactionTemplate(jpa).executeWithoutResult((transaction) -> {
+			AfterCommit.run(later, () -> fail("rolled back"));
+			checkOf(this.pool).join(jpa);
+		});
+
+		assertThat(stored()).containsExactly("later");
 	}
 
 	private List<String> stored() {

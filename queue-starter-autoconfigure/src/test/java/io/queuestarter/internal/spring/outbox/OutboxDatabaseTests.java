@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
+import ch.qos.logback.classic.Level;
 import com.zaxxer.hikari.HikariDataSource;
 import net.ttddyy.dsproxy.support.ProxyDataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -34,15 +35,16 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.util.function.ThrowingSupplier;
 
 import io.queuestarter.QueueConfigurationException;
-import io.queuestarter.internal.spring.inbox.InboxTable;
 import io.queuestarter.internal.spring.inbox.JdbcInbox;
 import io.queuestarter.test.ManualClock;
 import io.queuestarter.testkit.Cases;
 import io.queuestarter.testkit.Database;
+import io.queuestarter.testkit.LogLines;
 import io.queuestarter.testkit.Relay;
 import io.queuestarter.testkit.ServerProcess;
 
@@ -99,6 +101,12 @@ class OutboxDatabaseTests {
 		}
 
 		assertThat(outbox.relay()).containsExactly(withCopy, bare);
+		outbox.jdbc
+			.update("INSERT INTO " + withCopy + ".kafka_queue_outbox (id, service, send_at) VALUES ('old', 'shop', 0)");
+		try (LogLines log = LogLines.of(OutboxWatch.class.getName(), Level.WARN)) {
+			new StrandedRows(outbox.table).warnOfOtherSchemas();
+			assertThat(log.texts(Level.WARN)).singleElement().asString().contains(withCopy);
+		}
 	}
 
 	@Test
@@ -149,7 +157,7 @@ class OutboxDatabaseTests {
 				url.replaceAll("user=\\w+", "user=" + user).replaceAll("&createDatabase.*", ""));
 		Map<String, Runnable> startups = Map.of("kafka_queue_outbox",
 				() -> new OutboxTable(limited, "shop").prepare(new ArrayList<>()::add, false), "kafka_queue_inbox",
-				() -> new InboxTable(limited).prepare(new ArrayList<>()::add));
+				() -> startInbox(limited));
 
 		startups.forEach((table, startup) -> {
 			String grants = table.endsWith("inbox") ? "SELECT, INSERT, DELETE" : "SELECT, INSERT, UPDATE, DELETE";
@@ -174,8 +182,7 @@ class OutboxDatabaseTests {
 				"ALTER TABLE kafka_queue_inbox ENGINE = MyISAM");
 
 		assertThatException().isThrownBy(() -> new OutboxWithoutBroker(database)).withMessageContaining("InnoDB");
-		assertThatException().isThrownBy(() -> new InboxTable(database).prepare(new ArrayList<>()::add))
-			.withMessageContaining("InnoDB");
+		assertThatException().isThrownBy(() -> startInbox(database)).withMessageContaining("InnoDB");
 	}
 
 	/** The one connection has no pool that would reset it. */
@@ -359,9 +366,9 @@ class OutboxDatabaseTests {
 				}).table, clock);
 		IntPredicate keepsAfter = (idleMillis) -> {
 			connection.inTransaction(OutboxSession::now);
-			connection.expectRows();
+			connection.rowCommitted();
 			clock.advance(Duration.ofMillis(idleMillis));
-			connection.releaseUnlessScarce();
+			connection.releaseUnlessScarce(false);
 			return connection.isBorrowed();
 		};
 
@@ -370,6 +377,22 @@ class OutboxDatabaseTests {
 		assertThat(IntStream.of(100, 100, 600).mapToObj(keepsAfter::test)).containsExactly(true, true, false);
 		assertThat(IntStream.range(0, 150).allMatch((round) -> keepsAfter.test(400))).as("for a whole minute")
 			.isFalse();
+	}
+
+	@Test
+	void callerThatHoldsTheLastConnectionLetsALateCheckPass() {
+		DataSource database = pool(Database.h2(), 1);
+		OutboxWithoutBroker outbox = new OutboxWithoutBroker(database);
+		OutboxTable unchecked = new OutboxTable(database, "shop");
+
+		assertThatException().isThrownBy(() -> outbox.commit(unchecked::schemaForCaller))
+			.withMessageContaining("no free connection");
+
+		assertThat(unchecked.schema()).isEqualTo(unchecked.schemaForCaller()).isEqualTo(outbox.table.schema());
+	}
+
+	private static void startInbox(DataSource database) {
+		new JdbcInbox(database).prepare(new ArrayList<>()::add, () -> new JdbcTransactionManager(database));
 	}
 
 	private DataSource pool(String url, int size) {

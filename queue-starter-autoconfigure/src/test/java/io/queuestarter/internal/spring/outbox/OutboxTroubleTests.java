@@ -103,10 +103,11 @@ class OutboxTroubleTests {
 			}));
 
 			LOGGER.info("Beside a partition without a leader, the latest rows took {} ms", longest);
-			assertThat(app.jdbc()
-				.queryForList("SELECT DISTINCT last_error FROM kafka_queue_outbox WHERE last_error IS NOT NULL",
-						String.class))
-				.anyMatch((error) -> error.contains("'split-1' are not acknowledged"));
+			ProcessTrial.eventually()
+				.untilAsserted(() -> assertThat(app.jdbc()
+					.queryForList("SELECT DISTINCT last_error FROM kafka_queue_outbox WHERE last_error IS NOT NULL",
+							String.class))
+					.anyMatch((error) -> error.contains("'split-1' are not acknowledged")));
 			cluster.start(1);
 			awaitRows(app, "split", 0);
 			assertThat(cluster.records("split")).isGreaterThan(count + 2);

@@ -1,6 +1,9 @@
 package io.queuestarter.internal.spring.outbox;
 
+import java.time.Instant;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -15,6 +18,7 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 
 import io.queuestarter.QueueDeadLetter;
 import io.queuestarter.QueueDeadLetterListener;
+import io.queuestarter.QueueInbox;
 import io.queuestarter.QueueListener;
 import io.queuestarter.QueueRejectException;
 import io.queuestarter.internal.control.jobs.model.JobAction;
@@ -53,6 +57,11 @@ class SecondCopyTests {
 					.with("topic", this.topic)
 					.with("kafka-queue.inbox.initialize-schema", "always")
 					.with("kafka-queue.defaults.inbox", inbox)
+					.prepare((context) -> {
+						if (product.equals("h2")) {
+							context.registerBean(OwnInbox.class);
+						}
+					})
 					.start());
 		this.app.jdbc().execute("CREATE TABLE effects (effect VARCHAR(50))");
 		MessageListenerContainer listener = this.app.app()
@@ -95,6 +104,28 @@ class SecondCopyTests {
 	private static void awaitCommit(String group, String topic) {
 		QueueApp.eventually()
 			.until(() -> Broker.committedSum(group, topic) == Broker.end(new TopicPartition(topic, 0)));
+	}
+
+	/** An application's own store, which the case with H2 uses. */
+	record OwnInbox(JdbcTemplate jdbc) implements QueueInbox {
+
+		OwnInbox {
+			jdbc.execute("CREATE TABLE seen (id UUID PRIMARY KEY)");
+		}
+
+		@Override
+		public Set<String> add(Set<String> ids) {
+			return ids.stream()
+				.filter((id) -> this.jdbc.update("INSERT INTO seen SELECT CAST(? AS UUID) EXCEPT SELECT id FROM seen",
+						id) > 0)
+				.collect(Collectors.toSet());
+		}
+
+		@Override
+		public int removeBefore(Instant time) {
+			return 0;
+		}
+
 	}
 
 	static class Shop {
