@@ -70,7 +70,8 @@ public final class InboxTable {
 		catch (DataAccessException ex) {
 			// Fails startup if nobody else would create the table.
 			initializer.accept(SCRIPTS + ".sql");
-			LOGGER.warn("The database is not available; queues with an inbox will retry: {}", ex.toString());
+			LOGGER.warn("The database is not available; queues with an inbox will retry: {}",
+					ex.getMostSpecificCause().toString());
 			return false;
 		}
 		// Even with IF NOT EXISTS, a script would wait for the handlers of other

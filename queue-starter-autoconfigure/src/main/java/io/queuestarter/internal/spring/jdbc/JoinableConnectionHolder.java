@@ -6,9 +6,10 @@ import javax.sql.DataSource;
 
 import org.springframework.core.Ordered;
 import org.springframework.jdbc.datasource.ConnectionHolder;
-import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+import io.queuestarter.delivery.RolledBackException;
 
 /**
  * Shows JDBC transaction managers that the connection of a JPA transaction is in a
@@ -52,7 +53,8 @@ final class JoinableConnectionHolder extends ConnectionHolder implements Transac
 	@Override
 	public void beforeCommit(boolean readOnly) {
 		if (isRollbackOnly()) {
-			throw new UnexpectedRollbackException(
+			// After a TransactionException from here, Spring would not roll back.
+			throw new RolledBackException(
 					"The transaction is rolled back, because a JDBC transaction that had joined it has failed");
 		}
 	}

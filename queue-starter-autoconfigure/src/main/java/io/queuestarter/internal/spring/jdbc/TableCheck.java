@@ -66,7 +66,7 @@ public record TableCheck(DataSource database, String table, String values) {
 							|| DENIED_CODES.contains(cause.getErrorCode()))) {
 				throw new QueueConfigurationException("The application's database role lacks " + grant + " on table "
 						+ this.table + ": " + cause.getMessage(),
-						"Run GRANT " + grant + " ON " + this.table + " TO that role.");
+						"Run GRANT " + grant + " ON " + this.table + " TO <role>");
 			}
 			throw ex;
 		}

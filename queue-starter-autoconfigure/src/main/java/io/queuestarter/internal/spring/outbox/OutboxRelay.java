@@ -75,7 +75,7 @@ public final class OutboxRelay implements SmartLifecycle {
 		this.connection = new RelayConnection(table, time);
 		this.claims = new OutboxClaims(table, this.connection, time);
 		this.unanswered = new UnansweredSends(time);
-		this.sends = new OutboxSends(this.claims, producer, this.unanswered, this::isRunning, time);
+		this.sends = new OutboxSends(this.claims, producer, this.unanswered, this::isRunning, this.task::wake, time);
 		this.producer = producer;
 		this.time = time;
 		this.refusals = new LogLimit(time::nanoTime);
@@ -168,7 +168,7 @@ public final class OutboxRelay implements SmartLifecycle {
 			.filter((each) -> each.getKey().attempts() == 0)
 			.findFirst()
 			.ifPresent((first) -> this.refusals.warn(LOGGER,
-					"The outbox could not send {} of its rows, such as {} to '{}': {}. They are retried, and later rows of their keys wait",
+					"The outbox could not send {} of its rows, such as {} to '{}'. Unless another instance has sent them, they are retried, and later rows of their keys wait. Cause: {}",
 					refused.size(), first.getKey().id(), first.getKey().topic(),
 					OutboxClaims.textOf(first.getValue())));
 	}

@@ -50,6 +50,8 @@ final class OutboxSends {
 
 	private final BooleanSupplier isRunning;
 
+	private final Runnable onLateAnswer;
+
 	private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
 
 	/** The open sends that this round has started. */
@@ -63,7 +65,8 @@ final class OutboxSends {
 	private long renewedNanos;
 
 	OutboxSends(OutboxClaims claims, OutboxProducer producer, UnansweredSends unanswered, BooleanSupplier isRunning,
-			TimeSource time) {
+			Runnable onLateAnswer, TimeSource time) {
+		this.onLateAnswer = onLateAnswer;
 		this.isRunning = isRunning;
 		this.claims = claims;
 		this.producer = producer;
@@ -99,6 +102,7 @@ final class OutboxSends {
 				this.unanswered.noteSlow(send.partition);
 				this.results.slow().add(send.row);
 				send.later.clear();
+				send.isSlow = true;
 			}
 			this.started.clear();
 		}
@@ -153,8 +157,12 @@ final class OutboxSends {
 
 	private void start(Send send) {
 		this.unanswered.add(send.partition, send.row);
-		Future<?> unused = this.producer.send(send.row)
-			.thenAccept((error) -> this.answers.add(new Answer(send, error.orElse(null))));
+		Future<?> unused = this.producer.send(send.row).thenAccept((error) -> {
+			this.answers.add(new Answer(send, error.orElse(null)));
+			if (send.isSlow) {
+				this.onLateAnswer.run();
+			}
+		});
 	}
 
 	private void answered(Send send, @Nullable Exception error) {
@@ -204,6 +212,9 @@ final class OutboxSends {
 		private final Deque<OutboxRow> later;
 
 		private int repeats;
+
+		/** Volatile; read by the producer's thread. */
+		private volatile boolean isSlow;
 
 		Send(TopicPartition partition, OutboxRow row, Deque<OutboxRow> later) {
 			this.partition = partition;

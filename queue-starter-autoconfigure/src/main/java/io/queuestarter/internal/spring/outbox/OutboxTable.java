@@ -96,7 +96,7 @@ public final class OutboxTable {
 				throw ex;
 			}
 			LOGGER.warn("The database is not available, so the table of the outbox is checked later: {}",
-					ex.toString());
+					OutboxClaims.textOf(ex));
 			return false;
 		}
 	}

@@ -30,12 +30,12 @@ import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionStatus;
-import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
+import io.queuestarter.delivery.RolledBackException;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 import io.queuestarter.testkit.Database;
 
@@ -161,9 +161,10 @@ class SharedConnectionTests {
 			inner.executeWithoutResult((transaction) -> work.accept("inner", transaction));
 		}));
 
+		assertThat(this.pool.getHikariPoolMXBean().getActiveConnections()).isZero();
 		assertThat(String.join(" ", stored())).isEqualTo(expected);
-		assertThat((error != null) ? error.getClass() : null).isEqualTo(
-				(propagation.equals("REQUIRED") && failing.equals("inner")) ? UnexpectedRollbackException.class : null);
+		assertThat((error != null) ? error.getClass() : null)
+			.isEqualTo((propagation.equals("REQUIRED") && failing.equals("inner")) ? RolledBackException.class : null);
 	}
 
 	@Test
