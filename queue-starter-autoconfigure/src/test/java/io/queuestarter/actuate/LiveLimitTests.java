@@ -47,9 +47,12 @@ class LiveLimitTests {
 			limit(http, "timeout", "50ms");
 			limit(http, "max-in-flight", "10");
 			QueueApp.eventually().until(() -> app.queue(Charges.ID).outcomes().timedOutCount() > 0);
-			limit(http, "rate", "1");
-			QueueApp.eventually().until(() -> app.queue(Charges.ID).waiting().containsKey(WaitReason.RATE));
 			http.post(QUEUE + "/timeout", Map.of("value", "configured"));
+			limit(http, "rate", "1");
+			// Timeouts may have lowered the limit, so that records would wait for a slot.
+			handler.hold.release();
+			IntStream.range(0, 100).forEach((number) -> Broker.send(this.topic, null, "stuck"));
+			QueueApp.eventually().until(() -> app.queue(Charges.ID).waiting().containsKey(WaitReason.RATE));
 			refuseBadValues(http);
 		}
 		try (QueueApp app = app().start()) {
