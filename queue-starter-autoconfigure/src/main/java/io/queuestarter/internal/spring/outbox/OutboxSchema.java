@@ -6,7 +6,7 @@ import java.util.Optional;
 
 import javax.sql.DataSource;
 
-import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 
 import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.spring.jdbc.TableCheck;
@@ -36,7 +36,7 @@ record OutboxSchema(Dialect dialect, String table, String withoutSnapshot) {
 					hasSnapshotIsolation(own) ? "SET STATEMENT innodb_snapshot_isolation = OFF FOR " : "")));
 		DataSource connection = Objects.requireNonNull(session.jdbc().getDataSource());
 		found.ifPresent(
-				(schema) -> schema.check(connection).require(new DataSourceTransactionManager(connection), "held_key"));
+				(schema) -> schema.check(connection).require(new JdbcTransactionManager(connection), "held_key"));
 		return found;
 	}
 

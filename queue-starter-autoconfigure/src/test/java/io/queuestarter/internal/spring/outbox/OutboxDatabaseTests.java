@@ -173,6 +173,16 @@ class OutboxDatabaseTests {
 		});
 	}
 
+	/** MySQL sorts in a buffer of 256 KB. */
+	@Test
+	void largestRowsAreClaimedOnMySql() {
+		OutboxWithoutBroker outbox = new OutboxWithoutBroker(pool(Database.mysql(), 1));
+
+		outbox.commit(() -> Stream.of("a", "b").forEach((letter) -> outbox.send("orders", letter.repeat(1_000_000))));
+
+		assertThat(outbox.relay()).map(String::length).containsExactly(1_000_000, 1_000_000);
+	}
+
 	@Test
 	void tableWithoutTransactionsIsRefused() {
 		DataSource database = pool(Database.mariadb(), 1);
