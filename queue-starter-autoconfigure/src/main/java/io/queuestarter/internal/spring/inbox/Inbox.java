@@ -171,7 +171,8 @@ public final class Inbox implements AutoCloseable {
 			return InboxTransaction.End.ROLLBACK;
 		}
 		if (this.store instanceof JdbcInbox table) {
-			table.requireAdded(added.iterator().next());
+			// After a hidden rollback, another transaction may have added a shared id.
+			table.requireAdded(attempts.values().iterator().next().get(0));
 		}
 		return InboxTransaction.End.COMMIT;
 	}

@@ -95,7 +95,7 @@ final class QueueBinding implements AutoCloseable {
 		String part = queue.settings().inbox();
 		IdentityRule identities = queue.identities(engine.lane());
 		int isolation = QueueDefinition.isolationOf(handler.methods());
-		InboxIds ids = new InboxIds(identities, () -> queue.deadLetters().listenerGroup());
+		InboxIds ids = new InboxIds(identities, () -> queue.deadLetters().listenerGroup() != null);
 		Inbox own = (part != null) ? inbox(id) : null;
 		HandlerEnvironment environment = new HandlerEnvironment(id, identities, this.application.hasMdc(), observer);
 		Consumer<?, ?> consumer = new WorkerConsumer(queue).proxy();

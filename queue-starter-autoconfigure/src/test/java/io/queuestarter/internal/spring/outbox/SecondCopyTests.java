@@ -10,6 +10,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -55,6 +56,8 @@ class SecondCopyTests {
 		this.app = new OutboxApp(
 				OutboxApp.on(Database.of(product), handler.equals("batch") ? InBatches.class : OneByOne.class)
 					.with("topic", this.topic)
+					.with("kafka-queue.listeners.charges-letters.group",
+							this.topic + (product.equals("h2") ? "-own" : ".letters"))
 					.with("kafka-queue.inbox.initialize-schema", "always")
 					.with("kafka-queue.defaults.inbox", inbox)
 					.prepare((context) -> {
@@ -86,6 +89,29 @@ class SecondCopyTests {
 		assertThat(effects()).contains("merged charged").doesNotHaveDuplicates().hasSize(inbox.equals("key") ? 5 : 6);
 	}
 
+	@Test
+	void anotherGroupRunsTheRecordAlthoughItsListenerHasTheSameGroup() {
+		String url = Database.h2();
+		for (String group : List.of(this.topic, this.topic + "-second")) {
+			stop();
+			this.app = new OutboxApp(OutboxApp.on(url, OneByOne.class)
+				.with("topic", this.topic)
+				.with("kafka-queue.defaults.inbox", "record")
+				.with("kafka-queue.listeners.charges.group", group)
+				.with("kafka-queue.listeners.charges-letters.group", this.topic + "-own")
+				.start());
+			if (group.equals(this.topic)) {
+				this.app.jdbc().execute("CREATE TABLE effects (effect VARCHAR(50))");
+				this.app.commit((outbox) -> outbox.send(this.topic, "order"));
+				this.app.sentTo(this.topic);
+			}
+			awaitCommit(group, this.topic);
+		}
+
+		assertThat(this.app.jdbc().queryForList("SELECT effect FROM effects", String.class))
+			.containsExactly("order charged", "order charged");
+	}
+
 	private void sendDeclined(String... orders) {
 		Shop shop = this.app.app().bean(Shop.class);
 		shop.declines = true;
@@ -97,7 +123,7 @@ class SecondCopyTests {
 
 	private List<String> effects() {
 		awaitCommit(this.topic, this.topic);
-		awaitCommit(this.topic + ".letters", this.topic + "-dlq");
+		awaitCommit(this.app.app().queue(Charges.ID + "-letters").group(), this.topic + "-dlq");
 		return this.app.jdbc().queryForList("SELECT effect FROM effects", String.class);
 	}
 

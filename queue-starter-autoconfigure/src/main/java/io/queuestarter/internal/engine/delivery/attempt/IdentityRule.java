@@ -107,11 +107,10 @@ public record IdentityRule(String group, String part, String lane) {
 	}
 
 	/**
-	 * The identity that a record's first dead letter would have for a listener's group.
+	 * The identity of a record's first dead letter for a listener with the default group.
 	 */
-	public static String ofFirstLetter(String group, AttemptContext attempt) {
-		ConsumerRecord<byte[], byte[]> record = attempt.record();
-		return new IdentityRule(group, LETTER).ofLetter(record, attempt.delivery().range().role().origin(record), 0);
+	public static String ofFirstLetter(String queueGroup, ConsumerRecord<byte[], byte[]> record, Origin origin) {
+		return new IdentityRule(queueGroup + ".letters", LETTER).ofLetter(record, origin, 0);
 	}
 
 	private String ofLetter(ConsumerRecord<byte[], byte[]> record, Origin origin, int merges) {
