@@ -55,6 +55,11 @@ final class Handler {
 		}
 		this.world.started(runs);
 		Trip first = runs.get(0).trip();
+		if (first.isFiltered) {
+			first.processed = this.world.millis();
+			runs.get(0).attempt().filtered();
+			return;
+		}
 		if (first.quota != null && !first.quota.accepts(this.world.millis(), first.millis)) {
 			refuse(runs, call, first.quota.refusal);
 			return;

@@ -285,15 +285,10 @@ final class IdleSlots {
 		if (this.world.millis() < use.timedOut + TIMEOUT_MILLIS) {
 			return "timeouts";
 		}
-		boolean staysLow = use.failedSlowly != Long.MIN_VALUE
-				&& own.stream().anyMatch((run) -> duration(run) > KnownFaults.SLOW_FAILURE_MILLIS / 4);
-		if (staysLow || this.world.millis() < use.failedSlowly + TIMEOUT_MILLIS) {
+		if (this.world.millis() < use.failedSlowly + TIMEOUT_MILLIS) {
 			return KnownFaults.SLOW_FAILURE;
 		}
-		if (use.timedOut != Long.MIN_VALUE && own.stream()
-			.anyMatch((run) -> 4 * duration(run) > this.world.settings.properties().timeout().toMillis())) {
-			return KnownFaults.SLOW_AFTER_TIMEOUTS;
-		}
+
 		// tuning.md, "Memory": records outside of window or buffer are not read yet.
 		return this.rules.isCramped() ? "small window" : null;
 	}

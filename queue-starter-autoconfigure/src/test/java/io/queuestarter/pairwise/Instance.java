@@ -136,7 +136,7 @@ final class Instance {
 		this.clients = new FakeClients(world.kafka, this.clock, () -> this.member.isCutOff || this.member.isDead);
 		this.clients.randomness = new Randomness(world.random.split());
 		this.clients.onCopy = (copy) -> world.rules.accounts.written(world.tripOf(copy), this);
-		this.runtime = new ManualRuntime(this.clients, this.timer, this::execute);
+		this.runtime = new ManualRuntime(this.clients, this.timer, this::execute, world.circuitKey);
 		this.queue = this.queues
 			.prepare(new Queue(world.settings, World.GROUP, world.sources, ConsumerOverrides.NONE, this.runtime));
 		this.commands = QueueControl.of(this.queue).commands();

@@ -43,44 +43,4 @@ class KnownFaultTests {
 		return trips.stream().mapToLong((trip) -> trip.deadLettered - trip.sent).max().orElseThrow();
 	}
 
-	@Test
-	void limitStaysLowLongAfterSlowFailuresIfCallsAreThenAlmostAsSlow() {
-		assertThat(inFlightAMinuteLater(false)).as("after slow successes").isEqualTo(20);
-		assertThat(inFlightAMinuteLater(true)).as("after slow failures").isLessThan(10);
-	}
-
-	@Test
-	void limitStaysLowLongAfterTimeoutsIfCallsThenTakeAThirdOfTheTimeout() {
-		assertThat(inFlightAMinuteAfterTimeouts(300)).as("with quick calls").isEqualTo(20);
-		assertThat(inFlightAMinuteAfterTimeouts(1_000)).isLessThan(10);
-	}
-
-	private static int inFlightAMinuteAfterTimeouts(long millis) {
-		World world = new Setup().with("dispatch.max-in-flight", 20).with("timeout", "3s").start();
-		world.isWatched = false;
-		world.send(20, (trip, number) -> trip.hangs = true);
-		world.runUntil(Shop.MINUTE, () -> Shop.finished(world.trips) == 20);
-		world.send(4, Shop.taking(100));
-		world.send(5_000, Shop.taking(millis));
-		world.run(Shop.MINUTE);
-		return world.instances.get(0).queue.inFlight();
-	}
-
-	private static int inFlightAMinuteLater(boolean fails) {
-		World world = new Setup().with("dispatch.max-in-flight", 20).start();
-		world.send(1, Shop.taking(100));
-		world.send(5, Shop.taking(1_000));
-		world.run(2_000);
-		world.send(40, (trip, number) -> {
-			trip.millis = 1_000;
-			trip.isPoison = fails;
-		});
-		world.finish(10 * Shop.MINUTE);
-		world.send(4, Shop.taking(100));
-		world.run(1_000);
-		world.send(2_000, Shop.taking(700));
-		world.run(Shop.MINUTE);
-		return world.instances.get(0).queue.inFlight();
-	}
-
 }

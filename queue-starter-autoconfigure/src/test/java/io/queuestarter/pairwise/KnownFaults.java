@@ -13,15 +13,8 @@ final class KnownFaults {
 
 	/**
 	 * An exception is taken for a timeout if its call was as slow as the slow successes.
-	 * The limit that this has lowered stays low while calls take over a quarter of that
-	 * time.
 	 */
 	static final String SLOW_FAILURE = "known fault: slow failure";
-
-	/**
-	 * The limit also stays that low after real timeouts, even if the service has no line.
-	 */
-	static final String SLOW_AFTER_TIMEOUTS = "known fault: slow calls after timeouts";
 
 	/** The shortest call whose exception is taken for a timeout. */
 	static final long SLOW_FAILURE_MILLIS = 900;

@@ -33,12 +33,12 @@ class LongCallTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "1, 0", "12, 0", "1, 3" })
-	void halfHaveBegunSoonAfterTwoUnrelatedKills(int partitions, int shorterCalls) {
+	@CsvSource({ "1, 0, 2", "12, 0, 2", "1, 3, 2", "1, 0, 3" })
+	void halfHaveBegunSoonAfterUnrelatedKills(int partitions, int shorterCalls, int kills) {
 		World world = new Setup().on(1, partitions).with("timeout", "30m").start();
 		world.isWatched = false;
 		world.send(200, (trip, number) -> trip.millis = (number < shorterCalls) ? 6_000 : 20 * MINUTE);
-		for (int kill = 0; kill < 2; kill++) {
+		for (int kill = 0; kill < kills; kill++) {
 			world.run(5_000);
 			world.kill(world.instances.get(0));
 			world.runUntil(MINUTE, () -> !world.instances.isEmpty());

@@ -182,6 +182,81 @@ class OverloadTests {
 		assertThat(world.instances).allMatch((instance) -> instance.queue.inFlight() == 250);
 	}
 
+	/**
+	 * The first calls after the timeouts are quick, so the later ones seem to wait in a
+	 * line.
+	 */
+	@ParameterizedTest
+	@CsvSource({ "1, 1000, 0", "1, 1500, 1000", "2, 2000, 0" })
+	void limitComesBackIfCallsAreSlowByNature(int instances, int millis, int spread) {
+		World world = idle(new Setup().with("dispatch.max-in-flight", 20).with("timeout", "3s"), instances);
+		List<Trip> hanging = world.send(20 * instances, (trip, number) -> trip.hangs = true);
+		world.runUntil(MINUTE, () -> Shop.finished(hanging) == hanging.size());
+		world.send(4, Shop.taking(100));
+		Random random = new Random(1);
+		world.send(2_000, (trip, number) -> trip.millis = millis + random.nextInt(-spread, spread + 1));
+
+		world.run(MINUTE);
+
+		assertThat(world.instances).allMatch((instance) -> instance.queue.inFlight() == 20);
+	}
+
+	@Test
+	@Tag("slow")
+	void instancesThatCheckForALineDoNotOverloadTheServiceAgain() {
+		World world = idle(new Setup(), 4);
+		SmallService service = new SmallService(10, () -> 500);
+		service.clientTimeout = 5_000;
+
+		double processed = processed(world, service, 8_000, 6 * MINUTE);
+
+		assertThat(world.started.size() - processed).as("wasted calls").isLessThan(350);
+	}
+
+	@Test
+	void overloadDoesNotUseUpTheAttempts() {
+		World world = idle(new Setup().with("retry.max-attempts", 1), 1);
+		SmallService service = new SmallService(10, () -> 500);
+		service.clientTimeout = 5_000;
+		service.timeout = new IllegalStateException("Billing timed out");
+		world.send(250, (trip, number) -> trip.service = service);
+
+		world.run(2 * MINUTE);
+
+		assertThat(world.trips).filteredOn((trip) -> trip.letter != null).hasSizeLessThan(30);
+	}
+
+	@Test
+	void exceptionThatOnlyNamesATimeoutKeepsTheLimit() {
+		World world = idle(new Setup(), 1);
+		SmallService expired = new SmallService(UNLIMITED, () -> 1_000);
+		expired.clientTimeout = 0;
+		expired.timeout = new IllegalStateException("The customer's session timed out");
+		world.send(10, Shop.taking(1_000));
+		world.run(2_000);
+		List<Trip> bad = world.send(100, (trip, number) -> trip.service = expired);
+
+		world.run(2_000);
+
+		assertThat(bad).allMatch((trip) -> trip.letter != null && trip.starts.size() == 3);
+	}
+
+	@Test
+	@Tag("slow")
+	void quickCallsOfAnotherServiceDoNotHideAnOverload() {
+		World world = idle(new Setup(), 1);
+		SmallService service = new SmallService(10, () -> 500);
+		service.clientTimeout = 5_000;
+		world.send(5_000, (trip, number) -> {
+			trip.millis = 100;
+			trip.service = (number % 10 == 0) ? null : service;
+		});
+
+		world.run(3 * MINUTE);
+
+		assertThat(Shop.finished(world.trips)).isGreaterThan(4_000 * 4 / 5);
+	}
+
 	@Test
 	void limitComesBackAfterAServiceHungThatIsSlowAnyway() {
 		World world = idle(new Setup(), 1);

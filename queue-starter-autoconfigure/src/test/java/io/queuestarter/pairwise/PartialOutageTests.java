@@ -83,16 +83,37 @@ class PartialOutageTests {
 		assertThat(letters(world)).isZero();
 	}
 
-	@Test
-	void unreadableRecordsDoNotEndTheOutage() {
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void unreadableOrFilteredRecordsDoNotEndTheOutage(boolean areFiltered) {
 		World world = start(new Setup());
 		send(world, 200, 20, hangingUntil(world, 5 * MINUTE));
 		world.run(40_000);
 
-		world.send(300, (trip, number) -> trip.isUnreadable = true);
+		world.send(300, (trip, number) -> {
+			trip.isUnreadable = !areFiltered;
+			trip.isFiltered = areFiltered;
+		});
 		world.finish(10 * MINUTE);
 
-		assertThat(letters(world)).isEqualTo(300);
+		assertThat(letters(world)).isEqualTo(areFiltered ? 0 : 300);
+	}
+
+	@Test
+	void serviceOfATenantWithOneSlotCostsHardlyAny() {
+		World world = start(
+				new Setup().with("dispatch.tenant-header", "tenant").with("dispatch.tenant-max-in-flight", 1));
+		SmallService service = hangingUntil(world, 15 * MINUTE);
+		world.send(30, (trip, number) -> {
+			trip.tenant = "hanging";
+			trip.service = service;
+		});
+		while (world.millis() < 16 * MINUTE) {
+			world.send(2, Shop.taking(0));
+			world.run(1_000);
+		}
+
+		assertThat(letters(world)).isZero();
 	}
 
 	@Test

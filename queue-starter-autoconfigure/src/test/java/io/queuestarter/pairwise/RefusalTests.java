@@ -46,6 +46,55 @@ class RefusalTests {
 		requireRecovery(world, quota);
 	}
 
+	/** With one tenant, only that tenant's calls to the provider are refused. */
+	@ParameterizedTest
+	@Cases(value = { "0, 5, false", "0, 0, true", "1, 0, false", "40, 5, false" },
+			variants = { "0, 5, true", "0, 0, false", "1, 5, true", "3, 5, false", "40, 0, false", "3000, 5, false" })
+	void circuitKeyThatIsNotTheTenantSlowsNoOther(int tenants, int capacity, boolean isResource) {
+		World world = start(((tenants > 0) ? new Setup().with("dispatch.tenant-header", "tenant") : new Setup())
+			.withProviderKeys());
+		Quota quota = quota(capacity, isResource);
+		List<Trip> refused = world.send(3_000, (trip, number) -> {
+			trip.tenant = "shop" + number % Math.max(1, tenants);
+			trip.provider = "amex";
+			trip.quota = quota;
+			trip.millis = 500;
+		});
+		world.run(20_000);
+
+		List<Trip> others = world.send(1_000, (trip, number) -> {
+			trip.tenant = "shop" + number % 2;
+			trip.provider = (tenants == 1 && number % 2 == 1) ? "amex" : "visa";
+			trip.millis = 1_000;
+		});
+		world.run(8_000);
+
+		assertThat(Shop.finished(others)).isEqualTo(1_000);
+		assertThat(quota.refused).as("the backlog is not tried out").isLessThan(refused.size());
+		assertThat((double) Shop.finished(refused)).isGreaterThanOrEqualTo(0.7 * capacity * 2 * 28);
+		requireRecovery(world, quota);
+	}
+
+	@ParameterizedTest
+	@Cases(value = { "buffer.max-size, 1MB", "ledger.capacity, 1000" },
+			variants = { "ordering, key", "retry.side-topic, none" })
+	void backlogOfARefusedCircuitKeyKeepsItsServiceBusy(String setting, String value) {
+		World world = start(new Setup().withProviderKeys().with(setting, value));
+		Quota quota = new Quota(20);
+		List<Trip> refused = world.send(4_000, (trip, number) -> {
+			trip.provider = "amex";
+			trip.key = "card" + number % 500;
+			trip.quota = quota;
+			trip.bytes = 1_000;
+			trip.millis = 500;
+		});
+
+		world.run(MINUTE);
+
+		assertThat(Shop.finished(refused)).isGreaterThan(2_400 * 3 / 4);
+		requireRecovery(world, quota);
+	}
+
 	@Test
 	void successOfAnotherKeyDoesNotLiftTheLimitOfASmallService() {
 		World world = start(

@@ -4,6 +4,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
+import io.queuestarter.QueueCircuitKey;
+import io.queuestarter.internal.base.context.TypedHeaders;
+
 /**
  * Settings, topics and instances of a {@link World}.
  */
@@ -22,6 +25,14 @@ final class Setup {
 
 	/** Whether the instances also look for findings, and exchange reports. */
 	boolean hasReports;
+
+	/** The application's bean, or null. */
+	QueueCircuitKey circuitKey;
+
+	Setup withProviderKeys() {
+		this.circuitKey = (queue, record) -> TypedHeaders.text(record.headers(), "provider");
+		return this;
+	}
 
 	Setup withReports() {
 		this.hasReports = true;

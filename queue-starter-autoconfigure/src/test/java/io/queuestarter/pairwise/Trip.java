@@ -67,6 +67,9 @@ final class Trip {
 	/** Whether its payload does not convert. */
 	boolean isUnreadable;
 
+	/** Whether a filter drops it. */
+	boolean isFiltered;
+
 	/** Delay that its first attempts ask for, or 0. */
 	long retryAfter;
 

@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
+import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.QueueSchedule;
 import io.queuestarter.autoconfigure.Settings;
 import io.queuestarter.delivery.TimeSource;
@@ -88,6 +89,8 @@ final class World implements TimeSource {
 
 	final boolean hasReports;
 
+	final QueueCircuitKey circuitKey;
+
 	/** Whether the rules are checked on the way, which is slow with large backlogs. */
 	boolean isWatched = true;
 
@@ -127,6 +130,7 @@ final class World implements TimeSource {
 		this.kafka.onAppend = this::appended;
 		this.sources = setup.topics;
 		this.hasReports = setup.hasReports;
+		this.circuitKey = setup.circuitKey;
 		for (String source : this.sources) {
 			this.kafka.create(source, setup.partitions);
 			if (setup.hasNarrowSide) {

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.base.lock;
 
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 
 /**
  * Lock for very short critical sections. A waiting thread spins for a few microseconds
@@ -22,6 +23,28 @@ public final class BriefLock extends ReentrantLock {
 	public void lock() {
 		if (!tryBriefly()) {
 			super.lock();
+		}
+	}
+
+	/** Runs an action while holding the lock. */
+	public void run(Runnable action) {
+		lock();
+		try {
+			action.run();
+		}
+		finally {
+			unlock();
+		}
+	}
+
+	/** Computes a value while holding the lock. */
+	public <T> T get(Supplier<T> value) {
+		lock();
+		try {
+			return value.get();
+		}
+		finally {
+			unlock();
 		}
 	}
 

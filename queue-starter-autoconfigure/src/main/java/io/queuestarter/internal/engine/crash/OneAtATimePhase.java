@@ -99,6 +99,14 @@ final class OneAtATimePhase implements CrashSearchPhase {
 		return isAlone() && this.plan.crashes() == WIDENED.crashes() + 1;
 	}
 
+	/**
+	 * Whether the last crash came before the suspect had run for {@link #SINGLE_NANOS}.
+	 * Otherwise the mark would have changed.
+	 */
+	private boolean crashedEarly() {
+		return isAlone() && this.between.step() == Step.SINGLE;
+	}
+
 	@Override
 	public @Nullable CrashSearchPhase look(long nowNanos) {
 		if (!isAlone() || this.named != null || theOne() != null) {
@@ -130,8 +138,7 @@ final class OneAtATimePhase implements CrashSearchPhase {
 	}
 
 	private CrashSearchPhase afterLongCall(Delivery suspect, long nowNanos) {
-		if (wasLatestOfSeveral()) {
-			// It was suspected of crashing at once.
+		if (crashedEarly() && WideningPhase.hasRunFor(suspect, 2 * SINGLE_NANOS, nowNanos)) {
 			return withoutTheOne(nowNanos);
 		}
 		return isAlone() ? this
@@ -230,7 +237,9 @@ final class OneAtATimePhase implements CrashSearchPhase {
 			this.isChosen = false;
 			int crashes = this.plan.equals(WIDENED) ? USUAL_CRASHES
 					: wasLatestOfSeveral() ? USUAL_CRASHES + 1 : this.plan.crashes();
-			this.suspects.mark(new CrashMark(this.plan.step(), crashes, suspect.offset()));
+			// Without overlapping calls, the mark stays however long the suspect runs.
+			Step step = this.plan.equals(WIDENED) ? Step.ALONE : this.plan.step();
+			this.suspects.mark(new CrashMark(step, crashes, suspect.offset()));
 		}
 	}
 

@@ -77,7 +77,7 @@ final class WideningPhase implements CrashSearchPhase {
 		return !plan.equals(OneAtATimePhase.WIDENED) && hasRunFor(suspect, OneAtATimePhase.SINGLE_NANOS, nowNanos);
 	}
 
-	private static boolean hasRunFor(Delivery suspect, long nanos, long nowNanos) {
+	static boolean hasRunFor(Delivery suspect, long nanos, long nowNanos) {
 		Attempt attempt = suspect.attempt();
 		return attempt != null && suspect.isOpen(attempt) && nowNanos - attempt.startedNanos() >= nanos;
 	}

@@ -36,8 +36,6 @@ public final class FailedAttempts {
 	/** Time of the first refusal by a busy service; valid if there was one. */
 	private long busyNanos;
 
-	private boolean busy;
-
 	/** Volatile; read by the consumer thread. */
 	private volatile boolean refused;
 
@@ -158,22 +156,19 @@ public final class FailedAttempts {
 
 	/** Time since the record was first refused, or 0 if it never was. */
 	public long refusedNanos(long nowNanos) {
-		return this.busy ? nowNanos - this.busyNanos : 0;
+		return this.refused ? nowNanos - this.busyNanos : 0;
 	}
 
 	/**
 	 * A busy service, or a bounded resource of the application, has refused the record.
 	 */
-	public void refused(boolean isByResource, long nowNanos) {
-		this.busyNanos = this.busy ? this.busyNanos : nowNanos;
-		this.busy = true;
-		if (isByResource) {
-			this.refused = true;
-		}
+	public void refused(long nowNanos) {
+		this.busyNanos = this.refused ? this.busyNanos : nowNanos;
+		this.refused = true;
 	}
 
 	/**
-	 * Whether nothing but refusals by a resource speaks against the record.
+	 * Whether nothing but refusals speaks against the record.
 	 * @return {@code false} once a failure was counted
 	 */
 	public boolean isOnlyRefused() {

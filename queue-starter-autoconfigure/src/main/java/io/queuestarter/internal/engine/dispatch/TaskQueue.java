@@ -199,6 +199,11 @@ public final class TaskQueue<T> {
 		return this.paused;
 	}
 
+	/** The priority of its tasks. */
+	public int rank() {
+		return this.rank;
+	}
+
 	/**
 	 * Sets whether the tasks of other queues of its rank go first. All queues that yield
 	 * still get every free slot, and together at least a fifth of all.

@@ -1,5 +1,7 @@
 package io.queuestarter.internal.engine.failure;
 
+import io.queuestarter.internal.engine.outage.Scope;
+
 /**
  * What follows from a failed attempt.
  *

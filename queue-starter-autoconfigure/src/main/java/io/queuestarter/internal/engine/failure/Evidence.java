@@ -5,6 +5,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.dispatch.limit.TimeoutCause;
+import io.queuestarter.internal.engine.outage.Scope;
 
 /**
  * What the outcomes of all records say about the service that a failed record calls.

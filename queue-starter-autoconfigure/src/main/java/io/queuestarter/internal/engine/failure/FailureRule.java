@@ -9,6 +9,7 @@ import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 import io.queuestarter.internal.engine.failure.Decision.Action;
 import io.queuestarter.internal.engine.failure.Decision.Count;
 import io.queuestarter.internal.engine.failure.Evidence.State;
+import io.queuestarter.internal.engine.outage.Scope;
 
 /**
  * Decides what follows from a failed attempt. The guide's page "Failures in detail" shows
@@ -31,16 +32,14 @@ public record FailureRule(int maxAttempts, Duration giveUpAfter, ExceptionTypes 
 	/** The result depends on nothing but the arguments and the settings. */
 	public Decision decide(AttemptFailure failure, RecordHistory history, Evidence evidence) {
 		if (failure.isRefusal()) {
-			return new Decision(Action.RETRY, Count.NO_ATTEMPT, evidence.scope() != Scope.CIRCUIT_KEY,
-					switch (evidence.scope()) {
-						case LANE -> "not counted: the service is busy";
-						case TENANT -> "not counted: the service of its tenant is busy";
-						case CIRCUIT_KEY -> "not counted: the service of its circuit key is busy";
-					});
+			return new Decision(Action.RETRY, Count.NO_ATTEMPT, true, switch (evidence.scope()) {
+				case LANE -> "not counted: the service is busy";
+				case TENANT -> "not counted: the service of its tenant is busy";
+				case CIRCUIT_KEY -> "not counted: the service of its circuit key is busy";
+			});
 		}
-		// Only refusals concern one tenant. They still lower its limit once they count as
-		// an outage.
-		boolean lowersLimit = evidence.scope() == Scope.TENANT
+		// Only refusals have a smaller scope, also once they count as an outage.
+		boolean lowersLimit = evidence.scope() != Scope.LANE
 				|| (evidence.timeoutCause() != null && evidence.timeoutCause() != TimeoutCause.TASK);
 		if (history.isInFailedBatch()) {
 			return new Decision(Action.RETRY, Count.NO_ATTEMPT, lowersLimit,

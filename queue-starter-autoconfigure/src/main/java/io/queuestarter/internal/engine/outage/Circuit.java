@@ -54,6 +54,8 @@ public final class Circuit {
 
 	private final CircuitBreaker breaker;
 
+	private final @Nullable String key;
+
 	private final OutageSettings settings;
 
 	private final TimeSource time;
@@ -97,9 +99,10 @@ public final class Circuit {
 	 */
 	private final BriefLock entrance = new BriefLock();
 
-	Circuit(CircuitBreaker breaker, OutageSettings settings, TimeSource time, LogLimit pauses, LogLimit faults,
-			Consumer<Boolean> onChange, Supplier<Stopwatch> laneTime) {
+	Circuit(CircuitBreaker breaker, @Nullable String key, OutageSettings settings, TimeSource time, LogLimit pauses,
+			LogLimit faults, Consumer<Boolean> onChange, Supplier<Stopwatch> laneTime) {
 		this.breaker = breaker;
+		this.key = key;
 		this.settings = settings;
 		this.time = time;
 		this.pauses = pauses;
@@ -112,9 +115,9 @@ public final class Circuit {
 				new CircuitState(breaker.getName(), false, null, null));
 	}
 
-	/** Whether it is that of one circuit key, and not the common one. */
-	public boolean hasKey() {
-		return !this.breaker.getName().equals(this.settings.name());
+	/** Its circuit key, or null for the common circuit. */
+	public @Nullable String key() {
+		return this.key;
 	}
 
 	/** Whether the breaker is closed and no attempt has ended for a while. */

@@ -113,19 +113,21 @@ public final class Circuits {
 
 	private Circuit create(@Nullable String key) {
 		String name = (key != null) ? this.settings.name() + "." + key : this.settings.name();
+		return new Circuit(breaker(name), key, this.settings, this.time, this.pauses, this.outcomeFaults, this::changed,
+				() -> this.laneTime);
+	}
+
+	private CircuitBreaker breaker(String name) {
 		if (!this.settings.pauses()) {
 			// Not from the registry, where the application may use the same name.
 			CircuitBreaker disabled = CircuitBreaker.of(name, DEFAULT);
 			disabled.transitionToDisabledState();
-			return new Circuit(disabled, this.settings, this.time, this.pauses, this.outcomeFaults, this::changed,
-					() -> this.laneTime);
+			return disabled;
 		}
-		CircuitBreaker breaker = this.registry.find(name).orElseGet(() -> {
+		return this.registry.find(name).orElseGet(() -> {
 			this.created.add(name);
 			return this.registry.circuitBreaker(name, config());
 		});
-		return new Circuit(breaker, this.settings, this.time, this.pauses, this.outcomeFaults, this::changed,
-				() -> this.laneTime);
 	}
 
 	private CircuitBreakerConfig config() {

@@ -20,7 +20,7 @@ import io.queuestarter.internal.engine.failure.Decision.Count;
 import io.queuestarter.internal.engine.failure.Evidence;
 import io.queuestarter.internal.engine.failure.FailureRule;
 import io.queuestarter.internal.engine.failure.RecordHistory;
-import io.queuestarter.internal.engine.failure.Scope;
+import io.queuestarter.internal.engine.outage.Scope;
 
 /**
  * Takes a failed attempt through its four steps: classify the error, collect the
@@ -95,6 +95,9 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 		if (decision.action() == Action.PAUSE) {
 			attempt.circuit().pause(failure.error());
 		}
+		if (!failure.isRefusal()) {
+			this.refusals.ended(attempt, false);
+		}
 		String what = describe(attempt, failure, history);
 		if (decision.action() == Action.DEAD_LETTER) {
 			if (!history.isMerged()) {
@@ -112,7 +115,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 		FailedAttempts failures = attempt.delivery().failed();
 		failures.decided(decision.reason());
 		if (failure.isRefusal()) {
-			failures.refused(failure.kind() == Kind.RESOURCE_BUSY, nowNanos);
+			failures.refused(nowNanos);
 		}
 		if (failure.isRefusal() || !history.isInFailedBatch()) {
 			failures.add(failure.error(), attempt.circuit().workingNanos(nowNanos) - history.failingFor().toNanos());
@@ -132,7 +135,7 @@ record FailureHandler(FailureRule rule, ServiceHealth health, ConcurrencyLimit l
 	}
 
 	private void lowerLimit(Attempt attempt, AttemptFailure failure, Evidence evidence, long nowNanos) {
-		if (failure.isRefusal() || evidence.scope() == Scope.TENANT) {
+		if (failure.isRefusal() || evidence.scope() != Scope.LANE) {
 			this.refusals.lowerLimit(attempt, evidence.scope(), failure.kind() == Kind.RESOURCE_BUSY, nowNanos);
 		}
 		else {

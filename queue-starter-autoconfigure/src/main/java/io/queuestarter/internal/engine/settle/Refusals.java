@@ -1,202 +1,123 @@
 package io.queuestarter.internal.engine.settle;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 
-import org.jspecify.annotations.Nullable;
-
-import io.queuestarter.internal.base.lock.BriefLock;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
-import io.queuestarter.internal.engine.dispatch.limit.RefusalLimit;
-import io.queuestarter.internal.engine.failure.Scope;
-import io.queuestarter.internal.engine.outage.Circuit;
+import io.queuestarter.internal.engine.outage.Scope;
+import io.queuestarter.internal.engine.waiting.Caller;
+import io.queuestarter.internal.engine.waiting.CallerLimits;
 
 /**
- * Finds out whose service is busy, and lowers only the limit of those records. A lane
- * without tenants is treated like one tenant. <em>Thread-safe.</em>
+ * Finds out whose service is busy, and lowers only the limit of those records.
+ * <em>Thread-safe.</em>
+ */
+/*
+ * A refusal counts for the smallest scope of its record: the tenant's records with that
+ * circuit key, then the circuit key, then the lane. It counts for the next wider scope if
+ * many parts of that are refused.
  */
 final class Refusals {
 
 	/**
-	 * If so many tenants are refused without a success in between, they share a service.
+	 * If so many parts of a scope are refused without a success in between, they share a
+	 * service.
 	 */
-	private static final int MANY_TENANTS = 10;
+	private static final int MANY_PARTS = 10;
 
-	/** After so many refusals in a row, a tenant tries one record a second. */
-	private static final int MOST_IN_A_ROW = 50;
-
-	/** After this time without a refusal, a tenant has no limit of its own any more. */
-	private static final long MEMORY_NANOS = TimeUnit.MINUTES.toNanos(1);
-
-	/** Limits memory. The refusals of further tenants count for the lane. */
-	private static final int MOST_TENANTS = 1_000;
-
-	private final ReentrantLock lock = new BriefLock();
+	/** Limits memory. The refusals of further tenants count for their wider scope. */
+	private static final int MOST_CALLERS = 1_000;
 
 	private final Dispatcher<Delivery> dispatcher;
 
 	private final ConcurrencyLimit laneLimit;
 
-	/** Changed under the lock. The success of any other tenant needs no lock. */
-	private final Map<String, Refused> tenants = new ConcurrentHashMap<>();
+	private final CallerLimits limits;
 
-	/** The tenants that were refused since the last success of the lane. */
-	private final Set<String> sinceSuccess = ConcurrentHashMap.newKeySet();
+	/** For each scope, the parts that were refused since its last success. */
+	private final Map<Caller, Set<Caller>> refusedParts = new ConcurrentHashMap<>();
 
-	Refusals(Dispatcher<Delivery> dispatcher, ConcurrencyLimit laneLimit) {
+	Refusals(Dispatcher<Delivery> dispatcher, ConcurrencyLimit laneLimit, CallerLimits limits) {
 		this.dispatcher = dispatcher;
 		this.laneLimit = laneLimit;
+		this.limits = limits;
 	}
 
 	/** Notes a refusal, and returns which records it concerns. No limit changes. */
 	Scope note(Attempt attempt, long nowNanos) {
-		if (isPausedKey(attempt.circuit())) {
+		Caller caller = Caller.of(attempt.delivery(), attempt.circuit());
+		if (caller.isPaused()) {
 			return Scope.CIRCUIT_KEY;
 		}
-		String name = attempt.delivery().tenant();
-		this.lock.lock();
-		try {
-			Refused tenant = (this.tenants.size() < MOST_TENANTS)
-					? this.tenants.computeIfAbsent(name,
-							(same) -> new Refused(attempt.delivery().tenantOrNull(), attempt.circuit(), nowNanos))
-					: this.tenants.get(name);
-			if (tenant == null) {
-				return Scope.LANE;
-			}
-			tenant.note(attempt.circuit(), nowNanos);
-
-			if (tenant.name == null) {
-				return Scope.LANE;
-			}
-			if (tenant.inARow >= MOST_IN_A_ROW) {
-				return Scope.TENANT;
-			}
-			this.sinceSuccess.add(name);
-			return (this.sinceSuccess.size() >= MANY_TENANTS) ? Scope.LANE : Scope.TENANT;
+		while (caller.scope() != Scope.LANE && !isRefusedAlone(caller, nowNanos)) {
+			caller = caller.wider();
 		}
-		finally {
-			this.lock.unlock();
-		}
+		return caller.scope();
 	}
 
-	/** Its pause protects its service, so the other keys need no lower limit. */
-	private static boolean isPausedKey(Circuit circuit) {
-		return circuit.hasKey() && circuit.isPaused();
+	private boolean isRefusedAlone(Caller caller, long nowNanos) {
+		if (caller.scope() == Scope.TENANT && this.limits.size() >= MOST_CALLERS && !this.limits.has(caller)) {
+			return false;
+		}
+		// The trials of a caller that is always refused say nothing about the others.
+		if (this.limits.noteRefusal(caller, nowNanos)) {
+			return true;
+		}
+		Set<Caller> parts = this.refusedParts.computeIfAbsent(caller.wider(), (wider) -> ConcurrentHashMap.newKeySet());
+		parts.add(caller);
+		return parts.size() < MANY_PARTS;
+	}
+
+	/**
+	 * Whether a scope runs no other record than this one, so that a lower limit cannot
+	 * help.
+	 */
+	boolean runsAlone(Attempt attempt, Scope scope) {
+		return (scope == Scope.LANE) ? this.dispatcher.limit() == 1 && !attempt.isShared()
+				: this.limits.inFlight(callerOf(attempt, scope)) == 1;
 	}
 
 	void lowerLimit(Attempt attempt, Scope scope, boolean isByResource, long nowNanos) {
-		Refused tenant = this.tenants.get(attempt.delivery().tenant());
-		if (scope == Scope.LANE || tenant == null) {
+		if (scope == Scope.LANE) {
 			this.laneLimit.refused(isByResource, nowNanos);
-			return;
 		}
-		int inFlight = this.dispatcher.inFlight(attempt.delivery().tenant());
-		// An outage pause has its own trials, and parks only records that get a slot.
-		boolean mayWait = !attempt.circuit().isPaused();
-		change(tenant, () -> {
-			int used = Math.min(tenant.limit.tasks(), Math.max(RefusalLimit.LEAST_USED, inFlight));
-			tenant.limit.refused(isByResource, used, inFlight, nowNanos);
-			// In a crash search, all tenants wait until the older suspects have had their
-			// turn.
-			if (attempt.delivery().range().suspects().exist()) {
-				tenant.lastSuspectNanos = nowNanos;
-			}
-			boolean isSearched = nowNanos - tenant.lastSuspectNanos < Circuit.TRIAL_INTERVAL_NANOS;
-			tenant.awaitsTrial = mayWait && !isSearched && tenant.inARow >= MOST_IN_A_ROW;
-		});
+		else {
+			this.limits.lower(callerOf(attempt, scope), attempt, isByResource, nowNanos);
+		}
 	}
 
-	void succeeded(Attempt attempt) {
-		if (!this.sinceSuccess.isEmpty()) {
-			this.sinceSuccess.clear();
-		}
-		Refused tenant = this.tenants.get(attempt.delivery().tenant());
-		if (tenant != null) {
-			change(tenant, tenant::succeeded);
+	private static Caller callerOf(Attempt attempt, Scope scope) {
+		Caller smallest = Caller.of(attempt.delivery(), attempt.circuit());
+		return (smallest.scope() == scope) ? smallest : smallest.wider();
+	}
+
+	/**
+	 * An attempt has ended without a refusal, so another record of its scopes may start.
+	 */
+	void ended(Attempt attempt, boolean isSuccess) {
+		if (this.limits.size() > 0) {
+			for (Caller caller : Caller.of(attempt.delivery(), attempt.circuit()).withWider()) {
+				this.limits.ended(caller, isSuccess);
+				if (isSuccess) {
+					this.refusedParts.remove(caller.wider());
+				}
+			}
 		}
 	}
 
 	/** Lets trials start, and forgets old refusals. Call it several times a second. */
 	void look(long nowNanos) {
-		this.tenants.forEach((name, tenant) -> {
-			boolean isPaused = isPausedKey(tenant.circuit);
-			change(tenant, () -> {
-				tenant.awaitsTrial &= nowNanos - tenant.lastRefusalNanos < Circuit.TRIAL_INTERVAL_NANOS;
-				if (isPaused || nowNanos - tenant.lastRefusalNanos >= MEMORY_NANOS) {
-					this.tenants.remove(name);
-					this.sinceSuccess.remove(name);
-				}
-			});
-			if (isPaused) {
-				this.laneLimit.forgetRefusals();
-			}
-		});
-	}
-
-	/** Changes a tenant under the lock, and tells the dispatcher its limit. */
-	private void change(Refused tenant, Runnable change) {
-		this.lock.lock();
-		try {
-			change.run();
-			if (tenant.name != null) {
-				Refused current = this.tenants.get(tenant.name);
-				this.dispatcher.limit(tenant.name, (current != null) ? current.slots() : null);
-			}
+		List<Caller> forgotten = this.limits.update(nowNanos);
+		this.refusedParts.values().removeIf((parts) -> parts.removeAll(forgotten) && parts.isEmpty());
+		// The pause of a key protects its service, so the other keys need no lower limit.
+		if (forgotten.stream().anyMatch(Caller::isPaused)) {
+			this.laneLimit.forgetRefusals();
 		}
-		finally {
-			this.lock.unlock();
-		}
-	}
-
-	/** A tenant that was refused lately. The lock guards all state. */
-	private static final class Refused {
-
-		/** Null for a lane without tenants. */
-		private final @Nullable String name;
-
-		private final RefusalLimit limit;
-
-		/** Volatile; the circuit of its last refusal. */
-		private volatile Circuit circuit;
-
-		private long lastRefusalNanos;
-
-		/** Time of its last refusal in a partition with a crash search. */
-		private long lastSuspectNanos;
-
-		private int inARow;
-
-		private boolean awaitsTrial;
-
-		Refused(@Nullable String name, Circuit circuit, long nowNanos) {
-			this.name = name;
-			this.circuit = circuit;
-			this.lastSuspectNanos = nowNanos - Circuit.TRIAL_INTERVAL_NANOS;
-			this.limit = new RefusalLimit(Integer.MAX_VALUE, nowNanos);
-		}
-
-		void note(Circuit refusing, long nowNanos) {
-			this.circuit = refusing;
-			this.lastRefusalNanos = nowNanos;
-			this.inARow = Math.min(MOST_IN_A_ROW, this.inARow + 1);
-		}
-
-		void succeeded() {
-			this.inARow = 0;
-			this.awaitsTrial = false;
-			this.limit.succeeded(Integer.MAX_VALUE);
-		}
-
-		int slots() {
-			return this.awaitsTrial ? 0 : (this.inARow >= MOST_IN_A_ROW) ? 1 : this.limit.tasks();
-		}
-
 	}
 
 }

@@ -18,9 +18,9 @@ import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 import io.queuestarter.internal.engine.failure.Evidence;
 import io.queuestarter.internal.engine.failure.Evidence.State;
 import io.queuestarter.internal.engine.failure.RecordHistory;
-import io.queuestarter.internal.engine.failure.Scope;
 import io.queuestarter.internal.engine.outage.Circuit;
 import io.queuestarter.internal.engine.outage.PartialOutage;
+import io.queuestarter.internal.engine.outage.Scope;
 import io.queuestarter.internal.engine.outage.TimeoutShare;
 
 /**
@@ -58,7 +58,7 @@ final class ServiceHealth {
 		Delivery delivery = attempt.delivery();
 		this.limit.succeeded(attempt.startedNanos(), nowNanos);
 		attempt.circuit().succeeded(attempt.startedNanos(), nowNanos);
-		this.refusals.succeeded(attempt);
+		this.refusals.ended(attempt, true);
 		if (delivery.hasFailed() && delivery.failed().hasTimedOut()) {
 			PartialOutage outage = attempt.circuit().partialOutage();
 			outage.ofAll().recovered(delivery.startNumber());
@@ -66,6 +66,12 @@ final class ServiceHealth {
 				outage.of(delivery.tenant()).recovered(delivery.tenantStartNumber());
 			}
 		}
+	}
+
+	/** A filter has dropped the record, so it says nothing about the service. */
+	void filtered(Attempt attempt) {
+		attempt.circuit().partialOutage().notCalled(attempt.delivery().tenantOrNull());
+		this.refusals.ended(attempt, false);
 	}
 
 	/** The queue has cancelled an attempt, on which the service may still work. */
@@ -90,7 +96,7 @@ final class ServiceHealth {
 		if (history.isMerged() || history.isInFailedBatch()) {
 			return new Evidence(ofLane, Scope.LANE, cause, Duration.ZERO, 0);
 		}
-		// Refusals that have become an outage still concern only their tenant.
+		// Refusals that have become an outage still concern only their caller.
 		Scope scope = (failure.kind() == Kind.OUTAGE && cause == null && history.isRefusedTooLong())
 				? this.refusals.note(attempt, nowNanos) : Scope.LANE;
 		Circuit circuit = attempt.circuit();
@@ -136,19 +142,13 @@ final class ServiceHealth {
 
 	/**
 	 * A circuit pauses if one record after the other is refused, but one tenant does not
-	 * pause the common circuit. A full executor refuses hundreds before the first
-	 * succeeds, so the refusals of a resource count only when the limit cannot fall any
-	 * further.
+	 * pause the others. A full executor refuses hundreds before the first succeeds, so
+	 * the refusals of a resource count only when the limit cannot fall any further.
 	 */
 	private Scope noteRefusal(Attempt attempt, AttemptFailure failure, long nowNanos) {
 		Scope scope = this.refusals.note(attempt, nowNanos);
-		boolean isOfService = failure.kind() == Kind.SERVICE_BUSY;
-		boolean mayPause = switch (scope) {
-			case LANE -> isOfService || (this.dispatcher.limit() == 1 && !attempt.isShared());
-			case TENANT -> attempt.circuit().hasKey()
-					&& (isOfService || this.dispatcher.inFlight(attempt.delivery().tenant()) == 1);
-			case CIRCUIT_KEY -> false;
-		};
+		boolean mayPause = scope != Scope.TENANT
+				&& (failure.kind() == Kind.SERVICE_BUSY || this.refusals.runsAlone(attempt, scope));
 		if (mayPause && !attempt.delivery().hasFailed()) {
 			attempt.circuit().failed(attempt.startedNanos(), nowNanos, failure.error(), true);
 		}

@@ -99,7 +99,7 @@ public final class Settler implements AttemptResultListener {
 		FailedRecords records = new FailedRecords(backoff, room, this.interventions, routes, outcomes,
 				new FailureLog(queue, time::nanoTime), time);
 		this.ofListener = new ListenerDecisions(this.decisions, records, room, outcomes);
-		this.refusals = new Refusals(dispatcher, pace);
+		this.refusals = new Refusals(dispatcher, pace, room.callerLimits());
 		this.health = new ServiceHealth(dispatcher, pace, this.refusals);
 		this.failures = new FailureHandler(rule, this.health, pace, this.refusals, records, this.ofListener, time);
 		this.slowRecords = new SlowRecordWatch(dispatcher, time);
@@ -150,6 +150,7 @@ public final class Settler implements AttemptResultListener {
 			this.decisions.conclude(attempt, () -> {
 				this.outcomes.acknowledged(attempt, RecordEvent.Kind.FILTERED);
 				attempt.concluded(AttemptOutcome.ACKED, null);
+				this.health.filtered(attempt);
 				this.room.tryNext(attempt.circuit());
 			});
 		}

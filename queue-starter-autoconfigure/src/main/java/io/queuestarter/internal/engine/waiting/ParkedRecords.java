@@ -53,6 +53,8 @@ public final class ParkedRecords {
 
 	private final RetrySlots retrySlots;
 
+	private final CallerLimits callerLimits;
+
 	/**
 	 * Records by paused dependency: failed records first, then those not yet attempted.
 	 */
@@ -81,6 +83,12 @@ public final class ParkedRecords {
 		this.time = time;
 		this.slots = dispatcher::limit;
 		this.retrySlots = new RetrySlots(this.slots, this::dispatch);
+		this.callerLimits = new CallerLimits(dispatcher, this::dispatch);
+	}
+
+	/** The limits of the tenants and circuit keys that are refused. */
+	public CallerLimits callerLimits() {
+		return this.callerLimits;
 	}
 
 	/**
@@ -307,7 +315,7 @@ public final class ParkedRecords {
 	 */
 	public int waiting() {
 		return this.waiting.get() + this.dueTimes.unscheduled() + this.retryTimes.unscheduled()
-				+ this.retrySlots.waiting()
+				+ this.retrySlots.waiting() + this.callerLimits.waiting()
 				+ Stream.concat(this.paused.values().stream(), this.stopped.values().stream())
 					.mapToInt(Deque::size)
 					.sum();

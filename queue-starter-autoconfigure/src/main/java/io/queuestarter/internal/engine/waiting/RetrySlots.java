@@ -1,22 +1,12 @@
 package io.queuestarter.internal.engine.waiting;
 
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import org.jspecify.annotations.Nullable;
-
 import io.queuestarter.internal.engine.delivery.Delivery;
-import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
-import io.queuestarter.internal.engine.delivery.attempt.Attempt;
-import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
@@ -31,12 +21,10 @@ public final class RetrySlots {
 
 	private final Consumer<Delivery> dispatch;
 
-	/** The records that may run, each with the attempt that it had then. */
-	@GuardedBy("this")
-	private final Map<Delivery, @Nullable Attempt> admitted = new LinkedHashMap<>();
+	private final SlotGroup group = new SlotGroup(WaitReason.SLOT);
 
-	@GuardedBy("this")
-	private final Map<Delivery, Circuit> waiting = new LinkedHashMap<>();
+	/** The circuits whose partial outage has made records wait. */
+	private final Set<Circuit> circuits = new ConcurrentSkipListSet<>(Circuit.OLDEST_FIRST);
 
 	RetrySlots(IntSupplier slots, Consumer<Delivery> dispatch) {
 		this.slots = slots;
@@ -56,73 +44,27 @@ public final class RetrySlots {
 	}
 
 	private boolean admitOrPark(Delivery delivery, Circuit circuit) {
-		int most = most();
-		synchronized (this) {
-			forgetFinished();
-			if (this.admitted.containsKey(delivery) || (this.waiting.isEmpty() && this.admitted.size() < most)) {
-				this.admitted.put(delivery, delivery.attempt());
-				return true;
-			}
-			if (delivery.park(DeliveryState.QUEUED, WaitReason.SLOT, Delivery.NOT_KNOWN)) {
-				this.waiting.put(delivery, circuit);
-			}
-			return false;
-		}
+		boolean isAdmitted = this.group.admitOrPark(delivery, most());
+		this.circuits.add(circuit);
+		return isAdmitted;
 	}
 
 	private int most() {
 		return Math.max(1, this.slots.getAsInt() / PARTS);
 	}
 
-	@GuardedBy("this")
-	private void forgetFinished() {
-		this.admitted.entrySet().removeIf((entry) -> {
-			Delivery delivery = entry.getKey();
-			boolean isAboutToRun = delivery.attempt() == entry.getValue()
-					&& (isParked(delivery) || (delivery.state() == DeliveryState.QUEUED && !isPaused(delivery)));
-			return !isAboutToRun && delivery.state() != DeliveryState.IN_FLIGHT;
-		});
-	}
-
-	private static boolean isPaused(Delivery delivery) {
-		TaskQueue<Delivery> queue = delivery.queue();
-		return queue != null && queue.isPaused();
-	}
-
-	private static boolean isParked(Delivery delivery) {
-		return delivery.state() == DeliveryState.BACKOFF && delivery.waitedFor(WaitReason.SLOT);
-	}
-
-	/** Dispatches the records whose turn it is, and all whose outage has ended. */
+	/**
+	 * Dispatches the records whose turn it is. When an outage ends, all are dispatched,
+	 * and those of other outages are parked again.
+	 */
 	void look() {
-		Set<Circuit> ended = circuits();
-		ended.removeIf((circuit) -> circuit.partialOutage().since() != null);
-		takeDue(ended, most()).forEach(this.dispatch);
+		this.group.forgetEnded();
+		boolean hasEnded = this.circuits.removeIf((circuit) -> circuit.partialOutage().since() == null);
+		(hasEnded ? this.group.removeWaiting() : this.group.admitNext(most())).forEach(this.dispatch);
 	}
 
-	private synchronized Set<Circuit> circuits() {
-		return new LinkedHashSet<>(this.waiting.values());
-	}
-
-	private synchronized List<Delivery> takeDue(Set<Circuit> ended, int most) {
-		forgetFinished();
-		this.waiting.keySet().removeIf((delivery) -> !isParked(delivery));
-		List<Delivery> due = new ArrayList<>();
-		this.waiting.forEach((delivery, circuit) -> {
-			if (ended.contains(circuit)) {
-				due.add(delivery);
-			}
-			else if (this.admitted.size() < most) {
-				this.admitted.put(delivery, delivery.attempt());
-				due.add(delivery);
-			}
-		});
-		due.forEach(this.waiting::remove);
-		return due;
-	}
-
-	synchronized int waiting() {
-		return this.waiting.size();
+	int waiting() {
+		return this.group.waiting();
 	}
 
 }

@@ -16,6 +16,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * What happens to records that fail, with default settings, in hours of simulated time.
+ * <p>
+ * These scenarios must keep their results. So must three that need a whole queue, in the
+ * package {@code pairwise}:
+ * <ul>
+ * <li>{@code serviceThatHangsForSomeRecordsCostsHardlyAny}</li>
+ * <li>{@code longOutageDeadLettersNoneOfAFewRecords}, for an ordered queue</li>
+ * <li>{@code serviceWhoseClientTimesOutIsKeptBusy}, and
+ * {@code serviceThatAllTenantsShareIsKeptBusy} for a bounded executor</li>
+ * </ul>
  */
 class FailureMatrixTests {
 

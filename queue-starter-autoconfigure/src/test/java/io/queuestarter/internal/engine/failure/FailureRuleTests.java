@@ -13,6 +13,7 @@ import io.queuestarter.internal.engine.failure.AttemptFailure.Kind;
 import io.queuestarter.internal.engine.failure.Decision.Action;
 import io.queuestarter.internal.engine.failure.Decision.Count;
 import io.queuestarter.internal.engine.failure.Evidence.State;
+import io.queuestarter.internal.engine.outage.Scope;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -79,7 +80,7 @@ class FailureRuleTests {
 			# failure     | concerns    | cause of the timeout | limit falls
 			SERVICE_BUSY  | LANE        |                      | true
 			RESOURCE_BUSY | TENANT      |                      | true
-			SERVICE_BUSY  | CIRCUIT_KEY |                      | false
+			SERVICE_BUSY  | CIRCUIT_KEY |                      | true
 			OUTAGE        | TENANT      |                      | true
 			OUTAGE        | LANE        |                      | false
 			OUTAGE        | LANE        | SERVICE              | true

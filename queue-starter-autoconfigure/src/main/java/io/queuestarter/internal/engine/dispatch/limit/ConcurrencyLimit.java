@@ -1,9 +1,7 @@
 package io.queuestarter.internal.engine.dispatch.limit;
 
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.base.lock.BriefLock;
@@ -19,30 +17,25 @@ public final class ConcurrencyLimit {
 	/** Time for which successes are ignored after one that could not raise the limit. */
 	private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-	private final ReentrantLock lock = new BriefLock();
+	/** Guards all state but the successes and the volatile fields. */
+	private final BriefLock lock = new BriefLock();
 
 	private final Dispatcher<?> dispatcher;
 
-	@GuardedBy("lock")
 	private int most;
 
 	private final Successes successes = new Successes();
 
-	@GuardedBy("lock")
 	private final OverloadLimit overloadLimit;
 
-	@GuardedBy("lock")
 	private final OverloadDetector detector;
 
 	/** Null unless the limit is adaptive. */
-	@GuardedBy("lock")
 	private final @Nullable AdaptiveLimit search;
 
 	/** The limit without the overload limit. */
-	@GuardedBy("lock")
 	private final RefusalLimit wanted;
 
-	@GuardedBy("lock")
 	private LimitReason reason = LimitReason.THROUGHPUT;
 
 	/** Volatile, so that a success of a queue at full pace needs no lock. */
@@ -51,7 +44,6 @@ public final class ConcurrencyLimit {
 	/** Volatile, for the same reason. */
 	private volatile long idleUntilNanos;
 
-	@GuardedBy("lock")
 	private int limit;
 
 	/**
@@ -75,62 +67,42 @@ public final class ConcurrencyLimit {
 
 	/** A service, or a bounded resource of this process, has refused a task. */
 	public void refused(boolean isByResource, long nowNanos) {
-		this.lock.lock();
-		try {
+		change(() -> {
 			if (this.wanted.refused(isByResource, this.limit, this.dispatcher.inFlight(), nowNanos)) {
 				this.reason = LimitReason.REFUSALS;
 				if (this.search != null) {
 					this.search.lower(this.wanted.tasks());
 				}
 			}
-			apply();
-		}
-		finally {
-			this.lock.unlock();
-		}
+
+		});
 	}
 
 	/** Takes back what refusals have lowered, unless the limit is adaptive. */
 	public void forgetRefusals() {
-		this.lock.lock();
-		try {
-			want((this.search != null) ? this.wanted.tasks() : this.most, this.reason);
-			apply();
-		}
-		finally {
-			this.lock.unlock();
-		}
+		change(() -> want((this.search != null) ? this.wanted.tasks() : this.most, this.reason));
 	}
 
 	/** Notes a timeout, and finds its cause. The limit does not change. */
 	public TimeoutCause noteTimeout(long startedNanos, long nowNanos) {
-		this.lock.lock();
-		try {
+		return this.lock.get(() -> {
 			TimeoutCause cause = this.detector.of(startedNanos, nowNanos);
 			if (cause == TimeoutCause.TASK) {
 				tellSearchOfTimeout(startedNanos, nowNanos);
 			}
 			return cause;
-		}
-		finally {
-			this.lock.unlock();
-		}
+		});
 	}
 
 	/** Lowers the limit for a timeout. Call it before the task's slot is released. */
 	public void timedOut(TimeoutCause cause, long startedNanos, long nowNanos) {
-		this.lock.lock();
-		try {
+		change(() -> {
 			this.overloadLimit.timedOut(cause, startedNanos, nowNanos, this.dispatcher.inFlight(), this.wanted.tasks());
 			tellSearchOfTimeout(startedNanos, nowNanos);
-			apply();
-		}
-		finally {
-			this.lock.unlock();
-		}
+
+		});
 	}
 
-	@GuardedBy("lock")
 	private void tellSearchOfTimeout(long startedNanos, long nowNanos) {
 		if (this.search != null && this.overloadLimit.reason() == LimitReason.TIMEOUTS) {
 			this.search.braked(this.overloadLimit.limit(), startedNanos, nowNanos);
@@ -159,14 +131,7 @@ public final class ConcurrencyLimit {
 
 	/** A task was cancelled. Call it before its slot is released. */
 	public void cancelled() {
-		this.lock.lock();
-		try {
-			this.overloadLimit.cancelled();
-			apply();
-		}
-		finally {
-			this.lock.unlock();
-		}
+		change(this.overloadLimit::cancelled);
 	}
 
 	/**
@@ -207,14 +172,7 @@ public final class ConcurrencyLimit {
 	 * @param nowNanos current time
 	 */
 	public void restart(long nowNanos) {
-		this.lock.lock();
-		try {
-			this.overloadLimit.restart(this.dispatcher.inFlight(), nowNanos);
-			apply();
-		}
-		finally {
-			this.lock.unlock();
-		}
+		change(() -> this.overloadLimit.restart(this.dispatcher.inFlight(), nowNanos));
 	}
 
 	/**
@@ -222,8 +180,7 @@ public final class ConcurrencyLimit {
 	 * @param newMost at least 1
 	 */
 	public void resize(int newMost) {
-		this.lock.lock();
-		try {
+		change(() -> {
 			this.dispatcher.grow(newMost);
 			this.overloadLimit.resize(newMost);
 			if (this.search != null) {
@@ -235,11 +192,8 @@ public final class ConcurrencyLimit {
 						this.reason);
 			}
 			this.most = newMost;
-			apply();
-		}
-		finally {
-			this.lock.unlock();
-		}
+
+		});
 	}
 
 	/**
@@ -248,19 +202,15 @@ public final class ConcurrencyLimit {
 	 * @param nowNanos current time
 	 */
 	public void share(double share, long nowNanos) {
-		this.lock.lock();
-		try {
+		change(() -> {
 			this.overloadLimit.share(share, nowNanos);
 			if (this.search != null) {
 				this.overloadLimit.release();
 				this.search.share(share);
 				want(this.search.limit(), this.reason);
 			}
-			apply();
-		}
-		finally {
-			this.lock.unlock();
-		}
+
+		});
 	}
 
 	/**
@@ -269,8 +219,7 @@ public final class ConcurrencyLimit {
 	 * @param nowNanos current time
 	 */
 	public void look(long clockMillis, long nowNanos) {
-		this.lock.lock();
-		try {
+		change(() -> {
 			this.overloadLimit.look(nowNanos, this.dispatcher.inFlight());
 			if (this.search != null) {
 				boolean hasBacklog = this.dispatcher.waiting() > 0 && !this.dispatcher.isPaused();
@@ -279,11 +228,8 @@ public final class ConcurrencyLimit {
 					want(found, LimitReason.THROUGHPUT);
 				}
 			}
-			apply();
-		}
-		finally {
-			this.lock.unlock();
-		}
+
+		});
 	}
 
 	/**
@@ -292,26 +238,27 @@ public final class ConcurrencyLimit {
 	 * @return the maximum number of tasks in flight, and why it is not higher
 	 */
 	public Limit limit() {
-		this.lock.lock();
-		try {
+		return this.lock.get(() -> {
 			if (this.limit < this.wanted.tasks() && this.overloadLimit.isUsed(this.dispatcher.inFlight())) {
 				return new Limit(this.limit, this.overloadLimit.reason());
 			}
 			return new Limit(this.wanted.tasks(),
 					(this.wanted.tasks() == this.most) ? LimitReason.MAX_IN_FLIGHT : this.reason);
-		}
-		finally {
-			this.lock.unlock();
-		}
+		});
 	}
 
-	@GuardedBy("lock")
 	private void want(int newLimit, LimitReason newReason) {
 		this.reason = newReason;
 		this.wanted.set(newLimit);
 	}
 
-	@GuardedBy("lock")
+	private void change(Runnable change) {
+		this.lock.run(() -> {
+			change.run();
+			apply();
+		});
+	}
+
 	private void apply() {
 		int lower = Math.min(this.wanted.tasks(), this.overloadLimit.limit());
 		if (lower != this.limit) {

@@ -32,13 +32,13 @@ final class OverloadLimit {
 	/** The part of the time up to the timeout that waiting may take. */
 	private static final double WAITING = 0.25;
 
+	/** With less headroom than this, a {@link LineCheck} looks for the reason. */
+	private static final double STALLED = 0.25;
+
 	/** What a task adds to the limit that returns at once, compared to one that waits. */
 	private static final double INSTANT = 0.05;
 
 	private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-	/** Slots are added this many times less often if the service is overloaded. */
-	private static final int PATIENCE = 4;
 
 	/** After this time with few tasks, or that of a timeout, the limit starts anew. */
 	private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -65,6 +65,8 @@ final class OverloadLimit {
 
 	private Rounds rounds = new Rounds();
 
+	private LineCheck lineCheck = new LineCheck();
+
 	/** Duration of the last task that lowered the limit; 0 once it has recovered. */
 	private long timeoutNanos;
 
@@ -74,8 +76,6 @@ final class OverloadLimit {
 	 * Since when the tasks after a pause are without an answer; null once one has come.
 	 */
 	private @Nullable Long unansweredNanos;
-
-	private boolean isOverloaded;
 
 	/** Last time at which a slot was free or was added. */
 	private long roomNanos;
@@ -173,13 +173,14 @@ final class OverloadLimit {
 		}
 		this.unansweredNanos = null;
 		this.timeoutNanos = Math.max(1, nowNanos - startedNanos);
-		this.isOverloaded = cause == TimeoutCause.OVERLOAD;
-		set(Math.max(least, Math.min(this.level, this.isOverloaded ? inFlight : otherLimit) - 1));
+
+		set(Math.max(least, Math.min(this.level, (cause == TimeoutCause.OVERLOAD) ? inFlight : otherLimit) - 1));
 	}
 
 	private void set(double newLevel) {
 		this.level = newLevel;
 		this.roundStartLevel = newLevel;
+		this.lineCheck = new LineCheck();
 		if (newLevel == this.most) {
 			this.unansweredNanos = null;
 			this.rounds = new Rounds();
@@ -188,16 +189,23 @@ final class OverloadLimit {
 
 	/** Call it before the success is added to the others. */
 	void succeeded(long startedNanos, long nowNanos, int tasks) {
-		this.isOverloaded = false;
+
 		// A long job from before a pause would make the first round last for minutes.
 		if (this.level == this.most || !isUsed(tasks) || startedNanos - this.restartedNanos < 0) {
 			return;
 		}
 		this.unansweredNanos = null;
+		boolean isOvertaken = this.successes.hasOvertaken(startedNanos, nowNanos);
+		// One job that has extended its timeout would prolong a round, too.
+		if (isOvertaken && this.timeoutNanos > 0 && nowNanos - startedNanos > 2 * this.timeoutNanos) {
+			return;
+		}
 		// More slots would only make a line longer that is growing already.
-		boolean hasQueued = this.rounds.isSlower(nowNanos - startedNanos)
-				&& !this.successes.hasOvertaken(startedNanos, nowNanos);
+		boolean hasQueued = this.rounds.isSlower(nowNanos - startedNanos) && !isOvertaken;
 		if (this.rounds.add(startedNanos, nowNanos)) {
+			boolean isStalled = this.rounds.isSettled() && headroom((long) this.rounds.latestNanos()) < STALLED;
+			double change = this.lineCheck.afterRound(this.rounds, this.level, isStalled, share());
+			this.level = Math.max(1, Math.min(Math.nextDown((double) this.most), this.level + change));
 			this.roundStartLevel = this.level;
 		}
 		if (hasQueued) {
@@ -237,8 +245,7 @@ final class OverloadLimit {
 			this.unansweredNanos = nowNanos;
 			raise(2.0 * inFlight);
 		}
-		long silence = (long) (Math.max(SILENCE_NANOS * (this.isOverloaded ? PATIENCE : 1),
-				2 * this.successes.quickestNanos()) / share());
+		long silence = (long) (Math.max(SILENCE_NANOS, 2 * this.successes.quickestNanos()) / share());
 		if (inFlight < limit()) {
 			this.roomNanos = nowNanos;
 		}

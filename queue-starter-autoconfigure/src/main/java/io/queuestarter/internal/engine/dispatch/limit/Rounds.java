@@ -8,19 +8,21 @@ final class Rounds {
 
 	static final double SHORTEST_NANOS = 100_000_000;
 
-	/** The usual duration rises this slowly, in case the tasks have changed. */
-	private static final double DRIFT = 0.005;
-
 	/** A round this much quicker than all before shows that a line is still shrinking. */
 	private static final double FALLING = 0.8;
 
 	private static final double RISING = 1.1;
+
+	/** Tasks that return at once would make any round seem uncertain. */
+	private static final double MOST_UNCERTAINTY = 0.1;
 
 	private long startNanos;
 
 	private final Durations tasks = new Durations();
 
 	private double lastNanos;
+
+	private double uncertainty;
 
 	private double usualNanos;
 
@@ -38,9 +40,9 @@ final class Rounds {
 		}
 		boolean isFirst = this.usualNanos == 0;
 		this.isSettled = !isFirst && duration > FALLING * this.usualNanos;
-		this.usualNanos = isFirst ? duration
-				: Math.min(duration, this.usualNanos + DRIFT * (duration - this.usualNanos));
+		this.usualNanos = isFirst ? duration : Math.min(duration, this.usualNanos);
 		this.lastNanos = duration;
+		this.uncertainty = Math.min(MOST_UNCERTAINTY, this.tasks.error());
 		this.startNanos = nowNanos;
 		this.tasks.clear();
 		return true;
@@ -57,6 +59,16 @@ final class Rounds {
 	/** The same for the quickest round, in which tasks have waited least. */
 	double usualNanos() {
 		return this.usualNanos;
+	}
+
+	/** The part by which the duration of the last round may be wrong by chance. */
+	double uncertainty() {
+		return this.uncertainty;
+	}
+
+	/** The tasks have changed: they take longer now, although they do not wait. */
+	void takeLastAsUsual() {
+		this.usualNanos = this.lastNanos;
 	}
 
 	/** Whether a task took clearly longer than those of the last round. */

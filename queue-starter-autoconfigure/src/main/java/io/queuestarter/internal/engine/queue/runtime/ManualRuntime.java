@@ -9,6 +9,7 @@ import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.function.SingletonSupplier;
 
+import io.queuestarter.QueueCircuitKey;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.ClientFactory;
 import io.queuestarter.internal.base.cluster.ClusterLink;
@@ -28,8 +29,13 @@ public class ManualRuntime extends QueueRuntime {
 	private final Executor workers;
 
 	public ManualRuntime(ClientFactory clients, ScheduledExecutorService timer, Executor workers) {
+		this(clients, timer, workers, null);
+	}
+
+	public ManualRuntime(ClientFactory clients, ScheduledExecutorService timer, Executor workers,
+			@Nullable QueueCircuitKey circuitKey) {
 		super(new Clusters(Map::of, Map::of, clients), timer, Long.MAX_VALUE,
-				SingletonSupplier.of(CircuitBreakerRegistry.ofDefaults())::obtain, () -> null);
+				SingletonSupplier.of(CircuitBreakerRegistry.ofDefaults())::obtain, () -> circuitKey);
 		this.workers = workers;
 	}
 

@@ -1,0 +1,148 @@
+package io.queuestarter.internal.engine.waiting;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
+
+/**
+ * Records that may use only some of their lane's slots. Further ones are parked until it
+ * is their turn. The highest priority goes first, and retries take turns with first
+ * attempts. <em>Thread-safe.</em>
+ */
+final class SlotGroup {
+
+	private final WaitReason reason;
+
+	/** The records that may run, each with the attempt that it had before. */
+	@GuardedBy("this")
+	private final Map<Delivery, @Nullable Attempt> admitted = new LinkedHashMap<>();
+
+	@GuardedBy("this")
+	private final Deque<Delivery> retries = new ArrayDeque<>();
+
+	/** By priority, the highest first. */
+	@GuardedBy("this")
+	private final Map<Integer, Deque<Delivery>> firstAttempts = new TreeMap<>(Comparator.reverseOrder());
+
+	@GuardedBy("this")
+	private boolean isTurnOfRetries;
+
+	SlotGroup(WaitReason reason) {
+		this.reason = reason;
+	}
+
+	/** Returns whether a queued record may start. Otherwise it is parked. */
+	synchronized boolean admitOrPark(Delivery delivery, int slots) {
+		// A record that was just fetched again has had its turn, and must not be dropped
+		// once more.
+		boolean goesFirst = delivery.waitedFor(WaitReason.FETCH);
+		if (isAboutToRun(delivery) || ((goesFirst || waiting() == 0) && usedSlots() < slots)) {
+			this.admitted.put(delivery, delivery.attempt());
+			return true;
+		}
+		if (delivery.park(DeliveryState.QUEUED, this.reason, Delivery.NOT_KNOWN)) {
+			Deque<Delivery> line = delivery.hasFailed() ? this.retries : this.firstAttempts
+				.computeIfAbsent(Objects.requireNonNull(delivery.queue()).rank(), (rank) -> new ArrayDeque<>());
+			if (goesFirst) {
+				line.addFirst(delivery);
+			}
+			else {
+				line.addLast(delivery);
+			}
+		}
+		return false;
+	}
+
+	/** Counts a record that has started before the group was created. */
+	synchronized void addRunning(Delivery delivery) {
+		this.admitted.put(delivery, null);
+	}
+
+	synchronized int usedSlots() {
+		this.admitted.keySet()
+			.removeIf((delivery) -> !isAboutToRun(delivery) && delivery.state() != DeliveryState.IN_FLIGHT);
+		return this.admitted.size();
+	}
+
+	@GuardedBy("this")
+	private boolean isAboutToRun(Delivery delivery) {
+		TaskQueue<Delivery> queue = delivery.queue();
+		return this.admitted.containsKey(delivery) && delivery.attempt() == this.admitted.get(delivery)
+				&& (waitsInAnyGroup(delivery)
+						|| (delivery.state() == DeliveryState.QUEUED && (queue == null || !queue.isPaused())));
+	}
+
+	/**
+	 * A record may need a slot in several groups. It keeps those that it has got, or it
+	 * might never have all.
+	 */
+	private static boolean waitsInAnyGroup(Delivery delivery) {
+		return delivery.state() == DeliveryState.BACKOFF
+				&& (delivery.waitedFor(WaitReason.SLOT) || delivery.waitedFor(WaitReason.TENANT));
+	}
+
+	private boolean isParked(Delivery delivery) {
+		return delivery.state() == DeliveryState.BACKOFF && delivery.waitedFor(this.reason);
+	}
+
+	/** Admits the records for which slots are free. The caller must dispatch them. */
+	synchronized List<Delivery> admitNext(int slots) {
+		List<Delivery> next = new ArrayList<>();
+		int free = slots - usedSlots();
+		while (next.size() < free && waiting() > 0) {
+			Delivery delivery = nextLine().remove();
+			if (isParked(delivery)) {
+				this.admitted.put(delivery, delivery.attempt());
+				next.add(delivery);
+			}
+		}
+		return next;
+	}
+
+	@GuardedBy("this")
+	private Deque<Delivery> nextLine() {
+		this.isTurnOfRetries = !this.isTurnOfRetries && !this.retries.isEmpty();
+		return this.isTurnOfRetries ? this.retries
+				: lines().filter((line) -> !line.isEmpty()).findFirst().orElseThrow();
+	}
+
+	@GuardedBy("this")
+	private Stream<Deque<Delivery>> lines() {
+		return Stream.concat(this.firstAttempts.values().stream(), Stream.of(this.retries));
+	}
+
+	/**
+	 * Removes all waiting records without admitting them. The caller must dispatch them.
+	 */
+	synchronized List<Delivery> removeWaiting() {
+		List<Delivery> all = lines().flatMap(Deque::stream).filter(this::isParked).toList();
+		lines().forEach(Deque::clear);
+		return all;
+	}
+
+	/** Forgets the records that were moved or released while they waited. */
+	synchronized void forgetEnded() {
+		lines().forEach((line) -> line.removeIf((delivery) -> !isParked(delivery)));
+	}
+
+	synchronized int waiting() {
+		return lines().mapToInt(Deque::size).sum();
+	}
+
+}
