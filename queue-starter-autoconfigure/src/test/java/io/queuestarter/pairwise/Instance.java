@@ -108,6 +108,8 @@ final class Instance {
 
 	boolean isGone;
 
+private boolean isStopping;
+
 	private final World world;
 
 	private final String name;
@@ -286,6 +288,7 @@ final class Instance {
 	}
 
 	void stop() {
+this.isStopping = true;
 		this.member.isDraining = true;
 		this.consumer.close();
 		if (this.reports != null) {
@@ -315,6 +318,10 @@ final class Instance {
 			if (Instance.this.member.isDraining) {
 				Instance.this.world.work();
 			}
+if (Instance.this.isStopping && !Instance.this.member.isMember()) {
+// The group goes on while this instance ends the calls that it has kept.
+List.copyOf(Instance.this.world.instances).stream().filter((other) -> !other.isStopping).forEach(Instance::poll);
+}
 		}
 
 	}

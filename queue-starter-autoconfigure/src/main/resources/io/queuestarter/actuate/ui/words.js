@@ -47,6 +47,7 @@ const WAITS = { SLOT: 'waits for a slot', KEY: 'waits for an earlier record', RA
   DEAD_LETTER: 'is being dead-lettered', FOREIGN_LANE: 'waits for an instance that serves its lane', UNREADABLE: 'needs a later version',
   UNKNOWN: 'waits for a reason that only a later version knows',
   TENANT: 'waits for the limit of its tenant', SUSPECT: 'waits to run alone after a crash',
+  HANDOVER: 'still runs on the former owner of its partition',
   RESULT: 'waits for the result of its listener' };
 
 /** @param {string} reason what a record waits for */

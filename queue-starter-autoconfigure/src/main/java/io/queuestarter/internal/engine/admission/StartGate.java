@@ -12,6 +12,7 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryOrder;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.handover.AwaitedCalls;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
 import io.queuestarter.internal.engine.handler.Gate;
 import io.queuestarter.internal.engine.outage.Circuit;
@@ -42,7 +43,7 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Park
 	}
 
 	private @Nullable Circuit check(Delivery delivery) {
-		if (delivery.state() != DeliveryState.QUEUED) {
+		if (delivery.state() != DeliveryState.QUEUED || delivery.range().ranges().isRevoked()) {
 			return null;
 		}
 		if (waitsForPause(delivery, delivery.source()) || waitsForPause(delivery, delivery.range().partition())) {
@@ -53,7 +54,7 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Park
 			fetch(delivery);
 			return null;
 		}
-		if (!delivery.range().suspects().lets(delivery, this.room::dispatch)) {
+		if (waitsAfterAssignment(delivery, record)) {
 			return null;
 		}
 		Circuit circuit = this.circuits.of(record);
@@ -69,7 +70,13 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Park
 		return null;
 	}
 
-	/** All dropped records leave the queue, or each would cost its tenant a turn. */
+	/** The former owner may still run the record, or may have crashed because of it. */
+private boolean waitsAfterAssignment(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
+AwaitedCalls awaited = delivery.range().ranges().awaitedCalls();
+return (awaited != null && !awaited.lets(delivery, record, this.room::dispatch)) || !delivery.range().suspects().lets(delivery, this.room::dispatch);
+}
+
+/** All dropped records leave the queue, or each would cost its tenant a turn. */
 	private static void fetch(Delivery delivery) {
 		List<Delivery> dropped = new ArrayList<>(List.of(delivery));
 		Objects.requireNonNull(delivery.queue()).drop((other) -> other.isDropped() && dropped.add(other));

@@ -46,7 +46,7 @@ record SurplusRule(SlowLanes slowLanes, boolean isOrdered, Predicate<String> isF
 		boolean isSurplus = (tenants != null)
 				? tenants.isSurplus(delivery, isAdmitted, this.slowLanes.isSurplus(delivery, nowNanos), nowNanos)
 				: this.slowLanes.isSurplus(delivery, nowNanos);
-		if (!isSurplus || lane.isPaused() || lane.room().isPaused(delivery.source())) {
+		if (!isSurplus || lane.isPaused() || lane.room().isPaused(delivery.source()) || delivery.isWithFormerOwner()) {
 			return null;
 		}
 		Destination side = lane.routes().side(delivery);

@@ -413,7 +413,9 @@ public final class QueueConsumer {
 		}
 	}
 
-	void closed() {
+	void endKeptCalls() { this.revoker.endKeptCalls(); }
+
+void closed() {
 		this.pauses.cutOff(Set.of());
 		this.pauses.forget(this.pauses.byContainer());
 		this.queue.closed(this.signal);

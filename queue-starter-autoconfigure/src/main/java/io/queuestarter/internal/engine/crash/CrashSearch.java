@@ -1,6 +1,8 @@
 package io.queuestarter.internal.engine.crash;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -10,6 +12,7 @@ import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
+import io.queuestarter.internal.engine.delivery.handover.KeptCalls;
 import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
@@ -158,7 +161,25 @@ public final class CrashSearch {
 		}
 	}
 
-	/** Ends all watches. */
+	/** Whether no call of a partition must be watched until its end. */
+public boolean mayEndEarly(PartitionRanges partition) {
+Watch watch = this.watches.get(partition);
+List<Delivery> open = new ArrayList<>();
+partition.forEachOutstanding(open::add);
+return (this.host == null || !this.host.isOutOfMemory().getAsBoolean()) && open.stream().noneMatch(CrashSearch::isExiting)
+&& (watch == null || (!partition.suspects().exist() && watch.phase.revoker().equals(CrashMark.NONE)));
+}
+
+/** Calls of revoked partitions may still kill the process, so no suspect starts to run alone beside them. */
+public void keepSuspectsFrom(KeptCalls calls) {
+if (this.host != null) {
+SuspectLock lock = this.host.suspectLock();
+lock.addRunning(calls);
+calls.onEnd(() -> lock.leave(calls));
+}
+}
+
+/** Ends all watches. */
 	public void close() {
 		this.watches.keySet().stream().toList().forEach(this::end);
 	}

@@ -36,7 +36,9 @@ public final class SuspectLock {
 		return isFree;
 	}
 
-	synchronized void leave(Object partition) {
+	synchronized void addRunning(Object calls) { this.running.add(calls); }
+
+synchronized void leave(Object partition) {
 		this.running.remove(partition);
 		this.wanting.remove(partition);
 	}

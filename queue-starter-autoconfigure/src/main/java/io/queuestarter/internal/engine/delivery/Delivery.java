@@ -10,6 +10,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
+import io.queuestarter.internal.engine.delivery.handover.AwaitedCalls;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.Circuit;
@@ -388,7 +389,13 @@ public final class Delivery extends DeliveryHistory {
 		};
 	}
 
-	/** Whether its listener has returned, and still works on it. */
+	/** Whether the former owner of its partition may still run it, or has a result for it. */
+public boolean isWithFormerOwner() {
+AwaitedCalls calls = range().ranges().awaitedCalls();
+return calls != null && calls.covers(this);
+}
+
+/** Whether its listener has returned, and still works on it. */
 	public boolean awaitsResult() {
 		return this.state == DeliveryState.BACKOFF && waitedFor(WaitReason.RESULT);
 	}

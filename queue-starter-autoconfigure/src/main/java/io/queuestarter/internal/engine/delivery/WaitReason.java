@@ -55,7 +55,10 @@ public enum WaitReason {
 	/** An adopted listener has returned, and finishes the record on another thread. */
 	RESULT("the result or acknowledgement of its listener"),
 
-	/** A later version has written it. */
+	/** Its partition has moved here while its call was running. */
+HANDOVER("the end of its call on the former owner of its partition"),
+
+/** A later version has written it. */
 	UNREADABLE("a version that can read it"),
 
 	/** An instance of a later version reports a reason that this one lacks. */

@@ -43,6 +43,7 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.crash.CrashHost;
+import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
@@ -68,7 +69,12 @@ final class Consumers implements ConsumerHost {
 
 	private final PartitionMemory memory = new PartitionMemory();
 
-	private final LogLimit moves;
+	private final Handovers handovers;
+
+/** Volatile; set before the container starts. */
+private volatile boolean hasRebalanceListener;
+
+private final LogLimit moves;
 
 	private final List<QueueConsumer> all = new CopyOnWriteArrayList<>();
 
@@ -119,7 +125,8 @@ final class Consumers implements ConsumerHost {
 		this.time = queue.time();
 		this.group = () -> queue.cluster().groups().apply(queue.group());
 		this.topicIds = new TopicIdTracker(settings.id(), queue.cluster().sightings());
-		this.moves = new LogLimit(this.time::nanoTime);
+		this.handovers = new Handovers(settings.id(), this.time, () -> runtime.randomness().newId());
+this.moves = new LogLimit(this.time::nanoTime);
 		this.pauses = new PausesAndLimits(lanes.engines(), this::records, this.time);
 		this.events = queue.events();
 		this.crashes = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
@@ -272,6 +279,17 @@ final class Consumers implements ConsumerHost {
 	}
 
 	@Override
+public Handovers handovers() { return this.handovers; }
+
+/** A running call must hold its key. A rebalance listener may rely on it that the calls have ended. */
+@Override
+public boolean mayKeepCalls() {
+return !this.settings.properties().isOrdered() && this.settings.adopted() == null && !this.hasRebalanceListener;
+}
+
+void hasRebalanceListener(boolean hasOne) { this.hasRebalanceListener = hasOne; }
+
+@Override
 	public void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 		this.events.get().startsFrom(partitions, commits);
 	}

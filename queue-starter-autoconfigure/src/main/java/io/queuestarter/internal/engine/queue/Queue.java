@@ -34,6 +34,7 @@ import io.queuestarter.internal.engine.deadletter.Destination;
 import io.queuestarter.internal.engine.deadletter.KafkaCopyWriter;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
+import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
@@ -191,7 +192,12 @@ public final class Queue extends QueueFigures {
 		return new ConsumerGate(() -> add(members.get(), readers, new ConsumerSignal(), reset)).proxy();
 	}
 
-	/** Lets each consumer hand over its partitions to a new one. Never blocks. */
+	public Handovers handovers() { return this.consumers.handovers(); }
+
+/** Sets whether the application listens for rebalances, before the container starts. */
+public void hasRebalanceListener(boolean hasOne) { this.consumers.hasRebalanceListener(hasOne); }
+
+/** Lets each consumer hand over its partitions to a new one. Never blocks. */
 	public void replaceConsumers() {
 		this.consumers.retireAll();
 	}

@@ -76,6 +76,7 @@ public final class BackgroundTasks implements AutoCloseable {
 			this.scheduler.every("reports", Duration.ofSeconds(2), () -> reports.readPausedEnds(cluster));
 		});
 		this.scheduler.add("reports", reports.takeSamples());
+reports.forEachHandoverTask((exchange) -> this.scheduler.add("handover", exchange));
 	}
 
 	/**

@@ -93,7 +93,8 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 
 	private void prepare() {
 		ContainerProperties properties = getContainerProperties();
-		properties.setMessageListener(this.listener);
+		this.queue.hasRebalanceListener(properties.getConsumerRebalanceListener() != null);
+properties.setMessageListener(this.listener);
 		properties.setAckMode(AckMode.MANUAL);
 		properties.setAsyncAcks(false);
 		properties.setAssignmentCommitOption(AssignmentCommitOption.NEVER);

@@ -249,7 +249,7 @@ final class Reporter {
 				new Status.Followed(QueueControl.of(own).commands().followed().stream().map(Command::id).toList(),
 						QueueControl.of(own).commands().oneTimeCommands().results(), own.giveUpPaused(true)),
 				this.rates, this.instance.deadLetters().depth(own), this.instance.deadLetters().age(),
-				TenantStatus.largest(own), this.outcomes.recent());
+				TenantStatus.largest(own), this.outcomes.recent(), true);
 	}
 
 	private Status.Load load(List<PartitionView> views) {

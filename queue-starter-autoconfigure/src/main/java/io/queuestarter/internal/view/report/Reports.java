@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -102,7 +103,16 @@ public final class Reports implements AutoCloseable {
 		this.links.forEach((cluster, link) -> listener.accept(cluster, link.writer()));
 	}
 
-	public RecurringTask takeSamples() {
+	/** Passes on the task that exchanges the handover notices of each queue with a report topic. Call it once. */
+public void forEachHandoverTask(Consumer<RecurringTask> listener) {
+this.queues.forEach((queue) -> {
+if (queue.settings().reportTopicOf(queue.group()) != null) {
+listener.accept(queue.handovers().connect(new ReportedHandovers(() -> reporter(queue), () -> link(queue.cluster()).channel()), queue::isClosed));
+}
+});
+}
+
+public RecurringTask takeSamples() {
 		RecurringTask task = new RecurringTask(this::sample, () -> false);
 		task.wake();
 		return task;

@@ -47,6 +47,8 @@ public final class LastCommit {
 
 	private final Map<TopicPartition, OffsetAndMetadata> open = new HashMap<>();
 
+private int failures;
+
 	public LastCommit(String queue, Consumer<?, ?> consumer, TimeSource time) {
 		this.queue = queue;
 		this.consumer = consumer;
@@ -111,7 +113,11 @@ public final class LastCommit {
 		return woken;
 	}
 
-	private void failed(Map<TopicPartition, OffsetAndMetadata> offsets, KafkaException error) {
+	/** Number of commits that have failed so far. */
+public int failures() { return this.failures; }
+
+private void failed(Map<TopicPartition, OffsetAndMetadata> offsets, KafkaException error) {
+this.failures++;
 		LOGGER.warn("Final commit of queue '{}' failed; records settled since the previous commit run again: {}",
 				this.queue, offsets.keySet(), error);
 	}

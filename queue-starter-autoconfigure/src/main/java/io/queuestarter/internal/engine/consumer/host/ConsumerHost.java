@@ -17,6 +17,7 @@ import io.queuestarter.internal.base.cluster.GroupDescription;
 import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
 import io.queuestarter.internal.engine.consumer.topicid.TopicIdTracker;
 import io.queuestarter.internal.engine.crash.CrashHost;
+import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
@@ -56,7 +57,13 @@ public interface ConsumerHost {
 		return false;
 	}
 
-	/**
+	/** The calls that go on after their partitions have moved, or null for a consumer without a queue. */
+default @Nullable Handovers handovers() { return null; }
+
+/** Whether partitions may move before their calls have ended. */
+default boolean mayKeepCalls() { return false; }
+
+/**
 	 * Finds the copies to skip for those sources of which the group has no commit. Waits
 	 * for the broker.
 	 */

@@ -15,6 +15,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.handover.AwaitedCalls;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
@@ -238,7 +239,7 @@ public final class RangeReader {
 					admitted.add(delivery);
 				}
 				if (delivery.state() != DeliveryState.SETTLED) {
-					redelivered += this.range.isBegunBefore(record.offset()) ? 1 : 0;
+					redelivered += isRedelivered(delivery) ? 1 : 0;
 					otherZone += context.remote() ? 1 : 0;
 				}
 			}
@@ -251,5 +252,14 @@ public final class RangeReader {
 		ledger.advance();
 		return admitted;
 	}
+
+/** A record whose call goes on elsewhere is counted only if it runs here, too. */
+private boolean isRedelivered(Delivery delivery) {
+if (!this.range.isBegunBefore(delivery.offset())) { return false; }
+AwaitedCalls awaited = this.range.ranges().awaitedCalls();
+if (awaited == null || !awaited.covers(delivery)) { return true; }
+awaited.beforeRepeat(delivery, () -> this.counts.admitted(1, 0));
+return false;
+}
 
 }

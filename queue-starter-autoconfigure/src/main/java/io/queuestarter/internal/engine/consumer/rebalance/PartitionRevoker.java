@@ -1,6 +1,5 @@
 package io.queuestarter.internal.engine.consumer.rebalance;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -9,11 +8,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +29,13 @@ import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 import io.queuestarter.internal.engine.crash.CrashSearch;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.handover.AwaitedCalls;
+import io.queuestarter.internal.engine.delivery.handover.Handovers;
+import io.queuestarter.internal.engine.delivery.handover.KeptCalls;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+import io.queuestarter.internal.engine.delivery.range.PartitionRanges;
+import io.queuestarter.internal.engine.ledger.CrashMark;
+import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**
  * Hands over revoked partitions: drains them, commits, and remembers their progress in
@@ -38,11 +45,8 @@ public final class PartitionRevoker {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(PartitionRevoker.class);
 
-	/** Time between two checks while draining. */
-	private static final long DRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-
-	/** Wait for listeners that have returned. Their acknowledgement may never come. */
-	private static final long RESULT_NANOS = TimeUnit.SECONDS.toNanos(5);
+	/** Calls that end within this time are not worth a handover. */
+private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	/** Wait for the copies of lost partitions, in which the producer connects again. */
 	private static final long COPY_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -61,6 +65,9 @@ public final class PartitionRevoker {
 
 	/** Revoked or lost, and not assigned since. */
 	private final Set<TopicPartition> givenUp = new HashSet<>();
+
+/** The drain with which the consumer has begun to leave its group, or null. */
+private @Nullable Drain leaving;
 
 	public PartitionRevoker(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, ConsumerSignal signal,
 			RecreatedTopicDetector topics, CrashSearch crashes) {
@@ -88,12 +95,20 @@ public final class PartitionRevoker {
 
 	/** Drains and commits all partitions before the consumer leaves its group. */
 	void leave(List<OwnedPartition> partitions, Runnable afterCalls) {
-		this.lastCommit.beforeLeaving(drain(partitions, this.queue.drainTimeout(), afterCalls));
-	}
+		Drain drain = giveUp(partitions, true, afterCalls);
+// The container unsubscribes and then closes, and both leave.
+this.leaving = (this.leaving != null && partitions.isEmpty()) ? this.leaving : drain;
+}
+
+/** Waits for the calls that this instance has kept, for the rest of the drain timeout. Call it after the consumer has left its group. */
+public void endKeptCalls() {
+Handovers handovers = this.queue.handovers();
+if (handovers != null && this.leaving != null) { this.leaving.endKeptCalls(handovers); }
+}
 
 	/** Drains and commits partitions that move to another member. */
 	void revoked(List<OwnedPartition> partitions, Collection<TopicPartition> all, Runnable afterCalls) {
-		this.lastCommit.beforeRevocation(drain(partitions, this.queue.rebalanceTimeout(), afterCalls));
+		giveUp(partitions, false, afterCalls);
 		this.lastCommit.revoked(all);
 		this.givenUp.addAll(all);
 	}
@@ -131,85 +146,81 @@ public final class PartitionRevoker {
 					|| this.time.nanoTime() - start >= Math.min(COPY_NANOS, this.queue.drainTimeout().toNanos())) {
 				return;
 			}
-			this.signal.await(DRAIN_NANOS);
+			this.signal.await(Drain.CHECK_NANOS);
 		}
 	}
 
-	/**
-	 * Releases waiting records and waits for those in flight. Returns the offsets to
-	 * commit.
-	 * @param afterCalls runs once all calls have returned or are cancelled; it may still
-	 * acknowledge their records
-	 */
-	private Map<TopicPartition, OffsetAndMetadata> drain(List<OwnedPartition> partitions, Duration limit,
-			Runnable afterCalls) {
-		if (partitions.isEmpty()) {
-			afterCalls.run();
-			return Map.of();
-		}
-		endRecords(partitions, limit, afterCalls);
-		partitions.forEach((partition) -> partition.ranges().advance());
-		this.topics.confirm(partitions, CommitSchedule.changes(partitions).keySet());
-		this.topics.stamp(partitions);
-		Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(partitions);
-		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
-		Map<TopicPartition, OffsetAndMetadata> commit = CommitSchedule.toSend(changes);
-		// Before the commit, since some partitions may be assigned again meanwhile.
-		partitions.forEach((partition) -> this.queue.memory().remember(partition, false));
-		return commit;
-	}
 
-	private void endRecords(List<OwnedPartition> partitions, Duration limit, Runnable afterCalls) {
-		long start = this.time.nanoTime();
-		int running = letGoIdle(partitions, true);
-		if (running > 0) {
-			LOGGER.info("Draining {} of queue '{}': {} records in flight, timeout {}",
-					partitions.stream().map(OwnedPartition::id).toList(), this.queue.id(), running, limit);
-		}
-		while (running > 0 && this.time.nanoTime() - start < limit.toNanos()
-				&& (this.time.nanoTime() - start < RESULT_NANOS || !callsOf(partitions).isEmpty())) {
-			this.signal.await(DRAIN_NANOS);
-			running = letGoIdle(partitions, true);
-		}
-		partitions.forEach((partition) -> this.crashes.end(partition.ranges()));
-		List<Delivery> unfinished = (running > 0) ? callsOf(partitions) : List.of();
-		if (!unfinished.isEmpty()) {
-			LOGGER.warn("{} records of queue '{}' did not finish within {}; they are cancelled and run again",
-					unfinished.size(), this.queue.id(), limit);
-			unfinished.forEach(Delivery::letGo);
-		}
-		afterCalls.run();
-		while (running > 0 && letGoIdle(partitions, false) > 0 && this.time.nanoTime() - start < limit.toNanos()) {
-			this.signal.await(DRAIN_NANOS);
-		}
-	}
+/**
+ * Drains and commits partitions. Slow calls are handed over if that is possible, and otherwise awaited.
+ * @param afterCalls runs before the commit, and may still acknowledge records
+ */
+private Drain giveUp(List<OwnedPartition> partitions, boolean isLeaving, Runnable afterCalls) {
+Drain drain = new Drain(this.queue.id(), partitions, isLeaving ? this.queue.drainTimeout() : this.queue.rebalanceTimeout(), this.time, this.signal);
+KeptCalls kept = drain.awaitCallsOr(() -> drain.elapsedNanos() >= QUICK_NANOS) ? announce(partitions, drain.calls(), isLeaving) : null;
+boolean keepsCalls = drain.awaitCallsOr(() -> kept != null && kept.isAnnounced());
+partitions.forEach((partition) -> this.crashes.end(partition.ranges()));
+if (keepsCalls) {
+afterCalls.run();
+}
+else {
+drain.cancel(afterCalls);
+}
+boolean isCommitted = partitions.isEmpty() || commit(partitions, keepsCalls ? kept : null, isLeaving);
+if (keepsCalls && isCommitted) {
+LOGGER.info("Queue '{}' has handed over {}; {} slow calls continue here, and the next owner waits for their results", this.queue.id(), partitions.stream().map(OwnedPartition::id).toList(), drain.calls().size());
+}
+else if (keepsCalls) {
+// The next owner knows nothing of the calls, and would run their records beside them.
+drain.awaitCallsOr(() -> false);
+drain.cancel(() -> {});
+partitions.forEach((partition) -> partition.ranges().advance());
+partitions.forEach((partition) -> this.queue.memory().remember(partition, false));
+}
+return drain;
+}
 
-	/** The records in flight whose listener has not returned. */
-	private static List<Delivery> callsOf(List<OwnedPartition> partitions) {
-		List<Delivery> calls = new ArrayList<>();
-		partitions.forEach((partition) -> partition.ranges().forEachOutstanding((delivery) -> {
-			if (!delivery.awaitsResult() && !delivery.isEnded()) {
-				calls.add(delivery);
-			}
-		}));
-		return calls;
-	}
+/** Returns null if the calls cannot be handed over. */
+private @Nullable KeptCalls announce(List<OwnedPartition> partitions, List<Delivery> unfinished, boolean isLeaving) {
+Handovers handovers = this.queue.handovers();
+boolean isPossible = this.queue.mayKeepCalls() && unfinished.stream().anyMatch((delivery) -> delivery.state() == DeliveryState.IN_FLIGHT) && partitions.stream().allMatch(this::mayMoveEarly);
+KeptCalls kept = (handovers != null && isPossible) ? handovers.announce(unfinished, this.topics::identityOf, isLeaving) : null;
+if (kept != null) {
+this.crashes.keepSuspectsFrom(kept);
+}
+return kept;
+}
 
-	/**
-	 * Releases waiting records and returns the number in flight. A processed record
-	 * counts until the ledger has it, since the final commit is built from the ledger.
-	 */
-	private int letGoIdle(List<OwnedPartition> partitions, boolean awaitsResults) {
-		int running = 0;
-		for (OwnedPartition partition : partitions) {
-			partition.ranges().forEachOutstanding((delivery) -> {
-				if (!awaitsResults || !delivery.awaitsResult()) {
-					delivery.letGoIfIdle();
-				}
-			});
-			running += (int) partition.ranges().sum(PartitionRange::outstanding);
-		}
-		return running;
-	}
+private boolean mayMoveEarly(OwnedPartition partition) {
+return partition.ranges().sum(PartitionRange::outstanding) == 0 || (this.topics.isPresent(partition) && !this.topics.identityOf(partition.id()).isEmpty()
+&& !partition.ranges().isTruncated() && this.crashes.mayEndEarly(partition.ranges()));
+}
+
+/** Returns whether the broker has accepted the commit. */
+private boolean commit(List<OwnedPartition> partitions, @Nullable KeptCalls kept, boolean isLeaving) {
+partitions.forEach((partition) -> partition.ranges().advance());
+partitions.forEach((partition) -> markCalls(partition, kept));
+this.topics.confirm(partitions, CommitSchedule.changes(partitions).keySet());
+this.topics.stamp(partitions);
+Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(partitions);
+changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
+Map<TopicPartition, OffsetAndMetadata> commit = CommitSchedule.toSend(changes);
+// Before the commit, since some partitions may be assigned again meanwhile.
+partitions.forEach((partition) -> this.queue.memory().remember(partition, false));
+int failures = this.lastCommit.failures();
+if (isLeaving) { this.lastCommit.beforeLeaving(commit); }
+else { this.lastCommit.beforeRevocation(commit); }
+return this.lastCommit.failures() == failures;
+}
+
+/** Tells the next owner of the calls that this instance keeps, and of those that earlier owners have kept. */
+private static void markCalls(OwnedPartition partition, @Nullable KeptCalls kept) {
+PartitionRanges ranges = partition.ranges();
+AwaitedCalls awaited = ranges.awaitedCalls();
+Stream.concat(Stream.ofNullable((kept != null) ? kept.markFor(partition.id()) : null), Stream.ofNullable(awaited).map(AwaitedCalls::mark))
+.filter((mark) -> mark.lastOffset() >= ranges.watermark() && ranges.suspects().mark().step() == CrashMark.Step.NONE)
+.reduce(HandoverMark::and)
+.ifPresent((mark) -> ranges.suspects().mark(mark.toStored()));
+}
 
 }

@@ -30,7 +30,9 @@ import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
 import io.queuestarter.internal.engine.consumer.topicid.RecreatedTopicDetector;
 import io.queuestarter.internal.engine.crash.CrashSearch;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.range.Progress;
+import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**
  * Starts assigned partitions: reads their committed offsets, then their records.
@@ -250,7 +252,12 @@ public final class PartitionStarter {
 		OwnedPartition owned = this.intake.begin(partition,
 				mayHaveGaps ? progress.withLongGaps() : progress.withGaps(List.of()), committed,
 				this.topics.lifeOf(partition));
-		this.crashes.begin(new CrashSearchPartition(owned, this.intake, new Positions(this.consumer), this.time),
+		HandoverMark handover = HandoverMark.in(progress.mark());
+Handovers handovers = this.queue.handovers();
+if (handover != null && handovers != null) {
+owned.ranges().await(handovers.await(handover, this.topics.identityOf(partition), partition.partition()));
+}
+this.crashes.begin(new CrashSearchPartition(owned, this.intake, new Positions(this.consumer), this.time),
 				this.time.nanoTime());
 		owned.ranges().all().forEach((range) -> range.queues().pause(this.queue.isPaused(partition)));
 		if (!owned.reading().isPlaced()) {

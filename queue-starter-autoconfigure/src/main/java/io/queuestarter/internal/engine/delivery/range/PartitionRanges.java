@@ -14,6 +14,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.handover.AwaitedCalls;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.CrashMark;
@@ -49,7 +50,13 @@ public final class PartitionRanges {
 	/** Volatile; in the order of their ends. */
 	private volatile List<PartitionRange> all = List.of();
 
-	private PartitionStamp stamp = PartitionStamp.NONE;
+	/** Volatile; set before the first record; null unless a former owner has kept calls. */
+private volatile @Nullable AwaitedCalls awaitedCalls;
+
+/** Volatile; set once. */
+private volatile boolean isRevoked;
+
+private PartitionStamp stamp = PartitionStamp.NONE;
 
 	private boolean isTruncated;
 
@@ -104,7 +111,18 @@ public final class PartitionRanges {
 		return this.suspects;
 	}
 
-	/** Advances the watermarks, and removes the ranges that are finished. */
+	/** The calls that former owners have kept, or null. Thread-safe. */
+public @Nullable AwaitedCalls awaitedCalls() { return this.awaitedCalls; }
+
+public void await(@Nullable AwaitedCalls calls) { this.awaitedCalls = calls; }
+
+/** From now on, no attempt of its records starts. */
+public void revoke() { this.isRevoked = true; }
+
+/** Whether the partition goes, or has gone, to another owner. Thread-safe. */
+public boolean isRevoked() { return this.isRevoked; }
+
+/** Advances the watermarks, and removes the ranges that are finished. */
 	public void advance() {
 		this.all.forEach((range) -> range.ledger().advance());
 		if (this.all.stream().anyMatch(PartitionRanges::isFinished)) {

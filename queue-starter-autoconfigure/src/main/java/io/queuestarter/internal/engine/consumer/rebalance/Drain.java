@@ -1,0 +1,140 @@
+package io.queuestarter.internal.engine.consumer.rebalance;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.engine.consumer.client.ConsumerSignal;
+import io.queuestarter.internal.engine.consumer.intake.OwnedPartition;
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.handover.Handovers;
+import io.queuestarter.internal.engine.delivery.range.PartitionRange;
+
+/**
+ * The wait for the records in flight of partitions that a consumer gives up. Their waiting
+ * records are released at once. <em>Consumer thread only.</em>
+ */
+final class Drain {
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(PartitionRevoker.class);
+
+	/** Time between two checks. */
+	static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+	/** Wait for listeners that have returned. Their acknowledgement may never come. */
+	private static final long RESULT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+	/** Wait for the write of the last results. */
+private static final long LAST_NOTICE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+private final String queue;
+
+	private final List<OwnedPartition> partitions;
+
+	private final Duration limit;
+
+	private final TimeSource time;
+
+	private final ConsumerSignal signal;
+
+	private final long startNanos;
+
+	Drain(String queue, List<OwnedPartition> partitions, Duration limit, TimeSource time, ConsumerSignal signal) {
+		this.queue = queue;
+		this.partitions = partitions;
+		this.limit = limit;
+		this.time = time;
+		this.signal = signal;
+		this.startNanos = time.nanoTime();
+		partitions.forEach((partition) -> partition.ranges().revoke());
+		int running = letGoIdle(true);
+		if (running > 0) {
+			LOGGER.info("Draining {} of queue '{}': {} records in flight, timeout {}", partitions.stream().map(OwnedPartition::id).toList(), queue, running, limit);
+		}
+	}
+
+	long elapsedNanos() {
+		return this.time.nanoTime() - this.startNanos;
+	}
+
+	/** Waits for the calls until the limit. Returns true if the condition has ended the wait before. */
+	boolean awaitCallsOr(BooleanSupplier condition) {
+		while (letGoIdle(true) > 0 && elapsedNanos() < this.limit.toNanos() && (elapsedNanos() < RESULT_NANOS || !calls().isEmpty())) {
+			if (condition.getAsBoolean()) {
+				return true;
+			}
+			this.signal.await(CHECK_NANOS);
+		}
+		return false;
+	}
+
+	/**
+	 * Cancels the calls that are left, and releases all records.
+	 * @param afterCalls runs in between; it may still acknowledge records
+	 */
+	void cancel(Runnable afterCalls) {
+		List<Delivery> unfinished = calls();
+		logCancelled(unfinished.size());
+		unfinished.forEach(Delivery::letGo);
+		afterCalls.run();
+		while (letGoIdle(false) > 0 && elapsedNanos() < this.limit.toNanos()) {
+			this.signal.await(CHECK_NANOS);
+		}
+	}
+
+	/** Waits until the limit for the calls of all partitions that have moved already, and cancels the rest. */
+	void endKeptCalls(Handovers handovers) {
+		awaitResults(handovers, this.limit.toNanos());
+		if (handovers.owesResults()) {
+			logCancelled(handovers.cancel());
+			awaitResults(handovers, elapsedNanos() + LAST_NOTICE_NANOS);
+		}
+	}
+
+	private void awaitResults(Handovers handovers, long untilNanos) {
+		while (handovers.owesResults() && elapsedNanos() < untilNanos) {
+			this.signal.await(CHECK_NANOS);
+		}
+	}
+
+	private void logCancelled(int records) {
+		if (records > 0) {
+			LOGGER.warn("{} records of queue '{}' did not finish within {}; they are cancelled and run again", records, this.queue, this.limit);
+		}
+	}
+
+	/** The records in flight whose listener has not returned. */
+	List<Delivery> calls() {
+		List<Delivery> calls = new ArrayList<>();
+		this.partitions.forEach((partition) -> partition.ranges().forEachOutstanding((delivery) -> {
+			if (!delivery.awaitsResult() && !delivery.isEnded()) {
+				calls.add(delivery);
+			}
+		}));
+		return calls;
+	}
+
+	/**
+	 * Releases waiting records and returns the number in flight. A processed record
+	 * counts until the ledger has it, since the final commit is built from the ledger.
+	 */
+	private int letGoIdle(boolean awaitsResults) {
+		int running = 0;
+		for (OwnedPartition partition : this.partitions) {
+			partition.ranges().forEachOutstanding((delivery) -> {
+				if (!awaitsResults || !delivery.awaitsResult()) {
+					delivery.letGoIfIdle();
+				}
+			});
+			running += (int) partition.ranges().sum(PartitionRange::outstanding);
+		}
+		return running;
+	}
+
+}

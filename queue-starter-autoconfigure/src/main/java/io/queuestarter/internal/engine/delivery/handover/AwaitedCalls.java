@@ -1,0 +1,176 @@
+package io.queuestarter.internal.engine.delivery.handover;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.ledger.HandoverMark;
+
+/**
+ * The new owner's side of a handover: records of one partition that wait for their call
+ * on a former owner. A record runs here unless a notice says that it is settled, so a lost
+ * notice costs a repeat, and never a record. <em>Thread-safe.</em>
+ */
+public final class AwaitedCalls {
+
+	/** After this time without a notice, a former owner counts as dead. */
+	static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+	private final HandoverMark mark;
+
+	private final String topicId;
+
+	private final long startNanos;
+
+	/** Position of the next notice. */
+	@GuardedBy("this")
+	private long position;
+
+	/** Until then, any record up to the mark's offset may be running. */
+	@GuardedBy("this")
+	private boolean areNoticesKnown;
+
+	/** The handovers that still have calls of this partition, by their id. */
+	@GuardedBy("this")
+	private final Map<String, Running> running = new HashMap<>();
+
+	@GuardedBy("this")
+	private final Set<String> settled = new HashSet<>();
+
+	@GuardedBy("this")
+	private final Map<Delivery, Parked> parked = new LinkedHashMap<>();
+
+	/** By offset. */
+	@GuardedBy("this")
+	private final Map<Long, Runnable> beforeRepeat = new HashMap<>();
+
+	/** The start of the names of this partition's records. */
+	private final String prefix;
+
+	AwaitedCalls(HandoverMark mark, String topicId, int partition, long nowNanos) {
+		this.mark = mark;
+		this.topicId = topicId;
+		this.prefix = topicId + "/" + partition + "/";
+		this.position = mark.position();
+		this.startNanos = nowNanos;
+	}
+
+	public HandoverMark mark() {
+		return this.mark;
+	}
+
+	/** Whether a record may have a call or a result on a former owner. Its copy in another topic would not know that. */
+	public boolean covers(Delivery delivery) {
+		ConsumerRecord<byte[], byte[]> record = delivery.record();
+		return delivery.offset() <= this.mark.lastOffset() && record != null && isListed(HandoverNotice.nameOf(this.topicId, record));
+	}
+
+	private synchronized boolean isListed(String name) {
+		return this.settled.contains(name) || mayBeRunning(name);
+	}
+
+	@GuardedBy("this")
+	private boolean mayBeRunning(String name) {
+		return !this.areNoticesKnown || this.running.values().stream().anyMatch((calls) -> calls.names().contains(name));
+	}
+
+	/** Sets what happens if a covered record runs here after all. */
+	public synchronized void beforeRepeat(Delivery delivery, Runnable action) {
+		this.beforeRepeat.put(delivery.offset(), action);
+	}
+
+	/**
+	 * Lets a queued record start, or else parks or settles it.
+	 * @param dispatch queues it again after its wait
+	 */
+	public boolean lets(Delivery delivery, ConsumerRecord<?, ?> record, Consumer<Delivery> dispatch) {
+		if (delivery.offset() > this.mark.lastOffset()) {
+			return true;
+		}
+		String name = HandoverNotice.nameOf(this.topicId, record);
+		synchronized (this) {
+			if (!isListed(name)) {
+				Optional.ofNullable(this.beforeRepeat.remove(delivery.offset())).ifPresent(Runnable::run);
+				return true;
+			}
+			if (!this.settled.contains(name)) {
+				if (delivery.park(DeliveryState.QUEUED, WaitReason.HANDOVER, Delivery.NOT_KNOWN)) {
+					this.parked.put(delivery, new Parked(name, dispatch));
+				}
+				return false;
+			}
+		}
+		delivery.settle(DeliveryState.QUEUED);
+		return false;
+	}
+
+	synchronized long position() {
+		return this.position;
+	}
+
+	/** Takes all notices from {@link #position()} on. */
+	synchronized void add(HandoverChannel.Notices notices, long nowNanos) {
+		this.areNoticesKnown = true;
+		for (HandoverNotice notice : notices.byPosition().tailMap(this.position).values()) {
+			this.settled.addAll(ownOf(notice.settled()));
+			this.running.put(notice.id(), new Running(ownOf(notice.running()), nowNanos));
+			}
+this.position = Math.max(this.position, notices.end());
+		this.running.values().removeIf((calls) -> calls.names().isEmpty());
+	}
+
+	private Set<String> ownOf(List<String> names) {
+		return names.stream().filter((name) -> name.startsWith(this.prefix)).collect(Collectors.toSet());
+	}
+
+	/** Stops waiting for former owners that are silent, and returns whether there were any. */
+	synchronized boolean giveUpSilent(long nowNanos) {
+		boolean isUnreadable = !this.areNoticesKnown && nowNanos - this.startNanos >= SILENCE_NANOS;
+		this.areNoticesKnown |= isUnreadable;
+		return this.running.values().removeIf((calls) -> nowNanos - calls.readNanos() >= SILENCE_NANOS) || isUnreadable;
+	}
+
+	/** Settles or dispatches the records whose wait is over. */
+	void endWaits() {
+		takeDue().forEach(Runnable::run);
+	}
+
+	private synchronized List<Runnable> takeDue() {
+		List<Runnable> due = new ArrayList<>();
+		for (Delivery delivery : List.copyOf(this.parked.keySet())) {
+			Parked wait = Objects.requireNonNull(this.parked.get(delivery));
+			boolean isSettled = this.settled.contains(wait.name());
+			if (isSettled || !mayBeRunning(wait.name())) {
+				this.parked.remove(delivery);
+				due.add(isSettled ? () -> delivery.settle(DeliveryState.BACKOFF) : () -> wait.dispatch().accept(delivery));
+			}
+		}
+		return due;
+	}
+
+	synchronized boolean needsNotices() {
+		return !this.areNoticesKnown || !this.running.isEmpty();
+	}
+
+	private record Running(Set<String> names, long readNanos) {
+	}
+
+	private record Parked(String name, Consumer<Delivery> dispatch) {
+	}
+
+}

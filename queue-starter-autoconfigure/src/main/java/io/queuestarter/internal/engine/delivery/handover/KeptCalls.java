@@ -1,0 +1,133 @@
+package io.queuestarter.internal.engine.delivery.handover;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.ledger.HandoverMark;
+
+/**
+ * The former owner's side of a handover: calls that it lets finish, and whose results it
+ * reports. <em>Thread-safe</em>; one thread at a time calls {@link #report}.
+ */
+public final class KeptCalls {
+
+	/** A notice is repeated this often, so that the new owner knows that this instance is alive. */
+	private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+	private final String id;
+
+	private final Map<String, Delivery> records = new LinkedHashMap<>();
+
+	private final boolean isLeaving;
+
+	private final CompletableFuture<@Nullable Void> end = new CompletableFuture<>();
+
+	/** Volatile; position of the first notice that was stored, or -1. */
+	private volatile long position = -1;
+
+	/** The last notice that was sent. */
+	private @Nullable HandoverNotice sent;
+
+	private CompletableFuture<Long> answer = CompletableFuture.completedFuture(-1L);
+
+	private long sentNanos;
+
+	/** Last time at which a handler was running. */
+	private long calledNanos;
+
+	KeptCalls(String id, List<Delivery> unfinished, Function<TopicPartition, String> topicIds, boolean isLeaving, long nowNanos) {
+		this.id = id;
+		this.isLeaving = isLeaving;
+		this.calledNanos = nowNanos;
+		for (Delivery delivery : unfinished) {
+			ConsumerRecord<byte[], byte[]> record = delivery.record();
+			if (record != null) {
+				this.records.put(HandoverNotice.nameOf(topicIds.apply(delivery.range().partition()), record), delivery);
+			}
+		}
+	}
+
+	/** Whether a next owner can read of these calls, so that their partitions may move. */
+	public boolean isAnnounced() {
+		return this.position >= 0 && this.position <= Integer.MAX_VALUE;
+	}
+
+	/** Where the next owner of a partition finds these calls, or null if none is of that partition. */
+	public @Nullable HandoverMark markFor(TopicPartition partition) {
+		OptionalLong last = this.records.values().stream().filter((delivery) -> delivery.range().partition().equals(partition)).mapToLong(Delivery::offset).max();
+		return (isAnnounced() && last.isPresent()) ? new HandoverMark((int) this.position, last.getAsLong()) : null;
+	}
+
+	/** Runs an action once all calls have ended. */
+	public void onEnd(Runnable action) {
+		Future<?> unused = this.end.thenRun(action);
+	}
+
+	/** Cancels the calls that still run, and returns their number. */
+	int cancel() {
+		int cancelled = 0;
+		for (Delivery delivery : this.records.values()) {
+			cancelled += delivery.letGo() ? 1 : 0;
+		}
+		return cancelled;
+	}
+
+	/** Writes a notice if one is due. Returns whether nothing is left to report. */
+	boolean report(HandoverChannel channel, long nowNanos) {
+		// A failed record is retried by the new owner.
+		this.records.values().forEach(Delivery::letGoIfIdle);
+		if (!names((state) -> state == DeliveryState.IN_FLIGHT).isEmpty()) {
+			this.calledNanos = nowNanos;
+		}
+		// Only a write without an answer can be left by then.
+		boolean isOverdue = this.sent != null && nowNanos - this.calledNanos >= AwaitedCalls.SILENCE_NANOS;
+		if (isOverdue) {
+			cancel();
+		}
+		// The running ones are read first, so that a record that is just being settled is not missing from both lists.
+		HandoverNotice current = new HandoverNotice(this.id, names((state) -> !isSettled(state) && state != DeliveryState.LET_GO), names(KeptCalls::isSettled));
+		boolean isStored = current.equals(this.sent) && this.answer.getNow(-1L) >= 0;
+		if (current.running().isEmpty()) {
+			this.end.complete(null);
+			if (isStored || isOverdue || this.sent == null) {
+				return true;
+			}
+		}
+		boolean isDue = !isStored || nowNanos - this.sentNanos >= RENEWAL_NANOS;
+		if (isDue && this.answer.isDone() && (this.sent != null || channel.isUsable(this.isLeaving))) {
+			this.sent = current;
+			this.sentNanos = nowNanos;
+			this.answer = channel.write(current).thenApply(this::written);
+		}
+		return false;
+	}
+
+	private Long written(Long at) {
+		if (this.position < 0) {
+			this.position = at;
+		}
+		return at;
+	}
+
+	private static boolean isSettled(DeliveryState state) {
+		return state == DeliveryState.SETTLED || state == DeliveryState.REDIRECTED;
+	}
+
+	private List<String> names(Predicate<DeliveryState> which) {
+		return this.records.entrySet().stream().filter((record) -> which.test(record.getValue().state())).map(Map.Entry::getKey).toList();
+	}
+
+}
