@@ -353,8 +353,9 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	/**
 	 * Draining before partitions are revoked or the queue stops.
 	 *
-	 * @param drainTimeout Maximum time to wait for records in flight before partitions
-	 * are revoked or the queue stops. With 0, there is no wait.
+	 * @param drainTimeout Maximum time to wait for records in flight when the queue
+	 * stops, or when revoked partitions cannot be handed over without them. With 0, there
+	 * is no wait.
 	 */
 	public record Shutdown(@Setting(builtIn = "10s", min = "0ms", max = "1h") Duration drainTimeout) {
 

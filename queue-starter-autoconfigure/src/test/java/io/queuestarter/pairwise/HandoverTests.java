@@ -17,7 +17,8 @@ import io.queuestarter.testkit.Cases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Partitions move without waiting for their slow calls. These are neither interrupted nor repeated, and no failure loses their records.
+ * Partitions move without waiting for their slow calls. These are neither interrupted nor
+ * repeated, and no failure loses their records.
  */
 @ExtendWith(Quiet.class)
 class HandoverTests {
@@ -27,7 +28,8 @@ class HandoverTests {
 	private static final long SLOW = 25_000;
 
 	@ParameterizedTest
-	@Cases(value = {"dispatch.max-in-flight, 250", "batch.size, 4"}, variants = {"dispatch.tenant-header, tenant", "retry.crash-search, false", "fresh-first.after, 1s"})
+	@Cases(value = { "dispatch.max-in-flight, 250", "batch.size, 4" },
+			variants = { "dispatch.tenant-header, tenant", "retry.crash-search, false", "fresh-first.after, 1s" })
 	void rebalanceDelaysNobodyAndInterruptsNoCall(String setting, String value) {
 		Setup setup = setting.equals("batch.size") ? new Setup().withBatches(4) : new Setup();
 		World world = withSlowCalls(setup.with(setting, value), 1, SLOW);
@@ -37,14 +39,15 @@ class HandoverTests {
 		world.run(3_000);
 
 		assertThat(quick).allMatch((trip) -> trip.processed < trip.sent + 1_000);
-		assertThat(world.instances.get(1).queue.partitions()).hasSize(3).allMatch((view) -> view.head().waitsFor() == WaitReason.HANDOVER);
+		assertThat(world.instances.get(1).queue.partitions()).hasSize(3)
+			.allMatch((view) -> view.head().waitsFor() == WaitReason.HANDOVER);
 		assertThat(world.kafka.commits.values()).allMatch((commit) -> commit.offset() == 0);
 		assertThat(repeats(world)).isZero();
 		assertThat(world.instances.get(1).queue.intakeCounts().redelivered()).isZero();
 	}
 
 	@ParameterizedTest
-	@CsvSource({"8000, 10s, 0", "25000, 10s, 3", "25000, 28s, 0"})
+	@CsvSource({ "8000, 10s, 0", "25000, 10s, 3", "25000, 28s, 0" })
 	void shutdownInterruptsOnlyCallsBeyondTheDrainTimeout(long millis, String drain, int repeats) {
 		World world = withSlowCalls(new Setup().with("shutdown.drain-timeout", drain), 2, millis);
 		List<Trip> quick = world.send(12, Shop.taking(0));
@@ -54,16 +57,18 @@ class HandoverTests {
 
 		assertThat(quick).allMatch((trip) -> trip.processed < trip.sent + 1_000);
 		assertThat(repeats(world)).isEqualTo(repeats);
-		assertThat(world.trips).filteredOn((trip) -> trip.starts.size() > 1).allSatisfy((trip) -> assertThat(trip.starts.get(1) - stop).isBetween(10_000L, 11_500L));
+		assertThat(world.trips).filteredOn((trip) -> trip.starts.size() > 1)
+			.allSatisfy((trip) -> assertThat(trip.starts.get(1) - stop).isBetween(10_000L, 11_500L));
 		assertThat(world.instances.get(0).queue.intakeCounts().redelivered()).isEqualTo(repeats);
 	}
 
 	@ParameterizedTest
-	@ValueSource(longs = {100, 3_000})
+	@ValueSource(longs = { 100, 3_000 })
 	void callsSurviveFurtherRebalancesAndTheReturnOfTheirPartition(long millisBetween) {
 		World world = withSlowCalls(new Setup(), 1, SLOW);
 
-		for (Runnable change : List.<Runnable>of(world::join, world::join, () -> world.leave(world.instances.get(1)), () -> world.leave(world.instances.get(1)))) {
+		for (Runnable change : List.<Runnable>of(world::join, world::join, () -> world.leave(world.instances.get(1)),
+				() -> world.leave(world.instances.get(1)))) {
 			change.run();
 			world.run(millisBetween);
 		}
@@ -139,7 +144,7 @@ class HandoverTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = {"write", "read", "topic"})
+	@ValueSource(strings = { "write", "read", "topic" })
 	void lostResultCostsARepeat(String failure) {
 		World world = handedOver(8_000);
 		world.trips.forEach((trip) -> trip.causesToRepeat++);
@@ -158,7 +163,11 @@ class HandoverTests {
 		World world = handedOver(8_000);
 		world.leave(world.instances.get(1));
 		world.leave(world.instances.get(0));
-		TopicPartition partition = world.kafka.commits.keySet().stream().filter((each) -> world.kafka.commits.get(each).offset() == 0).findAny().orElseThrow();
+		TopicPartition partition = world.kafka.commits.keySet()
+			.stream()
+			.filter((each) -> world.kafka.commits.get(each).offset() == 0)
+			.findAny()
+			.orElseThrow();
 		world.kafka.log(partition).clear();
 		world.kafka.epoch++;
 		Trip other = world.send(1, (trip, number) -> trip.partition = partition.partition()).get(0);
@@ -182,10 +191,11 @@ class HandoverTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = {"ordered", "no reports", "writes fail", "rebalance listener"})
+	@ValueSource(strings = { "ordered", "no reports", "writes fail", "rebalance listener" })
 	void partitionsWaitForTheirCallsIfTheseCannotBeHandedOver(String reason) {
 		Setup setup = new Setup().with("ordering", reason.equals("ordered") ? "partition" : "unordered");
-		World world = withSlowCalls(reason.equals("no reports") ? setup.with("reports.topic", "none") : setup, 1, 8_000);
+		World world = withSlowCalls(reason.equals("no reports") ? setup.with("reports.topic", "none") : setup, 1,
+				8_000);
 		world.kafka.refuses = (topic) -> reason.equals("writes fail");
 		world.instances.get(0).queue.hasRebalanceListener(reason.equals("rebalance listener"));
 
@@ -196,7 +206,10 @@ class HandoverTests {
 		assertThat(repeats(world)).isZero();
 	}
 
-	/** Three of the six calls have stayed on the first instance, although their partitions have moved. */
+	/**
+	 * Three of the six calls have stayed on the first instance, although their partitions
+	 * have moved.
+	 */
 	private static World handedOver(long millis) {
 		World world = withSlowCalls(new Setup(), 1, millis);
 		world.join();

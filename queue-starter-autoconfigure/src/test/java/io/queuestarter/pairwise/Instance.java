@@ -108,7 +108,7 @@ final class Instance {
 
 	boolean isGone;
 
-private boolean isStopping;
+	private boolean isStopping;
 
 	private final World world;
 
@@ -288,7 +288,7 @@ private boolean isStopping;
 	}
 
 	void stop() {
-this.isStopping = true;
+		this.isStopping = true;
 		this.member.isDraining = true;
 		this.consumer.close();
 		if (this.reports != null) {
@@ -318,10 +318,13 @@ this.isStopping = true;
 			if (Instance.this.member.isDraining) {
 				Instance.this.world.work();
 			}
-if (Instance.this.isStopping && !Instance.this.member.isMember()) {
-// The group goes on while this instance ends the calls that it has kept.
-List.copyOf(Instance.this.world.instances).stream().filter((other) -> !other.isStopping).forEach(Instance::poll);
-}
+			if (Instance.this.isStopping && !Instance.this.member.isMember()) {
+				// The group goes on while this instance ends the calls that it has kept.
+				List.copyOf(Instance.this.world.instances)
+					.stream()
+					.filter((other) -> !other.isStopping)
+					.forEach(Instance::poll);
+			}
 		}
 
 	}

@@ -43,6 +43,22 @@ class ReportTests {
 			.allMatch((finding) -> finding.kind() == Finding.Kind.HEADER_MISSING && finding.text().contains(setting));
 	}
 
+	@ParameterizedTest
+	@ValueSource(ints = { 2, 3 })
+	void backlogBesideAnInstanceWithoutAPartitionIsAFinding(int instances) {
+		World world = new Setup().on(instances, 2).with("dispatch.max-in-flight", 2).withReports().start();
+		world.send(120, Shop.taking(1_000));
+
+		world.run(25_000);
+
+		assertThat(world.instances.stream().flatMap((instance) -> instance.doctor.findings(instance.queue).stream()))
+			.hasSize((instances > 2) ? 2 : 0)
+			.allMatch((finding) -> finding.kind() == Finding.Kind.TOO_FEW_PARTITIONS
+					&& finding.text().contains("only 2 of 3 instances"));
+		world.run(20_000);
+		assertThat(world.instances).allMatch((instance) -> instance.doctor.findings(instance.queue).isEmpty());
+	}
+
 	@Test
 	void idleInstanceLendsItsPartOfTheRate() {
 		start(new Setup().with("dispatch.rate.records", 100));

@@ -127,7 +127,10 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		GROUP_STOPPED,
 
 		/** No record has the header that names the tenant or the circuit. */
-		HEADER_MISSING;
+		HEADER_MISSING,
+
+		/** Records wait for a slot, while other instances have no partition. */
+		TOO_FEW_PARTITIONS;
 
 		/**
 		 * Value of the meter tag {@code kind}.

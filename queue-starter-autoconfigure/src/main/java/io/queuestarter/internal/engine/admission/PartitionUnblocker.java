@@ -186,10 +186,10 @@ public final class PartitionUnblocker {
 
 	private boolean isBlocking(Delivery delivery, boolean isFull, boolean anyRuns, long nowNanos) {
 		if (delivery.isWithFormerOwner()) {
-// Its copy would run again, so it is treated like a call of this instance.
-return isFull && nowNanos - delivery.admittedNanos() >= lane(delivery).timeout().toNanos() / 2;
-}
-Attempt attempt = delivery.attempt();
+			// Its copy would run again, so it is treated like a call of this instance.
+			return isFull && nowNanos - delivery.admittedNanos() >= lane(delivery).timeout().toNanos() / 2;
+		}
+		Attempt attempt = delivery.attempt();
 		return switch (delivery.state()) {
 			case IN_FLIGHT -> isFull && attempt != null && !attempt.isShared() && attempt.isHalfOver(nowNanos);
 			case BACKOFF -> (delivery.waitsUntil() == Delivery.NOT_KNOWN) ? delivery.hasFailed() || anyRuns

@@ -71,12 +71,13 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Park
 	}
 
 	/** The former owner may still run the record, or may have crashed because of it. */
-private boolean waitsAfterAssignment(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
-AwaitedCalls awaited = delivery.range().ranges().awaitedCalls();
-return (awaited != null && !awaited.lets(delivery, record, this.room::dispatch)) || !delivery.range().suspects().lets(delivery, this.room::dispatch);
-}
+	private boolean waitsAfterAssignment(Delivery delivery, ConsumerRecord<byte[], byte[]> record) {
+		AwaitedCalls awaited = delivery.range().ranges().awaitedCalls();
+		return (awaited != null && !awaited.lets(delivery, record, this.room::dispatch))
+				|| !delivery.range().suspects().lets(delivery, this.room::dispatch);
+	}
 
-/** All dropped records leave the queue, or each would cost its tenant a turn. */
+	/** All dropped records leave the queue, or each would cost its tenant a turn. */
 	private static void fetch(Delivery delivery) {
 		List<Delivery> dropped = new ArrayList<>(List.of(delivery));
 		Objects.requireNonNull(delivery.queue()).drop((other) -> other.isDropped() && dropped.add(other));

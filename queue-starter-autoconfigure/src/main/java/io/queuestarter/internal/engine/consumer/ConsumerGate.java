@@ -85,7 +85,9 @@ public final class ConsumerGate implements InvocationHandler {
 	public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args) throws Throwable {
 		Object first = (args != null && args.length > 0) ? args[0] : null;
 		if (this.awaitsSuccessor && NEEDLESS_WHILE_CLOSED.contains(method.getName())) {
-if (method.getName().equals("close")) { this.queue.endKeptCalls(); }
+			if (method.getName().equals("close")) {
+				this.queue.endKeptCalls();
+			}
 			return null;
 		}
 		switch (method.getName()) {
@@ -201,8 +203,8 @@ if (method.getName().equals("close")) { this.queue.endKeptCalls(); }
 			return pass(method, args);
 		}
 		finally {
-this.queue.endKeptCalls();
-this.queue.closed();
+			this.queue.endKeptCalls();
+			this.queue.closed();
 		}
 	}
 

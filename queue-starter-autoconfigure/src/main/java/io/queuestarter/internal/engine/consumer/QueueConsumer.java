@@ -413,9 +413,11 @@ public final class QueueConsumer {
 		}
 	}
 
-	void endKeptCalls() { this.revoker.endKeptCalls(); }
+	void endKeptCalls() {
+		this.revoker.endKeptCalls();
+	}
 
-void closed() {
+	void closed() {
 		this.pauses.cutOff(Set.of());
 		this.pauses.forget(this.pauses.byContainer());
 		this.queue.closed(this.signal);

@@ -162,24 +162,28 @@ public final class CrashSearch {
 	}
 
 	/** Whether no call of a partition must be watched until its end. */
-public boolean mayEndEarly(PartitionRanges partition) {
-Watch watch = this.watches.get(partition);
-List<Delivery> open = new ArrayList<>();
-partition.forEachOutstanding(open::add);
-return (this.host == null || !this.host.isOutOfMemory().getAsBoolean()) && open.stream().noneMatch(CrashSearch::isExiting)
-&& (watch == null || (!partition.suspects().exist() && watch.phase.revoker().equals(CrashMark.NONE)));
-}
+	public boolean mayEndEarly(PartitionRanges partition) {
+		Watch watch = this.watches.get(partition);
+		List<Delivery> open = new ArrayList<>();
+		partition.forEachOutstanding(open::add);
+		return (this.host == null || !this.host.isOutOfMemory().getAsBoolean())
+				&& open.stream().noneMatch(CrashSearch::isExiting)
+				&& (watch == null || (!partition.suspects().exist() && watch.phase.revoker().equals(CrashMark.NONE)));
+	}
 
-/** Calls of revoked partitions may still kill the process, so no suspect starts to run alone beside them. */
-public void keepSuspectsFrom(KeptCalls calls) {
-if (this.host != null) {
-SuspectLock lock = this.host.suspectLock();
-lock.addRunning(calls);
-calls.onEnd(() -> lock.leave(calls));
-}
-}
+	/**
+	 * Calls of revoked partitions may still kill the process, so no suspect starts to run
+	 * alone beside them.
+	 */
+	public void keepSuspectsFrom(KeptCalls calls) {
+		if (this.host != null) {
+			SuspectLock lock = this.host.suspectLock();
+			lock.addRunning(calls);
+			calls.onEnd(() -> lock.leave(calls));
+		}
+	}
 
-/** Ends all watches. */
+	/** Ends all watches. */
 	public void close() {
 		this.watches.keySet().stream().toList().forEach(this::end);
 	}

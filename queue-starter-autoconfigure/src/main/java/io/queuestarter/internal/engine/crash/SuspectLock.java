@@ -36,9 +36,11 @@ public final class SuspectLock {
 		return isFree;
 	}
 
-	synchronized void addRunning(Object calls) { this.running.add(calls); }
+	synchronized void addRunning(Object calls) {
+		this.running.add(calls);
+	}
 
-synchronized void leave(Object partition) {
+	synchronized void leave(Object partition) {
 		this.running.remove(partition);
 		this.wanting.remove(partition);
 	}

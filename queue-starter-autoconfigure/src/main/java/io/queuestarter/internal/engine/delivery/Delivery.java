@@ -389,13 +389,15 @@ public final class Delivery extends DeliveryHistory {
 		};
 	}
 
-	/** Whether the former owner of its partition may still run it, or has a result for it. */
-public boolean isWithFormerOwner() {
-AwaitedCalls calls = range().ranges().awaitedCalls();
-return calls != null && calls.covers(this);
-}
+	/**
+	 * Whether the former owner of its partition may still run it, or has a result for it.
+	 */
+	public boolean isWithFormerOwner() {
+		AwaitedCalls calls = range().ranges().awaitedCalls();
+		return calls != null && calls.covers(this);
+	}
 
-/** Whether its listener has returned, and still works on it. */
+	/** Whether its listener has returned, and still works on it. */
 	public boolean awaitsResult() {
 		return this.state == DeliveryState.BACKOFF && waitedFor(WaitReason.RESULT);
 	}

@@ -56,9 +56,9 @@ public enum WaitReason {
 	RESULT("the result or acknowledgement of its listener"),
 
 	/** Its partition has moved here while its call was running. */
-HANDOVER("the end of its call on the former owner of its partition"),
+	HANDOVER("the end of its call on the former owner of its partition"),
 
-/** A later version has written it. */
+	/** A later version has written it. */
 	UNREADABLE("a version that can read it"),
 
 	/** An instance of a later version reports a reason that this one lacks. */

@@ -3,7 +3,8 @@ package io.queuestarter.internal.engine.ledger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the next owner of a partition that a former owner may still run some of its records.
+ * Tells the next owner of a partition that a former owner may still run some of its
+ * records.
  *
  * @param position where the notices about these calls begin
  * @param lastOffset the highest offset of these records
@@ -16,7 +17,8 @@ public record HandoverMark(int position, long lastOffset) {
 
 	/** Returns null if the stored mark is about crashes. */
 	public static @Nullable HandoverMark in(CrashMark stored) {
-		return (stored.step() == CrashMark.Step.NONE && stored.offset() >= 0) ? new HandoverMark(stored.crashes(), stored.offset()) : null;
+		return (stored.step() == CrashMark.Step.NONE && stored.offset() >= 0)
+				? new HandoverMark(stored.crashes(), stored.offset()) : null;
 	}
 
 	public CrashMark toStored() {

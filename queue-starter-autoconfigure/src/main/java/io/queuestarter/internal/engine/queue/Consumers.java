@@ -71,10 +71,10 @@ final class Consumers implements ConsumerHost {
 
 	private final Handovers handovers;
 
-/** Volatile; set before the container starts. */
-private volatile boolean hasRebalanceListener;
+	/** Volatile; set before the container starts. */
+	private volatile boolean hasRebalanceListener;
 
-private final LogLimit moves;
+	private final LogLimit moves;
 
 	private final List<QueueConsumer> all = new CopyOnWriteArrayList<>();
 
@@ -126,7 +126,7 @@ private final LogLimit moves;
 		this.group = () -> queue.cluster().groups().apply(queue.group());
 		this.topicIds = new TopicIdTracker(settings.id(), queue.cluster().sightings());
 		this.handovers = new Handovers(settings.id(), this.time, () -> runtime.randomness().newId());
-this.moves = new LogLimit(this.time::nanoTime);
+		this.moves = new LogLimit(this.time::nanoTime);
 		this.pauses = new PausesAndLimits(lanes.engines(), this::records, this.time);
 		this.events = queue.events();
 		this.crashes = new CrashHost(settings.id(), lanes.sum((engine) -> engine.dispatcher().size()),
@@ -279,17 +279,24 @@ this.moves = new LogLimit(this.time::nanoTime);
 	}
 
 	@Override
-public Handovers handovers() { return this.handovers; }
+	public Handovers handovers() {
+		return this.handovers;
+	}
 
-/** A running call must hold its key. A rebalance listener may rely on it that the calls have ended. */
-@Override
-public boolean mayKeepCalls() {
-return !this.settings.properties().isOrdered() && this.settings.adopted() == null && !this.hasRebalanceListener;
-}
+	/**
+	 * A running call must hold its key. A rebalance listener may rely on it that the
+	 * calls have ended.
+	 */
+	@Override
+	public boolean mayKeepCalls() {
+		return !this.settings.properties().isOrdered() && this.settings.adopted() == null && !this.hasRebalanceListener;
+	}
 
-void hasRebalanceListener(boolean hasOne) { this.hasRebalanceListener = hasOne; }
+	void hasRebalanceListener(boolean hasOne) {
+		this.hasRebalanceListener = hasOne;
+	}
 
-@Override
+	@Override
 	public void startsFrom(Collection<TopicPartition> partitions, Map<TopicPartition, OffsetAndMetadata> commits) {
 		this.events.get().startsFrom(partitions, commits);
 	}

@@ -152,7 +152,11 @@ public final class Queue extends QueueFigures {
 		this.life.bind(listenerContainer);
 		GroupMembership membership = this.runtime.spread().membership(id());
 		if (membership != null) {
-			membership.onHandOver(listenerContainer::enforceRebalance);
+			membership.onHandOver(() -> {
+				if (listenerContainer.isRunning()) {
+					listenerContainer.enforceRebalance();
+				}
+			});
 		}
 	}
 
@@ -192,12 +196,18 @@ public final class Queue extends QueueFigures {
 		return new ConsumerGate(() -> add(members.get(), readers, new ConsumerSignal(), reset)).proxy();
 	}
 
-	public Handovers handovers() { return this.consumers.handovers(); }
+	public Handovers handovers() {
+		return this.consumers.handovers();
+	}
 
-/** Sets whether the application listens for rebalances, before the container starts. */
-public void hasRebalanceListener(boolean hasOne) { this.consumers.hasRebalanceListener(hasOne); }
+	/**
+	 * Sets whether the application listens for rebalances, before the container starts.
+	 */
+	public void hasRebalanceListener(boolean hasOne) {
+		this.consumers.hasRebalanceListener(hasOne);
+	}
 
-/** Lets each consumer hand over its partitions to a new one. Never blocks. */
+	/** Lets each consumer hand over its partitions to a new one. Never blocks. */
 	public void replaceConsumers() {
 		this.consumers.retireAll();
 	}

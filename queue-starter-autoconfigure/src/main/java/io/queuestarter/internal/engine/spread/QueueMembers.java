@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -120,9 +121,16 @@ record QueueMembers(String queue, Set<String> topics, List<Member> members, Map<
 		return claims.stream().map(SubscriptionData::home).filter(instances::contains).findFirst().orElse(planned);
 	}
 
+	/** Each instance comes once, before the second consumer of any. */
 	private List<Member> ranking(String home) {
+		Map<String, List<Member>> byInstance = this.members.stream()
+			.sorted(Comparator.comparingInt((Member member) -> -member.owned().size()))
+			.collect(Collectors.groupingBy((member) -> member.claim().instance()));
 		return this.members.stream()
-			.sorted(Comparator.comparing((Member member) -> !member.claim().instance().equals(home))
+			.sorted(Comparator
+				.comparingInt((Member member) -> Objects.requireNonNull(byInstance.get(member.claim().instance()))
+					.indexOf(member))
+				.thenComparing((member) -> !member.claim().instance().equals(home))
 				.thenComparingLong((member) -> QueuePlacement.score(this.queue, member.claim().instance())))
 			.toList();
 	}

@@ -8,14 +8,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-
-import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
 /**
  * The queues that this instance spreads together with others. <em>Thread-safe.</em>
@@ -33,6 +32,9 @@ public final class Spread {
 
 	private final Map<String, GroupMembership> memberships = new ConcurrentSkipListMap<>();
 
+	/** Ids of the queues of annotated methods, which are never removed. */
+	private final Set<String> annotated = ConcurrentHashMap.newKeySet();
+
 	/**
 	 * Starts without queues.
 	 * @param instance id of this instance, unique among all
@@ -42,12 +44,27 @@ public final class Spread {
 	}
 
 	/**
-	 * Sets the queues. Call it before they start.
+	 * Sets the push queues. Call it before they start.
 	 * @param queues their ids
 	 */
 	public void queues(Collection<String> queues) {
 		queues.forEach((queue) -> this.memberships.computeIfAbsent(queue, (id) -> new GroupMembership(this, id)));
-		this.memberships.keySet().retainAll(OrderedCopy.of(queues));
+		this.memberships.keySet().removeIf((queue) -> !queues.contains(queue) && !this.annotated.contains(queue));
+	}
+
+	/**
+	 * Adds the queue of an annotated method, before it starts. A push queue is known
+	 * already.
+	 */
+	public void add(String queue) {
+		if (this.memberships.putIfAbsent(queue, new GroupMembership(this, queue)) == null) {
+			this.annotated.add(queue);
+		}
+	}
+
+	/** Whether the only queue is that of a method, so that there is nothing to spread. */
+	public boolean isNeedless() {
+		return this.annotated.size() == 1 && this.memberships.size() == 1;
 	}
 
 	/**

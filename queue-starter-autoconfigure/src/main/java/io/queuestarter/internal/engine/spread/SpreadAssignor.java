@@ -9,6 +9,8 @@ import java.util.Set;
 
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Assignment;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.GroupSubscription;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.Configurable;
@@ -22,13 +24,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SpreadAssignor implements ConsumerPartitionAssignor, Configurable {
 
+	/**
+	 * Null if a consumer factory has passed on only texts. Kafka's assignor then places
+	 * the group.
+	 */
 	private @Nullable GroupMembership membership;
 
 	private boolean isNew = true;
 
 	@Override
 	public void configure(Map<String, ?> configs) {
-		this.membership = (GroupMembership) configs.get(GroupMembership.PROPERTY);
+		this.membership = (configs.get(GroupMembership.PROPERTY) instanceof GroupMembership own) ? own : null;
 	}
 
 	private GroupMembership membership() {
@@ -46,7 +52,10 @@ public final class SpreadAssignor implements ConsumerPartitionAssignor, Configur
 	}
 
 	@Override
-	public ByteBuffer subscriptionUserData(Set<String> topics) {
+	public @Nullable ByteBuffer subscriptionUserData(Set<String> topics) {
+		if (this.membership == null) {
+			return null;
+		}
 		if (this.isNew) {
 			membership().assigned(List.of());
 		}
@@ -56,7 +65,9 @@ public final class SpreadAssignor implements ConsumerPartitionAssignor, Configur
 	@Override
 	public void onAssignment(Assignment assignment, ConsumerGroupMetadata metadata) {
 		this.isNew = false;
-		membership().assigned(SubscriptionData.decode(assignment.userData()));
+		if (this.membership != null) {
+			membership().assigned(SubscriptionData.decode(assignment.userData()));
+		}
 	}
 
 	@Override

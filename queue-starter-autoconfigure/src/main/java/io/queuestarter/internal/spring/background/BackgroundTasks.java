@@ -17,6 +17,7 @@ import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.view.observe.DeadLetterWatch;
 import io.queuestarter.internal.view.observe.Doctor;
+import io.queuestarter.internal.view.report.IdleInstanceCheck;
 import io.queuestarter.internal.view.report.Reports;
 
 /**
@@ -76,7 +77,8 @@ public final class BackgroundTasks implements AutoCloseable {
 			this.scheduler.every("reports", Duration.ofSeconds(2), () -> reports.readPausedEnds(cluster));
 		});
 		this.scheduler.add("reports", reports.takeSamples());
-reports.forEachHandoverTask((exchange) -> this.scheduler.add("handover", exchange));
+		this.scheduler.every("doctor", Duration.ofSeconds(10), new IdleInstanceCheck(reports)::check);
+		reports.forEachHandoverTask((exchange) -> this.scheduler.add("handover", exchange));
 	}
 
 	/**

@@ -117,7 +117,12 @@ public final class QueueBuilder {
 		QueueChecks checks = new QueueChecks(definition, endpoint, beans.consumers().getConfigurationProperties());
 		checks.sharing(queue, this.queues.all());
 		checks.tellSharing(queue, this.queues.all());
-		return new QueueConsumerFactory(beans, queue, this.runtime, endpoint.getConsumerProperties());
+		QueueConsumerFactory consumers = new QueueConsumerFactory(beans, queue, this.runtime,
+				endpoint.getConsumerProperties());
+		if (consumers.maySpread()) {
+			this.runtime.spread().add(queue.id());
+		}
+		return consumers;
 	}
 
 	QueueMessageListenerContainer.Parts containerParts(QueueConsumerFactory consumers, KafkaListenerEndpoint endpoint) {

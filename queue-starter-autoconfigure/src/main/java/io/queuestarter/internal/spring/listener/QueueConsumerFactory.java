@@ -77,6 +77,21 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		return this.queue.settings().adopted() != null;
 	}
 
+	private boolean choosesAssignor(ConsumerSettings settings) {
+		return !isAdopted() && settings.get(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG) == null
+				&& settings.usesClassicProtocol();
+	}
+
+	/**
+	 * A dead-letter listener has too little work to count as a queue. Only Kafka's
+	 * assignor prefers the partitions of a consumer's rack.
+	 */
+	boolean maySpread() {
+		return choosesAssignor(this.annotated) && !this.queue.settings().readsLetters()
+				&& this.annotated.get(ConsumerConfig.CLIENT_RACK_CONFIG) == null
+				&& this.queue.settings().properties().zone().own() == null;
+	}
+
 	void wrapWith(UnaryOperator<Consumer<byte[], byte[]>> other) {
 		this.wrapper = other;
 	}
@@ -108,8 +123,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		properties.setProperty(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
 		properties.setProperty(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
 		OffsetReset reset = offsetReset(settings, properties);
-		if (!isAdopted() && settings.get(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG) == null
-				&& settings.usesClassicProtocol()) {
+		if (choosesAssignor(settings)) {
 			assignors(properties);
 		}
 		if (!isAdopted()) {
@@ -160,7 +174,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	private void assignors(Properties properties) {
 		String assignors = CooperativeStickyAssignor.class.getName();
 		GroupMembership membership = this.runtime.spread().membership(this.queue.id());
-		if (membership != null) {
+		if (membership != null && !this.runtime.spread().isNeedless()) {
 			assignors = SpreadAssignor.class.getName() + "," + assignors;
 			properties.put(GroupMembership.PROPERTY, membership);
 		}

@@ -94,7 +94,7 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 	private void prepare() {
 		ContainerProperties properties = getContainerProperties();
 		this.queue.hasRebalanceListener(properties.getConsumerRebalanceListener() != null);
-properties.setMessageListener(this.listener);
+		properties.setMessageListener(this.listener);
 		properties.setAckMode(AckMode.MANUAL);
 		properties.setAsyncAcks(false);
 		properties.setAssignmentCommitOption(AssignmentCommitOption.NEVER);

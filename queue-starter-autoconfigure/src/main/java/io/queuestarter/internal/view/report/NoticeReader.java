@@ -22,8 +22,8 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.browse.Deadline;
 
 /**
- * Reads the notices of handovers from the report topics of one cluster. It has a consumer only
- * while there are handovers. <em>Thread-safe.</em>
+ * Reads the notices of handovers from the report topics of one cluster. It has a consumer
+ * only while there are handovers. <em>Thread-safe.</em>
  */
 final class NoticeReader {
 
@@ -57,7 +57,8 @@ final class NoticeReader {
 	 * Passes on the records from an offset up to the end.
 	 * @return the offset after them, or -1 if not all could be read
 	 */
-	long read(TopicPartition partition, long from, java.util.function.Consumer<ConsumerRecord<byte[], byte[]>> receiver) {
+	long read(TopicPartition partition, long from,
+			java.util.function.Consumer<ConsumerRecord<byte[], byte[]>> receiver) {
 		Deadline deadline = new Deadline(LIMIT, this.cluster.time()::nanoTime);
 		this.lock.lock();
 		try {
@@ -76,9 +77,11 @@ final class NoticeReader {
 	}
 
 	@GuardedBy("lock")
-	private long read(TopicPartition partition, long from, java.util.function.Consumer<ConsumerRecord<byte[], byte[]>> receiver, Deadline deadline) {
+	private long read(TopicPartition partition, long from,
+			java.util.function.Consumer<ConsumerRecord<byte[], byte[]>> receiver, Deadline deadline) {
 		// A fetch that waits at the end of the log would delay the next request.
-		Consumer<byte[], byte[]> reader = (this.consumer != null) ? this.consumer : this.cluster.newConsumer(Map.of(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, (int) POLL.toMillis()));
+		Consumer<byte[], byte[]> reader = (this.consumer != null) ? this.consumer
+				: this.cluster.newConsumer(Map.of(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, (int) POLL.toMillis()));
 		this.consumer = reader;
 		long end = reader.endOffsets(List.of(partition), deadline.remaining()).getOrDefault(partition, -1L);
 		if (end <= from) {
@@ -94,8 +97,11 @@ final class NoticeReader {
 		return reader.position(partition, deadline.remaining());
 	}
 
-	/** Keeps earlier partitions and positions, because Kafka's client logs each change. */
-	private static void moveTo(Consumer<byte[], byte[]> reader, TopicPartition partition, long offset, Deadline deadline) {
+	/**
+	 * Keeps earlier partitions and positions, because Kafka's client logs each change.
+	 */
+	private static void moveTo(Consumer<byte[], byte[]> reader, TopicPartition partition, long offset,
+			Deadline deadline) {
 		Set<TopicPartition> all = new HashSet<>(reader.assignment());
 		boolean isNew = all.add(partition);
 		if (isNew) {

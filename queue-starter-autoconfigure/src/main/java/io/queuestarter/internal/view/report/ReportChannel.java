@@ -48,7 +48,7 @@ final class ReportChannel {
 
 	private final ReportReader reader;
 
-private final NoticeReader notices;
+	private final NoticeReader notices;
 
 	/** By name. */
 	private final Map<String, ReportTopic> topics = new ConcurrentHashMap<>();
@@ -83,10 +83,12 @@ private final NoticeReader notices;
 		this.reporters = reporters;
 		this.producers = cluster.newReportProducers();
 		this.reader = new ReportReader(cluster, this::received);
-this.notices = new NoticeReader(cluster);
-}
+		this.notices = new NoticeReader(cluster);
+	}
 
-NoticeReader notices() { return this.notices; }
+	NoticeReader notices() {
+		return this.notices;
+	}
 
 	private @Nullable ReportTopic topicOf(Reporter reporter) {
 		String name = reporter.topic();
@@ -104,7 +106,7 @@ NoticeReader notices() { return this.notices; }
 			this.producers.reset();
 		}
 		this.notices.closeIfUnused();
-List<Reporter> all = this.reporters.get();
+		List<Reporter> all = this.reporters.get();
 		try {
 			for (Reporter reporter : all) {
 				know(reporter);
@@ -158,27 +160,40 @@ List<Reporter> all = this.reporters.get();
 		append(topic.name(), key, value, (written, error) -> answered(reporter, key, topic, sentNanos, written, error));
 	}
 
-	/** Returns the offset of a handover notice, or -1 if the write fails. The reports tell operators of such failures. */
-CompletableFuture<Long> sendNotice(Reporter reporter, ReportKey key, byte[] value) {
-String topic = Objects.requireNonNull(reporter.topic());
-if (this.isClosed) { return CompletableFuture.completedFuture(-1L); }
-CompletableFuture<Long> offset = new CompletableFuture<>();
-append(topic, key, value, (written, error) -> {
-if (error != null) { LOGGER.debug("A handover notice could not be written to '{}'; it is written again", topic, error); }
-offset.complete((written != null) ? written.offset() : -1);
-});
-return offset;
-}
+	/**
+	 * Returns the offset of a handover notice, or -1 if the write fails. The reports tell
+	 * operators of such failures.
+	 */
+	CompletableFuture<Long> sendNotice(Reporter reporter, ReportKey key, byte[] value) {
+		String topic = Objects.requireNonNull(reporter.topic());
+		if (this.isClosed) {
+			return CompletableFuture.completedFuture(-1L);
+		}
+		CompletableFuture<Long> offset = new CompletableFuture<>();
+		append(topic, key, value, (written, error) -> {
+			if (error != null) {
+				LOGGER.debug("A handover notice could not be written to '{}'; it is written again", topic, error);
+			}
+			offset.complete((written != null) ? written.offset() : -1);
+		});
+		return offset;
+	}
 
-/** The answer has either the place of the record or an error. */
-private void append(String topic, ReportKey key, byte @Nullable [] value, BiConsumer<@Nullable RecordMetadata, @Nullable Exception> answer) {
-try {
-Future<?> unused = this.producers.of(topic, Compression.CONFIGURED).send(WriterLabel.internal(key.group()).addTo(new ProducerRecord<>(topic, key.kind().partition, key.bytes(), value)), (written, error) -> answer.accept((error != null) ? null : written, error));
-}
-catch (KafkaException | QueueException | IllegalStateException ex) { answer.accept(null, ex); }
-}
+	/** The answer has either the place of the record or an error. */
+	private void append(String topic, ReportKey key, byte @Nullable [] value,
+			BiConsumer<@Nullable RecordMetadata, @Nullable Exception> answer) {
+		try {
+			Future<?> unused = this.producers.of(topic, Compression.CONFIGURED)
+				.send(WriterLabel.internal(key.group())
+					.addTo(new ProducerRecord<>(topic, key.kind().partition, key.bytes(), value)),
+						(written, error) -> answer.accept((error != null) ? null : written, error));
+		}
+		catch (KafkaException | QueueException | IllegalStateException ex) {
+			answer.accept(null, ex);
+		}
+	}
 
-private void answered(Reporter reporter, ReportKey key, ReportTopic topic, long sentNanos,
+	private void answered(Reporter reporter, ReportKey key, ReportTopic topic, long sentNanos,
 			@Nullable RecordMetadata written, @Nullable Exception error) {
 		if (written != null) {
 			if (written.partition() == Kind.STATUS.partition) {
@@ -259,7 +274,8 @@ private void answered(Reporter reporter, ReportKey key, ReportTopic topic, long 
 		this.reporters.get().forEach((reporter) -> leave(reporter, jobs));
 		this.isClosed = true;
 		this.producers.reset();
-		this.reader.close(); this.notices.close();
+		this.reader.close();
+		this.notices.close();
 	}
 
 	/** Writes the last reports of a queue, and deletes its status. */

@@ -31,6 +31,7 @@ final class ReportedConstants {
 			Map.entry(Finding.Kind.CLOCK_SKEW, Finding.Kind.TOPIC_WEAK),
 			Map.entry(Finding.Kind.SOURCE_RESET, Finding.Kind.TOPIC_WEAK),
 			Map.entry(Finding.Kind.GROUP_STOPPED, Finding.Kind.TOPIC_WEAK),
+			Map.entry(Finding.Kind.TOO_FEW_PARTITIONS, Finding.Kind.TOPIC_WEAK),
 			Map.entry(Finding.Kind.HEADER_MISSING, Finding.Kind.TOPIC_WEAK));
 
 	/**

@@ -23,25 +23,34 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 
 /**
- * Carries the handover notices of one queue in its report topic. They share the partition of
- * the jobs, which has the least traffic.
+ * Carries the handover notices of one queue in its report topic. They share the partition
+ * of the jobs, which has the least traffic.
  *
  * @param reporter returns the queue's reporter
- * @param channel returns the channel of its cluster, which may change when the queue starts
+ * @param channel returns the channel of its cluster, which may change when the queue
+ * starts
  */
 record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChannel> channel) implements HandoverChannel {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ReportedHandovers.class);
 
-	private static final Set<QueueState> CONSUMING = EnumSet.of(QueueState.STARTING, QueueState.RUNNING, QueueState.PAUSED);
+	private static final Set<QueueState> CONSUMING = EnumSet.of(QueueState.STARTING, QueueState.RUNNING,
+			QueueState.PAUSED);
 
 	@Override
 	public boolean isUsable(boolean isLeaving) {
 		Reporter own = this.reporter.get();
-		if (this.channel.get().read(List.of(own), ReportKey.Kind.STATUS) != null || this.channel.get().problem(own) != null) {
+		if (this.channel.get().read(List.of(own), ReportKey.Kind.STATUS) != null
+				|| this.channel.get().problem(own) != null) {
 			return false;
 		}
-		List<Status> others = own.board().reports().stream().filter(Report::isFresh).map(Report::status).filter((status) -> CONSUMING.contains(status.state())).toList();
+		List<Status> others = own.board()
+			.reports()
+			.stream()
+			.filter(Report::isFresh)
+			.map(Report::status)
+			.filter((status) -> CONSUMING.contains(status.state()))
+			.toList();
 		return others.stream().allMatch(Status::awaitsCalls) && !(isLeaving && others.isEmpty());
 	}
 
@@ -51,7 +60,10 @@ record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChannel> ch
 		return this.channel.get().sendNotice(own, keyOf(own.queue(), notice.id()), ReportText.write(notice));
 	}
 
-	/** The key names no queue that exists, so readers of reports skip it. It ends with the id. */
+	/**
+	 * The key names no queue that exists, so readers of reports skip it. It ends with the
+	 * id.
+	 */
 	private static ReportKey keyOf(Queue queue, String id) {
 		return new ReportKey(ReportKey.Kind.JOB, queue.group(), "handover of " + queue.id(), "", id);
 	}
@@ -61,11 +73,15 @@ record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChannel> ch
 		Reporter own = this.reporter.get();
 		String prefix = new String(keyOf(own.queue(), "").bytes(), StandardCharsets.UTF_8);
 		NavigableMap<Long, HandoverNotice> notices = new TreeMap<>();
-		long end = this.channel.get().notices().read(new TopicPartition(Objects.requireNonNull(own.topic()), ReportKey.Kind.JOB.partition), from, (record) -> {
-			if (record.key() != null && record.value() != null && new String(record.key(), StandardCharsets.UTF_8).startsWith(prefix)) {
-				add(record, notices);
-			}
-		});
+		long end = this.channel.get()
+			.notices()
+			.read(new TopicPartition(Objects.requireNonNull(own.topic()), ReportKey.Kind.JOB.partition), from,
+					(record) -> {
+						if (record.key() != null && record.value() != null
+								&& new String(record.key(), StandardCharsets.UTF_8).startsWith(prefix)) {
+							add(record, notices);
+						}
+					});
 		return (end >= 0) ? new Notices(notices, end) : null;
 	}
 
@@ -74,7 +90,8 @@ record ReportedHandovers(Supplier<Reporter> reporter, Supplier<ReportChannel> ch
 			notices.put(record.offset(), ReportText.read(record.value(), HandoverNotice.class));
 		}
 		catch (IllegalArgumentException ex) {
-			LOGGER.warn("The handover notice {}-{}@{} cannot be read; its records may run again: {}", record.topic(), record.partition(), record.offset(), ex.toString());
+			LOGGER.warn("The handover notice {}-{}@{} cannot be read; its records may run again: {}", record.topic(),
+					record.partition(), record.offset(), ex.toString());
 		}
 	}
 

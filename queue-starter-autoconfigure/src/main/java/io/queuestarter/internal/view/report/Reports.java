@@ -103,19 +103,28 @@ public final class Reports implements AutoCloseable {
 		this.links.forEach((cluster, link) -> listener.accept(cluster, link.writer()));
 	}
 
-	/** Passes on the task that exchanges the handover notices of each queue with a report topic. Call it once. */
-public void forEachHandoverTask(Consumer<RecurringTask> listener) {
-this.queues.forEach((queue) -> {
-if (queue.settings().reportTopicOf(queue.group()) != null) {
-listener.accept(queue.handovers().connect(new ReportedHandovers(() -> reporter(queue), () -> link(queue.cluster()).channel()), queue::isClosed));
-}
-});
-}
+	/**
+	 * Passes on the task that exchanges the handover notices of each queue with a report
+	 * topic. Call it once.
+	 */
+	public void forEachHandoverTask(Consumer<RecurringTask> listener) {
+		this.queues.forEach((queue) -> {
+			if (queue.settings().reportTopicOf(queue.group()) != null) {
+				listener.accept(queue.handovers()
+					.connect(new ReportedHandovers(() -> reporter(queue), () -> link(queue.cluster()).channel()),
+							queue::isClosed));
+			}
+		});
+	}
 
-public RecurringTask takeSamples() {
+	public RecurringTask takeSamples() {
 		RecurringTask task = new RecurringTask(this::sample, () -> false);
 		task.wake();
 		return task;
+	}
+
+	Collection<Queue> queues() {
+		return this.queues.all();
 	}
 
 	public TimeSource time() {

@@ -35,7 +35,8 @@ import io.queuestarter.internal.view.observe.RecentOutcomes;
  * @param deadLettersAge age of that count
  * @param tenants its tenants with most slots
  * @param recent how its latest records have ended
- * @param awaitsCalls whether it waits for the calls that a former owner has kept; false before format version 14
+ * @param awaitsCalls whether it waits for the calls that a former owner has kept; false
+ * before format version 14
  */
 public record Status(String instance, QueueState state, Load load, LimitReason limitReason,
 		Map<WaitReason, Integer> waiting, List<Finding> findings, List<String> errors, List<String> outages,

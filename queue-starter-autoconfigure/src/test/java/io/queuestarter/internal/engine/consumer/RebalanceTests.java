@@ -129,35 +129,39 @@ class RebalanceTests {
 	}
 
 	@ParameterizedTest
-@Cases(value = {"COOPERATIVE", "CONSUMER"}, variants = "EAGER")
-void partitionsMoveWhileTheirSlowCallsGoOn(Protocol protocol) {
-try (Trial trial = Trial.on("handover", 4)) {
-Hold hold = new Hold();
-trial.work((record) -> {
-if (record.offset() == 0) { hold.await(); }
-return true;
-});
-String[] settings = protocol.settings(DRAIN + "3m", "spring.lifecycle.timeout-per-shutdown-phase=4m", "kafka-queue.listeners.trial.timeout=3m");
-trial.send(4, 4);
-QueueApp leaving = trial.start(settings);
-hold.awaitArrived(4);
+	@Cases(value = { "COOPERATIVE", "CONSUMER" }, variants = "EAGER")
+	void partitionsMoveWhileTheirSlowCallsGoOn(Protocol protocol) {
+		try (Trial trial = Trial.on("handover", 4)) {
+			Hold hold = new Hold();
+			trial.work((record) -> {
+				if (record.offset() == 0) {
+					hold.await();
+				}
+				return true;
+			});
+			String[] settings = protocol.settings(DRAIN + "3m", "spring.lifecycle.timeout-per-shutdown-phase=4m",
+					"kafka-queue.listeners.trial.timeout=3m");
+			trial.send(4, 4);
+			QueueApp leaving = trial.start(settings);
+			hold.awaitArrived(4);
 
-QueueApp joining = trial.start(settings);
-Trial.awaitPartitions(joining, 2);
-CompletableFuture<Void> stopped = CompletableFuture.runAsync(leaving::close, (task) -> new Thread(task).start());
-Trial.awaitPartitions(joining, 4);
-trial.send(4, 40);
-QueueApp.eventually().until(() -> trial.journal().started().size() >= 44);
+			QueueApp joining = trial.start(settings);
+			Trial.awaitPartitions(joining, 2);
+			CompletableFuture<Void> stopped = CompletableFuture.runAsync(leaving::close,
+					(task) -> new Thread(task).start());
+			Trial.awaitPartitions(joining, 4);
+			trial.send(4, 40);
+			QueueApp.eventually().until(() -> trial.journal().started().size() >= 44);
 
-assertThat(stopped).isNotDone();
-hold.release();
-stopped.join();
-trial.awaitAll(44);
-assertThat(trial.journal().started()).hasSize(44);
-}
-}
+			assertThat(stopped).isNotDone();
+			hold.release();
+			stopped.join();
+			trial.awaitAll(44);
+			assertThat(trial.journal().started()).hasSize(44);
+		}
+	}
 
-@Test
+	@Test
 	void keptPartitionsAreNotTouched() {
 		try (Trial trial = Trial.on("kept", 4)) {
 			Hold hold = new Hold();

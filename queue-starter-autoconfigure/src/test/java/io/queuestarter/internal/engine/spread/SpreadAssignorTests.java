@@ -122,6 +122,42 @@ class SpreadAssignorTests {
 		assertThat(result.get("b").partitions()).containsExactly(new TopicPartition("queue-1", 0));
 	}
 
+	@Test
+	void instancesWithSeveralConsumersGetEqualParts() {
+		this.partitions = (queue) -> 4;
+		start(1, 1, 2);
+		Map<String, Subscription> members = new HashMap<>();
+		for (int consumer = 0; consumer < 8; consumer++) {
+			members.put(consumer % 2 + "-" + consumer, new Subscription(this.queues,
+					this.instances.get(consumer % 2).assignors.get("queue-0").subscriptionUserData(Set.of())));
+		}
+
+		Map<String, Assignment> result = this.instances.get(0).assignors.get("queue-0")
+			.assign(cluster(), new GroupSubscription(members))
+			.groupAssignment();
+
+		assertThat(result.keySet()).filteredOn((member) -> !result.get(member).partitions().isEmpty())
+			.map((member) -> member.charAt(0))
+			.containsExactlyInAnyOrder('0', '0', '1', '1');
+	}
+
+	@Test
+	void memberWhoseFactoryDropsObjectsIsLeftToKafka() {
+		this.queues.add("queue-0");
+		SpreadAssignor assignor = new SpreadAssignor();
+		assignor.configure(Map.of());
+
+		Assignment own = assignor
+			.assign(cluster(),
+					new GroupSubscription(
+							Map.of("a", new Subscription(this.queues, assignor.subscriptionUserData(Set.of())))))
+			.groupAssignment()
+			.get("a");
+		assignor.onAssignment(own, null);
+
+		assertThat(own.partitions()).hasSize(1);
+	}
+
 	private void assertSpread() {
 		int all = this.queues.stream().mapToInt(this.partitions).sum();
 		assertThat(owners()).hasSize(all);

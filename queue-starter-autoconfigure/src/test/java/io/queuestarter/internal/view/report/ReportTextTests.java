@@ -75,7 +75,8 @@ class ReportTextTests {
 				Map.of("", new RateShare.Use(0, Map.of("x", 0.25))), 0L, Duration.ZERO,
 				List.of(new TenantStatus("0a1b2c3d", "test", 235)),
 				new RecentOutcomes(new OutcomeCounts(2, Map.of("a.B", 0.5), Map.of(), Map.of()), OutcomeCounts.NONE, 1,
-						0, null, true, "a.C"), true);
+						0, null, true, "a.C"),
+				true);
 	}
 
 	@Test

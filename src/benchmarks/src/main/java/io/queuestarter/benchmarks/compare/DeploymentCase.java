@@ -14,9 +14,11 @@ record DeploymentCase(By by, int slowSeconds) {
 
 	static final int PARTITIONS = 12;
 
-	static final List<DeploymentCase> ALL = List.of(new DeploymentCase(By.QUEUE, 0), new DeploymentCase(By.QUEUE, 8), new DeploymentCase(By.QUEUE, 25), new DeploymentCase(By.LONG_DRAIN, 25),
-		new DeploymentCase(By.NEW_PROTOCOL, 0), new DeploymentCase(By.NEW_PROTOCOL, 8), new DeploymentCase(By.NEW_PROTOCOL, 25), new DeploymentCase(By.NO_HANDOVER, 8),
-		new DeploymentCase(By.LISTENER, 8), new DeploymentCase(By.PARALLEL, 8), new DeploymentCase(By.SHARE, 8));
+	static final List<DeploymentCase> ALL = List.of(new DeploymentCase(By.QUEUE, 0), new DeploymentCase(By.QUEUE, 8),
+			new DeploymentCase(By.QUEUE, 25), new DeploymentCase(By.LONG_DRAIN, 25),
+			new DeploymentCase(By.NEW_PROTOCOL, 0), new DeploymentCase(By.NEW_PROTOCOL, 8),
+			new DeploymentCase(By.NEW_PROTOCOL, 25), new DeploymentCase(By.NO_HANDOVER, 8),
+			new DeploymentCase(By.LISTENER, 8), new DeploymentCase(By.PARALLEL, 8), new DeploymentCase(By.SHARE, 8));
 
 	/** Also the name of its group. */
 	String topic() {
@@ -25,12 +27,15 @@ record DeploymentCase(By by, int slowSeconds) {
 
 	/** The slow records are spread over all partitions. */
 	int millisOf(int number) {
-		return (this.slowSeconds > 0 && number / PARTITIONS % 100 == number % PARTITIONS * 8) ? 1_000 * this.slowSeconds : 20;
+		return (this.slowSeconds > 0 && number / PARTITIONS % 100 == number % PARTITIONS * 8) ? 1_000 * this.slowSeconds
+				: 20;
 	}
 
 	enum By {
 
-		QUEUE("queue"), LONG_DRAIN("queue, drain timeout 28 s"), NEW_PROTOCOL("queue, new protocol"), NO_HANDOVER("queue without reports"), LISTENER("plain listener"), PARALLEL("Parallel Consumer"), SHARE("share group");
+		QUEUE("queue"), LONG_DRAIN("queue, drain timeout 28 s"), NEW_PROTOCOL("queue, new protocol"),
+		NO_HANDOVER("queue without reports"), LISTENER("plain listener"), PARALLEL("Parallel Consumer"),
+		SHARE("share group");
 
 		final String label;
 

@@ -21,17 +21,21 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 import io.queuestarter.QueueListener;
 
 /**
- * The process of one instance in the {@link DeploymentLoad}. It has a member of each group. They start with the first byte of the standard input, and stop at its end.
+ * The process of one instance in the {@link DeploymentLoad}. It has a member of each
+ * group. They start with the first byte of the standard input, and stop at its end.
  */
 public final class DeploymentInstance {
 
-	private static final Scenario SCENARIO = new Scenario("deployment", "deployment", Load.backlog(DeploymentCase.PARTITIONS, 0).paced(DeploymentCase.RATE, DeploymentLoad.SECONDS), Handlers.waiting(20), 250, false, Set.of());
+	private static final Scenario SCENARIO = new Scenario("deployment", "deployment",
+			Load.backlog(DeploymentCase.PARTITIONS, 0).paced(DeploymentCase.RATE, DeploymentLoad.SECONDS),
+			Handlers.waiting(20), 250, false, Set.of());
 
 	private DeploymentInstance() {
 	}
 
 	/**
-	 * Writes an empty line when it is ready, and then the case, number and time of each call.
+	 * Writes an empty line when it is ready, and then the case, number and time of each
+	 * call.
 	 * @param args address of the broker, and the file for these lines
 	 * @throws IOException if the file cannot be written
 	 */
@@ -40,13 +44,20 @@ public final class DeploymentInstance {
 		Cluster cluster = new Cluster(args[0]);
 		// Not buffered, because the process may be killed.
 		PrintStream calls = new PrintStream(new FileOutputStream(args[1]), true, StandardCharsets.UTF_8);
-		List<Supplier<Arm.Running>> members = DeploymentCase.ALL.stream().map((run) -> prepare(run, cluster, calls)).toList();
+		List<Supplier<Arm.Running>> members = DeploymentCase.ALL.stream()
+			.map((run) -> prepare(run, cluster, calls))
+			.toList();
 		calls.println();
 		if (System.in.read() >= 0) {
 			Executor threads = Executors.newCachedThreadPool();
-			List<CompletableFuture<Arm.Running>> running = members.stream().map((member) -> CompletableFuture.supplyAsync(member, threads)).toList();
+			List<CompletableFuture<Arm.Running>> running = members.stream()
+				.map((member) -> CompletableFuture.supplyAsync(member, threads))
+				.toList();
 			System.in.readAllBytes();
-			running.stream().map((member) -> member.thenAcceptAsync(Arm.Running::close, threads)).toList().forEach(CompletableFuture::join);
+			running.stream()
+				.map((member) -> member.thenAcceptAsync(Arm.Running::close, threads))
+				.toList()
+				.forEach(CompletableFuture::join);
 		}
 		Runtime.getRuntime().halt(0);
 	}
@@ -58,24 +69,36 @@ public final class DeploymentInstance {
 			return run.millisOf(number);
 		});
 		return switch (run.by()) {
-			case PARALLEL -> () -> new ParallelArm(ProcessingOrder.UNORDERED, true, Workers.areVirtual()).start(SCENARIO, records, probe);
+			case PARALLEL -> () -> new ParallelArm(ProcessingOrder.UNORDERED, true, Workers.areVirtual())
+				.start(SCENARIO, records, probe);
 			case SHARE -> () -> new ShareArm(cluster).start(SCENARIO, records, probe);
-			case LISTENER -> prepare(ListenerArm.App.class, records, probe, Map.of("kafka-queue.enabled", false, "spring.kafka.listener.concurrency", 4, "spring.kafka.listener.auto-startup", false));
+			case LISTENER -> prepare(ListenerArm.App.class, records, probe, Map.of("kafka-queue.enabled", false,
+					"spring.kafka.listener.concurrency", 4, "spring.kafka.listener.auto-startup", false));
 			case QUEUE -> prepare(App.class, records, probe, Map.of());
-			case LONG_DRAIN -> prepare(App.class, records, probe, Map.of("kafka-queue.defaults.shutdown.drain-timeout", "28s"));
-			case NEW_PROTOCOL -> prepare(App.class, records, probe, Map.of("spring.kafka.consumer.properties.group.protocol", "consumer"));
-			case NO_HANDOVER -> prepare(App.class, records, probe, Map.of("kafka-queue.defaults.reports.topic", "none"));
+			case LONG_DRAIN ->
+				prepare(App.class, records, probe, Map.of("kafka-queue.defaults.shutdown.drain-timeout", "28s"));
+			case NEW_PROTOCOL -> prepare(App.class, records, probe,
+					Map.of("spring.kafka.consumer.properties.group.protocol", "consumer"));
+			case NO_HANDOVER ->
+				prepare(App.class, records, probe, Map.of("kafka-queue.defaults.reports.topic", "none"));
 		};
 	}
 
-	/** The application starts in advance, or it would take the processors from the other instances. */
-	private static Supplier<Arm.Running> prepare(Class<?> source, Records records, Probe probe, Map<String, Object> own) {
+	/**
+	 * The application starts in advance, or it would take the processors from the other
+	 * instances.
+	 */
+	private static Supplier<Arm.Running> prepare(Class<?> source, Records records, Probe probe,
+			Map<String, Object> own) {
 		Map<String, Object> settings = new HashMap<>(own);
-		settings.put("spring.kafka.consumer.value-deserializer", "org.apache.kafka.common.serialization.ByteArrayDeserializer");
+		settings.put("spring.kafka.consumer.value-deserializer",
+				"org.apache.kafka.common.serialization.ByteArrayDeserializer");
 		settings.put("spring.kafka.consumer.auto-offset-reset", "earliest");
 		Application application = Application.startPlain(source, records, probe, settings);
 		return () -> {
-			application.bean(KafkaListenerEndpointRegistry.class).getListenerContainers().forEach(MessageListenerContainer::start);
+			application.bean(KafkaListenerEndpointRegistry.class)
+				.getListenerContainers()
+				.forEach(MessageListenerContainer::start);
 			return application;
 		};
 	}
@@ -89,7 +112,8 @@ public final class DeploymentInstance {
 			this.probe = probe;
 		}
 
-		@QueueListener(id = "compared", topics = "${compared.topic}", groupId = "${compared.group}", autoStartup = "false")
+		@QueueListener(id = "compared", topics = "${compared.topic}", groupId = "${compared.group}",
+				autoStartup = "false")
 		void handle(byte[] value) throws InterruptedException {
 			this.probe.handle(value);
 		}

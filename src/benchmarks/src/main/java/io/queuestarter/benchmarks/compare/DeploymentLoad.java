@@ -12,8 +12,9 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
- * How long records wait while three instances are replaced one by one, a fourth joins, and
- * one is killed. All {@link DeploymentCase cases} meet these changes at the same moments.
+ * How long records wait while three instances are replaced one by one, a fourth joins,
+ * and one is killed. All {@link DeploymentCase cases} meet these changes at the same
+ * moments.
  */
 public final class DeploymentLoad {
 
@@ -56,7 +57,8 @@ public final class DeploymentLoad {
 		finally {
 			load.instances.forEach(Process::destroyForcibly);
 		}
-		DeploymentFigures figures = new DeploymentFigures(IntStream.range(0, INSTANCES).mapToObj((index) -> file(index, "calls")).toList(), startMillis);
+		DeploymentFigures figures = new DeploymentFigures(
+				IntStream.range(0, INSTANCES).mapToObj((index) -> file(index, "calls")).toList(), startMillis);
 		figures.print();
 		figures.draw();
 	}
@@ -65,8 +67,13 @@ public final class DeploymentLoad {
 		System.out.printf("Preparing %d instances%n", INSTANCES);
 		for (int index = 0; index < INSTANCES; index++) {
 			Files.writeString(file(index, "calls"), "");
-			this.instances.add(new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-classpath", System.getProperty("java.class.path"), DeploymentInstance.class.getName(), address, file(index, "calls").toString())
-				.redirectErrorStream(true).redirectOutput(file(index, "log").toFile()).start());
+			this.instances.add(new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+					"-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-classpath",
+					System.getProperty("java.class.path"), DeploymentInstance.class.getName(), address,
+					file(index, "calls").toString())
+				.redirectErrorStream(true)
+				.redirectOutput(file(index, "log").toFile())
+				.start());
 		}
 		for (int index = 0; index < INSTANCES; index++) {
 			while (Files.size(file(index, "calls")) == 0) {
@@ -85,7 +92,8 @@ public final class DeploymentLoad {
 					change(number / DeploymentCase.RATE);
 				}
 				for (DeploymentCase run : DeploymentCase.ALL) {
-					producer.send(new ProducerRecord<>(run.topic(), number % DeploymentCase.PARTITIONS, null, Probe.value(number, 0, 100)));
+					producer.send(new ProducerRecord<>(run.topic(), number % DeploymentCase.PARTITIONS, null,
+							Probe.value(number, 0, 100)));
 				}
 			}
 		}

@@ -47,7 +47,7 @@ public final class LastCommit {
 
 	private final Map<TopicPartition, OffsetAndMetadata> open = new HashMap<>();
 
-private int failures;
+	private int failures;
 
 	public LastCommit(String queue, Consumer<?, ?> consumer, TimeSource time) {
 		this.queue = queue;
@@ -114,10 +114,12 @@ private int failures;
 	}
 
 	/** Number of commits that have failed so far. */
-public int failures() { return this.failures; }
+	public int failures() {
+		return this.failures;
+	}
 
-private void failed(Map<TopicPartition, OffsetAndMetadata> offsets, KafkaException error) {
-this.failures++;
+	private void failed(Map<TopicPartition, OffsetAndMetadata> offsets, KafkaException error) {
+		this.failures++;
 		LOGGER.warn("Final commit of queue '{}' failed; records settled since the previous commit run again: {}",
 				this.queue, offsets.keySet(), error);
 	}

@@ -57,13 +57,20 @@ public interface ConsumerHost {
 		return false;
 	}
 
-	/** The calls that go on after their partitions have moved, or null for a consumer without a queue. */
-default @Nullable Handovers handovers() { return null; }
+	/**
+	 * The calls that go on after their partitions have moved, or null for a consumer
+	 * without a queue.
+	 */
+	default @Nullable Handovers handovers() {
+		return null;
+	}
 
-/** Whether partitions may move before their calls have ended. */
-default boolean mayKeepCalls() { return false; }
+	/** Whether partitions may move before their calls have ended. */
+	default boolean mayKeepCalls() {
+		return false;
+	}
 
-/**
+	/**
 	 * Finds the copies to skip for those sources of which the group has no commit. Waits
 	 * for the broker.
 	 */

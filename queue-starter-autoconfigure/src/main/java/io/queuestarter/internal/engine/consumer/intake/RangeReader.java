@@ -253,13 +253,17 @@ public final class RangeReader {
 		return admitted;
 	}
 
-/** A record whose call goes on elsewhere is counted only if it runs here, too. */
-private boolean isRedelivered(Delivery delivery) {
-if (!this.range.isBegunBefore(delivery.offset())) { return false; }
-AwaitedCalls awaited = this.range.ranges().awaitedCalls();
-if (awaited == null || !awaited.covers(delivery)) { return true; }
-awaited.beforeRepeat(delivery, () -> this.counts.admitted(1, 0));
-return false;
-}
+	/** A record whose call goes on elsewhere is counted only if it runs here, too. */
+	private boolean isRedelivered(Delivery delivery) {
+		if (!this.range.isBegunBefore(delivery.offset())) {
+			return false;
+		}
+		AwaitedCalls awaited = this.range.ranges().awaitedCalls();
+		if (awaited == null || !awaited.covers(delivery)) {
+			return true;
+		}
+		awaited.beforeRepeat(delivery, () -> this.counts.admitted(1, 0));
+		return false;
+	}
 
 }

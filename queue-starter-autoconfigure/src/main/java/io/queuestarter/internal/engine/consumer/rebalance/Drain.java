@@ -17,8 +17,8 @@ import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * The wait for the records in flight of partitions that a consumer gives up. Their waiting
- * records are released at once. <em>Consumer thread only.</em>
+ * The wait for the records in flight of partitions that a consumer gives up. Their
+ * waiting records are released at once. <em>Consumer thread only.</em>
  */
 final class Drain {
 
@@ -31,9 +31,9 @@ final class Drain {
 	private static final long RESULT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
 	/** Wait for the write of the last results. */
-private static final long LAST_NOTICE_NANOS = TimeUnit.SECONDS.toNanos(2);
+	private static final long LAST_NOTICE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-private final String queue;
+	private final String queue;
 
 	private final List<OwnedPartition> partitions;
 
@@ -55,7 +55,8 @@ private final String queue;
 		partitions.forEach((partition) -> partition.ranges().revoke());
 		int running = letGoIdle(true);
 		if (running > 0) {
-			LOGGER.info("Draining {} of queue '{}': {} records in flight, timeout {}", partitions.stream().map(OwnedPartition::id).toList(), queue, running, limit);
+			LOGGER.info("Draining {} of queue '{}': {} records in flight, timeout {}",
+					partitions.stream().map(OwnedPartition::id).toList(), queue, running, limit);
 		}
 	}
 
@@ -63,9 +64,13 @@ private final String queue;
 		return this.time.nanoTime() - this.startNanos;
 	}
 
-	/** Waits for the calls until the limit. Returns true if the condition has ended the wait before. */
+	/**
+	 * Waits for the calls until the limit. Returns true if the condition has ended the
+	 * wait before.
+	 */
 	boolean awaitCallsOr(BooleanSupplier condition) {
-		while (letGoIdle(true) > 0 && elapsedNanos() < this.limit.toNanos() && (elapsedNanos() < RESULT_NANOS || !calls().isEmpty())) {
+		while (letGoIdle(true) > 0 && elapsedNanos() < this.limit.toNanos()
+				&& (elapsedNanos() < RESULT_NANOS || !calls().isEmpty())) {
 			if (condition.getAsBoolean()) {
 				return true;
 			}
@@ -88,7 +93,10 @@ private final String queue;
 		}
 	}
 
-	/** Waits until the limit for the calls of all partitions that have moved already, and cancels the rest. */
+	/**
+	 * Waits until the limit for the calls of all partitions that have moved already, and
+	 * cancels the rest.
+	 */
 	void endKeptCalls(Handovers handovers) {
 		awaitResults(handovers, this.limit.toNanos());
 		if (handovers.owesResults()) {
@@ -105,7 +113,8 @@ private final String queue;
 
 	private void logCancelled(int records) {
 		if (records > 0) {
-			LOGGER.warn("{} records of queue '{}' did not finish within {}; they are cancelled and run again", records, this.queue, this.limit);
+			LOGGER.warn("{} records of queue '{}' did not finish within {}; they are cancelled and run again", records,
+					this.queue, this.limit);
 		}
 	}
 

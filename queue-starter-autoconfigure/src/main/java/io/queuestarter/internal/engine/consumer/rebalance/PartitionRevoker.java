@@ -46,7 +46,7 @@ public final class PartitionRevoker {
 	private static final Logger LOGGER = LoggerFactory.getLogger(PartitionRevoker.class);
 
 	/** Calls that end within this time are not worth a handover. */
-private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+	private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	/** Wait for the copies of lost partitions, in which the producer connects again. */
 	private static final long COPY_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -66,8 +66,8 @@ private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 	/** Revoked or lost, and not assigned since. */
 	private final Set<TopicPartition> givenUp = new HashSet<>();
 
-/** The drain with which the consumer has begun to leave its group, or null. */
-private @Nullable Drain leaving;
+	/** The drain with which the consumer has begun to leave its group, or null. */
+	private @Nullable Drain leaving;
 
 	public PartitionRevoker(ConsumerHost queue, Consumer<?, ?> consumer, TimeSource time, ConsumerSignal signal,
 			RecreatedTopicDetector topics, CrashSearch crashes) {
@@ -96,15 +96,20 @@ private @Nullable Drain leaving;
 	/** Drains and commits all partitions before the consumer leaves its group. */
 	void leave(List<OwnedPartition> partitions, Runnable afterCalls) {
 		Drain drain = giveUp(partitions, true, afterCalls);
-// The container unsubscribes and then closes, and both leave.
-this.leaving = (this.leaving != null && partitions.isEmpty()) ? this.leaving : drain;
-}
+		// The container unsubscribes and then closes, and both leave.
+		this.leaving = (this.leaving != null && partitions.isEmpty()) ? this.leaving : drain;
+	}
 
-/** Waits for the calls that this instance has kept, for the rest of the drain timeout. Call it after the consumer has left its group. */
-public void endKeptCalls() {
-Handovers handovers = this.queue.handovers();
-if (handovers != null && this.leaving != null) { this.leaving.endKeptCalls(handovers); }
-}
+	/**
+	 * Waits for the calls that this instance has kept, for the rest of the drain timeout.
+	 * Call it after the consumer has left its group.
+	 */
+	public void endKeptCalls() {
+		Handovers handovers = this.queue.handovers();
+		if (handovers != null && this.leaving != null) {
+			this.leaving.endKeptCalls(handovers);
+		}
+	}
 
 	/** Drains and commits partitions that move to another member. */
 	void revoked(List<OwnedPartition> partitions, Collection<TopicPartition> all, Runnable afterCalls) {
@@ -150,77 +155,98 @@ if (handovers != null && this.leaving != null) { this.leaving.endKeptCalls(hando
 		}
 	}
 
+	/**
+	 * Drains and commits partitions. Slow calls are handed over if that is possible, and
+	 * otherwise awaited.
+	 * @param afterCalls runs before the commit, and may still acknowledge records
+	 */
+	private Drain giveUp(List<OwnedPartition> partitions, boolean isLeaving, Runnable afterCalls) {
+		Drain drain = new Drain(this.queue.id(), partitions,
+				isLeaving ? this.queue.drainTimeout() : this.queue.rebalanceTimeout(), this.time, this.signal);
+		KeptCalls kept = drain.awaitCallsOr(() -> drain.elapsedNanos() >= QUICK_NANOS)
+				? announce(partitions, drain.calls(), isLeaving) : null;
+		boolean keepsCalls = drain.awaitCallsOr(() -> kept != null && kept.isAnnounced());
+		partitions.forEach((partition) -> this.crashes.end(partition.ranges()));
+		if (keepsCalls) {
+			afterCalls.run();
+		}
+		else {
+			drain.cancel(afterCalls);
+		}
+		boolean isCommitted = partitions.isEmpty() || commit(partitions, keepsCalls ? kept : null, isLeaving);
+		if (keepsCalls && isCommitted) {
+			LOGGER.info(
+					"Queue '{}' has handed over {}; {} slow calls continue here, and the next owner waits for their results",
+					this.queue.id(), partitions.stream().map(OwnedPartition::id).toList(), drain.calls().size());
+		}
+		else if (keepsCalls) {
+			// The next owner knows nothing of the calls, and would run their records
+			// beside them.
+			drain.awaitCallsOr(() -> false);
+			drain.cancel(() -> {
+			});
+			partitions.forEach((partition) -> partition.ranges().advance());
+			partitions.forEach((partition) -> this.queue.memory().remember(partition, false));
+		}
+		return drain;
+	}
 
-/**
- * Drains and commits partitions. Slow calls are handed over if that is possible, and otherwise awaited.
- * @param afterCalls runs before the commit, and may still acknowledge records
- */
-private Drain giveUp(List<OwnedPartition> partitions, boolean isLeaving, Runnable afterCalls) {
-Drain drain = new Drain(this.queue.id(), partitions, isLeaving ? this.queue.drainTimeout() : this.queue.rebalanceTimeout(), this.time, this.signal);
-KeptCalls kept = drain.awaitCallsOr(() -> drain.elapsedNanos() >= QUICK_NANOS) ? announce(partitions, drain.calls(), isLeaving) : null;
-boolean keepsCalls = drain.awaitCallsOr(() -> kept != null && kept.isAnnounced());
-partitions.forEach((partition) -> this.crashes.end(partition.ranges()));
-if (keepsCalls) {
-afterCalls.run();
-}
-else {
-drain.cancel(afterCalls);
-}
-boolean isCommitted = partitions.isEmpty() || commit(partitions, keepsCalls ? kept : null, isLeaving);
-if (keepsCalls && isCommitted) {
-LOGGER.info("Queue '{}' has handed over {}; {} slow calls continue here, and the next owner waits for their results", this.queue.id(), partitions.stream().map(OwnedPartition::id).toList(), drain.calls().size());
-}
-else if (keepsCalls) {
-// The next owner knows nothing of the calls, and would run their records beside them.
-drain.awaitCallsOr(() -> false);
-drain.cancel(() -> {});
-partitions.forEach((partition) -> partition.ranges().advance());
-partitions.forEach((partition) -> this.queue.memory().remember(partition, false));
-}
-return drain;
-}
+	/** Returns null if the calls cannot be handed over. */
+	private @Nullable KeptCalls announce(List<OwnedPartition> partitions, List<Delivery> unfinished,
+			boolean isLeaving) {
+		Handovers handovers = this.queue.handovers();
+		boolean isPossible = this.queue.mayKeepCalls()
+				&& unfinished.stream().anyMatch((delivery) -> delivery.state() == DeliveryState.IN_FLIGHT)
+				&& partitions.stream().allMatch(this::mayMoveEarly);
+		KeptCalls kept = (handovers != null && isPossible)
+				? handovers.announce(unfinished, this.topics::identityOf, isLeaving) : null;
+		if (kept != null) {
+			this.crashes.keepSuspectsFrom(kept);
+		}
+		return kept;
+	}
 
-/** Returns null if the calls cannot be handed over. */
-private @Nullable KeptCalls announce(List<OwnedPartition> partitions, List<Delivery> unfinished, boolean isLeaving) {
-Handovers handovers = this.queue.handovers();
-boolean isPossible = this.queue.mayKeepCalls() && unfinished.stream().anyMatch((delivery) -> delivery.state() == DeliveryState.IN_FLIGHT) && partitions.stream().allMatch(this::mayMoveEarly);
-KeptCalls kept = (handovers != null && isPossible) ? handovers.announce(unfinished, this.topics::identityOf, isLeaving) : null;
-if (kept != null) {
-this.crashes.keepSuspectsFrom(kept);
-}
-return kept;
-}
+	private boolean mayMoveEarly(OwnedPartition partition) {
+		return partition.ranges().sum(PartitionRange::outstanding) == 0
+				|| (this.topics.isPresent(partition) && !this.topics.identityOf(partition.id()).isEmpty()
+						&& !partition.ranges().isTruncated() && this.crashes.mayEndEarly(partition.ranges()));
+	}
 
-private boolean mayMoveEarly(OwnedPartition partition) {
-return partition.ranges().sum(PartitionRange::outstanding) == 0 || (this.topics.isPresent(partition) && !this.topics.identityOf(partition.id()).isEmpty()
-&& !partition.ranges().isTruncated() && this.crashes.mayEndEarly(partition.ranges()));
-}
+	/** Returns whether the broker has accepted the commit. */
+	private boolean commit(List<OwnedPartition> partitions, @Nullable KeptCalls kept, boolean isLeaving) {
+		partitions.forEach((partition) -> partition.ranges().advance());
+		partitions.forEach((partition) -> markCalls(partition, kept));
+		this.topics.confirm(partitions, CommitSchedule.changes(partitions).keySet());
+		this.topics.stamp(partitions);
+		Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(partitions);
+		changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
+		Map<TopicPartition, OffsetAndMetadata> commit = CommitSchedule.toSend(changes);
+		// Before the commit, since some partitions may be assigned again meanwhile.
+		partitions.forEach((partition) -> this.queue.memory().remember(partition, false));
+		int failures = this.lastCommit.failures();
+		if (isLeaving) {
+			this.lastCommit.beforeLeaving(commit);
+		}
+		else {
+			this.lastCommit.beforeRevocation(commit);
+		}
+		return this.lastCommit.failures() == failures;
+	}
 
-/** Returns whether the broker has accepted the commit. */
-private boolean commit(List<OwnedPartition> partitions, @Nullable KeptCalls kept, boolean isLeaving) {
-partitions.forEach((partition) -> partition.ranges().advance());
-partitions.forEach((partition) -> markCalls(partition, kept));
-this.topics.confirm(partitions, CommitSchedule.changes(partitions).keySet());
-this.topics.stamp(partitions);
-Map<OwnedPartition, OffsetAndMetadata> changes = CommitSchedule.changes(partitions);
-changes.keySet().removeIf((partition) -> !this.topics.isPresent(partition));
-Map<TopicPartition, OffsetAndMetadata> commit = CommitSchedule.toSend(changes);
-// Before the commit, since some partitions may be assigned again meanwhile.
-partitions.forEach((partition) -> this.queue.memory().remember(partition, false));
-int failures = this.lastCommit.failures();
-if (isLeaving) { this.lastCommit.beforeLeaving(commit); }
-else { this.lastCommit.beforeRevocation(commit); }
-return this.lastCommit.failures() == failures;
-}
-
-/** Tells the next owner of the calls that this instance keeps, and of those that earlier owners have kept. */
-private static void markCalls(OwnedPartition partition, @Nullable KeptCalls kept) {
-PartitionRanges ranges = partition.ranges();
-AwaitedCalls awaited = ranges.awaitedCalls();
-Stream.concat(Stream.ofNullable((kept != null) ? kept.markFor(partition.id()) : null), Stream.ofNullable(awaited).map(AwaitedCalls::mark))
-.filter((mark) -> mark.lastOffset() >= ranges.watermark() && ranges.suspects().mark().step() == CrashMark.Step.NONE)
-.reduce(HandoverMark::and)
-.ifPresent((mark) -> ranges.suspects().mark(mark.toStored()));
-}
+	/**
+	 * Tells the next owner of the calls that this instance keeps, and of those that
+	 * earlier owners have kept.
+	 */
+	private static void markCalls(OwnedPartition partition, @Nullable KeptCalls kept) {
+		PartitionRanges ranges = partition.ranges();
+		AwaitedCalls awaited = ranges.awaitedCalls();
+		Stream
+			.concat(Stream.ofNullable((kept != null) ? kept.markFor(partition.id()) : null),
+					Stream.ofNullable(awaited).map(AwaitedCalls::mark))
+			.filter((mark) -> mark.lastOffset() >= ranges.watermark()
+					&& ranges.suspects().mark().step() == CrashMark.Step.NONE)
+			.reduce(HandoverMark::and)
+			.ifPresent((mark) -> ranges.suspects().mark(mark.toStored()));
+	}
 
 }

@@ -253,11 +253,11 @@ public final class PartitionStarter {
 				mayHaveGaps ? progress.withLongGaps() : progress.withGaps(List.of()), committed,
 				this.topics.lifeOf(partition));
 		HandoverMark handover = HandoverMark.in(progress.mark());
-Handovers handovers = this.queue.handovers();
-if (handover != null && handovers != null) {
-owned.ranges().await(handovers.await(handover, this.topics.identityOf(partition), partition.partition()));
-}
-this.crashes.begin(new CrashSearchPartition(owned, this.intake, new Positions(this.consumer), this.time),
+		Handovers handovers = this.queue.handovers();
+		if (handover != null && handovers != null) {
+			owned.ranges().await(handovers.await(handover, this.topics.identityOf(partition), partition.partition()));
+		}
+		this.crashes.begin(new CrashSearchPartition(owned, this.intake, new Positions(this.consumer), this.time),
 				this.time.nanoTime());
 		owned.ranges().all().forEach((range) -> range.queues().pause(this.queue.isPaused(partition)));
 		if (!owned.reading().isPlaced()) {

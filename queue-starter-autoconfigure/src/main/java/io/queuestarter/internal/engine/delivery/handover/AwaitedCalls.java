@@ -23,8 +23,8 @@ import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**
  * The new owner's side of a handover: records of one partition that wait for their call
- * on a former owner. A record runs here unless a notice says that it is settled, so a lost
- * notice costs a repeat, and never a record. <em>Thread-safe.</em>
+ * on a former owner. A record runs here unless a notice says that it is settled, so a
+ * lost notice costs a repeat, and never a record. <em>Thread-safe.</em>
  */
 public final class AwaitedCalls {
 
@@ -74,10 +74,14 @@ public final class AwaitedCalls {
 		return this.mark;
 	}
 
-	/** Whether a record may have a call or a result on a former owner. Its copy in another topic would not know that. */
+	/**
+	 * Whether a record may have a call or a result on a former owner. Its copy in another
+	 * topic would not know that.
+	 */
 	public boolean covers(Delivery delivery) {
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
-		return delivery.offset() <= this.mark.lastOffset() && record != null && isListed(HandoverNotice.nameOf(this.topicId, record));
+		return delivery.offset() <= this.mark.lastOffset() && record != null
+				&& isListed(HandoverNotice.nameOf(this.topicId, record));
 	}
 
 	private synchronized boolean isListed(String name) {
@@ -86,7 +90,8 @@ public final class AwaitedCalls {
 
 	@GuardedBy("this")
 	private boolean mayBeRunning(String name) {
-		return !this.areNoticesKnown || this.running.values().stream().anyMatch((calls) -> calls.names().contains(name));
+		return !this.areNoticesKnown
+				|| this.running.values().stream().anyMatch((calls) -> calls.names().contains(name));
 	}
 
 	/** Sets what happens if a covered record runs here after all. */
@@ -129,8 +134,8 @@ public final class AwaitedCalls {
 		for (HandoverNotice notice : notices.byPosition().tailMap(this.position).values()) {
 			this.settled.addAll(ownOf(notice.settled()));
 			this.running.put(notice.id(), new Running(ownOf(notice.running()), nowNanos));
-			}
-this.position = Math.max(this.position, notices.end());
+		}
+		this.position = Math.max(this.position, notices.end());
 		this.running.values().removeIf((calls) -> calls.names().isEmpty());
 	}
 
@@ -138,7 +143,10 @@ this.position = Math.max(this.position, notices.end());
 		return names.stream().filter((name) -> name.startsWith(this.prefix)).collect(Collectors.toSet());
 	}
 
-	/** Stops waiting for former owners that are silent, and returns whether there were any. */
+	/**
+	 * Stops waiting for former owners that are silent, and returns whether there were
+	 * any.
+	 */
 	synchronized boolean giveUpSilent(long nowNanos) {
 		boolean isUnreadable = !this.areNoticesKnown && nowNanos - this.startNanos >= SILENCE_NANOS;
 		this.areNoticesKnown |= isUnreadable;
@@ -157,7 +165,8 @@ this.position = Math.max(this.position, notices.end());
 			boolean isSettled = this.settled.contains(wait.name());
 			if (isSettled || !mayBeRunning(wait.name())) {
 				this.parked.remove(delivery);
-				due.add(isSettled ? () -> delivery.settle(DeliveryState.BACKOFF) : () -> wait.dispatch().accept(delivery));
+				due.add(isSettled ? () -> delivery.settle(DeliveryState.BACKOFF)
+						: () -> wait.dispatch().accept(delivery));
 			}
 		}
 		return due;

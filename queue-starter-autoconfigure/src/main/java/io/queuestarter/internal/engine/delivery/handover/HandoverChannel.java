@@ -6,29 +6,34 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log of notices that all instances of a queue share. Its methods may wait some seconds for the broker.
+ * A log of notices that all instances of a queue share. Its methods may wait some seconds
+ * for the broker.
  */
 public interface HandoverChannel {
 
 	/**
 	 * Whether notices can be written, and the next owner can be expected to read them.
-	 * @param isLeaving whether the consumer leaves its group, so that another instance must be running
+	 * @param isLeaving whether the consumer leaves its group, so that another instance
+	 * must be running
 	 */
 	boolean isUsable(boolean isLeaving);
 
 	/** Appends a notice. The result is its position, or -1 if it could not be written. */
 	CompletableFuture<Long> write(HandoverNotice notice);
 
-	/** Returns the notices from a position up to the end, or null if they could not be read. */
+	/**
+	 * Returns the notices from a position up to the end, or null if they could not be
+	 * read.
+	 */
 	@Nullable Notices read(long from);
 
-/**
- * The result of a read.
- *
- * @param byPosition the notices of this queue
- * @param end the position at which the next read continues
- */
-record Notices(NavigableMap<Long, HandoverNotice> byPosition, long end) {
-}
+	/**
+	 * The result of a read.
+	 *
+	 * @param byPosition the notices of this queue
+	 * @param end the position at which the next read continues
+	 */
+	record Notices(NavigableMap<Long, HandoverNotice> byPosition, long end) {
+	}
 
 }

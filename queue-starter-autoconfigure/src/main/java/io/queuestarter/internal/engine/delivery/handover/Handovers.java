@@ -21,7 +21,8 @@ import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**
  * The handovers in which one queue of this instance takes part, on either side. A
- * background task exchanges their notices, so no consumer waits for a request. <em>Thread-safe.</em>
+ * background task exchanges their notices, so no consumer waits for a request.
+ * <em>Thread-safe.</em>
  */
 public final class Handovers {
 
@@ -58,12 +59,20 @@ public final class Handovers {
 		return exchange;
 	}
 
-	/** Starts to announce the unfinished records of revoked partitions. Returns null without a channel. */
-	public @Nullable KeptCalls announce(List<Delivery> unfinished, Function<TopicPartition, String> topicIds, boolean isLeaving) {
-		return start(this.kept, () -> new KeptCalls(this.ids.get(), unfinished, topicIds, isLeaving, this.time.nanoTime()));
+	/**
+	 * Starts to announce the unfinished records of revoked partitions. Returns null
+	 * without a channel.
+	 */
+	public @Nullable KeptCalls announce(List<Delivery> unfinished, Function<TopicPartition, String> topicIds,
+			boolean isLeaving) {
+		return start(this.kept,
+				() -> new KeptCalls(this.ids.get(), unfinished, topicIds, isLeaving, this.time.nanoTime()));
 	}
 
-	/** Starts to read the notices for an assigned partition. Returns null without a channel. */
+	/**
+	 * Starts to read the notices for an assigned partition. Returns null without a
+	 * channel.
+	 */
 	public @Nullable AwaitedCalls await(HandoverMark mark, String topicId, int partition) {
 		return start(this.awaited, () -> new AwaitedCalls(mark, topicId, partition, this.time.nanoTime()));
 	}
@@ -99,7 +108,10 @@ public final class Handovers {
 					this.kept.remove(calls);
 				}
 			}
-			reading.stream().map(AwaitedCalls::position).min(Long::compare).map(channel::read)
+			reading.stream()
+				.map(AwaitedCalls::position)
+				.min(Long::compare)
+				.map(channel::read)
 				.ifPresent((notices) -> reading.forEach((calls) -> calls.add(notices, this.time.nanoTime())));
 		}
 		finally {
@@ -119,7 +131,9 @@ public final class Handovers {
 			}
 		}
 		if (isAnySilent) {
-			LOGGER.warn("Queue '{}' has heard nothing for {} s of the calls that a former owner of its partitions was finishing; their records run again", this.queue, TimeUnit.NANOSECONDS.toSeconds(AwaitedCalls.SILENCE_NANOS));
+			LOGGER.warn(
+					"Queue '{}' has heard nothing for {} s of the calls that a former owner of its partitions was finishing; their records run again",
+					this.queue, TimeUnit.NANOSECONDS.toSeconds(AwaitedCalls.SILENCE_NANOS));
 		}
 	}
 

@@ -24,7 +24,10 @@ import io.queuestarter.internal.engine.ledger.HandoverMark;
  */
 public final class KeptCalls {
 
-	/** A notice is repeated this often, so that the new owner knows that this instance is alive. */
+	/**
+	 * A notice is repeated this often, so that the new owner knows that this instance is
+	 * alive.
+	 */
 	private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
 	private final String id;
@@ -48,7 +51,8 @@ public final class KeptCalls {
 	/** Last time at which a handler was running. */
 	private long calledNanos;
 
-	KeptCalls(String id, List<Delivery> unfinished, Function<TopicPartition, String> topicIds, boolean isLeaving, long nowNanos) {
+	KeptCalls(String id, List<Delivery> unfinished, Function<TopicPartition, String> topicIds, boolean isLeaving,
+			long nowNanos) {
 		this.id = id;
 		this.isLeaving = isLeaving;
 		this.calledNanos = nowNanos;
@@ -60,14 +64,23 @@ public final class KeptCalls {
 		}
 	}
 
-	/** Whether a next owner can read of these calls, so that their partitions may move. */
+	/**
+	 * Whether a next owner can read of these calls, so that their partitions may move.
+	 */
 	public boolean isAnnounced() {
 		return this.position >= 0 && this.position <= Integer.MAX_VALUE;
 	}
 
-	/** Where the next owner of a partition finds these calls, or null if none is of that partition. */
+	/**
+	 * Where the next owner of a partition finds these calls, or null if none is of that
+	 * partition.
+	 */
 	public @Nullable HandoverMark markFor(TopicPartition partition) {
-		OptionalLong last = this.records.values().stream().filter((delivery) -> delivery.range().partition().equals(partition)).mapToLong(Delivery::offset).max();
+		OptionalLong last = this.records.values()
+			.stream()
+			.filter((delivery) -> delivery.range().partition().equals(partition))
+			.mapToLong(Delivery::offset)
+			.max();
 		return (isAnnounced() && last.isPresent()) ? new HandoverMark((int) this.position, last.getAsLong()) : null;
 	}
 
@@ -97,8 +110,10 @@ public final class KeptCalls {
 		if (isOverdue) {
 			cancel();
 		}
-		// The running ones are read first, so that a record that is just being settled is not missing from both lists.
-		HandoverNotice current = new HandoverNotice(this.id, names((state) -> !isSettled(state) && state != DeliveryState.LET_GO), names(KeptCalls::isSettled));
+		// The running ones are read first, so that a record that is just being settled is
+		// not missing from both lists.
+		HandoverNotice current = new HandoverNotice(this.id,
+				names((state) -> !isSettled(state) && state != DeliveryState.LET_GO), names(KeptCalls::isSettled));
 		boolean isStored = current.equals(this.sent) && this.answer.getNow(-1L) >= 0;
 		if (current.running().isEmpty()) {
 			this.end.complete(null);
@@ -127,7 +142,11 @@ public final class KeptCalls {
 	}
 
 	private List<String> names(Predicate<DeliveryState> which) {
-		return this.records.entrySet().stream().filter((record) -> which.test(record.getValue().state())).map(Map.Entry::getKey).toList();
+		return this.records.entrySet()
+			.stream()
+			.filter((record) -> which.test(record.getValue().state()))
+			.map(Map.Entry::getKey)
+			.toList();
 	}
 
 }

@@ -50,13 +50,15 @@ public final class PartitionRanges {
 	/** Volatile; in the order of their ends. */
 	private volatile List<PartitionRange> all = List.of();
 
-	/** Volatile; set before the first record; null unless a former owner has kept calls. */
-private volatile @Nullable AwaitedCalls awaitedCalls;
+	/**
+	 * Volatile; set before the first record; null unless a former owner has kept calls.
+	 */
+	private volatile @Nullable AwaitedCalls awaitedCalls;
 
-/** Volatile; set once. */
-private volatile boolean isRevoked;
+	/** Volatile; set once. */
+	private volatile boolean isRevoked;
 
-private PartitionStamp stamp = PartitionStamp.NONE;
+	private PartitionStamp stamp = PartitionStamp.NONE;
 
 	private boolean isTruncated;
 
@@ -112,17 +114,25 @@ private PartitionStamp stamp = PartitionStamp.NONE;
 	}
 
 	/** The calls that former owners have kept, or null. Thread-safe. */
-public @Nullable AwaitedCalls awaitedCalls() { return this.awaitedCalls; }
+	public @Nullable AwaitedCalls awaitedCalls() {
+		return this.awaitedCalls;
+	}
 
-public void await(@Nullable AwaitedCalls calls) { this.awaitedCalls = calls; }
+	public void await(@Nullable AwaitedCalls calls) {
+		this.awaitedCalls = calls;
+	}
 
-/** From now on, no attempt of its records starts. */
-public void revoke() { this.isRevoked = true; }
+	/** From now on, no attempt of its records starts. */
+	public void revoke() {
+		this.isRevoked = true;
+	}
 
-/** Whether the partition goes, or has gone, to another owner. Thread-safe. */
-public boolean isRevoked() { return this.isRevoked; }
+	/** Whether the partition goes, or has gone, to another owner. Thread-safe. */
+	public boolean isRevoked() {
+		return this.isRevoked;
+	}
 
-/** Advances the watermarks, and removes the ranges that are finished. */
+	/** Advances the watermarks, and removes the ranges that are finished. */
 	public void advance() {
 		this.all.forEach((range) -> range.ledger().advance());
 		if (this.all.stream().anyMatch(PartitionRanges::isFinished)) {

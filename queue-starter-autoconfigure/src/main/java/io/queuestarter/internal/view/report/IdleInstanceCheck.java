@@ -1,0 +1,58 @@
+package io.queuestarter.internal.view.report;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+import io.queuestarter.internal.base.finding.Finding;
+import io.queuestarter.internal.engine.queue.Queue;
+import io.queuestarter.internal.engine.queue.QueueState;
+
+/**
+ * Finds queues whose records wait for a slot, while there are more instances than
+ * partitions. It reads reports only for queues that are short of slots. <em>Confined to
+ * its task.</em>
+ */
+public final class IdleInstanceCheck {
+
+	private final Reports reports;
+
+	/**
+	 * The queues that had idle instances at the last check. One check may have met a
+	 * burst or a deployment.
+	 */
+	private Set<Queue> before = Set.of();
+
+	public IdleInstanceCheck(Reports reports) {
+		this.reports = reports;
+	}
+
+	public void check() {
+		List<Queue> behind = this.reports.queues().stream().filter(Queue::isShortOfSlots).toList();
+		List<Group> groups = this.reports.of(behind);
+		Map<Queue, List<Finding>> found = new HashMap<>();
+		for (int index = 0; index < behind.size(); index++) {
+			Queue queue = behind.get(index);
+			long instances = groups.get(index)
+				.fresh()
+				.stream()
+				.filter((report) -> report.status().state() == QueueState.RUNNING)
+				.count();
+			int partitions = groups.get(index).sources().size();
+			if (partitions > 0 && instances > partitions) {
+				found.put(queue, List.of(finding(queue, instances, partitions)));
+			}
+		}
+		this.before.forEach((queue) -> queue.findings().report("idle instances", found.getOrDefault(queue, List.of())));
+		this.before = found.keySet();
+	}
+
+	private static Finding finding(Queue queue, long instances, int partitions) {
+		return Finding
+			.of(Finding.Kind.TOO_FEW_PARTITIONS, null, queue.time().now(), "records wait for a slot, but only "
+					+ partitions + " of " + instances
+					+ " instances can work, because each needs a partition. Raise dispatch.max-in-flight, add partitions, or relay the records to a topic with more partitions");
+	}
+
+}
