@@ -2,6 +2,8 @@ package io.queuestarter.pairwise;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -9,10 +11,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.testkit.Cases;
+import io.queuestarter.testkit.Effort;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -197,13 +201,58 @@ class HandoverTests {
 		World world = withSlowCalls(reason.equals("no reports") ? setup.with("reports.topic", "none") : setup, 1,
 				8_000);
 		world.kafka.refuses = (topic) -> reason.equals("writes fail");
-		world.instances.get(0).queue.hasRebalanceListener(reason.equals("rebalance listener"));
+		world.instances.get(0).queue.setHasRebalanceListener(reason.equals("rebalance listener"));
 
 		world.join();
 		world.runUntil(MINUTE, () -> world.instances.get(1).sourcePartitions() == 3);
 
 		assertThat(Shop.finished(world.trips)).isEqualTo(6);
 		assertThat(repeats(world)).isZero();
+	}
+
+	/**
+	 * Lives with an even seed also have crashes and failing writes, which may cost
+	 * repeats.
+	 */
+	@ParameterizedTest
+	@MethodSource("seeds")
+	void randomChangesOfTheGroupLoseNoRecord(int seed) {
+		SplittableRandom random = new SplittableRandom(seed);
+		boolean hasFaults = seed % 2 == 0;
+		World world = start(new Setup().with("shutdown.drain-timeout", "28s"), 2);
+		for (int round = 0; round < 15; round++) {
+			world.send(20, (trip, number) -> {
+				trip.millis = (random.nextInt(4) == 0) ? random.nextLong(SLOW) : 20;
+				trip.due = (random.nextInt(8) == 0) ? random.nextLong(30_000) : 0;
+				trip.causesToRepeat = hasFaults ? 100 : 0;
+			});
+			world.run(random.nextLong(200, 4_000));
+			changeGroup(world, random, hasFaults);
+		}
+		world.kafka.refuses = (topic) -> false;
+
+		world.finish(20 * MINUTE);
+
+		assertThat(world.trips).allMatch((trip) -> trip.successes > 0 && (hasFaults || trip.starts.size() == 1));
+	}
+
+	static IntStream seeds() {
+		return IntStream.rangeClosed(1, Effort.of(4, 60, 500));
+	}
+
+	private static void changeGroup(World world, SplittableRandom random, boolean hasFaults) {
+		Instance any = world.instances.get(random.nextInt(world.instances.size()));
+		boolean refuses = hasFaults && random.nextInt(6) == 0;
+		world.kafka.refuses = (topic) -> refuses;
+		if (world.instances.size() <= random.nextInt(1, 4)) {
+			world.join();
+		}
+		else if (hasFaults && random.nextInt(4) == 0) {
+			world.crash(any);
+		}
+		else {
+			world.leave(any);
+		}
 	}
 
 	/**

@@ -6,12 +6,15 @@ import java.util.List;
 import java.util.Properties;
 import java.util.stream.Stream;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import io.queuestarter.internal.engine.ledger.AckedSet;
+import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.AckedSetText;
 import io.queuestarter.internal.engine.ledger.CrashMark;
+import io.queuestarter.internal.engine.ledger.HandoverMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.internal.view.report.ReportSamples;
@@ -55,6 +58,20 @@ class ReleasedFormatsTests {
 		assertThat(reports).map(StoredData.StoredRecord::toSend)
 			.allSatisfy((report) -> assertThat(properties(ReportSamples.rewritten(report.key(), report.value())))
 				.containsAllEntriesOf(properties(report.value())));
+	}
+
+	@Test
+	void markOfAHandoverMeansNoCrashAndKeepsTheSettledOffsets() {
+		HandoverMark mark = new HandoverMark(Integer.MAX_VALUE, 15);
+
+		AckedSetText read = AckedSetText
+			.read(10, new AckedSetCodec().encode(10, withGap(), PartitionStamp.NONE, mark.toStored()).text())
+			.orElseThrow();
+
+		assertThat(read.set()).isEqualTo(withGap());
+		assertThat(read.mark().next()).isEqualTo(CrashMark.NONE.next());
+		assertThat(HandoverMark.in(read.mark())).isEqualTo(mark);
+		assertThat(COMMITS).allMatch((released) -> HandoverMark.in(released.mark()) == null);
 	}
 
 	private static Properties properties(byte[] report) throws IOException {

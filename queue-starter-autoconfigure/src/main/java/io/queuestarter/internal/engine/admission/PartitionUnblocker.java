@@ -187,7 +187,8 @@ public final class PartitionUnblocker {
 	private boolean isBlocking(Delivery delivery, boolean isFull, boolean anyRuns, long nowNanos) {
 		if (delivery.isWithFormerOwner()) {
 			// Its copy would run again, so it is treated like a call of this instance.
-			return isFull && nowNanos - delivery.admittedNanos() >= lane(delivery).timeout().toNanos() / 2;
+			return isFull && delivery.waitsFor() == WaitReason.HANDOVER
+					&& nowNanos - delivery.admittedNanos() >= lane(delivery).timeout().toNanos() / 2;
 		}
 		Attempt attempt = delivery.attempt();
 		return switch (delivery.state()) {

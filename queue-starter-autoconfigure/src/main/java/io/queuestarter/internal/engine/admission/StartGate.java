@@ -58,7 +58,7 @@ public record StartGate(Dispatcher<Delivery> dispatcher, Circuits circuits, Park
 			return null;
 		}
 		Circuit circuit = this.circuits.of(record);
-		if (!this.room.retrySlots().lets(delivery, circuit) || !this.room.callerLimits().lets(delivery, circuit)) {
+		if (!this.room.admitOrPark(delivery, circuit)) {
 			return null;
 		}
 		if ((circuit.permitsFirstAttempts() && !delivery.isBegun()) || circuit.tryAcquire()) {

@@ -414,7 +414,11 @@ public final class QueueConsumer {
 	}
 
 	void endKeptCalls() {
+		boolean interrupted = Thread.interrupted();
 		this.revoker.endKeptCalls();
+		if (interrupted) {
+			Thread.currentThread().interrupt();
+		}
 	}
 
 	void closed() {

@@ -179,7 +179,8 @@ public final class CrashSearch {
 		if (this.host != null) {
 			SuspectLock lock = this.host.suspectLock();
 			lock.addRunning(calls);
-			calls.onEnd(() -> lock.leave(calls));
+			// A job of an hour must not stop the partition of the suspect.
+			calls.onEndOrAfterAMinute(() -> lock.leave(calls));
 		}
 	}
 

@@ -237,7 +237,8 @@ final class OneAtATimePhase implements CrashSearchPhase {
 			this.isChosen = false;
 			int crashes = this.plan.equals(WIDENED) ? USUAL_CRASHES
 					: wasLatestOfSeveral() ? USUAL_CRASHES + 1 : this.plan.crashes();
-			// Without overlapping calls, the mark stays however long the suspect runs.
+			// This mark may stay for a whole long call. With the step SINGLE, the next
+			// owner would conclude that the crash came early.
 			Step step = this.plan.equals(WIDENED) ? Step.ALONE : this.plan.step();
 			this.suspects.mark(new CrashMark(step, crashes, suspect.offset()));
 		}

@@ -284,15 +284,15 @@ final class Consumers implements ConsumerHost {
 	}
 
 	/**
-	 * A running call must hold its key. A rebalance listener may rely on it that the
-	 * calls have ended.
+	 * A running call must hold its key. A rebalance listener may expect that the calls
+	 * have ended.
 	 */
 	@Override
 	public boolean mayKeepCalls() {
 		return !this.settings.properties().isOrdered() && this.settings.adopted() == null && !this.hasRebalanceListener;
 	}
 
-	void hasRebalanceListener(boolean hasOne) {
+	void setHasRebalanceListener(boolean hasOne) {
 		this.hasRebalanceListener = hasOne;
 	}
 

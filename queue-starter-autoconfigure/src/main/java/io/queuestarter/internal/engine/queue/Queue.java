@@ -203,8 +203,8 @@ public final class Queue extends QueueFigures {
 	/**
 	 * Sets whether the application listens for rebalances, before the container starts.
 	 */
-	public void hasRebalanceListener(boolean hasOne) {
-		this.consumers.hasRebalanceListener(hasOne);
+	public void setHasRebalanceListener(boolean hasOne) {
+		this.consumers.setHasRebalanceListener(hasOne);
 	}
 
 	/** Lets each consumer hand over its partitions to a new one. Never blocks. */

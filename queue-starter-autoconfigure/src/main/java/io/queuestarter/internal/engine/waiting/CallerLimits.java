@@ -3,6 +3,8 @@ package io.queuestarter.internal.engine.waiting;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -57,18 +59,34 @@ public final class CallerLimits {
 	/**
 	 * Lets a queued record start, or parks it. An outage pause and a crash search choose
 	 * their records themselves.
+	 * @param otherwise decides if no limit applies here. A record waits in one group
+	 * only, or two records could each hold the slot that the other needs.
 	 */
-	public boolean lets(Delivery delivery, Circuit circuit) {
+	boolean lets(Delivery delivery, Circuit circuit, RetrySlots otherwise) {
 		if (this.limits.isEmpty() || circuit.isPaused() || delivery.range().suspects().exist()) {
-			return true;
+			return otherwise.lets(delivery, circuit);
 		}
-		return Caller.of(delivery, circuit)
+		return this.lock.get(() -> admitOrPark(delivery, circuit)).orElseGet(() -> otherwise.lets(delivery, circuit));
+	}
+
+	/**
+	 * The limit of a circuit key replaces that of its tenant, unless the tenant is down
+	 * to trials.
+	 */
+	private Optional<Boolean> admitOrPark(Delivery delivery, Circuit circuit) {
+		List<Limit> own = Caller.of(delivery, circuit)
 			.withWider()
 			.stream()
-			.allMatch((caller) -> caller.wholeTenant() != null || !has(caller) || this.lock.get(() -> {
-				Limit limit = this.limits.get(caller);
-				return limit == null || limit.group.admitOrPark(delivery, limit.slots());
-			}));
+			.filter((caller) -> caller.wholeTenant() == null)
+			.map(this.limits::get)
+			.filter(Objects::nonNull)
+			.toList();
+		if (own.isEmpty()) {
+			return Optional.empty();
+		}
+		Limit chosen = own.get((own.get(0).inARow == MOST_IN_A_ROW) ? 0 : own.size() - 1);
+		own.stream().filter((limit) -> limit != chosen).forEach((limit) -> limit.group.release(delivery));
+		return Optional.of(chosen.group.admitOrPark(delivery, chosen.slots()));
 	}
 
 	/** Counts a refusal, and returns whether the caller is down to one trial a second. */

@@ -92,11 +92,11 @@ public final class ParkedRecords {
 	}
 
 	/**
-	 * Where retries wait during a partial outage.
-	 * @return their slots
+	 * Lets a queued record start, or parks it because its caller or the retries of a
+	 * partial outage have used up their slots.
 	 */
-	public RetrySlots retrySlots() {
-		return this.retrySlots;
+	public boolean admitOrPark(Delivery delivery, Circuit circuit) {
+		return this.callerLimits.lets(delivery, circuit, this.retrySlots);
 	}
 
 	/**

@@ -13,7 +13,7 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * During a partial outage, limits the records that have timed out to a quarter of the
  * slots. Their retries would otherwise take all. <em>Thread-safe.</em>
  */
-public final class RetrySlots {
+final class RetrySlots {
 
 	private static final int PARTS = 4;
 
@@ -37,7 +37,7 @@ public final class RetrySlots {
 	 * @param circuit its circuit breaker
 	 * @return whether it starts
 	 */
-	public boolean lets(Delivery delivery, Circuit circuit) {
+	boolean lets(Delivery delivery, Circuit circuit) {
 		// A copy does not tell how it has failed.
 		boolean mayHang = delivery.hasFailed() ? delivery.failed().hasTimedOut() : delivery.history().attempts() > 0;
 		return !mayHang || !circuit.partialOutage().affects(delivery.tenantOrNull()) || admitOrPark(delivery, circuit);

@@ -74,6 +74,11 @@ final class SlotGroup {
 		this.admitted.put(delivery, null);
 	}
 
+	/** Frees the slot of a record that now belongs to another group. */
+	synchronized void release(Delivery delivery) {
+		this.admitted.remove(delivery);
+	}
+
 	synchronized int usedSlots() {
 		this.admitted.keySet()
 			.removeIf((delivery) -> !isAboutToRun(delivery) && delivery.state() != DeliveryState.IN_FLIGHT);
@@ -84,17 +89,8 @@ final class SlotGroup {
 	private boolean isAboutToRun(Delivery delivery) {
 		TaskQueue<Delivery> queue = delivery.queue();
 		return this.admitted.containsKey(delivery) && delivery.attempt() == this.admitted.get(delivery)
-				&& (waitsInAnyGroup(delivery)
+				&& (isParked(delivery)
 						|| (delivery.state() == DeliveryState.QUEUED && (queue == null || !queue.isPaused())));
-	}
-
-	/**
-	 * A record may need a slot in several groups. It keeps those that it has got, or it
-	 * might never have all.
-	 */
-	private static boolean waitsInAnyGroup(Delivery delivery) {
-		return delivery.state() == DeliveryState.BACKOFF
-				&& (delivery.waitedFor(WaitReason.SLOT) || delivery.waitedFor(WaitReason.TENANT));
 	}
 
 	private boolean isParked(Delivery delivery) {

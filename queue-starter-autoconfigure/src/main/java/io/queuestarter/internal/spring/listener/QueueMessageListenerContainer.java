@@ -93,7 +93,7 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 
 	private void prepare() {
 		ContainerProperties properties = getContainerProperties();
-		this.queue.hasRebalanceListener(properties.getConsumerRebalanceListener() != null);
+		this.queue.setHasRebalanceListener(properties.getConsumerRebalanceListener() != null);
 		properties.setMessageListener(this.listener);
 		properties.setAckMode(AckMode.MANUAL);
 		properties.setAsyncAcks(false);

@@ -22,9 +22,14 @@ final class BrokerProcess implements AutoCloseable {
 	}
 
 	static BrokerProcess start() {
+		return start("-XX:+TieredCompilation");
+	}
+
+	static BrokerProcess start(String compilerOption) {
 		try {
 			Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-					"-Xmx2g", "-classpath", System.getProperty("java.class.path"), Broker.class.getName())
+					"-Xmx2g", compilerOption, "-classpath", System.getProperty("java.class.path"),
+					Broker.class.getName())
 				.redirectError(ProcessBuilder.Redirect.INHERIT)
 				.start();
 			return new BrokerProcess(process, address(process));

@@ -20,6 +20,9 @@ record DeploymentCase(By by, int slowSeconds) {
 			new DeploymentCase(By.NEW_PROTOCOL, 25), new DeploymentCase(By.NO_HANDOVER, 8),
 			new DeploymentCase(By.LISTENER, 8), new DeploymentCase(By.PARALLEL, 8), new DeploymentCase(By.SHARE, 8));
 
+	/** The cases that run together. More would need more than two processors. */
+	static final List<List<DeploymentCase>> ROUNDS = List.of(ALL.subList(0, 4), ALL.subList(4, 7), ALL.subList(7, 11));
+
 	/** Also the name of its group. */
 	String topic() {
 		return "deployment-" + ALL.indexOf(this);

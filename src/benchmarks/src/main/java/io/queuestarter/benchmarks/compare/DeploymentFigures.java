@@ -33,7 +33,7 @@ final class DeploymentFigures {
 	 */
 	private final Map<List<Integer>, List<Long>> starts = new HashMap<>();
 
-	DeploymentFigures(List<Path> files, long startMillis) throws IOException {
+	void add(List<Path> files, long startMillis) throws IOException {
 		for (Path file : files) {
 			Files.readAllLines(file)
 				.stream()
@@ -112,9 +112,9 @@ final class DeploymentFigures {
 			.setYAxisMax(moment.equals(DeploymentLoad.KILL) ? 60.0 : 20.0)
 			.setChartBackgroundColor(Color.WHITE);
 		for (DeploymentCase run : DeploymentCase.ALL) {
-			// The plain listener falls behind without any change, and would lie above the
-			// chart.
-			if (run.slowSeconds() == 8 && run.by() != DeploymentCase.By.LISTENER) {
+			// The others fall behind without any change, and would lie above the chart.
+			if (run.slowSeconds() == 8 && run.by() != DeploymentCase.By.LISTENER
+					&& run.by() != DeploymentCase.By.SHARE) {
 				double[] longest = IntStream.range(moment.from(), moment.to())
 					.mapToDouble((second) -> Math.min(DeploymentLoad.SECONDS,
 							waits(run, second, second + 1)[DeploymentCase.RATE - 1]))

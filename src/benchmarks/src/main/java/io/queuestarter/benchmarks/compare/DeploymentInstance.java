@@ -36,7 +36,7 @@ public final class DeploymentInstance {
 	/**
 	 * Writes an empty line when it is ready, and then the case, number and time of each
 	 * call.
-	 * @param args address of the broker, and the file for these lines
+	 * @param args address of the broker, the file for these lines, and the round
 	 * @throws IOException if the file cannot be written
 	 */
 	public static void main(String[] args) throws IOException {
@@ -44,7 +44,8 @@ public final class DeploymentInstance {
 		Cluster cluster = new Cluster(args[0]);
 		// Not buffered, because the process may be killed.
 		PrintStream calls = new PrintStream(new FileOutputStream(args[1]), true, StandardCharsets.UTF_8);
-		List<Supplier<Arm.Running>> members = DeploymentCase.ALL.stream()
+		List<Supplier<Arm.Running>> members = DeploymentCase.ROUNDS.get(Integer.parseInt(args[2]))
+			.stream()
 			.map((run) -> prepare(run, cluster, calls))
 			.toList();
 		calls.println();

@@ -13,8 +13,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
  * How long records wait while three instances are replaced one by one, a fourth joins,
- * and one is killed. All {@link DeploymentCase cases} meet these changes at the same
- * moments.
+ * and one is killed. The {@link DeploymentCase cases} of a round meet these changes at
+ * the same moments.
  */
 public final class DeploymentLoad {
 
@@ -37,7 +37,10 @@ public final class DeploymentLoad {
 
 	private final List<Process> instances = new ArrayList<>();
 
-	private DeploymentLoad() {
+	private final int round;
+
+	private DeploymentLoad(int round) {
+		this.round = round;
 	}
 
 	/**
@@ -46,31 +49,39 @@ public final class DeploymentLoad {
 	 * @throws Exception if a process or the chart fails
 	 */
 	public static void main(String[] args) throws Exception {
-		DeploymentLoad load = new DeploymentLoad();
-		long startMillis;
-		try (BrokerProcess broker = BrokerProcess.start(); Cluster cluster = new Cluster(broker.address())) {
+		DeploymentFigures figures = new DeploymentFigures();
+		try (BrokerProcess broker = BrokerProcess.start("-XX:TieredStopAtLevel=1");
+				Cluster cluster = new Cluster(broker.address())) {
 			DeploymentCase.ALL.forEach((run) -> cluster.create(run.topic(), DeploymentCase.PARTITIONS));
-			load.prepare(broker.address());
-			startMillis = System.currentTimeMillis();
-			load.run(cluster, startMillis);
+			for (int round = 0; round < DeploymentCase.ROUNDS.size(); round++) {
+				new DeploymentLoad(round).measure(cluster, figures);
+			}
 		}
-		finally {
-			load.instances.forEach(Process::destroyForcibly);
-		}
-		DeploymentFigures figures = new DeploymentFigures(
-				IntStream.range(0, INSTANCES).mapToObj((index) -> file(index, "calls")).toList(), startMillis);
 		figures.print();
 		figures.draw();
 	}
 
+	private void measure(Cluster cluster, DeploymentFigures figures) throws IOException, InterruptedException {
+		try {
+			prepare(cluster.address());
+			long startMillis = System.currentTimeMillis();
+			run(cluster, startMillis);
+			this.instances.forEach((instance) -> instance.destroyForcibly().onExit().join());
+			figures.add(IntStream.range(0, INSTANCES).mapToObj((index) -> file(index, "calls")).toList(), startMillis);
+		}
+		finally {
+			this.instances.forEach(Process::destroyForcibly);
+		}
+	}
+
 	private void prepare(String address) throws IOException, InterruptedException {
-		System.out.printf("Preparing %d instances%n", INSTANCES);
+		System.out.printf("Round %d of %d%n", this.round + 1, DeploymentCase.ROUNDS.size());
 		for (int index = 0; index < INSTANCES; index++) {
 			Files.writeString(file(index, "calls"), "");
 			this.instances.add(new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
 					"-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-classpath",
 					System.getProperty("java.class.path"), DeploymentInstance.class.getName(), address,
-					file(index, "calls").toString())
+					file(index, "calls").toString(), Integer.toString(this.round))
 				.redirectErrorStream(true)
 				.redirectOutput(file(index, "log").toFile())
 				.start());
@@ -91,7 +102,7 @@ public final class DeploymentLoad {
 				if (number % DeploymentCase.RATE == 0) {
 					change(number / DeploymentCase.RATE);
 				}
-				for (DeploymentCase run : DeploymentCase.ALL) {
+				for (DeploymentCase run : DeploymentCase.ROUNDS.get(this.round)) {
 					producer.send(new ProducerRecord<>(run.topic(), number % DeploymentCase.PARTITIONS, null,
 							Probe.value(number, 0, 100)));
 				}
@@ -130,8 +141,8 @@ public final class DeploymentLoad {
 		this.instances.get(index).getOutputStream().flush();
 	}
 
-	private static Path file(int index, String extension) {
-		return Path.of("deployment-" + index + "." + extension).toAbsolutePath();
+	private Path file(int index, String extension) {
+		return Path.of("deployment-" + this.round + "-" + index + "." + extension).toAbsolutePath();
 	}
 
 	/** A change of the group, and the seconds whose records count for it. */

@@ -44,7 +44,8 @@ public final class StartLoad {
 		List<Setup> setups = SIZES.stream()
 			.flatMap((size) -> List.of(new Setup(size, false), new Setup(size, true)).stream())
 			.toList();
-		try (BrokerProcess broker = BrokerProcess.start(); Cluster cluster = new Cluster(broker.address())) {
+		try (BrokerProcess broker = BrokerProcess.start("-XX:TieredStopAtLevel=1");
+				Cluster cluster = new Cluster(broker.address())) {
 			setups.forEach((setup) -> setup.topics().forEach((topic) -> cluster.create(topic, 1)));
 			for (int round = 1; round <= STARTS; round++) {
 				System.out.printf("Round %d of %d%n", round, STARTS);

@@ -25,7 +25,7 @@ public final class PartitionMemory {
 	/** Partitions that were lost before their first commit. */
 	private final Map<TopicPartition, Uncommitted> uncommitted = new ConcurrentHashMap<>();
 
-	/** Saves the progress. No record of the partition may be in flight. */
+	/** Saves the progress. A record that is still in flight counts as unsettled. */
 	public void remember(OwnedPartition partition, boolean isLost) {
 		this.uncommitted.remove(partition.id());
 		this.memories.put(partition.id(),

@@ -255,7 +255,8 @@ public final class PartitionStarter {
 		HandoverMark handover = HandoverMark.in(progress.mark());
 		Handovers handovers = this.queue.handovers();
 		if (handover != null && handovers != null) {
-			owned.ranges().await(handovers.await(handover, this.topics.identityOf(partition), partition.partition()));
+			owned.ranges()
+				.setAwaitedCalls(handovers.await(handover, this.topics.identityOf(partition), partition.partition()));
 		}
 		this.crashes.begin(new CrashSearchPartition(owned, this.intake, new Positions(this.consumer), this.time),
 				this.time.nanoTime());

@@ -30,6 +30,10 @@ public final class KeptCalls {
 	 */
 	private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+	private static final long LONG_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+	private final long startNanos;
+
 	private final String id;
 
 	private final Map<String, Delivery> records = new LinkedHashMap<>();
@@ -54,6 +58,7 @@ public final class KeptCalls {
 	KeptCalls(String id, List<Delivery> unfinished, Function<TopicPartition, String> topicIds, boolean isLeaving,
 			long nowNanos) {
 		this.id = id;
+		this.startNanos = nowNanos;
 		this.isLeaving = isLeaving;
 		this.calledNanos = nowNanos;
 		for (Delivery delivery : unfinished) {
@@ -84,8 +89,8 @@ public final class KeptCalls {
 		return (isAnnounced() && last.isPresent()) ? new HandoverMark((int) this.position, last.getAsLong()) : null;
 	}
 
-	/** Runs an action once all calls have ended. */
-	public void onEnd(Runnable action) {
+	/** Runs an action once all calls have ended, or else after a minute. */
+	public void onEndOrAfterAMinute(Runnable action) {
 		Future<?> unused = this.end.thenRun(action);
 	}
 
@@ -105,7 +110,7 @@ public final class KeptCalls {
 		if (!names((state) -> state == DeliveryState.IN_FLIGHT).isEmpty()) {
 			this.calledNanos = nowNanos;
 		}
-		// Only a write without an answer can be left by then.
+		// Limits the wait for Kafka to store a dead letter, or the last notice.
 		boolean isOverdue = this.sent != null && nowNanos - this.calledNanos >= AwaitedCalls.SILENCE_NANOS;
 		if (isOverdue) {
 			cancel();
@@ -115,11 +120,11 @@ public final class KeptCalls {
 		HandoverNotice current = new HandoverNotice(this.id,
 				names((state) -> !isSettled(state) && state != DeliveryState.LET_GO), names(KeptCalls::isSettled));
 		boolean isStored = current.equals(this.sent) && this.answer.getNow(-1L) >= 0;
-		if (current.running().isEmpty()) {
+		if (current.running().isEmpty() || nowNanos - this.startNanos >= LONG_NANOS) {
 			this.end.complete(null);
-			if (isStored || isOverdue || this.sent == null) {
-				return true;
-			}
+		}
+		if (current.running().isEmpty() && (isStored || isOverdue || this.sent == null)) {
+			return true;
 		}
 		boolean isDue = !isStored || nowNanos - this.sentNanos >= RENEWAL_NANOS;
 		if (isDue && this.answer.isDone() && (this.sent != null || channel.isUsable(this.isLeaving))) {

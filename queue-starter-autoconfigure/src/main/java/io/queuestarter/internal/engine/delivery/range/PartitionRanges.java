@@ -118,7 +118,7 @@ public final class PartitionRanges {
 		return this.awaitedCalls;
 	}
 
-	public void await(@Nullable AwaitedCalls calls) {
+	public void setAwaitedCalls(@Nullable AwaitedCalls calls) {
 		this.awaitedCalls = calls;
 	}
 

@@ -49,8 +49,8 @@ final class LineCheck {
 			this.roundsUntilCheck = this.waitRounds;
 			return -end();
 		}
-		// Other instances take slots back meanwhile, so only twice the calls of the whole
-		// group prove that there is no line.
+		// A line can stay as it is because other instances take slots back meanwhile. So
+		// this instance must add as many calls as the whole group had.
 		if (this.added * share >= Math.max(2, limit - this.added)) {
 			rounds.takeLastAsUsual();
 			end();
