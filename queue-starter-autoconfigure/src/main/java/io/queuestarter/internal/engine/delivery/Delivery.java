@@ -10,7 +10,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
-import io.queuestarter.internal.engine.delivery.handover.AwaitedCalls;
+import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.Circuit;

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import io.queuestarter.internal.engine.delivery.handover.HandoverChannel;
-import io.queuestarter.internal.engine.delivery.handover.HandoverNotice;
+import io.queuestarter.internal.engine.delivery.range.HandoverNotice;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 

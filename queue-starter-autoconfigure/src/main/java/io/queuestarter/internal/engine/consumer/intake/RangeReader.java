@@ -15,8 +15,8 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
-import io.queuestarter.internal.engine.delivery.handover.AwaitedCalls;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
+import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
 

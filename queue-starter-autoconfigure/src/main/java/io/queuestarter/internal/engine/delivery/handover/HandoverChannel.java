@@ -5,6 +5,8 @@ import java.util.concurrent.CompletableFuture;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.engine.delivery.range.HandoverNotice;
+
 /**
  * A log of notices that all instances of a queue share. Its methods may wait some seconds
  * for the broker.

@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.thread.RecurringTask;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**
@@ -112,7 +113,8 @@ public final class Handovers {
 				.map(AwaitedCalls::position)
 				.min(Long::compare)
 				.map(channel::read)
-				.ifPresent((notices) -> reading.forEach((calls) -> calls.add(notices, this.time.nanoTime())));
+				.ifPresent((notices) -> reading
+					.forEach((calls) -> calls.add(notices.byPosition(), notices.end(), this.time.nanoTime())));
 		}
 		finally {
 			// Whatever the channel throws, each wait has a limit.

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
+import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
+import io.queuestarter.internal.engine.delivery.range.HandoverNotice;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**

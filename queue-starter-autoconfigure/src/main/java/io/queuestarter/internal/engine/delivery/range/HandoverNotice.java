@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.delivery.handover;
+package io.queuestarter.internal.engine.delivery.range;
 
 import java.util.List;
 
@@ -20,7 +20,7 @@ public record HandoverNotice(String id, List<String> running, List<String> settl
 	 * Names a record exactly. An offset holds another record after the topic was
 	 * recreated or its log was truncated.
 	 */
-	static String nameOf(String topicId, ConsumerRecord<?, ?> record) {
+	public static String nameOf(String topicId, ConsumerRecord<?, ?> record) {
 		return topicId + "/" + record.partition() + "/" + record.offset() + "/" + record.leaderEpoch().orElse(-1) + "/"
 				+ record.timestamp();
 	}

@@ -1,4 +1,4 @@
-package io.queuestarter.internal.engine.delivery.handover;
+package io.queuestarter.internal.engine.delivery.range;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -29,7 +30,7 @@ import io.queuestarter.internal.engine.ledger.HandoverMark;
 public final class AwaitedCalls {
 
 	/** After this time without a notice, a former owner counts as dead. */
-	static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+	public static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
 	private final HandoverMark mark;
 
@@ -62,7 +63,7 @@ public final class AwaitedCalls {
 	/** The start of the names of this partition's records. */
 	private final String prefix;
 
-	AwaitedCalls(HandoverMark mark, String topicId, int partition, long nowNanos) {
+	public AwaitedCalls(HandoverMark mark, String topicId, int partition, long nowNanos) {
 		this.mark = mark;
 		this.topicId = topicId;
 		this.prefix = topicId + "/" + partition + "/";
@@ -124,18 +125,18 @@ public final class AwaitedCalls {
 		return false;
 	}
 
-	synchronized long position() {
+	public synchronized long position() {
 		return this.position;
 	}
 
-	/** Takes all notices from {@link #position()} on. */
-	synchronized void add(HandoverChannel.Notices notices, long nowNanos) {
+	/** Takes all notices from {@link #position()} up to an end. */
+	public synchronized void add(NavigableMap<Long, HandoverNotice> notices, long end, long nowNanos) {
 		this.areNoticesKnown = true;
-		for (HandoverNotice notice : notices.byPosition().tailMap(this.position).values()) {
+		for (HandoverNotice notice : notices.tailMap(this.position).values()) {
 			this.settled.addAll(ownOf(notice.settled()));
 			this.running.put(notice.id(), new Running(ownOf(notice.running()), nowNanos));
 		}
-		this.position = Math.max(this.position, notices.end());
+		this.position = Math.max(this.position, end);
 		this.running.values().removeIf((calls) -> calls.names().isEmpty());
 	}
 
@@ -147,14 +148,14 @@ public final class AwaitedCalls {
 	 * Stops waiting for former owners that are silent, and returns whether there were
 	 * any.
 	 */
-	synchronized boolean giveUpSilent(long nowNanos) {
+	public synchronized boolean giveUpSilent(long nowNanos) {
 		boolean isUnreadable = !this.areNoticesKnown && nowNanos - this.startNanos >= SILENCE_NANOS;
 		this.areNoticesKnown |= isUnreadable;
 		return this.running.values().removeIf((calls) -> nowNanos - calls.readNanos() >= SILENCE_NANOS) || isUnreadable;
 	}
 
 	/** Settles or dispatches the records whose wait is over. */
-	void endWaits() {
+	public void endWaits() {
 		takeDue().forEach(Runnable::run);
 	}
 
@@ -172,7 +173,7 @@ public final class AwaitedCalls {
 		return due;
 	}
 
-	synchronized boolean needsNotices() {
+	public synchronized boolean needsNotices() {
 		return !this.areNoticesKnown || !this.running.isEmpty();
 	}
 
