@@ -95,6 +95,27 @@ class RefusalTests {
 		requireRecovery(world, quota);
 	}
 
+	@ParameterizedTest
+	@Cases(value = "unordered", variants = "key")
+	void smallProviderIsKeptBusyAndRarelyRefusesBesideTheBacklogOfAnother(String ordering) {
+		World world = start(
+				new Setup().withProviderKeys().with("dispatch.max-in-flight", 50).with("ordering", ordering));
+		Quota quota = new Quota(5);
+		world.send(6_000, (trip, number) -> {
+			trip.provider = (number % 5 == 0) ? "amex" : "visa";
+			trip.key = "card" + number % 2_000;
+			trip.quota = (number % 5 == 0) ? quota : null;
+			trip.millis = 400;
+		});
+
+		world.run(40_000);
+
+		assertThat(world.trips.stream().filter((trip) -> trip.quota != null && trip.isFinished()).count())
+			.isGreaterThan(500 * 7 / 10);
+		assertThat(quota.refused).isLessThan(200);
+		requireRecovery(world, quota);
+	}
+
 	@Test
 	void successOfAnotherKeyDoesNotLiftTheLimitOfASmallService() {
 		World world = start(

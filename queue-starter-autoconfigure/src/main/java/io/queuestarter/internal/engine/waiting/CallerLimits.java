@@ -12,9 +12,11 @@ import java.util.function.Consumer;
 
 import io.queuestarter.internal.base.lock.BriefLock;
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.DeliveryState;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.dispatch.Dispatcher;
+import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.dispatch.limit.RefusalLimit;
 import io.queuestarter.internal.engine.outage.Circuit;
 
@@ -42,6 +44,12 @@ public final class CallerLimits {
 
 	/** The same limits, in an order that is equal in each JVM. */
 	private final List<Limit> oldestFirst = new CopyOnWriteArrayList<>();
+
+	/**
+	 * By priority, the first attempts whose turn has come. Each queue takes turns with
+	 * the partitions.
+	 */
+	private final Map<Integer, TaskQueue<Delivery>> admitted = new ConcurrentHashMap<>();
 
 	CallerLimits(Dispatcher<Delivery> dispatcher, Consumer<Delivery> dispatch) {
 		this.dispatcher = dispatcher;
@@ -128,6 +136,7 @@ public final class CallerLimits {
 		change(caller, (limit) -> {
 			int used = Math.min(limit.tasks.tasks(), Math.max(RefusalLimit.LEAST_USED, inFlight));
 			limit.tasks.refused(isByResource, used, inFlight, nowNanos);
+			limit.tasks.forgetSuccesses();
 			// In a crash search, all tenants wait until the older suspects have run.
 			if (refused.delivery().range().suspects().exist()) {
 				limit.lastSuspectNanos = nowNanos;
@@ -182,9 +191,27 @@ public final class CallerLimits {
 	}
 
 	private void startWaiting(Limit limit) {
-		this.lock.get(() -> (this.limits.get(limit.caller) == limit) ? limit.group.admitNext(limit.slots())
-				: limit.group.removeWaiting())
-			.forEach(this.dispatch);
+		if (this.limits.get(limit.caller) == limit) {
+			this.lock.get(() -> limit.group.admitNext(limit.slots())).forEach(this::dispatchAhead);
+		}
+		else {
+			limit.group.removeWaiting().forEach(this.dispatch);
+		}
+	}
+
+	/**
+	 * In the queue of its partition, a record would wait behind the backlog of other
+	 * callers again, and leave its service idle.
+	 */
+	private void dispatchAhead(Delivery delivery) {
+		if (delivery.attempt() != null || (this.dispatcher.isOrdered() && this.dispatcher.batchSize() > 1)) {
+			this.dispatch.accept(delivery);
+		}
+		else if (delivery.move(DeliveryState.BACKOFF, DeliveryState.QUEUED)) {
+			this.admitted
+				.computeIfAbsent(Objects.requireNonNull(delivery.queue()).rank(), this.dispatcher::openUnbuffered)
+				.giveBack(delivery);
+		}
 	}
 
 	int waiting() {

@@ -59,6 +59,11 @@ public final class RefusalLimit {
 		return true;
 	}
 
+	/** Keeps the number from rising while tasks are still refused. */
+	public void forgetSuccesses() {
+		this.successes = 0;
+	}
+
 	public void succeeded(int most) {
 		if (this.tasks < most && ++this.successes >= this.tasks) {
 			set(this.tasks + 1);
