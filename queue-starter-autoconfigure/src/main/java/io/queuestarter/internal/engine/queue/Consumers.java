@@ -189,6 +189,10 @@ final class Consumers implements ConsumerHost {
 		this.all.forEach(QueueConsumer::retire);
 	}
 
+	int count() {
+		return this.all.size();
+	}
+
 	boolean isEmpty() {
 		return this.all.isEmpty();
 	}

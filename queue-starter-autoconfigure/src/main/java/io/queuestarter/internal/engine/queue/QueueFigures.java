@@ -169,6 +169,10 @@ public abstract class QueueFigures {
 							* engine.limits().maxInFlight());
 	}
 
+	public int consumerCount() {
+		return consumers().count();
+	}
+
 	/**
 	 * Whether this instance has no work, and knows of none.
 	 * @return {@code true} also without partitions

@@ -29,7 +29,11 @@ public final class IdleInstanceCheck {
 	}
 
 	public void check() {
-		List<Queue> behind = this.reports.queues().stream().filter(Queue::isShortOfSlots).toList();
+		List<Queue> behind = this.reports.queues()
+			.stream()
+			.filter(Queue::isShortOfSlots)
+			.filter(IdleInstanceCheck::hasFewPartitions)
+			.toList();
 		List<Group> groups = this.reports.of(behind);
 		Map<Queue, List<Finding>> found = new HashMap<>();
 		for (int index = 0; index < behind.size(); index++) {
@@ -46,6 +50,17 @@ public final class IdleInstanceCheck {
 		}
 		this.before.forEach((queue) -> queue.findings().report("idle instances", found.getOrDefault(queue, List.of())));
 		this.before = found.keySet();
+	}
+
+	/**
+	 * With more instances than partitions, no consumer has several partitions of a topic.
+	 */
+	private static boolean hasFewPartitions(Queue queue) {
+		Set<String> sources = queue.sourcePartitions().keySet();
+		return queue.partitions()
+			.stream()
+			.filter((view) -> sources.contains(view.partition().topic()))
+			.count() <= (long) sources.size() * queue.consumerCount();
 	}
 
 	private static Finding finding(Queue queue, long instances, int partitions) {

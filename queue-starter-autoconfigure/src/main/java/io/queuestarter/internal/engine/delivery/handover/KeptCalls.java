@@ -32,6 +32,7 @@ public final class KeptCalls {
 	 */
 	private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+	/** See {@link #onEndOrAfterAMinute}. */
 	private static final long LONG_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	private final long startNanos;
