@@ -85,8 +85,7 @@ final class SlotGroup {
 		return this.admitted.size();
 	}
 
-	@GuardedBy("this")
-	private boolean isAboutToRun(Delivery delivery) {
+	private synchronized boolean isAboutToRun(Delivery delivery) {
 		TaskQueue<Delivery> queue = delivery.queue();
 		return this.admitted.containsKey(delivery) && delivery.attempt() == this.admitted.get(delivery)
 				&& (isParked(delivery)
