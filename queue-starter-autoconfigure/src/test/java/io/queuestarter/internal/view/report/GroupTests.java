@@ -237,7 +237,9 @@ class GroupTests {
 
 	@Test
 	void recordThatWaitsDuringAShutdownIsNotProcessedAndAPauseIsNotBeingStuck() {
+		// Ordered, or the other instance would take over and process the record at once.
 		start((app) -> app.with("kafka-queue.defaults.dispatch.max-in-flight", 1)
+			.with("kafka-queue.defaults.ordering", "key")
 			.with("kafka-queue.defaults.shutdown.drain-timeout", "25s"));
 		Queue queue = this.owner.queue(Charges.ID);
 		this.other.post(QUEUE, Map.of("action", "pause", "reason", "INC-7"));
