@@ -60,7 +60,7 @@ class GuideExamplesTests {
 
 	@TestFactory
 	Stream<DynamicTest> exampleWorks() throws IOException {
-		Stream.of("trips", "refunds", "trips-retry", "charges")
+		Stream.of("trips", "refunds", "trips-retry", "trips-wide", "charges")
 			.forEach((topic) -> Broker.createTopic(topic, 1, Map.of()));
 		ClassLoader loader = new URLClassLoader(new URL[] { folder.toUri().toURL() }, getClass().getClassLoader());
 		return Examples.compile(folder)
