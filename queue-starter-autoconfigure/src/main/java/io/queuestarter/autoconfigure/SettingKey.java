@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -31,6 +32,9 @@ import io.queuestarter.setting.Setting;
 record SettingKey(String name, List<RecordComponent> path) {
 
 	private static final Setting PLAIN = AnnotationUtils.synthesizeAnnotation(Setting.class);
+
+	/** Defaults and limits by type and text. Each queue needs all of them. */
+	private static final Map<List<Object>, Object> PARSED_DEFINITIONS = new ConcurrentHashMap<>();
 
 	/** All settings of a record type, in the order of their definition. */
 	static List<SettingKey> allOf(Class<?> type) {
@@ -83,12 +87,17 @@ record SettingKey(String name, List<RecordComponent> path) {
 	/** Its built-in default. That of a required list or map is empty. */
 	@Nullable Object builtIn() {
 		if (!definition().builtIn().isEmpty()) {
-			return parse(definition().builtIn());
+			return parseDefinition(definition().builtIn());
 		}
 		if (isOptional()) {
 			return null;
 		}
 		return (type() == List.class) ? List.of() : (type() == Map.class) ? Map.of() : null;
+	}
+
+	/** Reads a default or a limit of the setting's definition. */
+	private Object parseDefinition(String text) {
+		return PARSED_DEFINITIONS.computeIfAbsent(List.of(type(), text), (key) -> parse(text));
 	}
 
 	/** Reads a value as Spring Boot does. */
@@ -120,7 +129,7 @@ record SettingKey(String name, List<RecordComponent> path) {
 
 	@SuppressWarnings("unchecked")
 	private int compare(Object value, String limit) {
-		return ((Comparable<Object>) value).compareTo(parse(limit));
+		return ((Comparable<Object>) value).compareTo(parseDefinition(limit));
 	}
 
 	/** A value as the endpoint shows it. */

@@ -27,8 +27,11 @@ record UnknownQueues(KafkaQueueProperties properties, EnvironmentVariables varia
 	void refuse(Collection<String> ids) {
 		Set<String> known = new TreeSet<>(ids);
 		for (String key : this.properties.listenerKeys()) {
+			if (known.contains(key)) {
+				continue;
+			}
 			List<String> queues = known.stream().filter((id) -> configures(key, id, known)).toList();
-			if (queues.size() != 1 && !known.contains(key)) {
+			if (queues.size() != 1) {
 				report(key, queues, known);
 			}
 		}

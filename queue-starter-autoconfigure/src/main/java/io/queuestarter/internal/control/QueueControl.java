@@ -42,8 +42,6 @@ public final class QueueControl implements QueueEvents {
 
 	private final RecurringTask readCommands;
 
-	private final RecurringTask expireCommands;
-
 	private final RecurringTask surveyTopics;
 
 	private final RecurringTask placeSidePartitions;
@@ -54,7 +52,7 @@ public final class QueueControl implements QueueEvents {
 		this.idle = new IdleTracker(queue);
 		this.commands = new Commands(queue, this.idle::isLongIdle);
 		this.readCommands = new RecurringTask(this::read, queue::isClosed);
-		this.expireCommands = new RecurringTask(this::expire, queue::isClosed);
+
 		this.surveyTopics = new RecurringTask(this::survey, queue::isClosed);
 		SidePlacement placement = new SidePlacement(queue, queue.topics().sideTopics());
 		this.placeSidePartitions = new RecurringTask(placement::look, queue::isClosed);
@@ -87,8 +85,7 @@ public final class QueueControl implements QueueEvents {
 	public void topicsChanged() {
 		this.idle.markBusy();
 		this.topics.searchSoon();
-		Stream.of(this.readCommands, this.expireCommands, this.surveyTopics, this.placeSidePartitions)
-			.forEach(RecurringTask::wake);
+		Stream.of(this.readCommands, this.surveyTopics, this.placeSidePartitions).forEach(RecurringTask::wake);
 	}
 
 	@Override
@@ -116,13 +113,19 @@ public final class QueueControl implements QueueEvents {
 		return this.idle.isLongIdle() ? COMMANDS_WHILE_IDLE : COMMANDS;
 	}
 
-	/** Apart from reading, so that a pause also ends in time without a broker. */
-	private Duration expire() {
+	/**
+	 * Ends the pauses and limits whose time is over. It never waits for the broker, so
+	 * they also end while that is away.
+	 */
+	public void expireCommands() {
+		if (!this.queue.isStarted() || this.queue.isClosed()) {
+			return;
+		}
 		this.commands.apply();
 		if (this.idle.look(this.commands)) {
 			this.readCommands.wake();
 		}
-		return COMMANDS.dividedBy(2);
+
 	}
 
 	private Duration survey() {
@@ -163,10 +166,6 @@ public final class QueueControl implements QueueEvents {
 
 	public RecurringTask readCommands() {
 		return this.readCommands;
-	}
-
-	public RecurringTask expireCommands() {
-		return this.expireCommands;
 	}
 
 	public RecurringTask surveyTopics() {

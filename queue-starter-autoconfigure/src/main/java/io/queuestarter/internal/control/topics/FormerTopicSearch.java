@@ -75,6 +75,9 @@ final class FormerTopicSearch {
 		candidates.addAll(this.named);
 		candidates.removeIf(this.catalog.usedBy(this.cluster, this.queue.group()));
 		candidates.removeIf((name) -> isCurrent(name, names));
+		// Only its records could show that such a topic is the queue's.
+		this.catalog.emptyAmong(this.cluster, candidates.stream().filter((name) -> !isLikely(name)).toList())
+			.forEach(candidates::remove);
 		if (!this.named.containsAll(candidates)) {
 			// Another listener of the group must keep its topic, whatever that holds.
 			this.cluster.groups()

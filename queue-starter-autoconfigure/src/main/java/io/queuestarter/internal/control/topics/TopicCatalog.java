@@ -1,5 +1,6 @@
 package io.queuestarter.internal.control.topics;
 
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -78,12 +79,22 @@ public final class TopicCatalog {
 
 	/** Topics that the application may see. May block. */
 	NavigableSet<String> names(KafkaCluster cluster) {
+		return listing(cluster).names();
+	}
+
+	/** Those of some topics that had no records a few seconds ago. May block. */
+	List<String> emptyAmong(KafkaCluster cluster, Collection<String> topics) {
+		return listing(cluster).empty().among(topics);
+	}
+
+	private Listing listing(KafkaCluster cluster) {
 		Listing last = this.listings.get(cluster);
 		if (last == null || cluster.time().nanoTime() - last.nanos() > LISTING_NANOS) {
-			last = new Listing(new TreeSet<>(cluster.topics().names()), cluster.time().nanoTime());
+			last = new Listing(new TreeSet<>(cluster.topics().names()), new EmptyTopics(cluster),
+					cluster.time().nanoTime());
 			this.listings.put(cluster, last);
 		}
-		return last.names();
+		return last;
 	}
 
 	/** Returns nothing if the topic is empty. May block. */
@@ -105,7 +116,7 @@ public final class TopicCatalog {
 		return ends;
 	}
 
-	private record Listing(NavigableSet<String> names, long nanos) {
+	private record Listing(NavigableSet<String> names, EmptyTopics empty, long nanos) {
 	}
 
 }

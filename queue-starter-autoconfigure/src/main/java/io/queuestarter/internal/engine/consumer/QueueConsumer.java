@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -63,6 +64,11 @@ public final class QueueConsumer {
 	 */
 	private static final long UNASSIGNED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+	/**
+	 * Maximum wait behind busy workers, because a stop or a rebalance does not end it.
+	 */
+	private static final long BEHIND_WORKERS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
 	private static final int SESSIONS_AFTER_A_VAIN_REPLACEMENT = 8;
 
 	private final ConsumerHost queue;
@@ -118,6 +124,9 @@ public final class QueueConsumer {
 	private final RecoveryWatch recovery;
 
 	private final Consumer<byte[], byte[]> member;
+
+	/** Null after the first poll. */
+	private @Nullable BooleanSupplier delaysFirstPoll;
 
 	/** Volatile; written by the consumer thread. */
 	private volatile @Nullable String pollProblem;
@@ -219,6 +228,11 @@ public final class QueueConsumer {
 		this.signal.raise();
 	}
 
+	/** Call it before the consumer thread starts. */
+	public void delayFirstPollWhile(BooleanSupplier condition) {
+		this.delaysFirstPoll = condition;
+	}
+
 	boolean isRetired() {
 		return this.isRetired;
 	}
@@ -265,6 +279,11 @@ public final class QueueConsumer {
 
 	/** Polls, after all work that is due between two polls. */
 	ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
+		if (this.delaysFirstPoll != null && this.delaysFirstPoll.getAsBoolean()) {
+			this.signal.await(UNASSIGNED_NANOS);
+			return ConsumerRecords.empty();
+		}
+		this.delaysFirstPoll = null;
 		this.results.setBackDropped();
 		proceed();
 		awaitRoom();
@@ -274,7 +293,7 @@ public final class QueueConsumer {
 		ConsumerRecords<byte[], byte[]> records = this.revoker
 			.owned(Positions.withoutEmptyLists(this.consumer.poll(waits ? Duration.ZERO : Duration.ofNanos(slice))));
 		if (waits && records.isEmpty()) {
-			this.signal.await(slice);
+			awaitSignal(slice);
 		}
 		this.queue.polled(this.time.now());
 		this.recovery.pollSucceeded(this.time.nanoTime());
@@ -353,6 +372,19 @@ public final class QueueConsumer {
 			this.signal.await(PAUSED_POLL_NANOS);
 			admit();
 		}
+	}
+
+	/**
+	 * Waits for room. With a backlog in hundreds of queues, waking each consumer for each
+	 * settled record would take half of the processor time. So busy workers go first,
+	 * until the next commit is due.
+	 */
+	private void awaitSignal(long nanos) {
+		long start = this.time.nanoTime();
+		if (!this.crashes.isWaitedFor()) {
+			this.queue.waitBehindWorkers(Math.min(BEHIND_WORKERS_NANOS, this.committer.commits().nanosUntilDue(start)));
+		}
+		this.signal.await(nanos - (this.time.nanoTime() - start));
 	}
 
 	/** Maximum duration of the next poll. */

@@ -46,6 +46,7 @@ import io.queuestarter.internal.engine.crash.CrashHost;
 import io.queuestarter.internal.engine.delivery.handover.Handovers;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.runtime.ClusterAccess;
+import io.queuestarter.internal.engine.queue.runtime.CpuLimiter;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.internal.engine.waiting.Readers;
@@ -70,6 +71,8 @@ final class Consumers implements ConsumerHost {
 	private final PartitionMemory memory = new PartitionMemory();
 
 	private final Handovers handovers;
+
+	private final QueueRuntime runtime;
 
 	/** Volatile; set before the container starts. */
 	private volatile boolean hasRebalanceListener;
@@ -126,6 +129,7 @@ final class Consumers implements ConsumerHost {
 		this.group = () -> queue.cluster().groups().apply(queue.group());
 		this.topicIds = new TopicIdTracker(settings.id(), queue.cluster().sightings());
 		this.handovers = new Handovers(settings.id(), this.time, () -> runtime.randomness().newId());
+		this.runtime = runtime;
 		this.moves = new LogLimit(this.time::nanoTime);
 		this.pauses = new PausesAndLimits(lanes.engines(), this::records, this.time);
 		this.events = queue.events();
@@ -146,6 +150,7 @@ final class Consumers implements ConsumerHost {
 		Intake intake = new Intake(limits, this::roleOf, this.lanes.intake(unblocker), this.lanes.bytes(),
 				this.lanes.intakeCounts(), this.time, signal::raise);
 		QueueConsumer added = new QueueConsumer(this, consumer, readers, this.time, signal, intake, unblocker, reset);
+		added.delayFirstPollWhile(this.runtime.addConsumer(this.settings));
 		this.all.add(added);
 
 		return added;
@@ -294,6 +299,14 @@ final class Consumers implements ConsumerHost {
 	@Override
 	public boolean mayKeepCalls() {
 		return !this.settings.properties().isOrdered() && this.settings.adopted() == null && !this.hasRebalanceListener;
+	}
+
+	@Override
+	public void waitBehindWorkers(long mostNanos) {
+		CpuLimiter limiter = this.runtime.cpuLimiter(this.settings);
+		if (limiter != null) {
+			limiter.waitBehindWorkers(mostNanos);
+		}
 	}
 
 	void setHasRebalanceListener(boolean hasOne) {

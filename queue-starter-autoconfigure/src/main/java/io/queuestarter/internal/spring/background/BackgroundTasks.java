@@ -51,11 +51,13 @@ public final class BackgroundTasks implements AutoCloseable {
 				this.runtime.clusters().replaceClients();
 			}
 		});
+		this.scheduler.every("pauses", Duration.ofSeconds(1),
+				() -> queues.all().forEach((queue) -> QueueControl.of(queue).expireCommands()));
 		queues.onRemoval(renewal::remove);
 		queues.forEach((queue) -> {
 			QueueControl control = QueueControl.of(queue);
 			this.scheduler.add("commands", control.readCommands());
-			this.scheduler.add("pauses", control.expireCommands());
+
 			this.scheduler.add("survey", control.surveyTopics());
 			this.scheduler.add("placement", control.placeSidePartitions());
 			this.scheduler.every("renewal", CommitRenewal.INTERVAL, renewal.add(queue), queue::isClosed);

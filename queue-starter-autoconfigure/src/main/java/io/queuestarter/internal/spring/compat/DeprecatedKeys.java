@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -23,12 +24,15 @@ import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
 import org.springframework.boot.origin.OriginTrackedValue;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.PropertySource;
+
+import io.queuestarter.internal.base.names.Names;
 
 /**
  * Finds deprecated keys in the environment, and lets binding accept them.
@@ -82,12 +86,13 @@ public final class DeprecatedKeys implements ConfigurationPropertiesBindHandlerA
 
 	private void rename(PropertySource<?> source, List<String> scopes, Deprecations deprecations) {
 		ConfigurationPropertySource properties = ConfigurationPropertySource.from(source);
-		if (properties == null) {
+		if (properties == null || source instanceof PropertySource.StubPropertySource) {
 			return;
 		}
 		Map<String, Object> renamed = new LinkedHashMap<>();
+		List<DeprecatedKey> candidates = candidatesIn(properties);
 		for (String scope : scopes) {
-			for (DeprecatedKey key : DeprecatedKey.ALL) {
+			for (DeprecatedKey key : candidates) {
 				String full = scope + "." + key.name();
 				FIRST_ELEMENTS.stream()
 					.flatMap((element) -> Stream.ofNullable(properties.getConfigurationProperty(name(full + element))))
@@ -107,6 +112,24 @@ public final class DeprecatedKeys implements ConfigurationPropertiesBindHandlerA
 				.addAfter(source.getName(),
 						new OriginTrackedMapPropertySource(SOURCE + " of " + source.getName(), renamed));
 		}
+	}
+
+	/**
+	 * The keys that a source may have. Trying each key for hundreds of queues would take
+	 * seconds.
+	 */
+	private static List<DeprecatedKey> candidatesIn(ConfigurationPropertySource source) {
+		if (!(source instanceof IterableConfigurationPropertySource iterable)) {
+			boolean lacksOurKeys = source
+				.containsDescendantOf(name("kafka-queue")) == ConfigurationPropertyState.ABSENT;
+			return lacksOurKeys ? List.of() : DeprecatedKey.ALL;
+		}
+		String names = Names.fold(iterable.stream().map(Object::toString).collect(Collectors.joining()));
+		return DeprecatedKey.ALL.stream().filter((key) -> names.contains(Names.fold(key.name()))).toList();
+	}
+
+	boolean areUsed() {
+		return !this.used.isEmpty();
 	}
 
 	/** Prefixes of the keys of queues, by id. */

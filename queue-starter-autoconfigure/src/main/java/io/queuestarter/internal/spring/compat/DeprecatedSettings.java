@@ -65,11 +65,13 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 		if (queue.readsLetters()) {
 			return queue;
 		}
-		Map<String, String> queues = this.keys.queues();
+		// Finding the prefixes reads the keys of all queues.
+		Map<String, String> queues = this.keys.areUsed() ? this.keys.queues() : Map.of();
 		List<String> scopes = before(
 				Names.keyOf(queue.id(), queues.keySet(), this.ids.get()).map(queues::get).orElse(null),
 				List.of(DeprecatedKeys.DEFAULTS));
 		Map<String, String> named = scopes.stream()
+			.filter((scope) -> this.keys.areUsed())
 			.map(this.keys::lanes)
 			.filter((own) -> !own.isEmpty())
 			.findFirst()

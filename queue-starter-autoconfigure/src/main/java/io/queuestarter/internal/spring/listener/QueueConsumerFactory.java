@@ -131,6 +131,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		}
 		FetchSizes.setDefaults(settings, this.queue.settings().limits().bytes(),
 				this.queue.lanes().heapShare().fetch());
+		slowHeartbeatThread(settings);
 		String zone = this.queue.settings().properties().zone().own();
 		if (zone != null && settings.get(ConsumerConfig.CLIENT_RACK_CONFIG) == null) {
 			properties.setProperty(ConsumerConfig.CLIENT_RACK_CONFIG, zone);
@@ -146,6 +147,18 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		}
 		properties.setProperty(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, instanceId);
 		return this.queue.gate(() -> this.queue.staticMembers().member(instanceId, members), readers, reset);
+	}
+
+	/**
+	 * With the classic protocol, each consumer has a heartbeat thread that wakes after
+	 * each {@code retry.backoff.ms}. For 200 push queues, Kafka's 100 ms would mean 2,000
+	 * times a second. The interval of the heartbeats stays the same.
+	 */
+	private void slowHeartbeatThread(ConsumerSettings settings) {
+		if (this.runtime.shares().isOneOfManyPushQueues(this.queue.settings()) && settings.usesClassicProtocol()
+				&& settings.get(ConsumerConfig.RETRY_BACKOFF_MS_CONFIG) == null) {
+			settings.listener().setProperty(ConsumerConfig.RETRY_BACKOFF_MS_CONFIG, "500");
+		}
 	}
 
 	/**

@@ -3,8 +3,10 @@ package io.queuestarter.internal.view.observe;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -150,7 +152,7 @@ public final class QueueMeters implements MeterBinder {
 				.tags("queue", queue.id(), "outcome", "dlq", "reason", reason.tag())
 				.register(registry);
 		}
-		WaitingCounts waiting = new WaitingCounts();
+		ScrapedCounts<WaitReason> waiting = new ScrapedCounts<>(Queue::waiting);
 		for (WaitReason reason : EnumSet.complementOf(EnumSet.of(WaitReason.UNKNOWN))) {
 			Gauge.builder(WAITING, queue, (current) -> waiting.of(current, reason))
 				.tags("queue", queue.id(), "reason", reason.name().toLowerCase(Locale.ROOT))
@@ -165,8 +167,9 @@ public final class QueueMeters implements MeterBinder {
 			.baseUnit("seconds")
 			.tag("queue", queue.id())
 			.register(registry);
+		ScrapedCounts<Finding.Kind> findings = new ScrapedCounts<>(this::countFindings);
 		for (Finding.Kind kind : Finding.Kind.values()) {
-			Gauge.builder(FINDINGS, queue, (current) -> found(current, kind))
+			Gauge.builder(FINDINGS, queue, (current) -> findings.of(current, kind))
 				.tags("queue", queue.id(), "kind", kind.tag())
 				.register(registry);
 		}
@@ -219,8 +222,10 @@ public final class QueueMeters implements MeterBinder {
 		return (age != null) ? age.toMillis() / 1000.0 : Double.NaN;
 	}
 
-	private long found(Queue queue, Finding.Kind kind) {
-		return this.doctor.findings(queue).stream().filter((finding) -> finding.kind() == kind).count();
+	private Map<Finding.Kind, Long> countFindings(Queue queue) {
+		return this.doctor.findings(queue)
+			.stream()
+			.collect(Collectors.groupingBy(Finding::kind, Collectors.counting()));
 	}
 
 }

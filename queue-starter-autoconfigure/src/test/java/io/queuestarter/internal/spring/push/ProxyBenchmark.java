@@ -9,9 +9,11 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
+import java.util.HashSet;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -53,8 +55,10 @@ class ProxyBenchmark {
 
 	@Test
 	void manyQueuesWithADeadAndASlowService() throws Exception {
-		String topic = backlog(50_000);
+		String topic = backlog(1_500_000);
 		try (Receiver services = Receiver.node("services.mjs")) {
+			double alone = rateOfOneQueue(topic, services);
+			long start = System.nanoTime();
 			Stream<String> healthy = IntStream.range(2, QUEUES)
 				.mapToObj((number) -> queue("q" + number, topic, "http://" + services.address() + "/q" + number));
 			write(Stream.concat(healthy, Stream.of(queue("slow", topic, "http://" + services.address() + "/slow"),
@@ -62,6 +66,8 @@ class ProxyBenchmark {
 			try (ProxyJar proxy = new ProxyJar(this.folder, JVM)) {
 				print("start", proxy.awaitLine("Started QueueProxy")
 					.replaceFirst(".* in ([0-9]+\\.[0-9])[0-9]* seconds.*", "$1 s"));
+				awaitFirstRecords(services);
+				print("until each queue has delivered a record", "%.0f s".formatted((System.nanoTime() - start) / 1e9));
 				Thread.sleep(WARM_UP.toMillis());
 				DoubleSummaryStatistics ratios = new DoubleSummaryStatistics();
 				DoubleSummaryStatistics rates = new DoubleSummaryStatistics();
@@ -79,10 +85,34 @@ class ProxyBenchmark {
 								ratios.getMax()));
 				print("their rate without trouble",
 						"%,.0f to %,.0f records a second".formatted(rates.getMin(), rates.getMax()));
+				print("its mean, against one queue in a proxy of its own",
+						"%.2f times %,.0f records a second".formatted(rates.getAverage() / alone, alone));
 				scrape(proxy);
 				assertThat(proxy.isAlive()).isTrue();
 			}
 		}
+	}
+
+	private double rateOfOneQueue(String topic, Receiver services) throws Exception {
+		write(Stream.of(queue("alone", topic, "http://" + services.address() + "/alone")));
+		try (ProxyJar proxy = new ProxyJar(this.folder, JVM)) {
+			proxy.awaitStart();
+
+			RigService.patiently()
+				.pollInterval(Duration.ofSeconds(1))
+				.atMost(WARM_UP)
+				.until(() -> Broker.committedOffset(topic + "alone", topic, 0) > 500_000);
+			return rate(services, "off", 1);
+		}
+	}
+
+	private static void awaitFirstRecords(Receiver services) {
+		Set<String> delivering = new HashSet<>();
+		RigService.patiently().pollInterval(Duration.ofSeconds(1)).atMost(WARM_UP).until(() -> {
+			delivering.addAll(ask(services, "counts").keySet());
+			delivering.remove("alone");
+			return delivering.size() == QUEUES;
+		});
 	}
 
 	private static void scrape(ProxyJar proxy) {
@@ -107,6 +137,10 @@ class ProxyBenchmark {
 	}
 
 	private static double rate(Receiver services, String trouble) throws Exception {
+		return rate(services, trouble, QUEUES - 2);
+	}
+
+	private static double rate(Receiver services, String trouble, int queues) throws Exception {
 		ask(services, "trouble/" + trouble);
 		Thread.sleep(CHANGE.toMillis());
 		ask(services, "counts");
@@ -114,7 +148,7 @@ class ProxyBenchmark {
 		Thread.sleep(WATCH.toMillis());
 		Map<String, Integer> counts = ask(services, "counts");
 		counts.keySet().removeAll(List.of("dead", "slow"));
-		assertThat(counts).as("queues that deliver").hasSize(QUEUES - 2);
+		assertThat(counts).as("queues that deliver").hasSize(queues);
 		return counts.values().stream().mapToInt(Integer::intValue).sum() * 1e9 / (System.nanoTime() - start);
 	}
 

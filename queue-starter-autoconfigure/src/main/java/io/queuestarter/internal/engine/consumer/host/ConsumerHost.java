@@ -22,7 +22,7 @@ import io.queuestarter.internal.engine.waiting.SideTopics;
 
 /**
  * The queue, as its consumers see it. <em>Thread-safe; never blocks</em>, except
- * {@link #copiesToSkip}.
+ * {@link #copiesToSkip} and {@link #waitBehindWorkers}.
  */
 public interface ConsumerHost {
 
@@ -63,6 +63,10 @@ public interface ConsumerHost {
 	 */
 	default @Nullable Handovers handovers() {
 		return null;
+	}
+
+	/** Waits while the workers of push queues are short of processors. */
+	default void waitBehindWorkers(long mostNanos) {
 	}
 
 	/** Whether partitions may move before their calls have ended. */

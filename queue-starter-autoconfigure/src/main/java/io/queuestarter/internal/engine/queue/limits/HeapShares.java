@@ -33,6 +33,8 @@ public final class HeapShares {
 
 	private static final int LEAST_IN_FLIGHT = 4;
 
+	private static final int MANY_QUEUES = 50;
+
 	private final long heapBytes;
 
 	/** Volatile; the queues that deliver to an endpoint, also before they are created. */
@@ -56,6 +58,11 @@ public final class HeapShares {
 	public synchronized void pushQueues(Collection<String> ids) {
 		this.pushQueues = OrderedCopy.of(ids);
 		divide();
+	}
+
+	/** Whether a queue is a push queue in a process that has 50 or more of them. */
+	public boolean isOneOfManyPushQueues(QueueSettings queue) {
+		return isPushQueue(queue) && this.pushQueues.size() >= MANY_QUEUES;
 	}
 
 	public boolean isPushQueue(QueueSettings queue) {

@@ -52,6 +52,21 @@ public final class CpuLimiter {
 		}
 	}
 
+	/**
+	 * Waits until the workers that wait now have had their turn, but takes no turn. It
+	 * returns at once while processors are free.
+	 */
+	public void waitBehindWorkers(long mostNanos) {
+		try {
+			if (this.free.hasQueuedThreads() && this.free.tryAcquire(mostNanos, TimeUnit.NANOSECONDS)) {
+				this.free.release();
+			}
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+		}
+	}
+
 	/** Called when a worker has no further record. */
 	public void leave() {
 		if (this.turns.remove(Thread.currentThread()) != null) {

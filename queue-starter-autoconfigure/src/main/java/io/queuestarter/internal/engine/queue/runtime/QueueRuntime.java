@@ -3,6 +3,7 @@ package io.queuestarter.internal.engine.queue.runtime;
 import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -50,6 +51,8 @@ public class QueueRuntime implements AutoCloseable {
 
 	private final CpuLimiter cpuLimiter;
 
+	private final StartingQueues starting;
+
 	private final HeapShares shares;
 
 	private final Spread spread;
@@ -80,6 +83,7 @@ public class QueueRuntime implements AutoCloseable {
 		this.circuitKey = circuitKey;
 		this.clusters = clusters;
 		this.spread = new Spread(clusters.clients().randomness().newId());
+		this.starting = new StartingQueues(this.time::nanoTime);
 		this.cpuLimiter = new CpuLimiter(Runtime.getRuntime().availableProcessors(), this.time::nanoTime);
 	}
 
@@ -116,6 +120,14 @@ public class QueueRuntime implements AutoCloseable {
 	/** Null for a queue whose handler may block. */
 	public @Nullable CpuLimiter cpuLimiter(QueueSettings settings) {
 		return this.shares.isPushQueue(settings) ? this.cpuLimiter : null;
+	}
+
+	/**
+	 * Notes a new consumer. Returns the test of whether it should wait until further
+	 * queues have started.
+	 */
+	public BooleanSupplier addConsumer(QueueSettings settings) {
+		return this.shares.isOneOfManyPushQueues(settings) ? this.starting.addConsumer() : () -> false;
 	}
 
 	public SuspectLock suspectLock() {

@@ -1,6 +1,7 @@
 package io.queuestarter.internal.engine.queue.runtime;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -11,6 +12,28 @@ import io.queuestarter.testkit.QueueApp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 class CpuLimiterTests {
+
+	@Test
+	void consumerWaitsOnlyWhileWorkersDoAndKeepsNoTurn() {
+		CpuLimiter cpuLimiter = new CpuLimiter(1, () -> 0);
+		cpuLimiter.enter();
+		cpuLimiter.waitBehindWorkers(Long.MAX_VALUE);
+		Thread worker = new Thread(() -> {
+			cpuLimiter.enter();
+			cpuLimiter.leave();
+		});
+		List<Thread> threads = List.of(worker, new Thread(() -> cpuLimiter.waitBehindWorkers(Long.MAX_VALUE)),
+				new Thread(() -> cpuLimiter.waitBehindWorkers(Long.MAX_VALUE)));
+		for (Thread thread : threads) {
+			thread.start();
+			QueueApp.eventually().until(() -> thread.getState() == Thread.State.TIMED_WAITING);
+		}
+		cpuLimiter.waitBehindWorkers(1_000);
+
+		cpuLimiter.leave();
+
+		QueueApp.eventually().untilAsserted(() -> assertThat(threads).noneMatch(Thread::isAlive));
+	}
 
 	@Test
 	void workerWaitsForItsTurnUntilABlockedOneLosesIt() {
