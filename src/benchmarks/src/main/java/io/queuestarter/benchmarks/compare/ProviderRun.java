@@ -38,9 +38,6 @@ public final class ProviderRun {
 
 	private static final int HEALTHY_MILLIS = 20;
 
-	/** The providers are both healthy at first, until the code is compiled. */
-	private static final int CALM = 20 * RATE;
-
 	private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
 	private final ProviderCase run;
@@ -51,14 +48,21 @@ public final class ProviderRun {
 
 	private final Probe probe;
 
+	/**
+	 * Number of records for which both providers are healthy, until the code is compiled.
+	 * That takes longer with an HTTP client and server.
+	 */
+	private final int calm;
+
 	private ProviderRun(int index) {
 		this.run = ProviderCase.ALL.get(index);
 		this.topic = "providers-" + index;
+		this.calm = (this.run.isPush() ? 60 : 20) * RATE;
 		this.scenario = new Scenario(this.topic, this.run.label(),
-				Load.backlog(this.run.partitions(), 0).paced(RATE, CALM / RATE + SECONDS + 1),
+				Load.backlog(this.run.partitions(), 0).paced(RATE, this.calm / RATE + SECONDS + 1),
 				Handlers.waiting(HEALTHY_MILLIS), SLOTS, false, Set.of());
 		this.probe = new Probe(this.scenario,
-				(number) -> (isSlow(number) && number >= CALM) ? 1_000 * this.run.slowSeconds() : HEALTHY_MILLIS);
+				(number) -> (isSlow(number) && number >= this.calm) ? 1_000 * this.run.slowSeconds() : HEALTHY_MILLIS);
 	}
 
 	/**
@@ -130,6 +134,12 @@ public final class ProviderRun {
 		try (KafkaProducer<byte[], byte[]> producer = cluster.producer()) {
 			long start = System.nanoTime();
 			for (int number = 0; number < this.scenario.load().records(); number++) {
+				if (number == this.calm) {
+					// A backlog of the warm-up must not count as the slow provider's
+					// effect.
+					awaitWarmUp();
+					start = System.nanoTime() - number / RATE * SECOND;
+				}
 				long due = start + number * 100L / RATE * (SECOND / 100);
 				TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
 				ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(this.topic,
@@ -141,10 +151,20 @@ public final class ProviderRun {
 		}
 	}
 
+	private void awaitWarmUp() throws InterruptedException {
+		long start = System.nanoTime();
+		while (this.probe.ended() < this.calm) {
+			if (System.nanoTime() - start > TimeUnit.MINUTES.toNanos(3)) {
+				throw new IllegalStateException("The records of the warm-up were not processed within 3 minutes");
+			}
+			TimeUnit.MILLISECONDS.sleep(10);
+		}
+	}
+
 	private Figures figures() {
 		int from = this.run.slowSeconds();
 		int to = SECONDS - from;
-		long[] delays = IntStream.range(CALM + from * RATE, CALM + SECONDS * RATE)
+		long[] delays = IntStream.range(this.calm + from * RATE, this.calm + SECONDS * RATE)
 			.filter((number) -> !isSlow(number))
 			.mapToLong(this.probe::delayOf)
 			.map((nanos) -> (nanos > 0) ? nanos : Long.MAX_VALUE)
@@ -163,9 +183,9 @@ public final class ProviderRun {
 
 	private int[] startsBySecond(IntPredicate which) {
 		int[] starts = new int[SECONDS];
-		IntStream.range(CALM, this.scenario.load().records())
+		IntStream.range(this.calm, this.scenario.load().records())
 			.filter(which.and((number) -> this.probe.delayOf(number) > 0))
-			.map((number) -> (int) (((number - CALM) * SECOND / RATE + this.probe.delayOf(number)) / SECOND))
+			.map((number) -> (int) (((number - this.calm) * SECOND / RATE + this.probe.delayOf(number)) / SECOND))
 			.filter((second) -> second < SECONDS)
 			.forEach((second) -> starts[second]++);
 		return starts;

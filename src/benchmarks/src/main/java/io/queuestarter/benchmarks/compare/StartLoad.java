@@ -93,15 +93,16 @@ public final class StartLoad {
 
 	private void print(List<Setup> setups) {
 		System.out.printf(
-				"| listeners | until the first records | times plain | idle, of one processor | times plain | live heap | threads |%n|%s%n",
-				"---|".repeat(7));
+				"| listeners | until the first records | times plain | idle, of one processor | times plain | live heap | threads | idle requests a second, for each listener |%n|%s%n",
+				"---|".repeat(8));
 		for (Setup setup : setups) {
 			Setup plain = new Setup(setup.listeners(), false);
 			StartRun.Figures idle = last(setup);
-			System.out.printf("| %d %s | %.1f s | %.2f | %.1f %% | %.2f | %d MB | %d |%n", setup.listeners(),
+			System.out.printf("| %d %s | %.1f s | %.2f | %.1f %% | %.2f | %d MB | %d | %.1f |%n", setup.listeners(),
 					setup.isAdopted() ? "adopted" : "plain", medianStart(setup),
 					medianStart(setup) / medianStart(plain), idle.idlePercent(),
-					idle.idlePercent() / last(plain).idlePercent(), idle.heapMegabytes(), idle.threads());
+					idle.idlePercent() / last(plain).idlePercent(), idle.heapMegabytes(), idle.threads(),
+					idle.requests());
 		}
 	}
 

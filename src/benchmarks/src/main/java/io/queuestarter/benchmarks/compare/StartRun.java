@@ -3,10 +3,15 @@ package io.queuestarter.benchmarks.compare;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+
+import javax.management.JMException;
+import javax.management.MBeanServer;
+import javax.management.ObjectName;
 
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -28,8 +33,9 @@ public final class StartRun {
 	 * @param args address of the broker, number of listeners, whether they are adopted,
 	 * seconds to watch them idle, and the file
 	 * @throws InterruptedException if the process is asked to end
+	 * @throws JMException if the meters of Kafka's clients cannot be read
 	 */
-	public static void main(String[] args) throws InterruptedException {
+	public static void main(String[] args) throws InterruptedException, JMException {
 		System.setProperty("logging.config", "classpath:logback.xml");
 		int listeners = Integer.parseInt(args[1]);
 		CountDownLatch first = new CountDownLatch(listeners);
@@ -48,20 +54,34 @@ public final class StartRun {
 		int seconds = Integer.parseInt(args[3]);
 		// Until then, the compiler and the first checks are still at work.
 		TimeUnit.SECONDS.sleep(seconds);
+		double requestsBefore = requests();
 		Duration before = processorTime();
 		TimeUnit.SECONDS.sleep(seconds);
 		double idle = processorTime().minus(before).toMillis() / 10.0 / Math.max(1, seconds);
+		double requests = (requests() - requestsBefore) / listeners / Math.max(1, seconds);
 		System.gc();
 		JsonMapper.shared()
 			.writeValue(Path.of(args[4]),
 					new Figures(start, idle, ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed() >> 20,
-							ManagementFactory.getThreadMXBean().getThreadCount()));
+							ManagementFactory.getThreadMXBean().getThreadCount(), requests));
 		System.exit(0);
 	}
 
 	/** Also the id and the group of its listener. */
 	static String topic(String isAdopted, int listeners, int number) {
 		return "start-" + isAdopted + "-" + listeners + "-" + number;
+	}
+
+	/** The number of requests of all open Kafka clients. */
+	private static double requests() throws JMException {
+		MBeanServer beans = ManagementFactory.getPlatformMBeanServer();
+		double sum = 0;
+		for (String client : List.of("consumer", "producer", "admin-client")) {
+			for (ObjectName name : beans.queryNames(new ObjectName("kafka.*:type=" + client + "-metrics,*"), null)) {
+				sum += (Double) beans.getAttribute(name, "request-total");
+			}
+		}
+		return sum;
 	}
 
 	private static Duration processorTime() {
@@ -75,8 +95,10 @@ public final class StartRun {
 	 * @param idlePercent use of one processor without records
 	 * @param heapMegabytes live heap at the end
 	 * @param threads threads at the end
+	 * @param requests requests to the broker without records, for each listener and
+	 * second
 	 */
-	record Figures(double startSeconds, double idlePercent, long heapMegabytes, int threads) {
+	record Figures(double startSeconds, double idlePercent, long heapMegabytes, int threads, double requests) {
 	}
 
 	@EnableAutoConfiguration
