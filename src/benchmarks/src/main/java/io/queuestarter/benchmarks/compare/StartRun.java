@@ -9,10 +9,12 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
+import javax.management.Attribute;
 import javax.management.JMException;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
 
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -36,6 +38,10 @@ public final class StartRun {
 	 * @throws JMException if the meters of Kafka's clients cannot be read
 	 */
 	public static void main(String[] args) throws InterruptedException, JMException {
+		Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> {
+			LoggerFactory.getLogger(StartRun.class).error("The run failed", error);
+			Runtime.getRuntime().halt(1);
+		});
 		System.setProperty("logging.config", "classpath:logback.xml");
 		int listeners = Integer.parseInt(args[1]);
 		CountDownLatch first = new CountDownLatch(listeners);
@@ -78,7 +84,10 @@ public final class StartRun {
 		double sum = 0;
 		for (String client : List.of("consumer", "producer", "admin-client")) {
 			for (ObjectName name : beans.queryNames(new ObjectName("kafka.*:type=" + client + "-metrics,*"), null)) {
-				sum += (Double) beans.getAttribute(name, "request-total");
+				// A client that is just being created has no such attribute yet.
+				for (Attribute total : beans.getAttributes(name, new String[] { "request-total" }).asList()) {
+					sum += (Double) total.getValue();
+				}
 			}
 		}
 		return sum;

@@ -4,7 +4,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the workers of many queues take turns on the processors. With a backlog in
@@ -20,7 +23,20 @@ public final class CpuLimiter {
 	/** Turns only save processor time, so a worker may as well continue without one. */
 	private static final long PATIENCE_MILLIS = 5000;
 
-	private final Semaphore free;
+	/** One for the urgent work, and one for the threads that take no turns. */
+	private static final int RESERVED_TURNS = 2;
+
+	/**
+	 * With fewer waiting workers, the system's scheduler gives any thread enough time.
+	 */
+	private static final int MANY_WAITING = 32;
+
+	private static final long LONGEST_RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+	private final Permits free;
+
+	/** Null without one. Whoever removes it releases its permits. */
+	private final AtomicReference<@Nullable Reservation> reservation = new AtomicReference<>();
 
 	private final LongSupplier nanoTime;
 
@@ -28,7 +44,7 @@ public final class CpuLimiter {
 	private final Map<Thread, Long> turns = new ConcurrentHashMap<>();
 
 	CpuLimiter(int count, LongSupplier nanoTime) {
-		this.free = new Semaphore(count, true);
+		this.free = new Permits(count);
 		this.nanoTime = nanoTime;
 	}
 
@@ -67,6 +83,25 @@ public final class CpuLimiter {
 		}
 	}
 
+	/**
+	 * Takes two turns away from the workers if many of them wait, for at most three
+	 * seconds. Never blocks.
+	 * @return gives the turns back
+	 */
+	public Runnable reserve() {
+		Reservation own = new Reservation(this.nanoTime.getAsLong());
+		if (this.free.getQueueLength() >= MANY_WAITING && this.reservation.compareAndSet(null, own)) {
+			this.free.remove(RESERVED_TURNS);
+		}
+		return () -> end(own);
+	}
+
+	private void end(Reservation ended) {
+		if (this.reservation.compareAndSet(ended, null)) {
+			this.free.release(RESERVED_TURNS);
+		}
+	}
+
 	/** Called when a worker has no further record. */
 	public void leave() {
 		if (this.turns.remove(Thread.currentThread()) != null) {
@@ -74,14 +109,38 @@ public final class CpuLimiter {
 		}
 	}
 
-	/** Ends the turns of workers that are blocked, for example in a DNS lookup. */
+	/**
+	 * Ends the turns of workers that are blocked, for example in a DNS lookup, and a
+	 * reservation that is too long.
+	 */
 	public void look() {
 		long now = this.nanoTime.getAsLong();
+		Reservation current = this.reservation.get();
+		if (current != null && now - current.sinceNanos() > LONGEST_RESERVATION_NANOS) {
+			end(current);
+		}
 		this.turns.forEach((worker, since) -> {
 			if (now - since > STUCK_NANOS && this.turns.remove(worker, since)) {
 				this.free.release();
 			}
 		});
+	}
+
+	private record Reservation(long sinceNanos) {
+	}
+
+	/** A fair semaphore whose permits can also be taken without waiting. */
+	@SuppressWarnings("serial")
+	private static final class Permits extends Semaphore {
+
+		Permits(int count) {
+			super(count, true);
+		}
+
+		void remove(int count) {
+			reducePermits(count);
+		}
+
 	}
 
 }

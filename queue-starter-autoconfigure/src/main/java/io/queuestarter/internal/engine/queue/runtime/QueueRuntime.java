@@ -117,6 +117,14 @@ public class QueueRuntime implements AutoCloseable {
 		return this.timer;
 	}
 
+	/**
+	 * Makes room for urgent work beside busy push queues; see
+	 * {@link CpuLimiter#reserve()}.
+	 */
+	public Runnable reserveProcessors() {
+		return this.cpuLimiter.reserve();
+	}
+
 	/** Null for a queue whose handler may block. */
 	public @Nullable CpuLimiter cpuLimiter(QueueSettings settings) {
 		return this.shares.isPushQueue(settings) ? this.cpuLimiter : null;

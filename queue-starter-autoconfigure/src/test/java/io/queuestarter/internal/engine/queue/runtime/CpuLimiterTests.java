@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Test;
 
@@ -12,6 +13,31 @@ import io.queuestarter.testkit.QueueApp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 class CpuLimiterTests {
+
+	@Test
+	void reservationHoldsManyWaitingWorkersForAtMostThreeSeconds() {
+		AtomicLong time = new AtomicLong();
+		CpuLimiter cpuLimiter = new CpuLimiter(1, time::get);
+		Runnable needless = cpuLimiter.reserve();
+		cpuLimiter.enter();
+		List<Thread> workers = Stream.generate(() -> new Thread(() -> {
+			cpuLimiter.enter();
+			cpuLimiter.leave();
+		})).limit(32).toList();
+		workers.forEach(Thread::start);
+		QueueApp.eventually()
+			.until(() -> workers.stream().allMatch((worker) -> worker.getState() == Thread.State.TIMED_WAITING));
+
+		cpuLimiter.reserve();
+		needless.run();
+		cpuLimiter.leave();
+		cpuLimiter.waitBehindWorkers(TimeUnit.MILLISECONDS.toNanos(100));
+		assertThat(workers).allMatch(Thread::isAlive);
+		time.set(TimeUnit.SECONDS.toNanos(4));
+		cpuLimiter.look();
+
+		QueueApp.eventually().atMost(Duration.ofSeconds(4)).until(() -> workers.stream().noneMatch(Thread::isAlive));
+	}
 
 	@Test
 	void consumerWaitsOnlyWhileWorkersDoAndKeepsNoTurn() {

@@ -1,0 +1,48 @@
+package io.queuestarter.proxy;
+
+import java.io.IOException;
+
+import jakarta.servlet.Filter;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletResponse;
+import jakarta.servlet.http.HttpServletRequest;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+import org.springframework.stereotype.Component;
+
+import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
+
+/**
+ * Gives a scrape the processors before the queues. Beside hundreds of backlogs, it would
+ * otherwise exceed the timeout of Prometheus, and the alerts would take the proxy for
+ * dead.
+ */
+@Component
+@Order(Ordered.HIGHEST_PRECEDENCE)
+class ScrapePriority implements Filter {
+
+	private final ObjectProvider<QueueRuntime> runtime;
+
+	ScrapePriority(ObjectProvider<QueueRuntime> runtime) {
+		this.runtime = runtime;
+	}
+
+	@Override
+	public void doFilter(ServletRequest request, ServletResponse response, FilterChain rest)
+			throws IOException, ServletException {
+		QueueRuntime queues = ((HttpServletRequest) request).getRequestURI().endsWith("/prometheus")
+				? this.runtime.getIfAvailable() : null;
+		Runnable release = (queues != null) ? queues.reserveProcessors() : () -> {
+		};
+		try {
+			rest.doFilter(request, response);
+		}
+		finally {
+			release.run();
+		}
+	}
+
+}
