@@ -308,3 +308,140 @@ tests:
       - expr: *pages
         eval_time: 80m
         exp_samples: []
+
+  - name: records expire while the service is down, and a new pod finds that
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_retention_lost_total{queue="billing", instance="a"}', values: 0x10 stale }
+      - { series: 'kafka_queue_retention_lost_total{queue="billing", instance="b"}', values: _x40 50x40 }
+    promql_expr_test:
+      - expr: &firing group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 41m
+        exp_samples:
+          - { labels: '{alertname="QueueRecordsExpired"}', value: 1 }
+
+  - name: that alert ends after ten minutes
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_retention_lost_total{queue="billing", instance="b"}', values: _x40 50x40 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 51m
+        exp_samples: []
+
+  - name: records expire before a restart under the same name
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_retention_lost_total{queue="billing", instance="a"}', values: 0x10 stale _x28 50x40 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 41m
+        exp_samples:
+          - { labels: '{alertname="QueueRecordsExpired"}', value: 1 }
+
+  - name: as many records expire as before the restart
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_retention_lost_total{queue="billing", instance="a"}', values: 50x30 stale _x8 50x40 }
+      - { series: 'process_uptime_seconds{instance="a"}', values: 9000+60x30 stale _x8 30+60x40 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 41m
+        exp_samples:
+          - { labels: '{alertname="QueueRecordsExpired"}', value: 1 }
+
+  - name: failed scrapes and a restart do not repeat an old alert
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_retention_lost_total{queue="billing", instance="a"}', values: 50x30 stale _x8 50x20 0x20 }
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS[60m]))
+        eval_time: 80m
+        exp_samples: []
+
+  - name: a new pod dead-letters before its first scrape
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_records_total{queue="billing", outcome="dlq", reason="nack"}', values: _x40 11x40 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 41m
+        exp_samples:
+          - { labels: '{alertname="QueueDeadLetters"}', value: 1 }
+
+  - name: a new service does not stand still before ten minutes are over
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_records_total{queue="billing", instance="a"}', values: _x40 7x8 8+1x30 }
+      - { series: 'kafka_queue_waiting{queue="billing", reason="slot"}', values: _x40 9x40 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []
+
+  - name: a dead service pages beside a living one with the same queue id
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="listener-0", job="shop"}', values: 4x10 stale }
+      - { series: 'kafka_queue_partitions{queue="listener-0", job="mail"}', values: 4x80 }
+    promql_expr_test:
+      - expr: &byJob group by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="QueueWithoutConsumer", job="shop"}', value: 1 }
+
+  - name: services of one job differ in their namespace
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_partitions{queue="listener-0", job="pods", namespace="shop"}', values: 4x10 stale }
+      - { series: 'kafka_queue_partitions{queue="listener-0", job="pods", namespace="mail"}', values: 4x80 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="QueueWithoutConsumer"}', value: 1 }
+
+  - name: the trouble and the traffic of a neighbour silence no alert
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_findings{queue="listener-0", job="neighbour", kind="broker"}', values: 1x30 }
+      - { series: 'kafka_queue_records_total{queue="listener-0", job="neighbour"}', values: 0+100x30 }
+      - { series: 'kafka_queue_latest_records{queue="listener-0", job="neighbour", outcome="processed"}', values: 9000x30 }
+      - { series: 'kafka_queue_circuits_paused{queue="listener-0", job="a"}', values: 1x30 }
+      - { series: 'kafka_queue_lag{queue="listener-0", job="a"}', values: 5x30 }
+      - { series: 'kafka_queue_findings{queue="listener-0", job="b", kind="commits_failing"}', values: 1x30 }
+      - { series: 'kafka_queue_dlq_publish_failures_total{queue="listener-0", job="c"}', values: 0+2x30 }
+      - { series: 'kafka_queue_latest_records{queue="listener-0", job="d", outcome="failed"}', values: 20x30 }
+      - { series: 'kafka_queue_outbox_oldest_age_seconds{job="e"}', values: 900x30 }
+      - { series: 'kafka_queue_stuck_seconds{queue="listener-0", job="f"}', values: 900x30 }
+      - { series: 'kafka_queue_waiting{queue="listener-0", job="g", reason="slot"}', values: 9x30 }
+      - { series: 'kafka_queue_records_total{queue="listener-0", job="g"}', values: 7x30 }
+      - { series: 'kafka_queue_ledger_fill{queue="listener-0", job="h"}', values: 1x30 }
+      - { series: 'kafka_queue_findings{queue="listener-0", job="i", kind="clock_skew"}', values: 1x30 }
+      - { series: 'kafka_queue_findings{queue="listener-0", job="j", kind="broker"}', values: 1x30 }
+    promql_expr_test:
+      - expr: *byJob
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="QueueBrokerUnreachable", job="neighbour"}', value: 1 }
+          - { labels: '{alertname="QueuePaused", job="a"}', value: 1 }
+          - { labels: '{alertname="QueueCommitsFail", job="b"}', value: 1 }
+          - { labels: '{alertname="QueueDeadLettersNotWritten", job="c"}', value: 1 }
+          - { labels: '{alertname="QueueRecordsFail", job="d"}', value: 1 }
+          - { labels: '{alertname="QueueOutboxBehind", job="e"}', value: 1 }
+          - { labels: '{alertname="QueueStuck", job="f"}', value: 1 }
+          - { labels: '{alertname="QueueStandsStill", job="g"}', value: 1 }
+          - { labels: '{alertname="QueueWindowNearlyFull", job="h"}', value: 1 }
+          - { labels: '{alertname="QueueFinding", job="i"}', value: 1 }
+          - { labels: '{alertname="QueueBrokerUnreachable", job="j"}', value: 1 }
+
+  # DashboardTests checks that grafana.json has this query.
+  - name: the dashboard shows the records that a recoverer takes
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_recovered_total{queue="listener-0", job="shop"}', values: 0+60x10 }
+    promql_expr_test:
+      - expr: sum by (job, queue) (rate(kafka_queue_recovered_total{job=~".*", queue=~".*"}[5m]))
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{job="shop", queue="listener-0"}', value: 1 }

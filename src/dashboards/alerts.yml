@@ -1,44 +1,65 @@
 # Prometheus rules. The runbook is in src/docs/guide/monitoring.md#alerts
 #
 # One cause pages once. A rule is silent while a cause exists that explains it, and for five minutes afterwards.
+#
+# Two services may have the same queue id. The labels cluster, namespace, job, app and application tell services apart; a missing one does no harm.
+# If yours differ only in another label, add it to each of these lists.
 groups:
   - name: queues
     rules:
       - record: queue:cause
-        expr: max by (queue) (kafka_queue_findings{kind="broker"}) > 0
+        expr: max by (cluster, namespace, job, app, application, queue) (kafka_queue_findings{kind="broker"}) > 0
         labels:
           cause: broker
       # Without an instance there is no meter. To end the alert for a queue that you have removed, silence it for a day.
       - record: queue:cause
         expr: |
-          group by (queue) (last_over_time(kafka_queue_partitions[1d]))
-          unless sum by (queue) (kafka_queue_partitions) > 0
+          group by (cluster, namespace, job, app, application, queue) (last_over_time(kafka_queue_partitions[1d]))
+          unless sum by (cluster, namespace, job, app, application, queue) (kafka_queue_partitions) > 0
         labels:
           cause: no_consumer
       - record: queue:cause
-        expr: max by (queue) (kafka_queue_operator_paused) > 0
+        expr: max by (cluster, namespace, job, app, application, queue) (kafka_queue_operator_paused) > 0
         labels:
           cause: operator
       - record: queue:cause
-        expr: max by (queue) (kafka_queue_circuits_paused) > 0 and sum by (queue) (kafka_queue_lag) > 0
+        expr: |
+          max by (cluster, namespace, job, app, application, queue) (kafka_queue_circuits_paused) > 0
+          and sum by (cluster, namespace, job, app, application, queue) (kafka_queue_lag) > 0
         labels:
           cause: outage
       - record: queue:cause
-        expr: sum by (queue) (increase(kafka_queue_dlq_publish_failures_total[2m])) > 0
+        expr: sum by (cluster, namespace, job, app, application, queue) (increase(kafka_queue_dlq_publish_failures_total[2m])) > 0
         labels:
           cause: dead_letters
       - record: queue:cause
-        expr: max by (queue) (kafka_queue_stuck_seconds) > 60
+        expr: max by (cluster, namespace, job, app, application, queue) (kafka_queue_stuck_seconds) > 60
         labels:
           cause: stuck
       - record: queue:failed_records:increase2m
         expr: |
-          sum by (queue) (
+          sum by (cluster, namespace, job, app, application, queue) (
             increase(kafka_queue_records_total{outcome="dlq", reason!~"operator|foreign_lane"}[2m])
             or increase(kafka_queue_recovered_total[2m]))
+      # increase() misses what a process counts before its first scrape. So each counter takes the first of these that applies:
+      # all of it in a new process, its increase over a reset, the difference to its earlier value, or all of it in a new series.
+      - record: queue:expired_records:increase10m
+        expr: |
+          sum by (cluster, namespace, job, app, application, queue) (
+            last_over_time(kafka_queue_retention_lost_total[10m]) and on (cluster, namespace, job, app, application, instance) process_uptime_seconds < 600
+            or increase(kafka_queue_retention_lost_total[10m]) and resets(kafka_queue_retention_lost_total[10m]) > 0
+            or last_over_time(kafka_queue_retention_lost_total[10m]) - last_over_time(kafka_queue_retention_lost_total[1h] offset 10m) >= 0
+            or last_over_time(kafka_queue_retention_lost_total[10m]))
+      - record: queue:dead_letters:increase10m
+        expr: |
+          sum by (cluster, namespace, job, app, application, queue) (
+            last_over_time(kafka_queue_records_total{outcome="dlq"}[10m]) and on (cluster, namespace, job, app, application, instance) process_uptime_seconds < 600
+            or increase(kafka_queue_records_total{outcome="dlq"}[10m]) and resets(kafka_queue_records_total{outcome="dlq"}[10m]) > 0
+            or last_over_time(kafka_queue_records_total{outcome="dlq"}[10m]) - last_over_time(kafka_queue_records_total{outcome="dlq"}[1h] offset 10m) >= 0
+            or last_over_time(kafka_queue_records_total{outcome="dlq"}[10m]))
 
       - alert: QueueBrokerUnreachable
-        expr: count(queue:cause{cause="broker"})
+        expr: count by (cluster, namespace, job, app, application) (queue:cause{cause="broker"})
         for: 5m
         labels:
           severity: page
@@ -47,8 +68,8 @@ groups:
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueWithoutConsumer
         expr: |
-          max by (queue) (queue:cause{cause="no_consumer"})
-          unless on (queue) max_over_time(queue:cause{cause=~"broker"}[5m])
+          max by (cluster, namespace, job, app, application, queue) (queue:cause{cause="no_consumer"})
+          unless on (cluster, namespace, job, app, application, queue) max_over_time(queue:cause{cause=~"broker"}[5m])
         for: 5m
         labels:
           severity: page
@@ -57,8 +78,8 @@ groups:
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueuePaused
         expr: |
-          max by (queue) (queue:cause{cause="outage"})
-          unless on (queue) max_over_time(queue:cause{cause=~"broker|operator"}[5m])
+          max by (cluster, namespace, job, app, application, queue) (queue:cause{cause="outage"})
+          unless on (cluster, namespace, job, app, application, queue) max_over_time(queue:cause{cause=~"broker|operator"}[5m])
         for: 5m
         labels:
           severity: page
@@ -67,8 +88,8 @@ groups:
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueCommitsFail
         expr: |
-          sum by (queue) (kafka_queue_findings{kind="commits_failing"}) > 0
-          unless on (queue) max_over_time(queue:cause{cause=~"broker|no_consumer"}[5m])
+          sum by (cluster, namespace, job, app, application, queue) (kafka_queue_findings{kind="commits_failing"}) > 0
+          unless on (cluster, namespace, job, app, application, queue) max_over_time(queue:cause{cause=~"broker|no_consumer"}[5m])
         for: 5m
         labels:
           severity: page
@@ -77,8 +98,8 @@ groups:
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueDeadLettersNotWritten
         expr: |
-          max by (queue) (queue:cause{cause="dead_letters"})
-          unless on (queue) max_over_time(queue:cause{cause=~"broker"}[5m])
+          max by (cluster, namespace, job, app, application, queue) (queue:cause{cause="dead_letters"})
+          unless on (cluster, namespace, job, app, application, queue) max_over_time(queue:cause{cause=~"broker"}[5m])
         for: 5m
         labels:
           severity: page
@@ -88,12 +109,12 @@ groups:
       # As the verdict: the finding covers one instance, and the gauge adds up all. Earlier versions have only the counters.
       - alert: QueueRecordsFail
         expr: |
-          sum by (queue) (kafka_queue_findings{kind="records_failing"}) > 0
-          or sum by (queue) (kafka_queue_latest_records{outcome="failed"}) >= 10.5
-            >= sum by (queue) (kafka_queue_latest_records) / 4
+          sum by (cluster, namespace, job, app, application, queue) (kafka_queue_findings{kind="records_failing"}) > 0
+          or sum by (cluster, namespace, job, app, application, queue) (kafka_queue_latest_records{outcome="failed"}) >= 10.5
+            >= sum by (cluster, namespace, job, app, application, queue) (kafka_queue_latest_records) / 4
           or queue:failed_records:increase2m > 10
-            unless on (queue) kafka_queue_latest_records
-            unless sum by (queue) (increase(kafka_queue_records_total{outcome="acked"}[2m])) > 3 * queue:failed_records:increase2m
+            unless on (cluster, namespace, job, app, application, queue) kafka_queue_latest_records
+            unless sum by (cluster, namespace, job, app, application, queue) (increase(kafka_queue_records_total{outcome="acked"}[2m])) > 3 * queue:failed_records:increase2m
         for: 0m
         labels:
           severity: page
@@ -103,8 +124,8 @@ groups:
       # The age is NaN while the table cannot be read.
       - alert: QueueOutboxBehind
         expr: |
-          group by (job) (kafka_queue_outbox_oldest_age_seconds unless kafka_queue_outbox_oldest_age_seconds <= 60)
-          unless on () max_over_time(queue:cause{cause=~"broker"}[5m])
+          group by (cluster, namespace, job, app, application) (kafka_queue_outbox_oldest_age_seconds unless kafka_queue_outbox_oldest_age_seconds <= 60)
+          unless on (cluster, namespace, job, app, application) max_over_time(queue:cause{cause=~"broker"}[5m])
         for: 5m
         labels:
           severity: page
@@ -113,8 +134,8 @@ groups:
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/outbox.md#operate-it
       - alert: QueueStuck
         expr: |
-          max by (queue) (queue:cause{cause="stuck"})
-          unless on (queue) max_over_time(queue:cause{cause=~"broker|operator|outage|dead_letters"}[5m])
+          max by (cluster, namespace, job, app, application, queue) (queue:cause{cause="stuck"})
+          unless on (cluster, namespace, job, app, application, queue) max_over_time(queue:cause{cause=~"broker|operator|outage|dead_letters"}[5m])
         for: 5m
         labels:
           severity: page
@@ -123,9 +144,10 @@ groups:
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueStandsStill
         expr: |
-          sum by (queue) (kafka_queue_waiting{reason=~"slot|fetch"}) > 0
-          and sum by (queue) (increase(kafka_queue_records_total[10m])) == 0
-          unless on (queue) max_over_time(queue:cause{cause=~".+"}[5m])
+          sum by (cluster, namespace, job, app, application, queue) (kafka_queue_waiting{reason=~"slot|fetch"}) > 0
+          and sum by (cluster, namespace, job, app, application, queue) (increase(kafka_queue_records_total[10m])) == 0
+          and on (cluster, namespace, job, app, application, queue) kafka_queue_records_total offset 10m
+          unless on (cluster, namespace, job, app, application, queue) max_over_time(queue:cause{cause=~".+"}[5m])
         for: 5m
         labels:
           severity: page
@@ -133,7 +155,7 @@ groups:
           summary: "{{ $labels.queue }} has records that could run, but settled none for ten minutes"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueRecordsExpired
-        expr: sum by (queue) (increase(kafka_queue_retention_lost_total[10m])) > 0
+        expr: queue:expired_records:increase10m > 0
         for: 0m
         labels:
           severity: page
@@ -142,8 +164,8 @@ groups:
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueWindowNearlyFull
         expr: |
-          max by (queue) (kafka_queue_ledger_fill) > 0.9
-          unless on (queue) max_over_time(queue:cause{cause=~".+"}[5m])
+          max by (cluster, namespace, job, app, application, queue) (kafka_queue_ledger_fill) > 0.9
+          unless on (cluster, namespace, job, app, application, queue) max_over_time(queue:cause{cause=~".+"}[5m])
         for: 10m
         labels:
           severity: ticket
@@ -151,7 +173,7 @@ groups:
           summary: "A partition of {{ $labels.queue }} is about to stop"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueDeadLetters
-        expr: sum by (queue) (increase(kafka_queue_records_total{outcome="dlq"}[10m])) > 10
+        expr: queue:dead_letters:increase10m > 10
         for: 0m
         labels:
           severity: ticket
@@ -159,7 +181,7 @@ groups:
           summary: "{{ $labels.queue }} has dead-lettered more than ten records in ten minutes"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueFetchTooWide
-        expr: sum by (queue) (kafka_queue_findings{kind="fetch_too_wide"}) > 0
+        expr: sum by (cluster, namespace, job, app, application, queue) (kafka_queue_findings{kind="fetch_too_wide"}) > 0
         for: 5m
         labels:
           severity: ticket
@@ -168,8 +190,8 @@ groups:
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/broker-load.md
       - alert: QueueFinding
         expr: |
-          sum by (queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained|records_failing|outbox_behind"}) > 0
-          unless on (queue) max_over_time(queue:cause{cause=~"broker"}[5m])
+          sum by (cluster, namespace, job, app, application, queue, kind) (kafka_queue_findings{kind!~"paused|broker|no_partitions|commits_failing|watermark_stuck|fetch_too_wide|topic_drained|records_failing|outbox_behind"}) > 0
+          unless on (cluster, namespace, job, app, application, queue) max_over_time(queue:cause{cause=~"broker"}[5m])
         for: 10m
         labels:
           severity: ticket
@@ -177,7 +199,7 @@ groups:
           summary: "{{ $labels.queue }} has the finding {{ $labels.kind }}"
           runbook_url: https://github.com/queuestarter/queue-starter/blob/main/src/docs/guide/monitoring.md#alerts
       - alert: QueueProxyConfigurationRefused
-        expr: max(kafka_queue_proxy_configuration_refused) > 0
+        expr: max by (cluster, namespace, job, app, application) (kafka_queue_proxy_configuration_refused) > 0
         for: 5m
         labels:
           severity: ticket

@@ -76,3 +76,15 @@ tests:
           - { labels: '{alertname="BrokerHandlersBusy"}', value: 1 }
           - { labels: '{alertname="BrokerRequestsQueued"}', value: 1 }
           - { labels: '{alertname="BrokerFetchesWaiting"}', value: 1 }
+
+  - name: the exporter writes label names in lower case
+    interval: 1m
+    input_series:
+      - { series: 'kafka_server_delayedoperationpurgatory_purgatorysize{delayedoperation="Produce"}', values: 450x30 }
+      - { series: 'kafka_server_delayedoperationpurgatory_purgatorysize{delayedoperation="Fetch"}', values: 300x20 4000x10 }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="BrokerProduceWaiting"}', value: 1 }
+          - { labels: '{alertname="BrokerFetchesWaiting"}', value: 1 }

@@ -22,8 +22,11 @@ groups:
         annotations:
           summary: A network thread of listener {{ $labels.listener }} on {{ $labels.instance }} is saturated
           runbook_url: *runbook
+      # With lowercaseOutputLabelNames, the exporter spells the label differently.
       - alert: BrokerProduceWaiting
-        expr: kafka_server_delayedoperationpurgatory_purgatorysize{delayedOperation="Produce"} > 400
+        expr: |
+          kafka_server_delayedoperationpurgatory_purgatorysize{delayedOperation="Produce"} > 400
+          or kafka_server_delayedoperationpurgatory_purgatorysize{delayedoperation="Produce"} > 400
         for: 5m
         labels:
           severity: ticket
@@ -71,6 +74,8 @@ groups:
         expr: |
           kafka_server_delayedoperationpurgatory_purgatorysize{delayedOperation="Fetch"}
           > 10 * clamp_min(quantile_over_time(0.5, kafka_server_delayedoperationpurgatory_purgatorysize{delayedOperation="Fetch"}[1d]), 100)
+          or kafka_server_delayedoperationpurgatory_purgatorysize{delayedoperation="Fetch"}
+          > 10 * clamp_min(quantile_over_time(0.5, kafka_server_delayedoperationpurgatory_purgatorysize{delayedoperation="Fetch"}[1d]), 100)
         for: 5m
         labels:
           severity: ticket

@@ -10,6 +10,7 @@ import java.util.regex.Pattern;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -45,6 +46,18 @@ class DashboardTests {
 
 	@MockitoBean
 	private PaymentProvider provider;
+
+	@Test
+	void dashboardHasTheQueryForRecoveredRecordsThatPromtoolTests() throws IOException {
+		Path folder = Path.of("..", "src", "dashboards");
+		String query = Files.readString(folder.resolve("alerts-test.yml"))
+			.replaceFirst("(?s).*expr: (sum[^\n]*recovered_total[^\n]*).*", "$1");
+
+		assertThat(Files.readString(folder.resolve("grafana.json"))
+			.replace("\\", "")
+			.replaceAll("\\$(job|queue)", ".*")
+			.replace("$__rate_interval", "5m")).contains(query);
+	}
 
 	@ParameterizedTest
 	@ValueSource(strings = { "grafana.json", "alerts.yml" })
