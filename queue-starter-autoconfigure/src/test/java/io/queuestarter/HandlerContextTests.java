@@ -134,7 +134,7 @@ class HandlerContextTests {
 			assertThat(tracer.ended)
 				.extracting((end) -> end.get("messaging.kafka.offset") + " " + end.get("outcome") + " "
 						+ end.get("error.type") + " " + end.get("queue.attempt"))
-				.containsExactlyInAnyOrder("0 acked none 1", "1 retried IllegalStateException 1",
+				.containsExactlyInAnyOrder("0 acked null 1", "1 retried IllegalStateException 1",
 						"1 nacked IllegalStateException 2", "2 nacked QueueRejectException 1",
 						"3 timed_out TimeoutException 1", "3 timed_out TimeoutException 2");
 			assertThat(tracer.ended).allSatisfy((end) -> assertThat(end).containsEntry("queue", "context")

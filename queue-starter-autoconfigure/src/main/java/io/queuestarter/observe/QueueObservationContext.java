@@ -119,6 +119,18 @@ public final class QueueObservationContext extends ReceiverContext<ConsumerRecor
 		return this;
 	}
 
+	/**
+	 * The attributes of the span. A timer needs the same tags for each attempt, but
+	 * OpenTelemetry allows {@code error.type} only after an error.
+	 * @return all key values except {@code error.type=none}
+	 */
+	@Override
+	public KeyValues getAllKeyValues() {
+		return KeyValues.of(super.getAllKeyValues().stream()
+			.filter((tag) -> !tag.getKey().equals("error.type") || !tag.getValue().equals(KeyValue.NONE_VALUE))
+			.toList());
+	}
+
 	@Override
 	public KeyValues getLowCardinalityKeyValues() {
 		return this.tags;
