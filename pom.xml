@@ -71,6 +71,7 @@
 		<opentelemetry-agent.version>2.34.0</opentelemetry-agent.version>
 		<playwright.version>1.64.0</playwright.version>
 		<parallel-consumer.version>0.5.3.3</parallel-consumer.version>
+		<avro.version>1.12.1</avro.version>
 		<protobuf.version>4.36.2</protobuf.version>
 		<reactor-kafka.version>1.3.25</reactor-kafka.version>
 		<uplot.version>1.6.30</uplot.version>
@@ -332,6 +333,11 @@
 				<groupId>com.google.protobuf</groupId>
 				<artifactId>protobuf-java</artifactId>
 				<version>${protobuf.version}</version>
+			</dependency>
+			<dependency>
+				<groupId>org.apache.avro</groupId>
+				<artifactId>avro</artifactId>
+				<version>${avro.version}</version>
 			</dependency>
 			<dependency>
 				<groupId>com.microsoft.playwright</groupId>

@@ -197,6 +197,11 @@
 					<artifactId>protobuf-java</artifactId>
 					<scope>test</scope>
 				</dependency>
+				<dependency>
+					<groupId>org.apache.avro</groupId>
+					<artifactId>avro</artifactId>
+					<scope>test</scope>
+				</dependency>
 			</dependencies>
 		</profile>
 		<profile>
@@ -252,6 +257,11 @@
 				<dependency>
 					<groupId>org.springframework.security</groupId>
 					<artifactId>spring-security-oauth2-client</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>org.springframework.security</groupId>
+					<artifactId>spring-security-oauth2-resource-server</artifactId>
 					<scope>test</scope>
 				</dependency>
 			</dependencies>

@@ -37,6 +37,7 @@ import io.queuestarter.setting.QueueProperties;
  * @param metrics Sampling and names of meters.
  * @param mdc Logging context of handlers.
  * @param propagation Headers of records sent by handlers.
+ * @param security Roles that may use the endpoints and the page.
  * @param compatibility Choices where releases behave differently.
  */
 @ConfigurationProperties(prefix = "kafka-queue", ignoreUnknownFields = false)
@@ -44,7 +45,7 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Defau
 		@NestedConfigurationProperty @Nullable QueueProperties defaults,
 		@Nullable Map<String, QueueProperties> listeners, @DefaultValue Doctor doctor, @DefaultValue Dlq dlq,
 		@DefaultValue Inbox inbox, @DefaultValue Outbox outbox, @DefaultValue Send send, @DefaultValue Metrics metrics,
-		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation,
+		@DefaultValue Mdc mdc, @DefaultValue Propagation propagation, @DefaultValue Security security,
 		@NestedConfigurationProperty @DefaultValue Compatibility compatibility) {
 
 	@Nullable QueueProperties listener(String id) {
@@ -258,6 +259,18 @@ public record KafkaQueueProperties(@DefaultValue("true") boolean enabled, @Defau
 			return this.dlqDepthInterval;
 		}
 
+	}
+
+	/**
+	 * Roles that may use the endpoints and the page. Without any, the application's own
+	 * rules apply.
+	 *
+	 * @param readRoles Roles or authorities that may read the queue endpoints and the
+	 * page. Needs Spring Security.
+	 * @param writeRoles Roles or authorities that may read them, and also pause queues,
+	 * change limits and act on records. Needs Spring Security.
+	 */
+	public record Security(@DefaultValue Set<String> readRoles, @DefaultValue Set<String> writeRoles) {
 	}
 
 	/**

@@ -82,9 +82,7 @@ class GuideExamplesTests {
 					.isThrownBy(() -> ReflectionTestUtils.invokeMethod(types[0], "main", (Object) new String[0]))
 					.withMessageContaining("In production");
 			}
-			else if (example.code().contains("SecurityFilterChain")) {
-				SecurityExample.check(types[0]);
-			}
+
 			else {
 				runBeans(example, types);
 			}
@@ -123,6 +121,9 @@ class GuideExamplesTests {
 		if (example.code().contains("@QueueLaneListener")) {
 			builder.with("kafka-queue.defaults.lanes.header", "tenancy")
 				.with("kafka-queue.defaults.lanes.named.test.values", "test");
+		}
+		if (example.code().contains("SecurityFilterChain")) {
+			builder.secured().with("kafka-queue.security.write-roles", "OPS");
 		}
 		boolean hasOutbox = example.code().contains("this.outbox");
 		try (QueueApp app = builder.with("kafka-queue.outbox.enabled", hasOutbox).start()) {

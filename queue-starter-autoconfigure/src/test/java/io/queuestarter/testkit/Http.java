@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -29,11 +28,11 @@ public final class Http {
 
 	private final String base;
 
-	private final @Nullable String authorization;
+	private final Map<String, String> headers;
 
-	private Http(String base, @Nullable String authorization) {
+	private Http(String base, Map<String, String> headers) {
 		this.base = base;
-		this.authorization = authorization;
+		this.headers = headers;
 	}
 
 	/** Talks to the actuator of an application. */
@@ -43,18 +42,25 @@ public final class Http {
 
 	/** The same for another process. */
 	public static Http actuator(String port) {
-		return new Http("http://localhost:" + port + "/actuator/", null);
+		return new Http("http://localhost:" + port + "/actuator/", Map.of());
 	}
 
 	/** The same for paths from the root of the application. */
 	public Http root() {
-		return new Http(this.base.replace("/actuator/", ""), this.authorization);
+		return new Http(this.base.replace("/actuator/", ""), this.headers);
 	}
 
 	/** The same as a user, whose password is the name. */
 	public Http as(String user) {
 		String credentials = Base64.getEncoder().encodeToString((user + ":" + user).getBytes(StandardCharsets.UTF_8));
-		return new Http(this.base, "Basic " + credentials);
+		return with("Authorization", "Basic " + credentials);
+	}
+
+	/** Adds a header to each request. */
+	public Http with(String name, String value) {
+		Map<String, String> all = new HashMap<>(this.headers);
+		all.put(name, value);
+		return new Http(this.base, all);
 	}
 
 	/** Gets what is at a path. */
@@ -95,9 +101,7 @@ public final class Http {
 	private Answer send(HttpRequest.Builder request, String path) {
 		try {
 			request.uri(URI.create(this.base + path)).timeout(Duration.ofMinutes(2));
-			if (this.authorization != null) {
-				request.header("Authorization", this.authorization);
-			}
+			this.headers.forEach(request::header);
 			HttpResponse<String> response = CLIENT.send(request.build(), HttpResponse.BodyHandlers.ofString());
 			return new Answer(response.statusCode(), response.headers().firstValue("Content-Type").orElse(""),
 					response.body());

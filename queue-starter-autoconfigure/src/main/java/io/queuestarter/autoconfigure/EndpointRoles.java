@@ -1,0 +1,70 @@
+package io.queuestarter.autoconfigure;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.springframework.boot.actuate.endpoint.EndpointId;
+import org.springframework.boot.actuate.endpoint.OperationType;
+import org.springframework.boot.actuate.endpoint.SecurityContext;
+import org.springframework.boot.actuate.endpoint.Show;
+import org.springframework.boot.actuate.endpoint.invoke.OperationInvoker;
+import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
+import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
+import org.springframework.http.HttpStatus;
+import org.springframework.util.StringUtils;
+
+import io.queuestarter.QueueConfigurationException;
+import io.queuestarter.internal.base.names.Quotes;
+
+/**
+ * The roles that may use our endpoints. {@link EndpointSecurityChain} checks them. Each
+ * operation checks them again, because an application can exempt paths from all chains.
+ *
+ * @param readers may read; the writers are among them
+ * @param writers may also act
+ */
+record EndpointRoles(Set<String> readers, Set<String> writers) implements OperationInvokerAdvisor {
+
+	static final List<String> ENDPOINTS = List.of("queueui", "queues", "queuesearch", "queuedlq", "queuejobs");
+
+	static EndpointRoles of(KafkaQueueProperties.Security settings) {
+		Set<String> readers = names(Stream.concat(settings.readRoles().stream(), settings.writeRoles().stream()));
+		if (readers.isEmpty()) {
+			throw new QueueConfigurationException("kafka-queue.security is set, but names no role.",
+					"Set write-roles or read-roles to a role such as OPS, or remove these keys.");
+		}
+		return new EndpointRoles(readers, names(settings.writeRoles().stream()));
+	}
+
+	/** Properties files keep trailing spaces and quotes. */
+	private static Set<String> names(Stream<String> roles) {
+		return roles.map(Quotes::strip).filter(StringUtils::hasText).collect(Collectors.toSet());
+	}
+
+	/**
+	 * Reads roles as {@code kafka-queue.dlq.roles} and Spring Boot's health details do.
+	 */
+	boolean allow(SecurityContext user, boolean isRead) {
+		Set<String> roles = isRead ? this.readers : this.writers;
+		return !roles.isEmpty() && Show.WHEN_AUTHORIZED.isShown(user, roles);
+	}
+
+	@Override
+	public OperationInvoker apply(EndpointId endpoint, OperationType type, OperationParameters parameters,
+			OperationInvoker invoker) {
+		if (!ENDPOINTS.contains(endpoint.toLowerCaseString())) {
+			return invoker;
+		}
+		return (context) -> {
+			SecurityContext user = context.resolveArgument(SecurityContext.class);
+			boolean isJmx = !context.canResolve(WebServerNamespace.class);
+			return (isJmx || (user != null && allow(user, type == OperationType.READ))) ? invoker.invoke(context)
+					: new WebEndpointResponse<>(HttpStatus.FORBIDDEN.value());
+		};
+	}
+
+}

@@ -1,0 +1,159 @@
+package io.queuestarter.autoconfigure;
+
+import java.io.IOException;
+import java.security.Principal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+
+import jakarta.servlet.Filter;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletResponse;
+import jakarta.servlet.http.HttpServletRequest;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.actuate.endpoint.SecurityContext;
+import org.springframework.core.PriorityOrdered;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
+import org.springframework.security.access.AccessDeniedException;
+import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.access.ExceptionTranslationFilter;
+import org.springframework.security.web.access.intercept.AuthorizationFilter;
+import org.springframework.security.web.authentication.AuthenticationFilter;
+import org.springframework.security.web.authentication.Http403ForbiddenEntryPoint;
+import org.springframework.security.web.authentication.preauth.AbstractPreAuthenticatedProcessingFilter;
+import org.springframework.security.web.csrf.CookieCsrfTokenRepository;
+import org.springframework.security.web.csrf.CsrfFilter;
+import org.springframework.security.web.csrf.CsrfTokenRequestAttributeHandler;
+import org.springframework.security.web.util.matcher.RequestMatcher;
+import org.springframework.util.function.SingletonSupplier;
+import org.springframework.web.filter.CompositeFilter;
+
+/**
+ * Secures our endpoints with the application's own login. <em>Thread-safe.</em>
+ * <p>
+ * A request passes the filters of the chain that would have taken it otherwise, so a
+ * form, OAuth2 or a token works as on any other path. Only that chain's access rules and
+ * CSRF check are replaced. Without such a login, the request needs HTTP Basic.
+ */
+final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdered {
+
+	private final RequestMatcher endpoints;
+
+	private final EndpointRoles roles;
+
+	private final Supplier<List<SecurityFilterChain>> chains;
+
+	private final Supplier<SecurityFilterChain> basicLogin;
+
+	private final CsrfFilter csrf = new CsrfFilter(CookieCsrfTokenRepository.withHttpOnlyFalse());
+
+	/**
+	 * Creates the chain.
+	 * @param endpoints matches the requests to our endpoints
+	 * @param roles who may read and write
+	 * @param chains returns all chains of the application in their order
+	 * @param basicLogin returns a chain with HTTP Basic
+	 */
+	EndpointSecurityChain(RequestMatcher endpoints, EndpointRoles roles, Supplier<List<SecurityFilterChain>> chains,
+			Supplier<SecurityFilterChain> basicLogin) {
+		this.endpoints = endpoints;
+		this.roles = roles;
+		this.chains = SingletonSupplier.of(chains)::obtain;
+		this.basicLogin = SingletonSupplier.of(basicLogin)::obtain;
+		CsrfTokenRequestAttributeHandler tokens = new CsrfTokenRequestAttributeHandler();
+		// The page gets its cookie with the first answer.
+		tokens.setCsrfRequestAttributeName(null);
+		this.csrf.setRequestHandler(tokens);
+		this.csrf.setRequireCsrfProtectionMatcher((request) -> !isRead(request) && !isFromScript(request));
+		this.csrf
+			.setAccessDeniedHandler((request, response, error) -> response.setStatus(HttpStatus.FORBIDDEN.value()));
+	}
+
+	private static boolean isRead(HttpServletRequest request) {
+		return Set.of("GET", "HEAD", "OPTIONS").contains(request.getMethod());
+	}
+
+	/**
+	 * A browser also adds a remembered password to the request of another site, but then
+	 * it names an origin.
+	 */
+	private static boolean isFromScript(HttpServletRequest request) {
+		return request.getHeader(HttpHeaders.ORIGIN) == null && (request.getHeader(HttpHeaders.AUTHORIZATION) != null
+				|| request.getHeader(HttpHeaders.COOKIE) == null);
+	}
+
+	@Override
+	public int getOrder() {
+		return HIGHEST_PRECEDENCE;
+	}
+
+	@Override
+	public boolean matches(HttpServletRequest request) {
+		return this.endpoints.matches(request);
+	}
+
+	@Override
+	public List<Filter> getFilters() {
+		return List.of(this::filter);
+	}
+
+	private void filter(ServletRequest request, ServletResponse response, FilterChain rest)
+			throws IOException, ServletException {
+		List<Filter> filters = new ArrayList<>(loginFor((HttpServletRequest) request).getFilters());
+		filters.removeIf((filter) -> filter instanceof CsrfFilter || filter instanceof AuthorizationFilter);
+		filters.add(this::requireRole);
+		filters.add(this.csrf);
+		CompositeFilter all = new CompositeFilter();
+		all.setFilters(filters);
+		all.doFilter(request, response, rest);
+	}
+
+	private SecurityFilterChain loginFor(HttpServletRequest request) {
+		return this.chains.get()
+			.stream()
+			.filter((chain) -> !equals(chain) && chain.matches(request))
+			.findFirst()
+			.filter((chain) -> chain.getFilters().stream().anyMatch(EndpointSecurityChain::mayLogIn))
+			.orElseGet(this.basicLogin);
+	}
+
+	/**
+	 * A filter of the application may be a login. Passwords must then not become a way
+	 * around it.
+	 */
+	private static boolean mayLogIn(Filter filter) {
+		if (filter instanceof ExceptionTranslationFilter errors) {
+			return !(errors.getAuthenticationEntryPoint() instanceof Http403ForbiddenEntryPoint);
+		}
+		return filter instanceof AbstractPreAuthenticatedProcessingFilter || filter instanceof AuthenticationFilter
+				|| !filter.getClass().getName().startsWith("org.springframework.");
+	}
+
+	private void requireRole(ServletRequest request, ServletResponse response, FilterChain rest)
+			throws IOException, ServletException {
+		HttpServletRequest http = (HttpServletRequest) request;
+		if (!this.roles.allow(new RequestUser(http), isRead(http))) {
+			throw new AccessDeniedException("A role of kafka-queue.security is needed");
+		}
+		rest.doFilter(request, response);
+	}
+
+	private record RequestUser(HttpServletRequest request) implements SecurityContext {
+
+		@Override
+		public @Nullable Principal getPrincipal() {
+			return this.request.getUserPrincipal();
+		}
+
+		@Override
+		public boolean isUserInRole(String role) {
+			return this.request.isUserInRole(role);
+		}
+
+	}
+
+}

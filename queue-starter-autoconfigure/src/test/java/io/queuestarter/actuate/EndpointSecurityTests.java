@@ -1,0 +1,284 @@
+package io.queuestarter.actuate;
+
+import java.net.CookieManager;
+import java.net.http.HttpClient;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.annotation.Order;
+import org.springframework.http.MediaType;
+import org.springframework.http.client.JdkClientHttpRequestFactory;
+import org.springframework.security.config.Customizer;
+import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.config.annotation.web.configuration.WebSecurityCustomizer;
+import org.springframework.security.core.authority.AuthorityUtils;
+import org.springframework.security.core.userdetails.User;
+import org.springframework.security.core.userdetails.UserDetailsService;
+import org.springframework.security.oauth2.client.registration.ClientRegistration;
+import org.springframework.security.oauth2.client.registration.ClientRegistrationRepository;
+import org.springframework.security.oauth2.client.registration.InMemoryClientRegistrationRepository;
+import org.springframework.security.oauth2.core.AuthorizationGrantType;
+import org.springframework.security.oauth2.core.DefaultOAuth2AuthenticatedPrincipal;
+import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.client.RestClient;
+
+import io.queuestarter.testkit.Broker;
+import io.queuestarter.testkit.Charges;
+import io.queuestarter.testkit.Http;
+import io.queuestarter.testkit.QueueApp;
+import io.queuestarter.testkit.Variant;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
+
+/**
+ * Sets {@code kafka-queue.security} in services with different kinds of login.
+ */
+@Tag("broker")
+class EndpointSecurityTests {
+
+	private static final Map<String, String> RESUME = Map.of("action", "resume");
+
+	@Test
+	void defaultLoginOfSpringBootStaysAndItsSessionCanAct() {
+		compare(List.of(), Http::as, (app) -> {
+			assertThat(others(Http.actuator(app), Http::as)).containsEntry("/orders", List.of(401, 200, 200, 200))
+				.containsEntry("health/liveness", List.of(200, 200, 200, 200));
+			requireSessionCanAct(app);
+			assertThat(Http.actuator(app)
+				.as("ops")
+				.with("Origin", "https://other.example")
+				.post("queues/charges", RESUME)
+				.status()).isEqualTo(403);
+		});
+	}
+
+	@Test
+	void serviceWithoutLoginStaysOpenAndOurEndpointsAskForAPassword() {
+		compare(List.of(Open.class), Http::as,
+				(app) -> assertThat(Http.actuator(app).root().get("/orders").status()).isEqualTo(200));
+	}
+
+	@Test
+	@Variant(of = "serviceWithoutLoginStaysOpenAndOurEndpointsAskForAPassword")
+	void chainThatCoversOnlyOtherPathsStays() {
+		compare(List.of(OnlyOrders.class), Http::as,
+				(app) -> assertThat(Http.actuator(app).get("metrics").status()).isEqualTo(200));
+	}
+
+	@Test
+	void tokensAndTheLoginOfOAuth2ApplyAndNoPasswordGetsAroundThem() {
+		compare(List.of(OAuth2.class), (http, user) -> http.with("Authorization", "Bearer " + user), (app) -> {
+			assertThat(Http.actuator(app).as("ops").get("queues").status()).isEqualTo(401);
+			assertThat(Http.actuator(app).with("Accept", "text/html").get("queueui").status()).isEqualTo(302);
+		});
+	}
+
+	@Test
+	@Variant(of = "defaultLoginOfSpringBootStaysAndItsSessionCanAct")
+	void managementPortIsSecured() {
+		try (QueueApp app = withRoles(List.of()).with("management.server.port", 0).start()) {
+			requireRoles(Http.actuator(app.context().getEnvironment().getProperty("local.management.port")), Http::as);
+		}
+	}
+
+	@Test
+	void pathsThatSpringSecurityIgnoresAreRefused() {
+		try (QueueApp app = withRoles(List.of(Ignoring.class)).start()) {
+			assertThat(Http.actuator(app).get("queues").status()).isEqualTo(403);
+			assertThat(Http.actuator(app).post("queues/charges", RESUME).status()).isEqualTo(403);
+			assertThat(Http.actuator(app).post("queues/charges", Map.of("action", "check")).status()).isEqualTo(403);
+		}
+	}
+
+	@Test
+	void startFailsWithoutSpringSecurityOrWithAnEmptyRole() {
+		assertThatException().isThrownBy(withRoles(List.of()).web()::start)
+			.withStackTraceContaining("Spring Security for servlets is missing");
+		assertThatException().isThrownBy(service(List.of()).with("kafka-queue.security.write-roles", "")::start)
+			.withStackTraceContaining("names no role");
+	}
+
+	private static void compare(List<Class<?>> security, BiFunction<Http, String, Http> login,
+			Consumer<QueueApp> more) {
+		Map<String, List<Integer>> before;
+		try (QueueApp app = service(security).start()) {
+			before = others(Http.actuator(app), login);
+		}
+		try (QueueApp app = withRoles(security).start()) {
+			assertThat(others(Http.actuator(app), login)).isEqualTo(before);
+			requireRoles(Http.actuator(app), login);
+			more.accept(app);
+		}
+	}
+
+	private static void requireRoles(Http http, BiFunction<Http, String, Http> login) {
+		for (String path : List.of("queueui", "queueui/index.html", "queues/charges", "queuedlq", "queuejobs",
+				"queuesearch/charges?scheduled=true")) {
+			assertThat(statuses(http, login, (caller) -> caller.get(path))).as(path)
+				.containsExactly(401, 403, 200, 200);
+		}
+		assertThat(statuses(http, login, (caller) -> caller.post("queues/charges", RESUME))).containsExactly(401, 403,
+				403, 200);
+	}
+
+	/** As the page does after a login by form. */
+	private static void requireSessionCanAct(QueueApp app) {
+		CookieManager cookies = new CookieManager();
+		RestClient browser = RestClient.builder()
+			.baseUrl("http://localhost:" + app.context().getEnvironment().getProperty("local.server.port"))
+			.requestFactory(new JdkClientHttpRequestFactory(HttpClient.newBuilder().cookieHandler(cookies).build()))
+			.build();
+		String formToken = browser.get()
+			.uri("/login")
+			.retrieve()
+			.body(String.class)
+			.replaceFirst("(?s).*name=\"_csrf\"[^>]*value=\"([^\"]+)\".*", "$1");
+		browser.post()
+			.uri("/login")
+			.contentType(MediaType.APPLICATION_FORM_URLENCODED)
+			.body("username=ops&password=ops&_csrf=" + formToken)
+			.retrieve()
+			.toBodilessEntity();
+		browser.get().uri("/actuator/queues").retrieve().toBodilessEntity();
+		String token = cookies.getCookieStore()
+			.getCookies()
+			.stream()
+			.filter((cookie) -> cookie.getName().equals("XSRF-TOKEN"))
+			.findAny()
+			.orElseThrow()
+			.getValue();
+
+		Function<String, Integer> resume = (sent) -> browser.post()
+			.uri("/actuator/queues/charges")
+			.header("X-XSRF-TOKEN", sent)
+			.contentType(MediaType.APPLICATION_JSON)
+			.body(RESUME)
+			.exchange((request, response) -> response.getStatusCode().value());
+
+		assertThat(Stream.of("forged", token).map(resume)).containsExactly(403, 200);
+	}
+
+	/** The answers that must not change. */
+	private static Map<String, List<Integer>> others(Http http, BiFunction<Http, String, Http> login) {
+		Map<String, List<Integer>> answers = new TreeMap<>();
+		for (String path : List.of("health", "health/liveness", "health/readiness", "metrics")) {
+			answers.put(path, statuses(http, login, (caller) -> caller.get(path)));
+		}
+		for (String path : List.of("/livez", "/readyz", "/orders", "/login")) {
+			answers.put(path, statuses(http.root(), login, (caller) -> caller.get(path)));
+		}
+		answers.put("POST", statuses(http.root(), login, (caller) -> caller.post("/orders", RESUME)));
+		return answers;
+	}
+
+	private static List<Integer> statuses(Http http, BiFunction<Http, String, Http> login,
+			Function<Http, Http.Answer> request) {
+		return Stream.of(http, login.apply(http, "customer"), login.apply(http, "dev"), login.apply(http, "ops"))
+			.map(request)
+			.map(Http.Answer::status)
+			.toList();
+	}
+
+	private static QueueApp.Builder withRoles(List<Class<?>> security) {
+		return service(security).with("kafka-queue.security.read-roles", "DEV")
+			.with("kafka-queue.security.write-roles", "OPS");
+	}
+
+	private static QueueApp.Builder service(List<Class<?>> security) {
+		return QueueApp
+			.of(Stream.concat(Stream.of(Charges.class, Service.class), security.stream()).toArray(Class<?>[]::new))
+			.secured()
+			.with("topic", Broker.newTopic("secured", 1))
+			.with("management.endpoints.web.exposure.include", "*")
+			.with("management.endpoint.queues.access", "unrestricted")
+			.with("management.endpoint.health.probes.enabled", true)
+			.with("management.endpoint.health.probes.add-additional-paths", true);
+	}
+
+	static class Open {
+
+		@Bean
+		@Order(Integer.MIN_VALUE)
+		SecurityFilterChain chain(HttpSecurity http) throws Exception {
+			return http.csrf((csrf) -> csrf.disable()).build();
+		}
+
+	}
+
+	static class OnlyOrders {
+
+		@Bean
+		SecurityFilterChain chain(HttpSecurity http) throws Exception {
+			return http.securityMatcher("/orders")
+				.authorizeHttpRequests((requests) -> requests.anyRequest().hasRole("CUSTOMER"))
+				.httpBasic(Customizer.withDefaults())
+				.build();
+		}
+
+	}
+
+	static class OAuth2 {
+
+		@Bean
+		ClientRegistrationRepository clients() {
+			return new InMemoryClientRegistrationRepository(ClientRegistration.withRegistrationId("company")
+				.clientId("shop")
+				.authorizationGrantType(AuthorizationGrantType.AUTHORIZATION_CODE)
+				.redirectUri("{baseUrl}/login")
+				.authorizationUri("https://login.example")
+				.tokenUri("https://login.example")
+				.build());
+		}
+
+		@Bean
+		SecurityFilterChain chain(HttpSecurity http) throws Exception {
+			return http.authorizeHttpRequests((requests) -> requests.anyRequest().authenticated())
+				.oauth2Login(Customizer.withDefaults())
+				.oauth2ResourceServer((server) -> server.opaqueToken((tokens) -> tokens
+					.introspector((token) -> new DefaultOAuth2AuthenticatedPrincipal(Map.of("sub", token),
+							AuthorityUtils.createAuthorityList("ROLE_" + token.toUpperCase(Locale.ROOT))))))
+				.build();
+		}
+
+	}
+
+	static class Ignoring {
+
+		@Bean
+		WebSecurityCustomizer actuator() {
+			return (web) -> web.ignoring().requestMatchers("/actuator/**");
+		}
+
+	}
+
+	@RestController
+	static class Service {
+
+		@Bean
+		static UserDetailsService users() {
+			return (name) -> User.withUsername(name)
+				.password("{noop}" + name)
+				.roles(name.toUpperCase(Locale.ROOT))
+				.build();
+		}
+
+		@RequestMapping("/orders")
+		String orders() {
+			return "none";
+		}
+
+	}
+
+}
