@@ -72,7 +72,7 @@ interface QueueHistory { samples: Sample[]; catchUp: Maybe<string> }
 
 interface PartitionRecords {
   committed: number; next: number; end: number; cells: string[]; unfinished: number; instance: string; age: string; silent: boolean;
-  records: { detail: OpenRecord; key: Maybe<string>; payload: Maybe<string> }[];
+  records: { detail: OpenRecord; key: Maybe<string>; payload: Maybe<string>; decoded: Maybe<Decoded> }[];
 }
 
 /** Both events and outcomes have these kinds. A later version may send others. */
@@ -82,9 +82,11 @@ interface RecordEvent { kind: CommonKind | 'LATE' | 'REPLAYED'; at: Maybe<string
 
 interface Outcome { kind: CommonKind | 'UNFINISHED' | 'SENT'; text: string; events: RecordEvent[]; mayHaveRun?: boolean }
 
+interface Decoded { key: Maybe<string>; payload: Maybe<string>; truncated: boolean; problem: Maybe<string> }
+
 interface FoundRecord {
   position: string; place: string; timestamp: string; state: string; waitsFor: Maybe<string>; until: Maybe<string>; instance: Maybe<string>; error: Maybe<string>;
-  key: Maybe<string>; payload: Maybe<string>; outcome: Maybe<Outcome>;
+  key: Maybe<string>; payload: Maybe<string>; decoded: Maybe<Decoded>; outcome: Maybe<Outcome>;
 }
 
 interface SearchStep { records: FoundRecord[]; matched: number; scanned: number; toScan: number; complete: boolean; nextCursor: Maybe<string>; gaps: string[] }
@@ -102,7 +104,7 @@ interface Letter {
   dlq: string; timestamp: string; origin: { topic: Maybe<string>; partition: Maybe<number>; offset: Maybe<number> }; reason: Maybe<string>;
   topic: string; resolved: boolean; outcome: Maybe<Outcome>; exception: Maybe<Thrown>; rootCause: Maybe<Thrown>; attempts: number; mergeCount: number; lane: string; traceId: Maybe<string>;
   key: Maybe<string>; keyEncoding: Maybe<string>; headers: LetterHeader[]; headersOmitted: number;
-  payload: Maybe<string>; encoding: Maybe<string>; payloadSize: number; truncated: boolean; verbatim?: boolean;
+  payload: Maybe<string>; encoding: Maybe<string>; payloadSize: number; truncated: boolean; verbatim?: boolean; decoded: Maybe<Decoded>;
 }
 
 interface Planned {

@@ -13,9 +13,10 @@ package io.queuestarter;
 public interface QueuePayloadMask {
 
 	/**
-	 * Masks a text. The request thread calls it with the full text, before the text is
-	 * shortened for the response. If it throws, the text is hidden. Binary content is
-	 * always hidden while a mask exists.
+	 * Masks a text. It gets the full text, before that is shortened for the response.
+	 * Binary content is first decoded by the queue's deserializer, and its bytes are
+	 * hidden while a mask exists. If it throws, the text is hidden. Requests call it, and
+	 * so do jobs that select letters by {@code contains}.
 	 * @param queue id of the queue
 	 * @param part {@code payload}, {@code key}, {@code exception} for the exception
 	 * message, or {@code header:} followed by the header name

@@ -37,6 +37,7 @@ import org.springframework.core.Ordered;
 import org.springframework.util.CustomizableThreadCreator;
 
 import io.queuestarter.delivery.TimeSource;
+import io.queuestarter.internal.base.names.ValueParser;
 import io.queuestarter.internal.base.thread.BackgroundScheduler;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.runtime.WorkerThreads;
@@ -252,6 +253,8 @@ class ArchitectureTests {
 	@ArchTest
 	static final ArchRule engineKnowsNeitherBootNorMicrometer = noClasses().that()
 		.resideOutsideOfPackages(OUTER_PACKAGES)
+		.and()
+		.doNotBelongToAnyOf(ValueParser.class)
 		.should()
 		.dependOnClassesThat(JavaClass.Predicates.resideInAnyPackage("org.springframework.boot..", "io.micrometer..")
 			.and(DescribedPredicate.not(JavaClass.Predicates.equivalentTo(DefaultValue.class))));

@@ -11,6 +11,8 @@ import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.base.names.ValueParser;
+import io.queuestarter.internal.control.browse.ContentSearch;
 import io.queuestarter.internal.control.browse.InvalidParameterException;
 import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.control.jobs.model.Edit;
@@ -75,7 +77,7 @@ final class ActionParameters {
 		if (text == null) {
 			return otherwise;
 		}
-		long number = text.matches("[0-9]{1,18}") ? Long.parseLong(text) : -1;
+		long number = ValueParser.tryParse(text, Long.class).orElse(-1L);
 		if (number < least || number > most) {
 			throw new InvalidParameterException(name, text, List.of((most < Long.MAX_VALUE)
 					? "a whole number from " + least + " to " + most : "a whole number of at least " + least));
@@ -101,7 +103,7 @@ final class ActionParameters {
 		return condition.equals("reason") ? "deadLetterReason" : condition;
 	}
 
-	LetterFilter filter(Queue queue) {
+	LetterFilter filter(Queue queue, ContentSearch content) {
 		Map<String, @Nullable String> conditions = new HashMap<>();
 		for (String condition : LetterFilter.PARAMETERS) {
 			conditions.put(condition, text(parameter(condition)));
@@ -112,7 +114,7 @@ final class ActionParameters {
 					List.copyOf(new TreeSet<>(queue.topics().deadLetters())));
 		}
 		try {
-			return LetterFilter.parse(conditions, queue.settings().lanes().rules());
+			return LetterFilter.parse(conditions, queue.settings().lanes().rules(), content);
 		}
 		catch (InvalidParameterException ex) {
 			throw new InvalidParameterException(parameter(ex.getParameter()), ex.getValue(), ex.getAllowed());

@@ -1,12 +1,16 @@
 package io.queuestarter.actuate;
 
 import java.util.List;
+import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 import io.queuestarter.QueuePayloadMask;
+import io.queuestarter.internal.control.browse.ContentReader;
+import io.queuestarter.internal.control.browse.ContentSearch;
 
 /**
  * Hides, masks and truncates the content of records for one user.
@@ -15,14 +19,15 @@ import io.queuestarter.QueuePayloadMask;
  * @param shown whether the user may see payloads, keys and headers
  * @param masks masks for the shown content
  * @param window maximum length of each part, in characters, or in bytes if it is not text
+ * @param reader decodes the records of the request
  */
-record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int window) {
+record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int window, ContentReader reader) {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Contents.class);
 
 	/** The same without truncation. */
 	Contents whole() {
-		return new Contents(this.queue, this.shown, this.masks, Integer.MAX_VALUE);
+		return new Contents(this.queue, this.shown, this.masks, Integer.MAX_VALUE, this.reader);
 	}
 
 	Excerpt of(String part, byte @Nullable [] content) {
@@ -44,18 +49,37 @@ record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int w
 		if (!this.shown) {
 			return Excerpt.HIDDEN;
 		}
+		String masked = masked(part, text, Level.WARN);
+		return (masked != null) ? Excerpt.ofText(masked, this.window) : Excerpt.HIDDEN;
+	}
+
+	/** Compares texts with what this user is shown. */
+	ContentSearch newSearch() {
+		return new ContentSearch(this.reader, this.masks.isEmpty() ? null : (text) -> masked("payload", text));
+	}
+
+	/**
+	 * Returns null if a mask fails. That is no warning, because a search masks each
+	 * record.
+	 */
+	@Nullable String masked(String part, String text) {
+		return masked(part, text, Level.DEBUG);
+	}
+
+	private @Nullable String masked(String part, String text, Level failure) {
 		String current = text;
 		try {
 			for (QueuePayloadMask mask : this.masks) {
-				current = mask.mask(this.queue, part, current);
+				current = Objects.requireNonNull(mask.mask(this.queue, part, current));
 			}
-			return Excerpt.ofText(current, this.window);
+			return current;
 		}
 		catch (RuntimeException ex) {
 			// The exception itself may quote the payload.
-			LOGGER.warn("QueuePayloadMask failed for queue '{}' with {}; its {} is hidden", this.queue,
-					ex.getClass().getName(), part);
-			return Excerpt.HIDDEN;
+			LOGGER.atLevel(failure)
+				.log("QueuePayloadMask failed for queue '{}' with {}; its {} is hidden", this.queue,
+						ex.getClass().getName(), part);
+			return null;
 		}
 	}
 

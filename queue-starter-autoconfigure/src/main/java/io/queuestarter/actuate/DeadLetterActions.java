@@ -107,7 +107,7 @@ public final class DeadLetterActions {
 		if (hidden != null) {
 			return hidden.response();
 		}
-		JobRequest request = request(queue, action, parameters, nameOf(user));
+		JobRequest request = request(queue, action, parameters, user);
 		if (dryRun) {
 			return new WebEndpointResponse<>(plan(queue, given, request));
 		}
@@ -143,8 +143,10 @@ public final class DeadLetterActions {
 		return JobAction.valueOf(text.toUpperCase(Locale.ROOT));
 	}
 
-	private JobRequest request(Queue queue, JobAction action, ActionParameters parameters, String by) {
-		LetterFilter filter = parameters.filter(queue);
+	private JobRequest request(Queue queue, JobAction action, ActionParameters parameters,
+			@Nullable SecurityContext user) {
+		LetterFilter filter = parameters.filter(queue,
+				this.access.contents(queue, user, Integer.MAX_VALUE).newSearch());
 		int rate = (int) parameters.number("rate", (action == JobAction.MERGE) ? this.mergeRate : 0, 0, 1_000_000);
 		long max = parameters.number("max", Long.MAX_VALUE, 1, Long.MAX_VALUE);
 		Edit edit = null;
@@ -160,7 +162,7 @@ public final class DeadLetterActions {
 			parameters.refuse("omit it for action purge", "target");
 		}
 		return new JobRequest(action, filter, target(queue, action, parameters.text("target", "handler")), rate, max,
-				edit, null, by, parameters.text("reason"));
+				edit, null, nameOf(user), parameters.text("reason"));
 	}
 
 	private JobTarget target(Queue queue, JobAction action, String text) {
@@ -224,7 +226,7 @@ public final class DeadLetterActions {
 		if (hidden != null) {
 			return hidden.response();
 		}
-		JobRequest request = request(queue, action, new ActionParameters(plan.parameters()), nameOf(user))
+		JobRequest request = request(queue, action, new ActionParameters(plan.parameters()), user)
 			.until(new PlanEnds(plan.ends().offsets(), plan.ends().topics(), plan.expires().minus(PLAN_LIFE)))
 			.by(nameOf(user), parameters.text("reason"));
 		Problem problem = unconfirmed(queue, request, parameters.text("confirm"));

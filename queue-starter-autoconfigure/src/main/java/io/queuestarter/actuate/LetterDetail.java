@@ -5,6 +5,7 @@ import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 
+import io.queuestarter.internal.view.search.DecodedContent;
 import io.queuestarter.internal.view.search.RecordOutcome;
 
 /**
@@ -37,13 +38,14 @@ import io.queuestarter.internal.view.search.RecordOutcome;
  * @param rootCause the last exception of the stack trace, or {@code null} if it is
  * unknown
  * @param outcome what has become of the record; {@code null} in a list
+ * @param decoded key and payload as the deserializers read them, or {@code null}
  */
 public record LetterDetail(String topic, String dlq, Instant timestamp, boolean resolved, Origin origin,
 		@Nullable String group, @Nullable String listener, String lane, @Nullable String reason, int attempts,
 		int mergeCount, @Nullable Thrown exception, @Nullable String traceId, @Nullable String key,
 		@Nullable String keyEncoding, List<HeaderDetail> headers, int headersOmitted, @Nullable String payload,
 		@Nullable String encoding, int payloadSize, boolean truncated, boolean masked, boolean verbatim,
-		@Nullable Thrown rootCause, @Nullable RecordOutcome outcome) {
+		@Nullable Thrown rootCause, @Nullable RecordOutcome outcome, @Nullable DecodedContent decoded) {
 
 	/**
 	 * Origin of the record, according to its headers.

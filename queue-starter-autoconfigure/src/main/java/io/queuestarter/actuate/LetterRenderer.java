@@ -25,8 +25,8 @@ import io.queuestarter.internal.engine.deadletter.StackTraceText;
 import io.queuestarter.internal.view.search.RecordOutcome;
 
 /**
- * Renders dead letters for one user. It hides, masks and truncates their content.
- * <em>Thread-safe.</em>
+ * Renders dead letters for one user. It hides, masks and truncates their content. <em>Not
+ * thread-safe.</em>
  */
 final class LetterRenderer implements LetterView<LetterDetail> {
 
@@ -67,8 +67,9 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 	LetterDetail of(DeadLetter letter, boolean resolved, @Nullable RecordOutcome outcome) {
 		ConsumerRecord<byte[], byte[]> record = letter.record();
 		List<Excerpt> parts = new ArrayList<>();
-		Excerpt key = keep(parts, this.contents.of("key", record.key()));
-		Excerpt payload = keep(parts, this.contents.of("payload", record.value()));
+		ShownRecord shown = ShownRecord.of(record, this.contents);
+		Excerpt key = keep(parts, shown.key());
+		Excerpt payload = keep(parts, shown.payload());
 		Excerpt message = keep(parts, message(letter.message()));
 		List<HeaderDetail> headers = new ArrayList<>();
 		int room = HEADERS * this.contents.window();
@@ -94,7 +95,7 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 				key.encoding(), headers, omitted, hidden ? null : payload.text(), payload.encoding(),
 				(record.value() != null) ? record.value().length : -1, payload.truncated(),
 				parts.contains(Excerpt.HIDDEN) || !this.contents.shown(),
-				!hidden && isVerbatim(payload, record.value()), rootCause(letter), outcome);
+				!hidden && isVerbatim(payload, record.value()), rootCause(letter), outcome, shown.decoded());
 	}
 
 	private static boolean isVerbatim(Excerpt shown, byte @Nullable [] value) {
@@ -139,6 +140,14 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 	}
 
 	private Excerpt header(String name, byte @Nullable [] value) {
+		if (value != null && STORY.matcher(name).matches() && QUOTING.matcher(name).matches()) {
+			// These headers repeat the exception's message, so its masks apply, too.
+			String text = Excerpt.textOf(value);
+			if (text != null) {
+				String masked = this.contents.shown() ? this.contents.masked("exception", text) : null;
+				return (masked != null) ? this.contents.of("header:" + name, masked) : Excerpt.HIDDEN;
+			}
+		}
 		if (value == null || !STORY.matcher(name).matches() || QUOTING.matcher(name).matches()) {
 			return this.contents.of("header:" + name, value);
 		}

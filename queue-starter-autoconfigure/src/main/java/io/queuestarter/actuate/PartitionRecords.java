@@ -12,6 +12,7 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Group;
 import io.queuestarter.internal.view.report.PartitionStatus;
 import io.queuestarter.internal.view.report.RecordDetail;
+import io.queuestarter.internal.view.search.DecodedContent;
 
 /**
  * Records of a partition, from the last commit on.
@@ -47,6 +48,7 @@ public record PartitionRecords(String partition, long committed, long next, long
 		if (open == null || view == null) {
 			return reported(group, group.partitions().get(partition));
 		}
+		contents.reader().leaveOut((record) -> open.hasSuspects());
 		long from = (view.committed() >= 0) ? view.committed() : view.watermark();
 		return new PartitionRecords(partition, from, view.next(), view.end(), open.cells(from, view.next()),
 				open.first(MOST_RECORDS).stream().map((record) -> UnfinishedRecord.of(record, contents)).toList(),
@@ -59,7 +61,7 @@ public record PartitionRecords(String partition, long committed, long next, long
 		}
 		PartitionStatus status = owned.status();
 		return new PartitionRecords(status.name(), status.committed(), status.next(), status.end(), status.row(),
-				status.records().stream().map((record) -> new UnfinishedRecord(record, null, null)).toList(),
+				status.records().stream().map((record) -> new UnfinishedRecord(record, null, null, null)).toList(),
 				status.unfinished(), group.nameOf(owned.report()), owned.report().age().toString(),
 				!owned.report().isFresh());
 	}
@@ -70,13 +72,15 @@ public record PartitionRecords(String partition, long committed, long next, long
 	 * @param detail what happens to it
 	 * @param key its key, or {@code null}
 	 * @param payload its payload, or {@code null}
+	 * @param decoded both as the deserializers read them, or {@code null}
 	 */
-	public record UnfinishedRecord(RecordDetail detail, @Nullable String key, @Nullable String payload) {
+	public record UnfinishedRecord(RecordDetail detail, @Nullable String key, @Nullable String payload,
+			@Nullable DecodedContent decoded) {
 
 		static UnfinishedRecord of(OpenRecord open, Contents contents) {
-			return new UnfinishedRecord(RecordDetail.of(open, Integer.MAX_VALUE),
-					contents.of("key", open.record().key()).text(),
-					contents.of("payload", open.record().value()).text());
+			ShownRecord shown = ShownRecord.of(open.record(), contents);
+			return new UnfinishedRecord(RecordDetail.of(open, Integer.MAX_VALUE), shown.key().text(),
+					shown.payload().text(), shown.decoded());
 		}
 
 	}

@@ -10,6 +10,8 @@ import org.springframework.boot.actuate.endpoint.Show;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.QueuePayloadMask;
+import io.queuestarter.internal.control.browse.ContentReader;
+import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Who may see payloads, keys and headers of dead letters, and how they are masked.
@@ -24,8 +26,8 @@ public record PayloadAccess(Show show, Set<String> roles, List<QueuePayloadMask>
 		Set<String> keyLookupRoles) {
 
 	/** Creates a view of a queue's records for one user. */
-	Contents contents(String queue, @Nullable SecurityContext user, int window) {
-		return new Contents(queue, isShownTo(user), this.masks, window);
+	Contents contents(Queue queue, @Nullable SecurityContext user, int window) {
+		return new Contents(queue.id(), isShownTo(user), this.masks, window, new ContentReader(queue));
 	}
 
 	boolean isShownTo(@Nullable SecurityContext user) {

@@ -15,11 +15,10 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
-import org.springframework.boot.convert.DurationStyle;
 import org.springframework.util.StringUtils;
 
 import io.queuestarter.internal.base.cluster.TopicAdmin;
-import io.queuestarter.internal.base.names.Units;
+import io.queuestarter.internal.base.names.ValueParser;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.browse.InvalidParameterException;
 import io.queuestarter.internal.control.commands.Command;
@@ -174,11 +173,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 
 	/** Changes a limit for all instances, or ends such a change. */
 	CommandResult limit(Queue queue, String name, @Nullable String value, Request request) {
-		LiveSetting setting = Stream.of(LiveSetting.values())
-			.filter((each) -> each.id().equals(name))
-			.findAny()
-			.orElseThrow(() -> new InvalidParameterException("setting", name,
-					Stream.of(LiveSetting.values()).map(LiveSetting::id).toList()));
+		LiveSetting setting = settingOf(name);
 
 		List<String> lanes = setting.isForLanes() ? queue.servedLanes().stream().map(QueueLane::name).toList()
 				: List.of();
@@ -224,26 +219,30 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		if (setting == LiveSetting.FRESH_FIRST && text.matches("(?i)off|false")) {
 			return LiveSetting.OFF;
 		}
-		InvalidParameterException invalid = new InvalidParameterException("value", text,
-				List.of(setting.allowed(), "'" + CONFIGURED + "' to end a change"));
-		try {
+		boolean isDuration = setting == LiveSetting.TIMEOUT || setting == LiveSetting.FRESH_FIRST;
+		Class<?> type = isDuration ? Duration.class : Integer.class;
+		return ValueParser.tryParse(text, type)
 			// A number without a unit is probably not meant as milliseconds.
-			boolean isDuration = (setting == LiveSetting.TIMEOUT || setting == LiveSetting.FRESH_FIRST)
-					&& !text.matches("[+-]?[0-9]+");
-			String value = isDuration ? durationOf(text).toString() : text;
-			if (setting.accepts(value)) {
-				return value;
-			}
-		}
-		catch (IllegalArgumentException | ArithmeticException ex) {
-			invalid.addSuppressed(ex);
-		}
-		throw invalid;
+			.filter((value) -> !isDuration || !text.matches("[+-]?[0-9]+"))
+			.map(Object::toString)
+			.filter(setting::accepts)
+			.orElseThrow(() -> new InvalidParameterException("value", text,
+					List.of(setting.allowed(), "'" + CONFIGURED + "' to end a change")));
 	}
 
-	/** Reads a duration as the configuration does. */
-	private static Duration durationOf(String text) {
-		return DurationStyle.detectAndParse(Units.standardize(text.strip(), Duration.class));
+	/** What {@link #limit} would store for a value. */
+	static String understood(Queue queue, String name, @Nullable String value) {
+		LiveSetting setting = settingOf(name);
+		String text = (value != null) ? value.trim() : "";
+		return text.equalsIgnoreCase(CONFIGURED) ? CONFIGURED : stored(queue, setting, text);
+	}
+
+	private static LiveSetting settingOf(String name) {
+		return Stream.of(LiveSetting.values())
+			.filter((each) -> each.id().equals(name))
+			.findAny()
+			.orElseThrow(() -> new InvalidParameterException("setting", name,
+					Stream.of(LiveSetting.values()).map(LiveSetting::id).toList()));
 	}
 
 	/** Requires a lane or partition of the queue, or no target. */
@@ -326,7 +325,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			return null;
 		}
 		try {
-			Duration length = durationOf(duration);
+			Duration length = ValueParser.tryParse(duration, Duration.class).orElse(Duration.ZERO);
 			if (length.compareTo(Duration.ofSeconds(1)) < 0) {
 				throw new IllegalArgumentException("Too short, perhaps without a unit");
 			}

@@ -21,6 +21,7 @@ import org.springframework.lang.Nullable;
 
 import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.ContentSearch;
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.InvalidParameterException;
@@ -127,12 +128,17 @@ public class QueueDlqEndpoint {
 			if (hidden != null) {
 				return hidden.response();
 			}
-			LetterFilter filter = LetterFilter.parse(conditions, rulesOf(queue));
-			LetterSearch search = new LetterSearch(filter, includes(resolved), pageSize(limit), given(cursor));
+			Contents contents = this.access.contents(queue, securityContext, SHORT);
+			ContentSearch content = contents.newSearch();
+			LetterFilter filter = LetterFilter.parse(conditions, rulesOf(queue), content);
+			LetterSearch search = new LetterSearch(filter, includes(resolved), pageSize(limit),
+					SearchProgress.withoutMark(given(cursor)));
 			LetterPage<LetterDetail> page = this.browser.search(LetterSource.of(queue), search,
-					new LetterRenderer(this.access.contents(id, securityContext, SHORT), rulesOf(queue)));
-			return new WebEndpointResponse<>(new Found(filter.understood(), page.records(), page.scanned(),
-					page.records().size(), page.complete(), page.nextCursor(), page.stoppedBy().tag()));
+					new LetterRenderer(contents, rulesOf(queue)));
+			SearchProgress progress = SearchProgress.of(given(cursor), page.nextCursor(), content);
+			return new WebEndpointResponse<>(
+					new Found(filter.understood(), page.records(), page.scanned(), page.records().size(),
+							progress.isComplete(), progress.nextCursor(), page.stoppedBy().tag(), progress.gaps()));
 		});
 	}
 
@@ -249,7 +255,7 @@ public class QueueDlqEndpoint {
 	private LetterDetail withOutcome(Queue queue, DeadLetter letter, boolean isResolved, SecurityContext user) {
 		Origin origin = Origin.written(letter.record());
 		RecordStatus.State state = isResolved ? RecordStatus.State.RESOLVED : RecordStatus.State.DEAD_LETTERED;
-		return new LetterRenderer(this.access.contents(queue.id(), user, LONG), rulesOf(queue)).of(letter, isResolved,
+		return new LetterRenderer(this.access.contents(queue, user, LONG), rulesOf(queue)).of(letter, isResolved,
 				this.outcomes.of(queue, Map.of(origin, state)).get(origin));
 	}
 
@@ -326,13 +332,15 @@ public class QueueDlqEndpoint {
 	 * @param records the dead letters found
 	 * @param scanned number of records read
 	 * @param matched number of dead letters found
-	 * @param complete whether the search reached the end of the topics
-	 * @param nextCursor cursor for the next request, or {@code null} if complete
+	 * @param complete whether the search reached the end of the topics, and could compare
+	 * all letters
+	 * @param nextCursor cursor for the next request, or {@code null} at the end
 	 * @param stoppedBy why the search ended: {@code limit}, {@code timeout},
 	 * {@code max-scan} or {@code end}
+	 * @param gaps why letters could not be compared
 	 */
 	public record Found(Map<String, Object> filter, List<LetterDetail> records, long scanned, int matched,
-			boolean complete, @Nullable String nextCursor, String stoppedBy) {
+			boolean complete, @Nullable String nextCursor, String stoppedBy, List<String> gaps) {
 
 	}
 

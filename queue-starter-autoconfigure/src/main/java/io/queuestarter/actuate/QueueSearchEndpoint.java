@@ -3,6 +3,7 @@ package io.queuestarter.actuate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
@@ -12,7 +13,9 @@ import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.lang.Nullable;
 
+import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.ContentSearch;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.InvalidParameterException;
 import io.queuestarter.internal.control.browse.LetterFilter;
@@ -21,6 +24,7 @@ import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Reports;
+import io.queuestarter.internal.view.search.DecodedContent;
 import io.queuestarter.internal.view.search.Hit;
 import io.queuestarter.internal.view.search.Query;
 import io.queuestarter.internal.view.search.RecordOutcome;
@@ -80,8 +84,10 @@ public class QueueSearchEndpoint {
 		Map<String, String> content = QueueDlqEndpoint.named("key", key, "contains", contains, "header", header);
 		ActionParameters given = new ActionParameters(QueueDlqEndpoint.named("key", key, "contains", contains, "header",
 				header, "record", record, "scheduled", scheduled, "cursor", cursor));
-		Query query = new Query(LetterFilter.parse(content), (record != null) ? record.trim() : null,
-				given.flag("scheduled", false), false);
+		Contents contents = this.access.contents(queue, securityContext, LONGEST_CONTENT);
+		ContentSearch search = contents.newSearch();
+		Query query = new Query(LetterFilter.parse(content, ContextRules.NONE, search),
+				(record != null) ? record.trim() : null, given.flag("scheduled", false), false);
 		if (content.isEmpty() && record == null && !query.isScheduled()) {
 			throw new InvalidParameterException("key", "",
 					List.of("one of key, contains, header, record and scheduled"));
@@ -93,7 +99,7 @@ public class QueueSearchEndpoint {
 		if (hidden != null) {
 			return hidden.response();
 		}
-		return step(queue, query, cursor, securityContext);
+		return step(queue, query, cursor, contents, search);
 	}
 
 	/**
@@ -111,16 +117,21 @@ public class QueueSearchEndpoint {
 			throw new InvalidParameterException("list", list, List.of("retries"));
 		}
 		Queue queue = this.queues.find(id).orElse(null);
-		return (queue != null) ? step(queue, new Query(LetterFilter.NONE, null, false, true), cursor, securityContext)
-				: Problem.unknownQueue(id, this.queues).response();
+		if (queue == null) {
+			return Problem.unknownQueue(id, this.queues).response();
+		}
+		Contents contents = this.access.contents(queue, securityContext, LONGEST_CONTENT);
+		return step(queue, new Query(LetterFilter.NONE, null, false, true), cursor, contents, contents.newSearch());
 	}
 
-	private WebEndpointResponse<Found> step(Queue queue, Query query, @Nullable String cursor,
-			@Nullable SecurityContext user) {
-		Contents contents = this.access.contents(queue.id(), user, LONGEST_CONTENT);
-		RecordSearch.Step step = RecordSearch.step(queue, query, cursor, this.reports, this.browser,
-				(found) -> new Hit.Excerpts(contents.of("key", found.key()).text(),
-						contents.of("payload", found.value()).text()));
+	private WebEndpointResponse<Found> step(Queue queue, Query query, @Nullable String cursor, Contents contents,
+			ContentSearch search) {
+		RecordSearch.Step step = RecordSearch.step(queue, query, SearchProgress.withoutMark(cursor), this.reports,
+				this.browser, contents.reader(), (found) -> {
+					ShownRecord shown = ShownRecord.of(found, contents);
+					return new Hit.Excerpts(shown.key().text(), shown.payload().text(), shown.decoded());
+				});
+		SearchProgress progress = SearchProgress.of(cursor, step.cursor(), search);
 		Map<Origin, RecordOutcome> outcomes = new RecordOutcomes(this.reports, this.browser).of(queue, step.hits());
 		return new WebEndpointResponse<>(new Found(
 				step.hits()
@@ -128,7 +139,8 @@ public class QueueSearchEndpoint {
 					.map((hit) -> FoundRecord.of(hit, contents,
 							outcomes.getOrDefault(hit.origin(), RecordOutcome.UNFINISHED)))
 					.toList(),
-				step.matched(), step.scanned(), step.toScan(), step.cursor() == null, step.cursor(), step.gaps()));
+				step.matched(), step.scanned(), step.toScan(), progress.isComplete(), progress.nextCursor(),
+				Stream.concat(step.gaps().stream(), progress.gaps().stream()).toList()));
 	}
 
 	/**
@@ -139,7 +151,8 @@ public class QueueSearchEndpoint {
 	 * @param matched number of all records that this step has found
 	 * @param scanned offsets searched since the start
 	 * @param toScan offsets to search in total
-	 * @param complete whether the search is over
+	 * @param complete whether the search is over, and could compare all records that it
+	 * has read
 	 * @param nextCursor continues it, or {@code null}
 	 * @param gaps what cannot be searched, and why
 	 */
@@ -162,17 +175,19 @@ public class QueueSearchEndpoint {
 	 * @param key its key, or {@code null}
 	 * @param payload its payload, or {@code null}
 	 * @param outcome whether its work was done
+	 * @param decoded key and payload as the deserializers read them, or {@code null}
 	 */
 	public record FoundRecord(String position, String place, @Nullable String id, Instant timestamp,
 			RecordStatus.State state, @Nullable WaitReason waitsFor, @Nullable Instant until, @Nullable String instance,
-			@Nullable String error, @Nullable String key, @Nullable String payload, RecordOutcome outcome) {
+			@Nullable String error, @Nullable String key, @Nullable String payload, RecordOutcome outcome,
+			@Nullable DecodedContent decoded) {
 
 		static FoundRecord of(Hit hit, Contents contents, RecordOutcome outcome) {
 			RecordStatus fate = hit.fate();
 			Hit.Excerpts excerpts = hit.excerpts().get();
 			return new FoundRecord(hit.position(), hit.place(), contents.shown() ? hit.id() : null, hit.timestamp(),
 					fate.state(), fate.waitsFor(), fate.until(), fate.instance(), fate.error(), excerpts.key(),
-					excerpts.payload(), outcome);
+					excerpts.payload(), outcome, excerpts.decoded());
 		}
 
 	}

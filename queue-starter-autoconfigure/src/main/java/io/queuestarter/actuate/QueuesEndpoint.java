@@ -14,6 +14,7 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.lang.Nullable;
 
 import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.InvalidParameterException;
 import io.queuestarter.internal.control.topics.GroupPartition;
 import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.spring.outbox.OutboxStatus;
@@ -113,14 +114,38 @@ public class QueuesEndpoint {
 	@ReadOperation
 	public @Nullable Object records(@Selector String id, @Selector String partition,
 			@Nullable SecurityContext securityContext) {
-		Contents contents = this.access.contents(id, securityContext, LONGEST_CONTENT);
-		return this.queues.find(id).map((queue) -> switch (partition) {
+		Queue queue = this.queues.find(id).orElse(null);
+		if (queue == null) {
+			return null;
+		}
+		Contents contents = this.access.contents(queue, securityContext, LONGEST_CONTENT);
+		return switch (partition) {
 			case "access" ->
-				new ContentRights(this.access.isShownTo(securityContext), this.access.findsKeys(securityContext));
+				new ContentRights(this.access.isShownTo(securityContext), this.access.findsKeys(securityContext),
+						securityContext == null || securityContext.getPrincipal() == null);
 			case "history" -> this.reports.history(queue);
 			case "tenants" -> new TenantList(TenantDetail.largest(queue, this.reports.of(queue), contents));
 			default -> PartitionRecords.of(queue, partition, contents, this.reports.of(queue));
-		}).orElse(null);
+		};
+	}
+
+	/**
+	 * Shows how a new limit would be understood, and changes nothing.
+	 * @param id id of the queue
+	 * @param setting name of the limit
+	 * @param view {@code preview}
+	 * @param value the value as it was typed
+	 * @return the value as it would be stored, or a problem
+	 */
+	@ReadOperation
+	public WebEndpointResponse<?> preview(@Selector String id, @Selector String setting, @Selector String view,
+			@Nullable String value) {
+		if (!view.equals("preview")) {
+			throw new InvalidParameterException("view", view, List.of("preview"));
+		}
+		Queue queue = this.queues.find(id).orElse(null);
+		return (queue != null) ? new WebEndpointResponse<>(new Preview(QueueCommands.understood(queue, setting, value)))
+				: Problem.unknownQueue(id, this.queues).response();
 	}
 
 	/**
@@ -212,9 +237,18 @@ public class QueuesEndpoint {
 	 *
 	 * @param payloads whether keys, headers and payloads are shown
 	 * @param keyLookup whether records can be found by their whole key
+	 * @param anonymous whether the request has no login
 	 */
-	public record ContentRights(boolean payloads, boolean keyLookup) {
+	public record ContentRights(boolean payloads, boolean keyLookup, boolean anonymous) {
+	}
 
+	/**
+	 * A limit as it was understood.
+	 *
+	 * @param value a number, a duration in the format of ISO 8601, {@code off} or
+	 * {@code configured}
+	 */
+	public record Preview(String value) {
 	}
 
 }

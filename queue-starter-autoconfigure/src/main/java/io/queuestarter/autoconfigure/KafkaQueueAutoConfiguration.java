@@ -220,7 +220,7 @@ public final class KafkaQueueAutoConfiguration {
 	@Bean
 	@ConditionalOnMissingBean
 	DeadLetterBrowser queueStarterDeadLetterBrowser(QueueRuntime runtime, KafkaQueueProperties properties) {
-		return new DeadLetterBrowser((cluster) -> LetterScanner.open(cluster, runtime.time()::nanoTime),
+		return new DeadLetterBrowser((access) -> LetterScanner.open(access, runtime.time()::nanoTime),
 				properties.dlq().search().settings(), runtime.time()::nanoTime);
 	}
 

@@ -20,6 +20,7 @@ import org.springframework.core.Ordered;
 
 import io.queuestarter.QueuePayloadMask;
 import io.queuestarter.actuate.DeadLetterActions;
+import io.queuestarter.actuate.JobFilterMask;
 import io.queuestarter.actuate.OperationGuard;
 import io.queuestarter.actuate.PayloadAccess;
 import io.queuestarter.actuate.QueueAudit;
@@ -116,6 +117,11 @@ public final class QueueEndpointAutoConfiguration {
 	@ConditionalOnMissingBean
 	OperationGuard queueStarterOperationGuard() {
 		return new OperationGuard();
+	}
+
+	@Bean
+	JobFilterMask queueStarterJobFilterMask(ObjectProvider<Queues> queues, ObjectProvider<PayloadAccess> access) {
+		return new JobFilterMask(queues::getObject, access::getObject);
 	}
 
 	@Bean

@@ -14,12 +14,11 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
-import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.unit.DataSize;
 
-import io.queuestarter.internal.base.names.Units;
+import io.queuestarter.internal.base.names.ValueParser;
 import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.Setting;
 
@@ -102,8 +101,7 @@ record SettingKey(String name, List<RecordComponent> path) {
 
 	/** Reads a value as Spring Boot does. */
 	Object parse(String text) {
-		return Objects.requireNonNull(
-				ApplicationConversionService.getSharedInstance().convert(Units.standardize(text, type()), type()));
+		return ValueParser.parse(text, type());
 	}
 
 	/** The texts that {@link #parse} accepts, for error messages. */

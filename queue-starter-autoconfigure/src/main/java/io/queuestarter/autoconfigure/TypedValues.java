@@ -15,10 +15,9 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
-import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.util.unit.DataSize;
 
-import io.queuestarter.internal.base.names.Units;
+import io.queuestarter.internal.base.names.ValueParser;
 import io.queuestarter.setting.QueueProperties;
 
 /**
@@ -45,9 +44,7 @@ final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 					: new Binder(new MapConfigurationPropertySource(Map.of("dlq.topic", text))).bind("dlq", type)
 						.orElse(null);
 		}
-		String standard = Units.standardize(text, type);
-		return (standard.matches("\\d{1,9}" + ((type == Duration.class) ? "(ms|[smhd])?" : "([KMG]?B)?")))
-				? ApplicationConversionService.getSharedInstance().convert(standard, type) : null;
+		return ValueParser.tryParse(text, type).orElse(null);
 	}
 
 	static void checkUnit(String place, String text, Object value) {

@@ -332,10 +332,14 @@ public record QueueProperties(@Nullable String group, @Setting(builtIn = "none",
 	 * many partitions as its source.
 	 * @param onTooLarge Action for records that are too large for the dead-letter topic.
 	 * 'hold' keeps retrying the write, 'stub' writes the record without its value.
+	 * @param exceptionDetails Whether dead letters and records in side topics store the
+	 * message and stack trace of their exception, which may quote the payload. The names
+	 * of the exception and its cause are always stored.
 	 */
 	public record Dlq(@Setting(builtIn = "true") Boolean enabled,
 			@Setting(builtIn = "{topic}-dlq", attribute = "dlq") String topic,
-			@Setting(builtIn = "true") Boolean create, @Setting(builtIn = "hold") TooLarge onTooLarge) {
+			@Setting(builtIn = "true") Boolean create, @Setting(builtIn = "hold") TooLarge onTooLarge,
+			@Setting(builtIn = "true") Boolean exceptionDetails) {
 
 	}
 

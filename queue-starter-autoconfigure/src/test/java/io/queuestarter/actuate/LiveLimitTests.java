@@ -88,6 +88,9 @@ class LiveLimitTests {
 				.forEach((typed, meant) -> assertThat(limit(http, "timeout", typed).at("/limits/2/value")).as(typed)
 					.isEqualTo(meant));
 			assertThat(limit(http, "fresh-first", "1500 mins").at("/limits/3/value")).isEqualTo("PT25H");
+			assertThat(http.get(QUEUE + "/rate/preview?value=1%20500").at("/value")).isEqualTo("1500");
+			assertThat(http.get(QUEUE).at("/limits/1/value")).isEmpty();
+			assertThat(limit(http, "rate", "1 500").at("/limits/1/value")).isEqualTo("1500");
 			assertThat(List.of("1 5s", "1 000", "1m 30s"))
 				.allSatisfy((typed) -> assertThat(limit(http, "timeout", typed).status()).isEqualTo(400));
 

@@ -20,6 +20,7 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.control.QueueControl;
 import io.queuestarter.internal.control.Queues;
+import io.queuestarter.internal.control.browse.ContentReader;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.control.browse.LetterScanner;
@@ -200,7 +201,7 @@ final class Instance {
 		String cursor = null;
 		do {
 			RecordSearch.Step step = RecordSearch.step(this.queue, query, cursor, this.reports, this.browser,
-					(record) -> new Hit.Excerpts(null, null));
+					new ContentReader(this.queue), (record) -> new Hit.Excerpts(null, null, null));
 			hits.addAll(step.hits());
 			cursor = step.cursor();
 		}

@@ -34,11 +34,13 @@ export async function act(action) {
  * @param {string} question
  * @param {string} button
  * @param {Record<string, Field>} more
+ * @param {(confirm: HTMLButtonElement) => Content} [preview] shown above the buttons
  * @returns {Promise<Record<string, string> | null>} null if the user cancels
  */
-export function ask(question, button, more = {}) {
+export function ask(question, button, more = {}, preview) {
   /** @type {[string, Field][]} */
   const fields = [['reason', ['Reason, for the audit log', h('input', { required: true, maxLength: 300 })]], ...Object.entries(more)];
+  const confirm = h('button', { className: 'go' }, button);
   return new Promise((resolve) => {
     const dialog = h('dialog', { ariaLabel: question, onclose: () => {
       dialog.remove();
@@ -48,7 +50,7 @@ export function ask(question, button, more = {}) {
       event.preventDefault();
       dialog.close('go');
     } }, h('p', {}, question), fields.map(([, [label, input]]) => h('label', {}, label, input)),
-    h('p', {}, h('button', { className: 'go' }, button), ' ', h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel'))));
+    preview?.(confirm), h('p', {}, confirm, ' ', h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel'))));
     document.body.append(dialog);
     dialog.showModal();
   });

@@ -1,7 +1,7 @@
 // The buttons that send commands to all instances.
 
 import { act, ask, say } from './actions.js';
-import { send } from './api.js';
+import { explain, get, send } from './api.js';
 import { h, quiet, select, table } from './dom.js';
 import { may } from './rights.js';
 import { duration, number, seconds, some, time } from './words.js';
@@ -65,6 +65,9 @@ export function giveUp(id, waiting) {
     }) }, 'Dead-letter them'));
 }
 
+/** Milliseconds without a key after which a value counts as typed. */
+const TYPING = 300;
+
 /** @type {Record<string, [string, string]>} */
 const LIMITS = { 'max-in-flight': ['Records in flight, per instance', '50'], rate: ['Records per second', '200'], timeout: ['Timeout', '30s'],
   'fresh-first': ['New records go before a backlog older than', '1m, on or off'] };
@@ -77,13 +80,41 @@ function valueOf(limit, value) {
   if (!value) {
     return 'no limit';
   }
-  if (value === 'off') {
+  if (value === 'off' || value === 'configured') {
     return value;
   }
   if (!value.startsWith('P')) {
     return number(Number(value));
   }
-  return Number.isInteger(seconds(value)) ? duration(value) : `${seconds(value)} s`;
+  // Unlike an age, a limit is never rounded.
+  const all = seconds(value);
+  return Number.isInteger(all) && (all < 3600 || all % 3600 === 0) ? duration(value) : `${all} s`;
+}
+
+/**
+ * Shows how the endpoint understands what is typed. The change can be confirmed only after that.
+ * @param {string} id
+ * @param {Limit} limit
+ * @param {HTMLInputElement} input
+ * @param {HTMLButtonElement} confirm
+ */
+function understood(id, limit, input, confirm) {
+  const line = h('p', { id: 'understood', ariaLive: 'polite' });
+  confirm.disabled = true;
+  input.oninput = async () => {
+    const typed = input.value;
+    confirm.disabled = true;
+    await new Promise((resolve) => setTimeout(resolve, TYPING));
+    const answer = typed === input.value && await get(['queues', id, limit.setting, 'preview'], { value: typed })
+      .then(({ value }) => ({ text: `Understood as ${valueOf(limit, value)}. Now: ${valueOf(limit, limit.value)}.`, isValid: true }),
+        // During an upgrade, the instance that answers may have no preview. It still checks the value.
+        (error) => error.code === 404 ? { text: 'This instance cannot show how it understands the value.', isValid: true } : { text: explain(error), isValid: false });
+    if (answer && typed === input.value) {
+      Object.assign(line, { textContent: answer.text, className: answer.isValid ? '' : 'bad' });
+      confirm.disabled = !answer.isValid;
+    }
+  };
+  return line;
 }
 
 /**
@@ -99,8 +130,9 @@ export function limits(id, all) {
     const place = limit.lane ? { target: limit.lane } : {};
     const { change } = limit;
     const edit = h('button', { id: `change-${limit.lane}-${limit.setting}`, ariaLabel: 'Change: ' + what, onclick: () => act(async () => {
+      const input = h('input', { required: true, placeholder: example });
       const given = await ask(`${what}: change it on all instances?`, 'Change',
-        { value: ['New value', h('input', { required: true, placeholder: example })], duration: lasting('until I reset it') });
+        { value: ['New value', input], duration: lasting('until I reset it') }, (confirm) => understood(id, limit, input, confirm));
       return given ? command([id, limit.setting], { ...place, ...given }, 'Changed') : '';
     }) }, 'Change');
     const reset = change && h('button', { id: `reset-${limit.lane}-${limit.setting}`, ariaLabel: 'Reset: ' + what,

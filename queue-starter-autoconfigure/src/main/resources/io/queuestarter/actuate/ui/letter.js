@@ -10,6 +10,7 @@ import { preview, whyStays } from './plans.js';
 import { followRecord, letterAt, partsOf } from './retried.js';
 import { HIDDEN, may } from './rights.js';
 import { number, plain, some, time } from './words.js';
+import { withLineEnds } from './lineends.js';
 
 /** Characters that need no height limit. */
 const SHORT = 100;
@@ -53,7 +54,22 @@ function failure({ resolved, exception, rootCause, headers }) {
 }
 
 /** @param {Letter} found */
-function payloadOf({ payload, payloadSize, encoding, truncated, headers }) {
+function payloadOf(found) {
+  const { decoded, payload, payloadSize } = found;
+  if (typeof decoded?.payload !== 'string') {
+    return [decoded?.problem && h('p', { className: 'note' }, decoded.problem), storedPayload(found)];
+  }
+  return [h('pre', { className: 'card', id: 'decoded', tabIndex: 0 }, indented(decoded.payload)), quiet('As the deserializer reads it', decoded.truncated && '; only the beginning is shown'),
+    h('details', { id: 'bytes' }, h('summary', {}, 'Stored bytes'), typeof payload === 'string' ? storedPayload(found) : quiet(`The ${some(payloadSize, 'byte')} are hidden, because masks cannot be applied to them.`))];
+}
+
+/** @param {Letter} found */
+function keyOf({ key, keyEncoding, decoded }) {
+  return typeof decoded?.key === 'string' ? [limited(decoded.key, null), key !== '***' && quiet('Stored as ', value(key, keyEncoding))] : limited(key, keyEncoding);
+}
+
+/** @param {Letter} found */
+function storedPayload({ payload, payloadSize, encoding, truncated, headers }) {
   if (typeof payload !== 'string') {
     const dropped = headers.filter(({ name }) => name === 'kafka_queue-dropped-bytes').at(-1)?.value;
     return quiet(payloadSize >= 0 ? HIDDEN : dropped ? `It had ${dropped} bytes, too many for the dead-letter topic.` : 'The record has no value.');
@@ -66,10 +82,10 @@ function payloadOf({ payload, payloadSize, encoding, truncated, headers }) {
  * @param {Letter} found
  */
 function details(id, found) {
-  const { key, keyEncoding, timestamp, reason, attempts, mergeCount, lane, traceId, headers, headersOmitted } = found;
+  const { timestamp, reason, attempts, mergeCount, lane, traceId, headers, headersOmitted } = found;
   const origin = source(found);
   /** @type {Record<string, Content>} */
-  const facts = { Key: limited(key, keyEncoding), 'Dead-lettered': time(timestamp), Reason: reason && plain(reason), Attempts: number(attempts),
+  const facts = { Key: keyOf(found), 'Dead-lettered': time(timestamp), Reason: reason && plain(reason), Attempts: number(attempts),
     'Retried before': mergeCount > 0 && some(mergeCount, 'time'), Source: origin && h('a', { href: link('search', id, 'record', origin) }, origin), Lane: lane !== 'default' && lane, 'Trace id': traceId };
   const rows = (/** @type {boolean} */ added) => headers.filter((header) => Boolean(header.added) === added && !isTrace(header)).map((header) => [header.name, limited(header.value, header.encoding)]);
   const before = isSuperseded(found) && ' before the edit';
@@ -85,17 +101,22 @@ function details(id, found) {
  * @param {Letter} found
  * @param {(changes: Record<string, string>, chosen: string) => void} plan
  */
-function editor({ payload, payloadSize, verbatim }, plan) {
+function editor({ payload, payloadSize, verbatim, decoded }, plan) {
   const whyEmpty = payloadSize < 0 ? 'This letter has none. Leave this empty to add none' : 'The old one is masked, too long or binary, so type all of it. Leave this empty to keep the old one';
   const text = h('textarea', { rows: 8, spellcheck: false, value: verbatim ? payload ?? '' : '' });
   const headers = h('textarea', { rows: 2, spellcheck: false });
   const before = text.value;
   return h('form', { className: 'editor', onsubmit: (event) => {
     event.preventDefault();
-    const changes = { ...(text.value !== before && { value: text.value }), ...(headers.value.trim() && { headers: headers.value }) };
+    const edited = verbatim && text.value !== before ? withLineEnds(payload ?? '', text.value) : text.value;
+    if (edited === null) {
+      return say('This payload has too many lines with different line ends to edit it here. Send the replay to the endpoint queuedlq instead.', true);
+    }
+    const changes = { ...(text.value !== before && { value: edited }), ...(headers.value.trim() && { headers: headers.value }) };
     const parts = ['value' in changes && (isJson(before) && !isJson(text.value) ? 'a new payload, which is no longer valid JSON' : 'a new payload'), 'headers' in changes && 'changed headers'].filter(Boolean);
     return parts.length > 0 ? plan(changes, 'with ' + parts.join(' and ')) : say('Change the payload or a header first. To run the record as it is, use Retry.', true);
   } }, h('label', {}, verbatim ? 'New payload' : 'New payload. ' + whyEmpty, text),
+  decoded?.payload && quiet('What you type is sent as UTF-8 text. It is not converted to the format that the deserializer expects.'),
   h('label', {}, 'Headers to change, one on each line: name=value sets one, and a name alone removes it', headers), h('button', { className: 'go' }, 'Show the plan'));
 }
 

@@ -23,7 +23,8 @@ const brief = (text, longest) => text.length > longest ? text.slice(0, longest) 
  * @param {Letter} letter
  */
 function row(id, letter) {
-  const { dlq, key, keyEncoding, timestamp, reason, attempts } = letter;
+  const { dlq, decoded, timestamp, reason, attempts } = letter;
+  const [key, keyEncoding] = typeof decoded?.key === 'string' ? [decoded.key, null] : [letter.key, letter.keyEncoding];
   const { type, message } = letter.rootCause ?? letter.exception ?? {};
   return [h('a', { href: link('letter', id, placeOf(letter)), className: 'name' }, dlq), h('p', {}, value(key && brief(key, LONGEST_KEY), keyEncoding)), time(timestamp),
     [type && h('p', {}, type.replace(/.*\./, '')), message && message !== '***' && quiet(brief(message, LONGEST_MESSAGE))], reason && plain(reason), number(attempts)];

@@ -34,7 +34,7 @@ export function partition(id, name) {
     /** @type {[QueueDetail, PartitionRecords]} */
     const [{ pauses }, found] = await Promise.all([get(['queues', id]), get(['queues', id, name])]);
     const records = found.records.slice(0, 10);
-    contents = new Map(records.map(({ detail, key, payload }) => [detail.offset, content(key, payload) || contents.get(detail.offset)]));
+    contents = new Map(records.map(({ detail, key, payload, decoded }) => [detail.offset, content(decoded?.key ?? key, decoded?.payload ?? payload) || contents.get(detail.offset)]));
     const more = found.unfinished - records.length;
     show(body, h('div', { className: 'lead' }, h('p', { className: found.silent ? 'bad' : 'quiet' }, `Read by ${found.instance}${found.silent ? ', which is silent' : ''}. ${upTo(found.age)}`),
       pause(id, pauses, pauses.some((each) => each.target === '') ? '' : name)),

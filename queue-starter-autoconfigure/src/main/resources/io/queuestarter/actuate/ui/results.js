@@ -12,18 +12,24 @@ export const BOUND = 1_000_000;
 const MOST_SHOWN = 50;
 
 /**
+ * A recreated topic uses the same positions again.
+ * @param {FoundRecord} record
+ */
+const nameOf = ({ position, timestamp }) => `${position} ${timestamp}`;
+
+/**
  * @param {string} id
  * @param {FoundRecord} record
  */
 function row(id, record) {
-  const { position, place, timestamp, state, waitsFor, until, instance, error, key, payload, outcome: ended } = record;
+  const { position, place, timestamp, state, waitsFor, until, instance, error, key, payload, decoded, outcome: ended } = record;
   const open = openState(record);
   const isResolved = state === 'RESOLVED';
   const partition = instance && waitsFor !== 'SCHEDULE' ? h('a', { href: link('queue', id, place.replace(/@\d+$/, '')) }, place) : place;
   const letter = ['DEAD_LETTERED', 'RESOLVED'].includes(state) && [h('a', { href: link('letter', id, place), className: 'name' }, 'Open the dead letter'), quiet(place)];
   return [[position, quiet(time(timestamp))], [error && isResolved && quiet('Had failed with ' + error), open ? h('strong', {}, open) : outcome(ended), until && h('p', {}, 'until ' + time(until)),
     error && !isResolved && quiet('Failed with ' + error)],
-  letter || [partition, instance && quiet(instance)], [isResolved && lastEdit(ended) && quiet('Before the edit:'), content(key, payload) || quiet('no key, no value')]];
+  letter || [partition, instance && quiet(instance)], [isResolved && lastEdit(ended) && quiet('Before the edit:'), content(decoded?.key ?? key, decoded?.payload ?? payload) || quiet('no key, no value')]];
 }
 
 /**
@@ -36,6 +42,8 @@ export function run({ id, list, query = {}, none = 'No record matches.', isByDue
   const results = h('div', {}, quiet('Searching ...'));
   /** @type {Map<string, FoundRecord>} */
   const found = new Map();
+  /** @type {Set<string>} */
+  const gaps = new Set();
   let unlisted = 0;
   let isStopped = false;
   const due = (/** @type {FoundRecord} */ { until }) => until ? Date.parse(until) : 0;
@@ -46,13 +54,13 @@ export function run({ id, list, query = {}, none = 'No record matches.', isByDue
    * @param {SearchStep} step
    * @param {boolean} goesOn
    */
-  function display({ complete, scanned, toScan, gaps, nextCursor }, goesOn) {
+  function display({ complete, scanned, toScan, nextCursor }, goesOn) {
     const text = `${number(scanned)} of ${some(toScan, 'record')} searched, the latest first.`;
     const all = found.size + unlisted;
-    show(results, gaps.map((gap) => h('p', { className: 'bad' }, gap)),
-      table('Records of ' + id, ['Record', 'State', 'Now at', 'Content'], [...found.values()].sort(order).slice(0, MOST_SHOWN).map((record) => row(id, record)), complete ? none : 'No match so far.'),
+    show(results, [...gaps].map((gap) => h('p', { className: 'bad' }, gap)),
+      table('Records of ' + id, ['Record', 'State', 'Now at', 'Content'], [...found.values()].sort(order).slice(0, MOST_SHOWN).map((record) => row(id, record)), complete ? none : nextCursor ? 'No match so far.' : 'No match among the records that could be compared.'),
       all > MOST_SHOWN && quiet(isByDueTime ? `Of ${number(all)}, the ${MOST_SHOWN} that are due first.` : `The latest ${MOST_SHOWN}.`),
-      complete ? scanned > 0 && quiet(`Searched ${some(scanned, 'record')}.`) : h('div', { className: 'panel' }, h('p', {}, text), bar(text, [['done', scanned], ['rest', toScan - scanned]]),
+      !nextCursor ? scanned > 0 && quiet(`Searched ${some(scanned, 'record')}.`) : h('div', { className: 'panel' }, h('p', {}, text), bar(text, [['done', scanned], ['rest', toScan - scanned]]),
         h('button', { id: 'further-' + id, onclick: () => goesOn ? isStopped = true : steps(nextCursor, scanned + BOUND) }, goesOn ? 'Stop' : 'Search further')));
   }
 
@@ -66,12 +74,13 @@ export function run({ id, list, query = {}, none = 'No record matches.', isByDue
       /** @type {SearchStep} */
       const step = await get(['queuesearch', id, ...list ? [list] : []], cursor ? { ...query, cursor } : query);
       // An unresolved letter or a waiting copy says more than an earlier letter or the original.
-      step.records.filter(({ position, state }) => !found.has(position) || !['RESOLVED', 'SETTLED'].includes(state)).forEach((record) => found.set(record.position, record));
+      step.records.filter((record) => !found.has(nameOf(record)) || !['RESOLVED', 'SETTLED'].includes(record.state)).forEach((record) => found.set(nameOf(record), record));
+      step.gaps.forEach((gap) => gaps.add(gap));
       unlisted += step.matched - step.records.length;
-      const goesOn = !step.complete && step.scanned < bound && !isStopped && results.isConnected;
+      const goesOn = Boolean(step.nextCursor) && step.scanned < bound && !isStopped && results.isConnected;
       isStopped = false;
       display(step, goesOn);
-      return goesOn ? steps(step.nextCursor, bound) : step.complete && found.size + step.gaps.length === 0;
+      return goesOn ? steps(step.nextCursor, bound) : step.complete && found.size + gaps.size === 0;
     }
     catch (error) {
       show(results, h('p', { className: 'bad', role: 'alert' }, explain(error)));

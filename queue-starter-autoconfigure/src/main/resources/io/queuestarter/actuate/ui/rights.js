@@ -34,7 +34,21 @@ export const allows = (status) => !REFUSALS.includes(status);
  * @param {string} id of a queue
  * @returns {Promise<ContentRights>}
  */
-export const contentRights = (id) => get(['queues', id, 'access']).catch(() => ALL);
+export async function contentRights(id) {
+  const rights = await get(['queues', id, 'access']).catch(() => ALL);
+  if (rights.anonymous) {
+    warnIfWritable(id);
+  }
+  return rights;
+}
+
+/** @param {string} id of any queue */
+async function warnIfWritable(id) {
+  const answers = await Promise.all(['queues', 'queuedlq', 'queuejobs'].map((endpoint) => statusOf(endpoint, id)));
+  if (answers.includes(200)) {
+    document.getElementById('open')?.removeAttribute('hidden');
+  }
+}
 
 /** @param {string} id of a queue */
 export async function learnRights(id) {

@@ -61,6 +61,6 @@ export function setup() {
     rows ??= queues[0] && await functions(queues[0].id);
     show(body, table('Functions', ['Function', 'Available to you', 'What it needs'], [row('See all instances, and the outcomes of records', problem && withCommands(problem)), ...rows ?? []]),
       quiet(`Instance ${instance} has answered.`),
-      quiet('With Spring Security, actions also need the cookie ', h('code', {}, 'XSRF-TOKEN'), '. The guide has an example under Endpoint access.'));
+      quiet('With Spring Security, actions also need the cookie ', h('code', {}, 'XSRF-TOKEN'), '. It is sent if you set ', h('code', {}, 'kafka-queue.security.write-roles'), '.'));
   } };
 }

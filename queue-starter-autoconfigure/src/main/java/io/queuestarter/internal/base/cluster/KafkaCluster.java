@@ -8,8 +8,6 @@ import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.common.IsolationLevel;
 
 import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.clock.BrokerClock;
@@ -129,16 +127,6 @@ public final class KafkaCluster {
 
 	public BrokerClock clock() {
 		return this.clock;
-	}
-
-	/**
-	 * Where partitions end for the consumers of {@link #newConsumer}.
-	 * @return their isolation level
-	 */
-	public IsolationLevel isolation() {
-		String level = String.valueOf(this.users.consumer().properties().get(ConsumerConfig.ISOLATION_LEVEL_CONFIG));
-		return level.trim().equalsIgnoreCase("read_committed") ? IsolationLevel.READ_COMMITTED
-				: IsolationLevel.READ_UNCOMMITTED;
 	}
 
 	/**

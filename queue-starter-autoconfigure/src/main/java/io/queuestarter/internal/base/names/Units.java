@@ -13,7 +13,7 @@ import org.springframework.util.unit.DataSize;
  * {@code 10mb}. Settings and operators' commands share it, so that a text means the same
  * in both.
  */
-public final class Units {
+final class Units {
 
 	/** A number, whose thousands may be set apart by spaces, and its unit. */
 	private static final Pattern QUANTITY = Pattern.compile("(\\+?\\d+(?: \\d{3}){0,5}) *([a-z]+)");
@@ -26,7 +26,7 @@ public final class Units {
 	}
 
 	/** Rewrites a duration or size in Spring Boot's form. Other text stays as it is. */
-	public static String standardize(String text, Class<?> type) {
+	static String standardize(String text, Class<?> type) {
 		Matcher quantity = QUANTITY.matcher(text.toLowerCase(Locale.ROOT));
 		if (!quantity.matches()) {
 			return text;

@@ -20,7 +20,6 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.internal.base.cluster.KafkaCluster;
 
 /**
  * Searches and counts dead letters. Read-only: it commits no offsets and joins no
@@ -31,7 +30,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 
 	private final Scanners scanners;
 
-	private final Map<KafkaCluster, DeadLetterCounter> censuses = new ConcurrentHashMap<>();
+	private final Map<ReadAccess, DeadLetterCounter> censuses = new ConcurrentHashMap<>();
 
 	private final SearchSettings settings;
 
@@ -41,7 +40,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	 * @param settings limits of a search
 	 * @param nanoTime clock for the timeout
 	 */
-	public DeadLetterBrowser(Function<KafkaCluster, LetterScanner> scanners, SearchSettings settings,
+	public DeadLetterBrowser(Function<ReadAccess, LetterScanner> scanners, SearchSettings settings,
 			LongSupplier nanoTime) {
 		this.scanners = new Scanners(scanners, settings.timeout(), nanoTime);
 		this.settings = settings;
@@ -72,7 +71,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 		}
 		ToLongFunction<TopicPartition> cursor = (search.cursor() != null)
 				? LetterCursor.starts(search.cursor(), source.topics()) : (partition) -> 0;
-		return this.scanners.lend(source.cluster(), (scanner) -> {
+		return this.scanners.lend(source.access(), (scanner) -> {
 			ScanPlan plan = ScanPlan.of(logs(source, scanner), search, cursor, scanner.get(), this.scanners.deadline());
 			Deadline deadline = this.scanners.deadline();
 			List<T> found = new ArrayList<>();
@@ -104,7 +103,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	}
 
 	private <T> LetterPage<T> searchBackward(LetterSource source, LetterSearch search, LetterView<T> view) {
-		return this.scanners.lend(source.cluster(), (scanner) -> {
+		return this.scanners.lend(source.access(), (scanner) -> {
 			ScanPlan plan = ScanPlan.of(logs(source, scanner), search, (partition) -> 0, scanner.get(),
 					this.scanners.deadline());
 			return new BackwardSearch<>(source, search, view, plan).run(scanner.get(), this.settings.maxScan(),
@@ -121,7 +120,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	 * @throws QueueException if the broker timed out or returned an error
 	 */
 	public boolean advance(LetterSource source, LetterPass pass) {
-		return this.scanners.lend(source.cluster(),
+		return this.scanners.lend(source.access(),
 				(scanner) -> pass.advance(logs(source, scanner), scanner.get(), this.scanners.deadline()));
 	}
 
@@ -136,8 +135,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	 */
 	public <T> T lend(LetterSource source,
 			BiFunction<LetterScanner, Supplier<Map<TopicPartition, LetterLog>>, T> task) {
-		return this.scanners.lend(source.cluster(),
-				(scanner) -> task.apply(scanner.get(), () -> logs(source, scanner)));
+		return this.scanners.lend(source.access(), (scanner) -> task.apply(scanner.get(), () -> logs(source, scanner)));
 	}
 
 	/**
@@ -151,7 +149,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	 * @throws QueueException if the broker timed out or returned an error
 	 */
 	public <T> Optional<T> find(LetterSource source, TopicPartition partition, long offset, LetterView<T> view) {
-		return this.scanners.lend(source.cluster(), (scanner) -> {
+		return this.scanners.lend(source.access(), (scanner) -> {
 			LetterLog log = logs(source.only(Set.of(partition.topic())), scanner).get(partition);
 			if (log == null || offset < log.span().start() || offset >= log.span().end()) {
 				return Optional.empty();
@@ -183,11 +181,10 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	public List<SourceOverview> overview(List<LetterSource> sources, boolean isQuiet) {
 		Map<LetterSource, SourceOverview> found = new HashMap<>();
 		sources.stream()
-			.collect(Collectors.groupingBy(LetterSource::cluster))
-			.forEach((cluster,
-					own) -> found.putAll(this.censuses
-						.computeIfAbsent(cluster, (key) -> new DeadLetterCounter(cluster, this.scanners))
-						.count(own, isQuiet)));
+			.collect(Collectors.groupingBy(LetterSource::access))
+			.forEach((access, own) -> found
+				.putAll(this.censuses.computeIfAbsent(access, (key) -> new DeadLetterCounter(access, this.scanners))
+					.count(own, isQuiet)));
 		return sources.stream().map((source) -> Objects.requireNonNull(found.get(source))).toList();
 	}
 
@@ -197,7 +194,7 @@ public final class DeadLetterBrowser implements AutoCloseable {
 	}
 
 	private Map<TopicPartition, LetterLog> logs(LetterSource source, Supplier<LetterScanner> scanner) {
-		return new LetterLogs(source.cluster(), List.of(source), this.settings.timeout(), false).of(source, scanner);
+		return new LetterLogs(source.access(), List.of(source), this.settings.timeout(), false).of(source, scanner);
 	}
 
 }

@@ -13,7 +13,6 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 
 import io.queuestarter.QueueException;
-import io.queuestarter.internal.base.cluster.KafkaCluster;
 
 /**
  * Counts the unresolved dead letters of the queues on one cluster. Callers take turns,
@@ -23,7 +22,7 @@ final class DeadLetterCounter {
 
 	private static final Duration TURN = Duration.ofSeconds(2);
 
-	private final KafkaCluster cluster;
+	private final ReadAccess access;
 
 	private final Scanners scanners;
 
@@ -34,8 +33,8 @@ final class DeadLetterCounter {
 	 */
 	private final Map<String, Map<TopicPartition, PartitionCount>> counts = new HashMap<>();
 
-	DeadLetterCounter(KafkaCluster cluster, Scanners scanners) {
-		this.cluster = cluster;
+	DeadLetterCounter(ReadAccess access, Scanners scanners) {
+		this.access = access;
 		this.scanners = scanners;
 	}
 
@@ -72,8 +71,8 @@ final class DeadLetterCounter {
 					"Another count of the dead letters took longer than kafka-queue.dlq.search.timeout", null);
 		}
 		try {
-			return this.scanners.lend(this.cluster, (scanner) -> {
-				LetterLogs logs = new LetterLogs(this.cluster, sources, this.scanners.deadline().remaining(), isQuiet);
+			return this.scanners.lend(this.access, (scanner) -> {
+				LetterLogs logs = new LetterLogs(this.access, sources, this.scanners.deadline().remaining(), isQuiet);
 				Map<LetterSource, Map<TopicPartition, PartitionCount>> current = new HashMap<>();
 				for (LetterSource source : sources) {
 					try {

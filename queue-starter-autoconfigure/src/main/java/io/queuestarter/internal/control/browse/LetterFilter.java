@@ -11,7 +11,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
@@ -22,15 +24,16 @@ import io.queuestarter.internal.base.context.TypedHeaders;
 import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 
 /**
- * Selects the dead letters that match all given conditions. Immutable and
- * <em>thread-safe</em>.
+ * Selects the dead letters that match all given conditions. With a condition on keys or
+ * payloads, it belongs to one request or job.
  */
 public final class LetterFilter {
 
 	/**
 	 * Filter without conditions: matches every dead letter.
 	 */
-	public static final LetterFilter NONE = new LetterFilter(new Parser(ContextRules.NONE));
+	public static final LetterFilter NONE = new LetterFilter(
+			new Parser(ContextRules.NONE, new ContentSearch(null, null)));
 
 	/**
 	 * Names of the conditions.
@@ -50,9 +53,12 @@ public final class LetterFilter {
 
 	private final @Nullable Instant from;
 
+	private final ContentSearch content;
+
 	private LetterFilter(Parser parser) {
+		this.content = parser.content;
 		this.understood = Collections.unmodifiableMap(new LinkedHashMap<>(parser.understood));
-		this.conditions = List.copyOf(parser.conditions);
+		this.conditions = Stream.concat(parser.conditions.stream(), parser.contentConditions.stream()).toList();
 		this.topic = parser.topic;
 		this.partition = parser.partition;
 		this.offsets = parser.offsets;
@@ -78,7 +84,16 @@ public final class LetterFilter {
 	 * @throws InvalidParameterException if a name is unknown or a value is invalid
 	 */
 	public static LetterFilter parse(Map<String, ? extends @Nullable String> parameters, ContextRules rules) {
-		Parser parser = new Parser(rules);
+		return parse(parameters, rules, new ContentSearch(null, null));
+	}
+
+	/**
+	 * Parses conditions, of which {@code key} and {@code contains} also compare the
+	 * decoded content.
+	 */
+	public static LetterFilter parse(Map<String, ? extends @Nullable String> parameters, ContextRules rules,
+			ContentSearch content) {
+		Parser parser = new Parser(rules, content);
 		parameters.forEach((name, value) -> {
 			if (!PARAMETERS.contains(name)) {
 				throw new InvalidParameterException(name, (value != null) ? value : "", PARAMETERS);
@@ -105,6 +120,18 @@ public final class LetterFilter {
 			}
 		}
 		return true;
+	}
+
+	/**
+	 * Adds the letters that could not be compared to the skipped ones of a plan or job.
+	 * Thread-safe.
+	 */
+	public Map<String, Long> withUncompared(Map<String, Long> skipped) {
+		Map<String, Long> all = new TreeMap<>(skipped);
+		if (this.content.uncompared() > 0) {
+			all.put("not_compared", this.content.uncompared());
+		}
+		return all;
 	}
 
 	/**
@@ -185,7 +212,15 @@ public final class LetterFilter {
 
 		private final ContextRules rules;
 
-		Parser(ContextRules rules) {
+		private final ContentSearch content;
+
+		/**
+		 * They are tested last, so that only letters which meet all others are decoded.
+		 */
+		private final List<Predicate<DeadLetter>> contentConditions = new ArrayList<>();
+
+		Parser(ContextRules rules, ContentSearch content) {
+			this.content = content;
 			this.rules = rules;
 		}
 
@@ -197,13 +232,10 @@ public final class LetterFilter {
 								|| (trimmed.equals(DeadLetter.UNKNOWN) && letter.exception() == null));
 				case "reason" -> reason(trimmed);
 				case "header" -> header(value);
-				case "key" -> {
-					ByteSearch text = new ByteSearch(value);
-					add(name, value, (letter) -> text.isAllOf(letter.record().key()));
-				}
-				case "contains" -> {
-					ByteSearch text = new ByteSearch(value);
-					add(name, value, (letter) -> text.isPartOf(letter.record().value()));
+				case "key", "contains" -> {
+					this.understood.put(name, value);
+					this.contentConditions
+						.add(name.equals("key") ? this.content.hasKey(value) : this.content.contains(value));
 				}
 				case "topic" -> {
 					this.topic = trimmed;

@@ -53,7 +53,8 @@ final class LetterLogs {
 	 * Asks the brokers.
 	 * @param isQuiet whether to leave out requests that were denied lately
 	 */
-	LetterLogs(KafkaCluster cluster, Collection<LetterSource> sources, Duration wanted, boolean isQuiet) {
+	LetterLogs(ReadAccess access, Collection<LetterSource> sources, Duration wanted, boolean isQuiet) {
+		KafkaCluster cluster = access.cluster();
 		Duration timeout = Collections.max(List.of(wanted, LEAST_TIMEOUT));
 		this.timeout = timeout;
 		this.admin = (isQuiet ? cluster.topics().quietly() : cluster.topics()).within(timeout);
@@ -66,8 +67,8 @@ final class LetterLogs {
 			.toList();
 		// A partition without a leader must leave time for the others.
 		this.starts = this.admin.within(timeout.dividedBy(2))
-			.knownOffsets(partitions, OffsetSpec.earliest(), cluster.isolation());
-		this.ends = this.admin.knownOffsets(this.starts.keySet(), OffsetSpec.latest(), cluster.isolation());
+			.knownOffsets(partitions, OffsetSpec.earliest(), access.isolation());
+		this.ends = this.admin.knownOffsets(this.starts.keySet(), OffsetSpec.latest(), access.isolation());
 		Set<String> filled = this.ends.entrySet()
 			.stream()
 			.filter((end) -> !end.getValue().equals(this.starts.get(end.getKey())))

@@ -11,14 +11,13 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.jspecify.annotations.Nullable;
-
-import io.queuestarter.internal.base.cluster.KafkaCluster;
 
 /**
  * Reads dead-letter topics, all partitions in parallel. Its consumer joins no group and
@@ -46,13 +45,16 @@ public final class LetterScanner implements AutoCloseable {
 
 	/**
 	 * Opens a scanner.
-	 * @param cluster cluster of the dead letters
+	 * @param access cluster and isolation level
 	 * @param nanoTime clock for timeouts
 	 * @return the scanner; the caller must close it
 	 */
-	public static LetterScanner open(KafkaCluster cluster, LongSupplier nanoTime) {
+	public static LetterScanner open(ReadAccess access, LongSupplier nanoTime) {
 		try {
-			return new LetterScanner(cluster.newConsumer(Map.of()), nanoTime);
+			return new LetterScanner(
+					access.cluster()
+						.newConsumer(Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, access.isolation().toString())),
+					nanoTime);
 		}
 		catch (KafkaException ex) {
 			throw new BrowseException("Could not create the consumer for dead letters: " + ex.getMessage(), ex);

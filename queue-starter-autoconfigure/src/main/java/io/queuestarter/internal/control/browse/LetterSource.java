@@ -11,18 +11,22 @@ import io.queuestarter.internal.engine.queue.Queue;
 /**
  * The dead letters of a queue. Other queues may write to the same topics.
  *
- * @param cluster their cluster
+ * @param access how the queue reads
  * @param topics the dead-letter topics
  * @param group consumer group of the queue
  * @param queue id of the queue
  * @param consumes tells its source topics
  */
-public record LetterSource(KafkaCluster cluster, Set<String> topics, String group, String queue,
+public record LetterSource(ReadAccess access, Set<String> topics, String group, String queue,
 		Predicate<String> consumes) {
 
 	public static LetterSource of(Queue queue) {
-		return new LetterSource(queue.cluster(), queue.topics().deadLetters(), queue.group(), queue.id(),
+		return new LetterSource(ReadAccess.of(queue), queue.topics().deadLetters(), queue.group(), queue.id(),
 				queue.topics()::consumes);
+	}
+
+	public KafkaCluster cluster() {
+		return this.access.cluster();
 	}
 
 	/**
@@ -53,7 +57,7 @@ public record LetterSource(KafkaCluster cluster, Set<String> topics, String grou
 	 * @return the queue's letters in these
 	 */
 	public LetterSource only(Collection<String> some) {
-		return new LetterSource(this.cluster, OrderedCopy.of(some), this.group, this.queue, this.consumes);
+		return new LetterSource(this.access, OrderedCopy.of(some), this.group, this.queue, this.consumes);
 	}
 
 	private boolean isFromElsewhere(DeadLetter letter) {

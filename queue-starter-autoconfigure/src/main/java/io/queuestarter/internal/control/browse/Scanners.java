@@ -11,8 +11,6 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-import io.queuestarter.internal.base.cluster.KafkaCluster;
-
 /**
  * Lends scanners, at most four at once. One idle scanner per cluster is kept, because
  * Kafka's client logs dozens of lines for each new consumer. <em>Thread-safe.</em>
@@ -24,7 +22,7 @@ final class Scanners implements AutoCloseable {
 	/** Each keeps a thread of the application's web server. */
 	private static final int MOST_WAITING = 32;
 
-	private final Function<KafkaCluster, LetterScanner> opener;
+	private final Function<ReadAccess, LetterScanner> opener;
 
 	private final Duration timeout;
 
@@ -35,14 +33,14 @@ final class Scanners implements AutoCloseable {
 	 */
 	private final Semaphore free = new Semaphore(MOST_AT_ONCE, true);
 
-	private final Map<KafkaCluster, Idle> idle = new ConcurrentHashMap<>();
+	private final Map<ReadAccess, Idle> idle = new ConcurrentHashMap<>();
 
 	/**
 	 * Volatile; set once.
 	 */
 	private volatile boolean closed;
 
-	Scanners(Function<KafkaCluster, LetterScanner> opener, Duration timeout, LongSupplier nanoTime) {
+	Scanners(Function<ReadAccess, LetterScanner> opener, Duration timeout, LongSupplier nanoTime) {
 		this.opener = opener;
 		this.timeout = timeout;
 		this.nanoTime = nanoTime;
@@ -59,21 +57,21 @@ final class Scanners implements AutoCloseable {
 	 * Runs a task. Its scanner is opened on first use, because most queues have no dead
 	 * letters, and is closed after an error.
 	 */
-	<T> T lend(KafkaCluster cluster, Function<Supplier<LetterScanner>, T> task) {
+	<T> T lend(ReadAccess access, Function<Supplier<LetterScanner>, T> task) {
 		if (!acquire(this.free)) {
 			throw new BrowseException("Waited " + this.timeout.toSeconds() + " s for other searches; at most "
 					+ MOST_AT_ONCE + " run at once", null);
 		}
-		int generation = cluster.generation();
+		int generation = access.cluster().generation();
 		List<LetterScanner> lent = new ArrayList<>();
 		try {
 			T result = task.apply(() -> {
 				if (lent.isEmpty()) {
-					lent.add(take(cluster, generation));
+					lent.add(take(access, generation));
 				}
 				return lent.get(0);
 			});
-			lent.removeIf((scanner) -> this.idle.putIfAbsent(cluster, new Idle(scanner, generation)) == null);
+			lent.removeIf((scanner) -> this.idle.putIfAbsent(access, new Idle(scanner, generation)) == null);
 			return result;
 		}
 		finally {
@@ -85,15 +83,15 @@ final class Scanners implements AutoCloseable {
 		}
 	}
 
-	private LetterScanner take(KafkaCluster cluster, int generation) {
-		Idle kept = this.idle.remove(cluster);
+	private LetterScanner take(ReadAccess access, int generation) {
+		Idle kept = this.idle.remove(access);
 		if (kept != null && kept.generation() == generation) {
 			return kept.scanner();
 		}
 		if (kept != null) {
 			kept.scanner().close();
 		}
-		return this.opener.apply(cluster);
+		return this.opener.apply(access);
 	}
 
 	/** Waits for a permit until the timeout, unless too many wait already. */

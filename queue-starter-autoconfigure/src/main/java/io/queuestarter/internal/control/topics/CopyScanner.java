@@ -18,6 +18,7 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.control.browse.Deadline;
 import io.queuestarter.internal.control.browse.LetterScanner;
+import io.queuestarter.internal.control.browse.ReadAccess;
 import io.queuestarter.internal.control.browse.Scan;
 import io.queuestarter.internal.control.browse.ScanDecision;
 import io.queuestarter.internal.control.browse.StoppedBy;
@@ -40,7 +41,7 @@ final class CopyScanner implements AutoCloseable {
 	private boolean isComplete = true;
 
 	CopyScanner(KafkaCluster cluster, Duration limit) {
-		this.scanner = LetterScanner.open(cluster, cluster.time()::nanoTime);
+		this.scanner = LetterScanner.open(ReadAccess.toOwnTopics(cluster), cluster.time()::nanoTime);
 		this.deadline = new Deadline(limit, cluster.time()::nanoTime);
 	}
 

@@ -56,6 +56,13 @@ public final class LogBoundsReader {
 	 * @param queues queues that read from it
 	 */
 	public static void lookAtPaused(KafkaCluster cluster, Collection<Queue> queues) {
+		for (IsolationLevel isolation : IsolationLevel.values()) {
+			lookAtPaused(cluster, isolation,
+					queues.stream().filter((queue) -> queue.isolation() == isolation).toList());
+		}
+	}
+
+	private static void lookAtPaused(KafkaCluster cluster, IsolationLevel isolation, List<Queue> queues) {
 		List<TopicPartition> paused = queues.stream()
 			.flatMap((queue) -> queue.partitions().stream())
 			.filter((view) -> view.paused() || view.held() || view.delayedUntil() != null)
@@ -63,9 +70,7 @@ public final class LogBoundsReader {
 			.distinct()
 			.toList();
 		Map<TopicPartition, Long> ends = paused.isEmpty() ? Map.of()
-				: cluster.topics()
-					.within(Duration.ofSeconds(2))
-					.knownOffsets(paused, OffsetSpec.latest(), cluster.isolation());
+				: cluster.topics().within(Duration.ofSeconds(2)).knownOffsets(paused, OffsetSpec.latest(), isolation);
 		queues.forEach((queue) -> queue.ends(ends));
 	}
 

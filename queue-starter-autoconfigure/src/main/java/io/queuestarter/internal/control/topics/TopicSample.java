@@ -23,6 +23,7 @@ import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.base.context.TypedHeaders;
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.LetterScanner;
+import io.queuestarter.internal.control.browse.ReadAccess;
 import io.queuestarter.internal.control.browse.Scan;
 import io.queuestarter.internal.control.browse.ScanDecision;
 import io.queuestarter.internal.control.browse.StoppedBy;
@@ -54,7 +55,7 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 	 */
 	static TopicSample read(KafkaCluster cluster, List<TopicPartition> filled) {
 		List<Optional<Copy>> found = new ArrayList<>();
-		try (LetterScanner scanner = LetterScanner.open(cluster, cluster.time()::nanoTime)) {
+		try (LetterScanner scanner = LetterScanner.open(ReadAccess.toOwnTopics(cluster), cluster.time()::nanoTime)) {
 			scanner.spans(filled.stream().limit(MOST_PARTITIONS).toList(), TIMEOUT).forEach((partition, span) -> {
 				for (long start : new TreeSet<>(List.of(span.start(), Math.max(span.start(), span.end() - RECORDS)))) {
 					Scan scan = scanner.scan(Map.of(partition, start), Map.of(partition, span.end()), RECORDS, TIMEOUT,
@@ -79,7 +80,7 @@ record TopicSample(Set<Copy> copies, boolean hasOthers) {
 	static Optional<Copy> findUncommitted(KafkaCluster cluster, TopicState topic,
 			Map<TopicPartition, OffsetAndMetadata> commits, Predicate<Copy> isWanted) {
 		List<Copy> found = new ArrayList<>();
-		try (LetterScanner scanner = LetterScanner.open(cluster, cluster.time()::nanoTime)) {
+		try (LetterScanner scanner = LetterScanner.open(ReadAccess.toOwnTopics(cluster), cluster.time()::nanoTime)) {
 			Map<TopicPartition, Long> starts = new HashMap<>();
 			Map<TopicPartition, Long> ends = new HashMap<>();
 			scanner.spans(topic.partitions(), TIMEOUT).forEach((partition, span) -> {

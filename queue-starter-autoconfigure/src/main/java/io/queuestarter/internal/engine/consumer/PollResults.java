@@ -98,7 +98,12 @@ final class PollResults {
 		this.intake.accept(records);
 		records.partitions().forEach(this::noteEnd);
 		this.intake.feed().reached(this.positions.after(records));
-		startedOver.forEach((partition) -> this.topics.startedOver(this.intake.present(partition)));
+		if (!startedOver.isEmpty()) {
+			this.topics.startedOver(startedOver.stream().map(this.intake::present).toList());
+		}
+		for (TopicPartition partition : records.partitions()) {
+			this.intake.present(partition).ranges().noteTopicId(this.topics.identityOf(partition));
+		}
 		this.handedOver = null;
 	}
 

@@ -10,7 +10,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
  * writes
  * @param failure why it is moved
  * @param merges number of merges from a dead-letter topic
+ * @param topicId short id of the topic from which it was polled; empty if it is unknown
  */
-record CopyDetails(ConsumerRecord<byte[], byte[]> record, boolean isFromOwnTopic, Failure failure, int merges) {
+record CopyDetails(ConsumerRecord<byte[], byte[]> record, boolean isFromOwnTopic, Failure failure, int merges,
+		String topicId) {
 
 }

@@ -19,12 +19,15 @@ import io.queuestarter.setting.TooLarge;
  * @param written called with the name of a side or schedule topic after a record was
  * written to it; must be quick
  * @param onTooLarge action for a record that is too large for the dead-letter topic
+ * @param hasExceptionDetails whether copies store the message and stack trace of their
+ * failure
  * @param firstPause retry delay after the first failed write; doubles with each further
  * failure
  * @param maxPause maximum retry delay
  */
 public record CopySettings(String listener, String group, Function<Delivery, @Nullable Destination> fallback,
-		Consumer<String> written, TooLarge onTooLarge, Duration firstPause, Duration maxPause) {
+		Consumer<String> written, TooLarge onTooLarge, boolean hasExceptionDetails, Duration firstPause,
+		Duration maxPause) {
 
 	Duration pauseAfter(int failures) {
 		Duration pause = this.firstPause.multipliedBy(1L << Math.min(failures - 1, 20));

@@ -23,6 +23,7 @@ import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.engine.deadletter.PendingCopy.Form;
 import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
 import io.queuestarter.internal.engine.delivery.headers.HeaderHistory;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 
 /**
@@ -76,8 +77,8 @@ public final class DeadLetterHeaders {
 	/** All headers that a queue may add, in the order of a dead letter. */
 	private static final List<String> OURS = List.of(KafkaHeaders.DLT_ORIGINAL_TOPIC,
 			KafkaHeaders.DLT_ORIGINAL_PARTITION, KafkaHeaders.DLT_ORIGINAL_OFFSET, KafkaHeaders.DLT_ORIGINAL_TIMESTAMP,
-			KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, MERGES, LISTENER,
-			REASON, ATTEMPTS, KafkaHeaders.DLT_EXCEPTION_FQCN, KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN,
+			KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, Origin.TOPIC_ID, MERGES,
+			LISTENER, REASON, ATTEMPTS, KafkaHeaders.DLT_EXCEPTION_FQCN, KafkaHeaders.DLT_EXCEPTION_CAUSE_FQCN,
 			KafkaHeaders.DLT_EXCEPTION_MESSAGE, KafkaHeaders.DLT_EXCEPTION_STACKTRACE, DROPPED_BYTES, RETRIES, TIMEOUTS,
 			RetryState.HEADER, RetryState.RETRIES, CopyFormat.HEADER, WriterLabel.HEADER, NOTIFY);
 
@@ -150,11 +151,14 @@ public final class DeadLetterHeaders {
 		origin(details.record(), ours);
 		if (details.isFromOwnTopic()) {
 			Map<String, byte[]> before = takeOurs(kept);
-			before.keySet().retainAll(ours.keySet());
+			before.keySet().removeIf((name) -> !ours.containsKey(name) && !name.equals(Origin.TOPIC_ID));
 			if (before.containsKey(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP)) {
 				before.putIfAbsent(KafkaHeaders.DLT_ORIGINAL_TIMESTAMP_TYPE, USUAL_TIMESTAMP_TYPE);
 			}
 			ours.putAll(before);
+		}
+		else if (!details.topicId().isEmpty()) {
+			ours.put(Origin.TOPIC_ID, text(details.topicId()));
 		}
 		ours.put(KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP, text(group));
 		ours.put(CopyFormat.HEADER, text(Integer.toString(CopyFormat.VERSION)));

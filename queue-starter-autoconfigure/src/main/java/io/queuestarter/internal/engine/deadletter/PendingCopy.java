@@ -160,7 +160,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	private ProducerRecord<byte[], byte[]> copy(ConsumerRecord<byte[], byte[]> record, Form form, CopySettings settings,
 			IntSupplier partitions, Instant timestamp, TimeSource time) {
 		CopyDetails details = new CopyDetails(record, this.delivery.range().role().marks() != TopicRole.Marks.NONE,
-				this.failure, this.delivery.history().mergesOf(record));
+				this.failure, this.delivery.history().mergesOf(record), this.delivery.range().ranges().topicId());
 		if (this.destination.kind() == Destination.Kind.FORWARD) {
 			return new Provenance(Origin.of(record, details.isFromOwnTopic()), details.merges()).copy(record,
 					this.destination.topic(), null, DeadLetterHeaders.forwarded(record), timestamp);
@@ -185,7 +185,8 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 					Long.toString(time.brokerNow().minus(LONG_AGO).toEpochMilli()).getBytes(StandardCharsets.UTF_8));
 		}
 		if (!isHealthy()) {
-			return DeadLetterHeaders.of(details, form, settings.listener(), settings.group());
+			Form allowed = (form == Form.FULL && !settings.hasExceptionDetails()) ? Form.BRIEF : form;
+			return DeadLetterHeaders.of(details, allowed, settings.listener(), settings.group());
 		}
 		// A copy already has its origin, and perhaps an earlier failure.
 		return (this.delivery.range().role().marks() == TopicRole.Marks.CURRENT)

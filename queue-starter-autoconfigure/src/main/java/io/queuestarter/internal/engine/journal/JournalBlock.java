@@ -96,6 +96,7 @@ public final class JournalBlock {
 	 * What the records of a block have in common.
 	 *
 	 * @param source their source partition
+	 * @param topicId short id of its topic; empty if it is unknown
 	 * @param start lowest offset that the block can hold
 	 * @param assignment differs after the topic was created again or truncated
 	 * @param lane their lane; empty if a job noted them
@@ -104,8 +105,8 @@ public final class JournalBlock {
 	 * @param action who wanted it, or {@code null}
 	 * @param isMerged whether they were dead letters before
 	 */
-	public record Key(TopicPartition source, long start, int assignment, String lane, RecordEvent.Kind kind,
-			@Nullable String cause, @Nullable OperatorAction action, boolean isMerged) {
+	public record Key(TopicPartition source, String topicId, long start, int assignment, String lane,
+			RecordEvent.Kind kind, @Nullable String cause, @Nullable OperatorAction action, boolean isMerged) {
 
 	}
 

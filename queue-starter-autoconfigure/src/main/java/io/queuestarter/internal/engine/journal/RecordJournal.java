@@ -50,8 +50,8 @@ public final class RecordJournal {
 	/** Notes what a job has done with the dead letter of a record. */
 	public void ofJob(ConsumerRecord<?, ?> letter, RecordEvent.Kind kind, OperatorAction action) {
 		Origin origin = Origin.written(letter);
-		add(new JournalBlock.Key(new TopicPartition(origin.topic(), origin.partition()), startOf(origin.offset()), 0,
-				"", kind, null, action, true), origin.offset(), origin.timestamp());
+		add(new JournalBlock.Key(new TopicPartition(origin.topic(), origin.partition()), origin.topicId(),
+				startOf(origin.offset()), 0, "", kind, null, action, true), origin.offset(), origin.timestamp());
 	}
 
 	private void add(Delivery delivery, RecordEvent.Kind kind, @Nullable String cause,
@@ -60,7 +60,8 @@ public final class RecordJournal {
 		TopicPartition source = (copied != null) ? new TopicPartition(copied.topic(), copied.partition())
 				: delivery.source();
 		long offset = (copied != null) ? copied.offset() : delivery.offset();
-		add(new JournalBlock.Key(source, startOf(offset), System.identityHashCode(delivery.range().ranges()),
+		String topicId = (copied != null) ? copied.topicId() : delivery.range().ranges().topicId();
+		add(new JournalBlock.Key(source, topicId, startOf(offset), System.identityHashCode(delivery.range().ranges()),
 				delivery.context().lane(), kind, cause, action, delivery.history().merges() > 0), offset,
 				(copied != null) ? copied.timestamp() : delivery.timestamp());
 	}

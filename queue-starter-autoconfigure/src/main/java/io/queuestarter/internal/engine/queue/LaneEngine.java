@@ -26,6 +26,7 @@ import io.queuestarter.internal.engine.dispatch.Tenancy;
 import io.queuestarter.internal.engine.dispatch.limit.ConcurrencyLimit;
 import io.queuestarter.internal.engine.handler.AttemptOpener;
 import io.queuestarter.internal.engine.handler.Runners;
+import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.outage.Circuits;
 import io.queuestarter.internal.engine.queue.limits.Limits;
 import io.queuestarter.internal.engine.queue.limits.Rates;
@@ -102,6 +103,9 @@ public final class LaneEngine {
 
 	/** Volatile; runs each worker on its own thread, set before each start. */
 	private volatile Executor workerContext = Runnable::run;
+
+	/** Volatile; set together with the handler. */
+	private volatile @Nullable ContentDecoders contentDecoders;
 
 	/** Replaced at each start. */
 	private volatile @Nullable ScheduledFuture<?> timeouts;
@@ -228,6 +232,15 @@ public final class LaneEngine {
 	public boolean hasTenants() {
 		return this.parts.tenants() != null
 				&& this.dispatcher.tenants().stream().anyMatch((tenant) -> !tenant.name().isEmpty());
+	}
+
+	/** What decodes records for operators; null without a handler. */
+	public @Nullable ContentDecoders contentDecoders() {
+		return this.contentDecoders;
+	}
+
+	public void setContentDecoders(ContentDecoders decoders) {
+		this.contentDecoders = decoders;
 	}
 
 	StuckHandlers stuckHandlers() {

@@ -10,6 +10,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,6 +81,9 @@ public final class Queue extends QueueFigures {
 
 	/** Set once before the container starts. */
 	private volatile int fetchMinBytes = 1;
+
+	/** Volatile; set before the queue starts. */
+	private volatile IsolationLevel isolation = IsolationLevel.READ_COMMITTED;
 
 	private volatile boolean isClosed;
 
@@ -194,6 +198,18 @@ public final class Queue extends QueueFigures {
 	public Consumer<byte[], byte[]> gate(Supplier<Consumer<byte[], byte[]>> members, Readers readers,
 			OffsetReset reset) {
 		return new ConsumerGate(() -> add(members.get(), readers, new ConsumerSignal(), reset)).proxy();
+	}
+
+	/**
+	 * The isolation level of the queue's consumers. Whatever else reads its topics must
+	 * use it, too.
+	 */
+	public IsolationLevel isolation() {
+		return this.isolation;
+	}
+
+	public void setIsolation(IsolationLevel level) {
+		this.isolation = level;
 	}
 
 	public Handovers handovers() {

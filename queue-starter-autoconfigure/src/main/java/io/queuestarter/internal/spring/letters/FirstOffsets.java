@@ -18,6 +18,7 @@ import io.queuestarter.QueueException;
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.LetterScanner;
 import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.ReadAccess;
 import io.queuestarter.internal.control.browse.Scan;
 import io.queuestarter.internal.control.browse.ScanDecision;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
@@ -73,7 +74,7 @@ final class FirstOffsets {
 
 	private Map<TopicPartition, OffsetAndMetadata> find(List<TopicPartition> partitions) {
 		Map<TopicPartition, OffsetAndMetadata> starts = new HashMap<>();
-		try (LetterScanner scanner = LetterScanner.open(this.first.cluster(), this.first.time()::nanoTime)) {
+		try (LetterScanner scanner = LetterScanner.open(ReadAccess.of(this.first), this.first.time()::nanoTime)) {
 			Map<TopicPartition, Long> ends = new HashMap<>();
 			scanner.spans(partitions, TIMEOUT).forEach((partition, span) -> {
 				this.passed.merge(partition, span.start(), Math::max);

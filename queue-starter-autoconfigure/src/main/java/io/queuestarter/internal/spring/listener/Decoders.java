@@ -1,11 +1,11 @@
 package io.queuestarter.internal.spring.listener;
 
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.Deserializer;
@@ -38,7 +38,7 @@ final class Decoders implements AutoCloseable {
 	 */
 	private final boolean prefersInstances;
 
-	private final Map<String, Parts> lanes = new HashMap<>();
+	private final Map<String, Parts> lanes = new ConcurrentHashMap<>();
 
 	private final Set<Deserializer<?>> used = Collections
 		.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
@@ -62,6 +62,14 @@ final class Decoders implements AutoCloseable {
 						decoder("value", this.application.getValueDeserializer())));
 		return new RecordDecoder(parts.keys(), (isBinary && parts.values().uses(StringDeserializer.class))
 				? PartDecoder.single("value", new ByteArrayDeserializer()) : parts.values());
+	}
+
+	/**
+	 * The decoder for operators. It has its own instances like a lane, under a name that
+	 * no lane can have.
+	 */
+	RecordDecoder ofOperators(boolean isBinary) {
+		return of("", isBinary);
 	}
 
 	/** Whether the application's factory has deserializers that override properties. */

@@ -21,6 +21,7 @@ import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.handler.HandlerRunner;
 import io.queuestarter.internal.engine.handler.RecordFiltering;
 import io.queuestarter.internal.engine.handler.RecordInterception;
+import io.queuestarter.internal.engine.handler.decode.ContentDecoders;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -112,6 +113,9 @@ final class QueueBinding implements AutoCloseable {
 				: strict;
 		engine.decisions().decidesFailures(handler.decidesFailures());
 		String id = queue.id();
+		engine.setContentDecoders(
+				ContentDecoders.of(strict, () -> this.consumers.decoders().ofOperators(handler.needsBytes()),
+						handler.methods(), queue.cluster().threads().named("queue-" + id + "-decoder")));
 		AttemptObserver observer = handler.observer(this.application.observer());
 		if (observer != null) {
 			observer.prepare(adapter);

@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +67,14 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		this.decoders = new Decoders(this.application, this.annotated, queue.settings().adopted() != null);
 		this.bytes = new ByteConsumers(this.application, queue, this.decoders::hasInstances);
 		this.interceptors = new Interceptors(this.annotated, queue, beans.compatibility().interceptorsSeeBytes());
+		queue.setIsolation(isolationOf(this.annotated));
+	}
+
+	private IsolationLevel isolationOf(ConsumerSettings settings) {
+		Object level = isAdopted() ? settings.get(ConsumerConfig.ISOLATION_LEVEL_CONFIG)
+				: settings.listener().getProperty(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.isolationLevel);
+		return String.valueOf(level).strip().equalsIgnoreCase("read_committed") ? IsolationLevel.READ_COMMITTED
+				: IsolationLevel.READ_UNCOMMITTED;
 	}
 
 	Queue queue() {
@@ -129,6 +138,7 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		if (!isAdopted()) {
 			properties.putIfAbsent(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.isolationLevel);
 		}
+		this.queue.setIsolation(isolationOf(settings));
 		FetchSizes.setDefaults(settings, this.queue.settings().limits().bytes(),
 				this.queue.lanes().heapShare().fetch());
 		slowHeartbeatThread(settings);

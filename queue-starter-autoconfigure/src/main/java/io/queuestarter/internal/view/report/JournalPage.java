@@ -3,6 +3,8 @@ package io.queuestarter.internal.view.report;
 import java.util.List;
 import java.util.StringJoiner;
 
+import org.jspecify.annotations.Nullable;
+
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
@@ -20,12 +22,15 @@ public record JournalPage(List<Entry> entries) {
 	 * @param event the event
 	 * @param partition name of the partition
 	 * @param earliest lowest timestamp of the records
-	 * @param latest highest timestamp; both tell them from those of another topic with
-	 * that name
+	 * @param latest highest timestamp; both tell them from records that took their
+	 * offsets after a truncation
 	 * @param offsets numbers of offsets to pass over and to include, in turn; so
 	 * {@code 5 2 1 1} is 5, 6 and 8
+	 * @param topicId short id of the topic; without it, only the timestamps tell it from
+	 * another one with that name
 	 */
-	public record Entry(RecordEvent event, String partition, long earliest, long latest, String offsets) {
+	public record Entry(RecordEvent event, String partition, long earliest, long latest, String offsets,
+			@Nullable String topicId) {
 
 		static String textOf(OffsetRanges ranges) {
 			StringJoiner text = new StringJoiner(" ");
@@ -41,6 +46,7 @@ public record JournalPage(List<Entry> entries) {
 		/** Throws an {@link IllegalArgumentException} if the offsets are damaged. */
 		boolean covers(Origin record) {
 			if (record.timestamp() < this.earliest || record.timestamp() > this.latest
+					|| (this.topicId != null && record.isFromOtherTopicThan(this.topicId))
 					|| !this.partition.equals(record.topic() + "-" + record.partition())) {
 				return false;
 			}

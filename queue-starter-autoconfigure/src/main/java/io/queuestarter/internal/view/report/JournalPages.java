@@ -34,7 +34,7 @@ final class JournalPages {
 	/** With this much text in its entries, a page is far below a broker's limit. */
 	private static final int MOST_CHARACTERS = 300_000;
 
-	private static final int ENTRY_CHARACTERS = 180;
+	private static final int ENTRY_CHARACTERS = 210;
 
 	/**
 	 * Of all pages in memory, which take up to four bytes for each. The oldest are
@@ -113,7 +113,8 @@ final class JournalPages {
 		}
 
 		void add(JournalBlock block) {
-			Subject subject = new Subject(block.event(), block.key().source(), block.key().assignment());
+			Subject subject = new Subject(block.event(), block.key().source(), block.key().topicId(),
+					block.key().assignment());
 			Records before = this.entries.get(subject);
 			Records after = this.entries.merge(subject, new Records(block.offsets(), block.earliest(), block.latest()),
 					Records::plus);
@@ -137,15 +138,15 @@ final class JournalPages {
 
 		JournalPage page() {
 			List<JournalPage.Entry> all = new ArrayList<>();
-			this.entries.forEach(
-					(subject, records) -> all.add(new JournalPage.Entry(subject.event(), subject.source().toString(),
-							records.earliest(), records.latest(), JournalPage.Entry.textOf(records.offsets()))));
+			this.entries.forEach((subject, records) -> all
+				.add(new JournalPage.Entry(subject.event(), subject.source().toString(), records.earliest(),
+						records.latest(), JournalPage.Entry.textOf(records.offsets()), subject.topicId())));
 			return new JournalPage(all);
 		}
 
 	}
 
-	private record Subject(RecordEvent event, TopicPartition source, int assignment) {
+	private record Subject(RecordEvent event, TopicPartition source, String topicId, int assignment) {
 
 		int characters() {
 			return ENTRY_CHARACTERS + this.source.topic().length()

@@ -43,9 +43,6 @@ final class Reporter {
 
 	static final String COMMITS_FAIL = "The last commit has failed";
 
-	/** Parts of a job's filter that may quote records. */
-	private static final Set<String> CONTENT = Set.of("key", "contains", "header");
-
 	private final Queue queue;
 
 	private final Instance instance;
@@ -197,19 +194,12 @@ final class Reporter {
 		}
 		this.ended.retainAll(jobs.stream().map(JobView::id).collect(Collectors.toSet()));
 		for (JobView job : unwritten(jobs)) {
-			reports.put(key(Kind.JOB, "", job.id()),
-					job.with(withoutContent(job.filter()), job.status(), job.ended(), job.lastError()));
+			reports.put(key(Kind.JOB, "", job.id()), job.withContent((condition, text) -> JobView.HIDDEN));
 			if (job.status().isEnded()) {
 				this.ended.add(job.id());
 			}
 		}
 		return reports;
-	}
-
-	private static Map<String, Object> withoutContent(Map<String, Object> filter) {
-		Map<String, Object> safe = new LinkedHashMap<>(filter);
-		safe.replaceAll((name, value) -> CONTENT.contains(name) ? "(hidden)" : value.toString());
-		return safe;
 	}
 
 	/** Reports may be lost, so ended jobs are written again. */

@@ -27,12 +27,12 @@ public record Hit(String place, Origin origin, String id, RecordStatus fate, Sup
 	/** A larger record is not kept, although most hits are never shown. */
 	private static final int KEPT_BYTES = 16 * 1024;
 
-	static Hit of(ConsumerRecord<byte[], byte[]> record, TopicRole role, Queue queue, RecordStatus fate,
+	static Hit of(ConsumerRecord<byte[], byte[]> record, TopicRole role, Origin origin, Queue queue, RecordStatus fate,
 			Function<ConsumerRecord<byte[], byte[]>, Excerpts> view) {
-		ConsumerRecord<byte[], byte[]> original = role.original(record);
+
 		Supplier<Excerpts> excerpts = (RangeMemory.sizeOf(record) > KEPT_BYTES)
 				? SingletonSupplier.of(view.apply(record))::obtain : () -> view.apply(record);
-		return new Hit(positionOf(record), Origin.at(original), idOf(record, role, queue), fate, excerpts);
+		return new Hit(positionOf(record), origin, idOf(record, role, queue), fate, excerpts);
 	}
 
 	/** Its origin, such as {@code trips-0@1042}. */
@@ -58,8 +58,9 @@ public record Hit(String place, Origin origin, String id, RecordStatus fate, Sup
 	 *
 	 * @param key the beginning of its key
 	 * @param payload the beginning of its payload
+	 * @param decoded both as the deserializers read them, or {@code null}
 	 */
-	public record Excerpts(@Nullable String key, @Nullable String payload) {
+	public record Excerpts(@Nullable String key, @Nullable String payload, @Nullable DecodedContent decoded) {
 	}
 
 }

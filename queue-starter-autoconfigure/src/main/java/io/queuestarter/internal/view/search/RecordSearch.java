@@ -14,13 +14,16 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.TopicState;
+import io.queuestarter.internal.control.browse.ContentReader;
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.LetterLog;
@@ -33,6 +36,7 @@ import io.queuestarter.internal.control.browse.ScanDecision;
 import io.queuestarter.internal.control.browse.StoppedBy;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
 import io.queuestarter.internal.engine.delivery.WaitReason;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.Queue;
@@ -67,12 +71,15 @@ public final class RecordSearch {
 
 	private final Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view;
 
-	/** The best ones, by position. */
+	/** The best ones, by {@link #nameOf name}. */
 	private final Map<String, Hit> hits = new HashMap<>();
 
 	private final Comparator<Hit> order;
 
 	private final List<String> gaps = new ArrayList<>();
+
+	/** Short ids of the topics, by name. */
+	private final Map<String, String> topicIds = new HashMap<>();
 
 	private long matched;
 
@@ -95,23 +102,33 @@ public final class RecordSearch {
 	 * @param from the cursor of the last step, or {@code null} to start
 	 * @param reports tells what the instances do
 	 * @param browser provides the consumer
+	 * @param reader decodes for the query and the view; it is told which records to leave
+	 * out
 	 * @param view shortens the content of a record
 	 * @return what this step has found
 	 */
 	public static Step step(Queue queue, Query query, @Nullable String from, Reports reports, DeadLetterBrowser browser,
-			Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view) {
+			ContentReader reader, Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view) {
 		SearchCursor cursor = (from != null) ? SearchCursor.of(from, query) : new SearchCursor(query, MOST_RECORDS / 4);
 		RecordStatusResolver statuses = new RecordStatusResolver(queue, reports.of(queue),
 				queue.cluster().groups().commits(queue.group()));
+		RecordSearch search = new RecordSearch(queue, query, cursor, statuses, view);
+		reader.leaveOut(search::isDangerous);
 		return browser.lend(LetterSource.of(queue),
-				(scanner, letters) -> new RecordSearch(queue, query, cursor, statuses, view).run(scanner, letters,
-						browser.settings().timeout()));
+				(scanner, letters) -> search.run(scanner, letters, browser.settings().timeout()));
 	}
 
 	private Step run(LetterScanner scanner, Supplier<Map<TopicPartition, LetterLog>> letters, Duration timeout) {
 		Map<TopicPartition, LogSpan> sources = new HashMap<>();
 		Map<TopicPartition, LogSpan> copies = new HashMap<>();
-		scanner.spans(partitions(), timeout).forEach((partition, log) -> {
+		List<TopicPartition> partitions = partitions();
+		// Asked first: a lower end afterwards means that a transaction is open.
+		Map<TopicPartition, Long> written = this.queue.cluster()
+			.topics()
+			.within(SCAN)
+			.knownOffsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
+		Map<TopicPartition, LogSpan> readable = scanner.spans(partitions, timeout);
+		readable.forEach((partition, log) -> {
 			boolean isSource = this.queue.topics().consumes(partition.topic());
 			long open = Math.min(log.end(), Math.max(log.start(), this.statuses.committed(partition)));
 			// Only polled records of a source partition can have failed.
@@ -133,6 +150,11 @@ public final class RecordSearch {
 		for (Map.Entry<TopicPartition, LogSpan> source : sources.entrySet()) {
 			left += highest(source.getKey(), source.getValue()) - source.getValue().start();
 		}
+		if (!this.query.isRetrying() && readable.entrySet()
+			.stream()
+			.anyMatch((log) -> log.getValue().end() < written.getOrDefault(log.getKey(), 0L))) {
+			this.gaps.add("Records behind an open transaction are not searched. The queue has not read them either.");
+		}
 		return new Step(this.hits.values().stream().sorted(this.order).toList(), this.matched, this.cursor.scanned,
 				this.cursor.scanned + left, (left > 0) ? this.cursor.text() : null, this.gaps);
 	}
@@ -144,6 +166,7 @@ public final class RecordSearch {
 		for (TopicState topic : this.queue.cluster().topics().quietly().states(names).values()) {
 			if (topic.allows(AclOperation.READ)) {
 				partitions.addAll(topic.partitions());
+				this.topicIds.put(topic.name(), Origin.shortId(topic.identity()));
 			}
 			else if (topic.isDenied() || topic.exists()) {
 				this.gaps.add("Topic '" + topic.name() + "' is not searched, because the permission READ is missing.");
@@ -233,14 +256,13 @@ public final class RecordSearch {
 			return;
 		}
 		if (fate != null) {
-			add(Hit.of(record.record(), role, this.queue, fate, this.view), !isSource);
+			add(hit(record, role, fate), !isSource);
 		}
 		else if (isSource && !this.query.isForWaiting()
 				&& !this.cursor.copies.contains(Hit.positionOf(record.record()).hashCode())) {
 			boolean isSure = this.gaps.isEmpty() && this.cursor.copies.size() < SearchCursor.MOST_COPIES
 					&& !this.cursor.copies.contains(stubOf(record.record()));
-			add(Hit.of(record.record(), role, this.queue, RecordStatus.of(isSure ? State.PROCESSED : State.SETTLED),
-					this.view), false);
+			add(hit(record, role, RecordStatus.of(isSure ? State.PROCESSED : State.SETTLED)), false);
 		}
 	}
 
@@ -251,10 +273,12 @@ public final class RecordSearch {
 
 	private void visitLetter(DeadLetter letter, boolean isResolved) {
 		TopicRole role = TopicRole.merge(Objects.requireNonNullElse(letter.originTopic(), letter.partition().topic()));
+		if (ContentReader.isDangerous(letter)) {
+			this.cursor.addAlways(dangerOf(role.original(letter.record())));
+		}
 		if (this.query.matches(letter, role, this.queue)) {
-			add(Hit.of(letter.record(), role, this.queue, new RecordStatus(
-					isResolved ? State.RESOLVED : State.DEAD_LETTERED, null, null, null, letter.kind()), this.view),
-					true);
+			add(hit(letter, role, new RecordStatus(isResolved ? State.RESOLVED : State.DEAD_LETTERED, null, null, null,
+					letter.kind())), true);
 		}
 		else if (DeadLetterHeaders.isStub(letter.record()) && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
 			this.cursor.copies.add(stubOf(role.original(letter.record())));
@@ -266,20 +290,52 @@ public final class RecordSearch {
 		return ~Hit.positionOf(original).hashCode();
 	}
 
+	private static int dangerOf(ConsumerRecord<?, ?> original) {
+		return (Hit.positionOf(original) + " is dangerous").hashCode();
+	}
+
+	/** Whether a record has crashed the process, or is suspected of it. */
+	private boolean isDangerous(ConsumerRecord<byte[], byte[]> record) {
+		if (this.cursor.copies.contains(dangerOf(record))) {
+			return true;
+		}
+		RecordStatus status = this.topicIds.containsKey(record.topic())
+				? this.statuses.of(new TopicPartition(record.topic(), record.partition()), record) : null;
+		return status != null && status.waitsFor() == WaitReason.SUSPECT;
+	}
+
+	private Hit hit(DeadLetter found, TopicRole role, RecordStatus status) {
+		ConsumerRecord<byte[], byte[]> record = found.record();
+		Origin copied = role.copiedFrom(record);
+		Origin origin = (copied != null) ? copied
+				: Origin.at(record).inTopic(this.topicIds.getOrDefault(record.topic(), ""));
+		return Hit.of(record, role, origin, this.queue, status, this.view);
+	}
+
+	/**
+	 * Its position, which a copy from a deleted topic must not take from the record that
+	 * is there now.
+	 */
+	private String nameOf(Hit hit) {
+		Origin origin = hit.origin();
+		return hit.position() + (origin.isFromOtherTopicThan(this.topicIds.getOrDefault(origin.topic(), ""))
+				? " of " + origin.topicId() : "");
+	}
+
 	private void add(Hit hit, boolean isCopy) {
-		int position = hit.position().hashCode();
+		String name = nameOf(hit);
+		int position = name.hashCode();
 		if (!isCopy && this.cursor.copies.contains(position)) {
 			return;
 		}
 		if (isCopy && !this.query.isForWaiting() && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
 			this.cursor.copies.add(position);
 		}
-		this.matched += this.hits.containsKey(hit.position()) ? 0 : 1;
+		this.matched += this.hits.containsKey(name) ? 0 : 1;
 		// A letter that was merged has a later copy if it is not finished.
-		this.hits.merge(hit.position(), hit,
-				(first, later) -> (later.fate().state() == State.RESOLVED) ? first : later);
+		this.hits.merge(name, hit, (first, later) -> (later.fate().state() == State.RESOLVED) ? first : later);
 		if (this.hits.size() > MOST_HITS) {
-			this.hits.remove(Collections.max(this.hits.values(), this.order).position());
+			this.hits.remove(nameOf(Collections.max(this.hits.values(), this.order)));
 		}
 	}
 

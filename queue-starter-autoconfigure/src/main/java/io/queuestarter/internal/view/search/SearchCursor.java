@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Base64;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -40,7 +40,7 @@ final class SearchCursor {
 	final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
 
 	/** Hash codes of the positions of records that were found as copies. */
-	final Set<Integer> copies = new HashSet<>();
+	final Set<Integer> copies = new LinkedHashSet<>();
 
 	/** Number of offsets that are searched. */
 	long scanned;
@@ -77,6 +77,17 @@ final class SearchCursor {
 			throw new InvalidParameterException("cursor", text,
 					List.of("the nextCursor of an answer to the same query"));
 		}
+	}
+
+	/**
+	 * Adds to {@link #copies}, if need be in place of another. A full set is known to be
+	 * incomplete anyway.
+	 */
+	void addAlways(int hash) {
+		if (this.copies.size() >= MOST_COPIES && !this.copies.contains(hash)) {
+			this.copies.remove(this.copies.iterator().next());
+		}
+		this.copies.add(hash);
 	}
 
 	String text() {

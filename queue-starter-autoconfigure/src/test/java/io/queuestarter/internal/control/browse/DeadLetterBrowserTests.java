@@ -393,7 +393,8 @@ class DeadLetterBrowserTests {
 	}
 
 	private static LetterSource source(Set<String> topics, String group) {
-		return new LetterSource(Broker.cluster(Map.of()), topics, group, group, "trips"::equals);
+		return new LetterSource(ReadAccess.toOwnTopics(Broker.cluster(Map.of())), topics, group, group,
+				"trips"::equals);
 	}
 
 	private static SourceOverview overview(DeadLetterBrowser browser, LetterSource source) {
@@ -416,9 +417,9 @@ class DeadLetterBrowserTests {
 		properties.putAll(more);
 		return new DeadLetterBrowser(
 				(cluster) -> LetterScanner.open(
-						new Clusters(() -> properties, Map::of,
+						ReadAccess.toOwnTopics(new Clusters(() -> properties, Map::of,
 								new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM))
-							.of(Map.of()),
+							.of(Map.of())),
 						System::nanoTime),
 				settings, System::nanoTime);
 	}

@@ -30,6 +30,7 @@ import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.control.browse.LetterScanner;
 import io.queuestarter.internal.control.browse.LetterSource;
 import io.queuestarter.internal.control.browse.LogSpan;
+import io.queuestarter.internal.control.browse.ReadAccess;
 import io.queuestarter.internal.control.browse.ResolvedCommit;
 import io.queuestarter.internal.control.browse.SearchSettings;
 import io.queuestarter.internal.control.jobs.model.JobAction;
@@ -247,7 +248,8 @@ class ExactJobTests {
 		try (QueueApp app = app().start()) {
 			assertThat(app.bean(DeadLetterBrowser.class)
 				.overview(names.stream()
-					.map((name) -> new LetterSource(cluster, Set.of(name), name, name, name::equals))
+					.map((name) -> new LetterSource(ReadAccess.toOwnTopics(cluster), Set.of(name), name, name,
+							name::equals))
 					.toList(), false))
 				.hasSize(100)
 				.allMatch((queue) -> queue.depth() == 3 && !queue.isCounting());

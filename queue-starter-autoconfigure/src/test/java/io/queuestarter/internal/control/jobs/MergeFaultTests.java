@@ -39,6 +39,7 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.ReadAccess;
 import io.queuestarter.internal.control.browse.Resolved;
 import io.queuestarter.internal.control.jobs.lock.JobLock;
 import io.queuestarter.internal.control.jobs.model.Edit;
@@ -248,8 +249,9 @@ class MergeFaultTests {
 		TopicPartition partition = new TopicPartition("orders-dlq", 0);
 		FailingCommits consumer = new FailingCommits();
 		consumer.updateEndOffsets(Map.of(partition, 2L));
-		ResolvedLog log = new ResolvedLog(new LetterSource(Broker.cluster(Map.of()), Set.of(partition.topic()),
-				"billing", "billing", "orders"::equals), consumer, Map.of(partition, 0L), () -> {
+		ResolvedLog log = new ResolvedLog(new LetterSource(ReadAccess.toOwnTopics(Broker.cluster(Map.of())),
+				Set.of(partition.topic()), "billing", "billing", "orders"::equals), consumer, Map.of(partition, 0L),
+				() -> {
 				});
 		for (int number = 0; number < 15; number++) {
 			consumer.errors.add(new RetriableCommitFailedException("moves"));
@@ -277,8 +279,9 @@ class MergeFaultTests {
 		FailingCommits consumer = new FailingCommits();
 		consumer.updateEndOffsets(Map.of(partition, 2L));
 		Queue<RuntimeException> answers = new ConcurrentLinkedQueue<>();
-		ResolvedLog log = new ResolvedLog(new LetterSource(Broker.cluster(Map.of()), Set.of(partition.topic()),
-				"billing", "billing", "orders"::equals), consumer, Map.of(partition, 0L), () -> {
+		ResolvedLog log = new ResolvedLog(new LetterSource(ReadAccess.toOwnTopics(Broker.cluster(Map.of())),
+				Set.of(partition.topic()), "billing", "billing", "orders"::equals), consumer, Map.of(partition, 0L),
+				() -> {
 					RuntimeException error = answers.poll();
 					if (error != null) {
 						throw error;

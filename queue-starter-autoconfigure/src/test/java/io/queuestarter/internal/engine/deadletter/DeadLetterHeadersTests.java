@@ -66,7 +66,8 @@ class DeadLetterHeadersTests {
 	}
 
 	private ConsumerRecord<byte[], byte[]> letter(ConsumerRecord<byte[], byte[]> from, boolean own, Form form) {
-		Headers headers = DeadLetterHeaders.of(new CopyDetails(from, own, this.failure, 0), form, "orders", "group");
+		Headers headers = DeadLetterHeaders.of(new CopyDetails(from, own, this.failure, 0, ""), form, "orders",
+				"group");
 		ConsumerRecord<byte[], byte[]> letter = new ConsumerRecord<>("orders-dlq", 0, 7, from.key(), from.value());
 		for (Header header : headers) {
 			letter.headers().add(header);

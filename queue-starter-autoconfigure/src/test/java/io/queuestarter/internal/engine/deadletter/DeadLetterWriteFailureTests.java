@@ -465,7 +465,7 @@ class DeadLetterWriteFailureTests {
 
 	private CopySettings settings() {
 		return new CopySettings("orders", "group", (delivery) -> this.fallback, (topic) -> {
-		}, this.onTooLarge, this.firstPause, this.maxPause);
+		}, this.onTooLarge, true, this.firstPause, this.maxPause);
 	}
 
 	/** A producer that always fails, until it is renewed. */

@@ -85,7 +85,7 @@ class KafkaCopyWriterTests {
 			return null;
 		});
 		CopySettings settings = new CopySettings("orders", "group", (delivery) -> null, (topic) -> {
-		}, TooLarge.HOLD, Duration.ofMillis(10), Duration.ofMillis(20));
+		}, TooLarge.HOLD, true, Duration.ofMillis(10), Duration.ofMillis(20));
 		return new KafkaCopyWriter(settings, (name, compression) -> producer, (source, topic, kind) -> {
 		}, TimeSource.SYSTEM);
 	}

@@ -39,6 +39,7 @@ import io.queuestarter.internal.base.cluster.KafkaCluster;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
 import io.queuestarter.internal.control.browse.LetterScanner;
 import io.queuestarter.internal.control.browse.LetterSource;
+import io.queuestarter.internal.control.browse.ReadAccess;
 import io.queuestarter.internal.control.browse.SearchSettings;
 import io.queuestarter.internal.control.browse.SourceOverview;
 import io.queuestarter.internal.control.jobs.model.JobAction;
@@ -165,8 +166,8 @@ class PaymentTests {
 
 	private boolean isDone(String topic) {
 		SourceOverview letters = this.browser
-			.overview(List.of(new LetterSource(this.cluster, Set.of(topic + "-dlq"), topic, "payments", topic::equals)),
-					false)
+			.overview(List.of(new LetterSource(ReadAccess.toOwnTopics(this.cluster), Set.of(topic + "-dlq"), topic,
+					"payments", topic::equals)), false)
 			.get(0);
 		return Broker.committedSum(topic, topic) == ends(topic) && letters.error() == null && !letters.isCounting()
 				&& letters.depth() == 0;

@@ -214,8 +214,9 @@ public final class Job {
 				(this.request.edit() != null) ? this.request.edit().parts() : null, this.request.rate(),
 				(this.request.max() < Long.MAX_VALUE) ? this.request.max() : null, this.instance, this.created,
 				this.started, this.ended, text(this.ends), text(this.positions), this.toScan, this.scanned, this.moved,
-				this.notDeleted, this.failedAgain, reasons, List.copyOf(this.listed), this.failed, this.inFlight,
-				rate(now), eta(now), this.waitsFor, this.lastError);
+				this.notDeleted, this.failedAgain, this.request.filter().withUncompared(reasons),
+				List.copyOf(this.listed), this.failed, this.inFlight, rate(now), eta(now), this.waitsFor,
+				this.lastError);
 	}
 
 	/** Progress for the log, without the counts that are 0. */

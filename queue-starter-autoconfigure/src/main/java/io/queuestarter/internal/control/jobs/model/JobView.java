@@ -2,8 +2,11 @@ package io.queuestarter.internal.control.jobs.model;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.BinaryOperator;
 
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +52,22 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 		long moved, long notDeleted, long failedAgain, Map<String, Long> skipped, List<Skipped> skippedLetters,
 		long failed, int inFlight, double ratePerSecond, @Nullable Duration eta, @Nullable String waitsFor,
 		@Nullable String lastError) {
+
+	/** Stands for a condition that is not shown. */
+	public static final String HIDDEN = "(hidden)";
+
+	/** Conditions that may quote records. */
+	private static final Set<String> CONTENT = Set.of("key", "contains", "header");
+
+	/**
+	 * Replaces the conditions that may quote records.
+	 * @param shown gets the name and the text of each
+	 */
+	public JobView withContent(BinaryOperator<String> shown) {
+		Map<String, Object> conditions = new LinkedHashMap<>(this.filter);
+		conditions.replaceAll((name, value) -> CONTENT.contains(name) ? shown.apply(name, value.toString()) : value);
+		return with(conditions, this.status, this.ended, this.lastError);
+	}
 
 	/**
 	 * Copies the snapshot for another instance.

@@ -106,7 +106,7 @@ final class PlanCount {
 				this.pass.topics());
 		return new Plan(this.request.until(ends), this.matched, this.moves, this.notDeleted, this.pass.scanned(),
 				this.pass.scanned() + this.pass.left(), this.pass.left() == 0, new TreeMap<>(this.perException),
-				new TreeMap<>(this.perTarget), this.old, new TreeMap<>(this.skipped),
+				new TreeMap<>(this.perTarget), this.old, this.request.filter().withUncompared(this.skipped),
 				(this.request.rate() > 0) ? Duration.ofSeconds(-Math.floorDiv(-this.moves, this.request.rate())) : null,
 				obstacles, this.unseen);
 	}

@@ -51,7 +51,7 @@ final class NoteStore implements AutoCloseable {
 		List<LetterScanner> opened = new ArrayList<>();
 		try {
 			return ResolvedNotes.read(this.source, commits, () -> {
-				opened.add(LetterScanner.open(this.source.cluster(), this.source.cluster().time()::nanoTime));
+				opened.add(LetterScanner.open(this.source.access(), this.source.cluster().time()::nanoTime));
 				return opened.get(0);
 			}, TIMEOUT);
 		}

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
 import org.slf4j.Logger;
@@ -108,8 +109,10 @@ public final class JobRun implements Runnable {
 		checkTarget();
 		Collection<String> topics = topics();
 		JobGuard ownership = new JobGuard(this.job, group(), topics, this.cluster);
-		try (Consumer<byte[], byte[]> consumer = this.clients.consumer(this.cluster,
-				JobLock.settings(group(), this.job.id(), this.instance, this.job.created().toEpochMilli()))) {
+		Map<String, Object> settings = JobLock.settings(group(), this.job.id(), this.instance,
+				this.job.created().toEpochMilli());
+		settings.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, this.queue.isolation().toString());
+		try (Consumer<byte[], byte[]> consumer = this.clients.consumer(this.cluster, settings)) {
 			consumer.subscribe(JobLock.subscription(this.cluster, group(), this.queue.topics().deadLetters()),
 					ownership.lock());
 			if (!ownership.await(consumer)) {

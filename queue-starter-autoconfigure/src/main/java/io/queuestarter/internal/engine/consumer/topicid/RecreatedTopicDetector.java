@@ -62,7 +62,7 @@ public final class RecreatedTopicDetector {
 			.filter((partition) -> committed.containsKey(partition) && committed.get(partition) == null)
 			.toList();
 		Set<String> unsure = partitions.stream()
-			.filter((partition) -> this.topics.isMissing(partition.topic())
+			.filter((partition) -> this.topics.isMissing(partition.topic()) || identityOf(partition).isEmpty()
 					|| (uncommitted.contains(partition) && this.topics.isKnown(partition.topic())))
 			.map(TopicPartition::topic)
 			.collect(Collectors.toSet());
@@ -96,6 +96,7 @@ public final class RecreatedTopicDetector {
 	public void stamp(Collection<OwnedPartition> partitions) {
 		for (OwnedPartition partition : partitions) {
 			TopicPartition id = partition.id();
+			partition.ranges().noteTopicId(identityOf(id));
 			partition.ranges().stamp(PartitionStamp.of(this.topics.identity(id.topic()), id.partition()));
 		}
 	}
@@ -140,9 +141,13 @@ public final class RecreatedTopicDetector {
 		this.doubted = true;
 	}
 
-	/** The client jumped back to offset 0 by itself. */
-	public void startedOver(OwnedPartition partition) {
-		partition.startedOver(this.topics.sightings(partition.id().topic()));
+	/**
+	 * The client jumped back to offset 0 by itself. Waits for the ids, so that no new
+	 * record gets that of the deleted topic.
+	 */
+	public void startedOver(Collection<OwnedPartition> partitions) {
+		partitions.forEach((partition) -> partition.startedOver(this.topics.sightings(partition.id().topic())));
+		this.topics.await(topicsOf(partitions), LIMIT);
 		doubt();
 	}
 

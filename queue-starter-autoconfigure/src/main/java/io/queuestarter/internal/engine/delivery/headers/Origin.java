@@ -20,8 +20,12 @@ import org.springframework.kafka.support.KafkaHeaders;
  * @param offset offset in the partition
  * @param timestamp timestamp of the record, which tells it from one of an earlier topic
  * with the same name
+ * @param topicId short form of that topic's id, or empty if it is unknown
  */
-public record Origin(String topic, int partition, long offset, long timestamp) {
+public record Origin(String topic, int partition, long offset, long timestamp, String topicId) {
+
+	/** Header of a copy with the {@link #topicId()} of its source; text. */
+	public static final String TOPIC_ID = "kafka_queue-topic-id";
 
 	/**
 	 * Header of a record that was merged to its source topic; text.
@@ -30,6 +34,30 @@ public record Origin(String topic, int partition, long offset, long timestamp) {
 
 	private static final Pattern TEXT = Pattern
 		.compile("([a-zA-Z0-9._-]{1,249})/([0-9]{1,9})/([0-9]{1,18})/([0-9]{1,18})");
+
+	public Origin(String topic, int partition, long offset, long timestamp) {
+		this(topic, partition, offset, timestamp, "");
+	}
+
+	/**
+	 * Shortens the id of a topic to at most seven characters, because each copy has it.
+	 * An unknown id stays empty.
+	 */
+	public static String shortId(String identity) {
+		return identity.isEmpty() ? "" : Integer.toUnsignedString(identity.hashCode(), Character.MAX_RADIX);
+	}
+
+	public Origin inTopic(String id) {
+		return new Origin(this.topic, this.partition, this.offset, this.timestamp, id);
+	}
+
+	/**
+	 * Whether the record is known to be from another topic than the one with this short
+	 * id.
+	 */
+	public boolean isFromOtherTopicThan(String id) {
+		return !id.isEmpty() && !this.topicId.isEmpty() && !id.equals(this.topicId);
+	}
 
 	/**
 	 * Reads the origin of a record.
@@ -64,7 +92,7 @@ public record Origin(String topic, int partition, long offset, long timestamp) {
 			return at(record);
 		}
 		return new Origin(text(record, KafkaHeaders.DLT_ORIGINAL_TOPIC), partition.getInt(), offset.getLong(),
-				timestamp.getLong());
+				timestamp.getLong(), text(record, TOPIC_ID));
 	}
 
 	/**

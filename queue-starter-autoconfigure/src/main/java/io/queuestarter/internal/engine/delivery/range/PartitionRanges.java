@@ -14,6 +14,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.delivery.Delivery;
+import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.CrashMark;
@@ -58,6 +59,9 @@ public final class PartitionRanges {
 	private volatile boolean isRevoked;
 
 	private PartitionStamp stamp = PartitionStamp.NONE;
+
+	/** Volatile; set once by the consumer thread. */
+	private volatile String topicId = "";
 
 	private boolean isTruncated;
 
@@ -320,6 +324,23 @@ public final class PartitionRanges {
 	 */
 	public void stamp(PartitionStamp current) {
 		this.stamp = current;
+	}
+
+	/**
+	 * Short id of the topic from which the records were polled, or empty while it is
+	 * unknown. Thread-safe.
+	 */
+	public String topicId() {
+		return this.topicId;
+	}
+
+	/**
+	 * Keeps the first known id, because a later one would be that of a recreated topic.
+	 */
+	public void noteTopicId(String identity) {
+		if (this.topicId.isEmpty()) {
+			this.topicId = Origin.shortId(identity);
+		}
 	}
 
 	/**

@@ -94,6 +94,11 @@ public final class PartDecoder {
 		return this.first.getClass() == type;
 	}
 
+	/** Whether its deserializer is one of Kafka's simple ones, which cannot hang. */
+	boolean isStateless() {
+		return this.instances == null;
+	}
+
 	/** Whether it only decodes UTF-8 to a string. */
 	boolean isUtf8() {
 		return this.isUtf8;

@@ -2,10 +2,18 @@ package io.queuestarter.internal.engine.handler.decode;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.ResolvableType;
 import org.springframework.kafka.support.converter.ConversionException;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -26,6 +34,9 @@ public final class Protobufs {
 
 	};
 
+	/** An escaped backslash, or the octal form of a byte beyond ASCII. */
+	private static final Pattern ESCAPE = Pattern.compile("\\\\(?:\\\\|([23][0-7]{2}))");
+
 	private Protobufs() {
 	}
 
@@ -42,6 +53,41 @@ public final class Protobufs {
 	 */
 	public static boolean isGenerated(Class<?> type) {
 		return PARSERS.get(type).isPresent();
+	}
+
+	/**
+	 * The generated class that some methods take, also within a list or message; null
+	 * unless there is exactly one.
+	 */
+	static @Nullable Class<?> takenBy(List<Method> methods) {
+		List<Class<?>> types = methods.stream()
+			.flatMap((method) -> Stream.of(method.getGenericParameterTypes()))
+			.flatMap(Protobufs::classesIn)
+			.filter(Protobufs::isGenerated)
+			.distinct()
+			.toList();
+		return (types.size() == 1) ? types.get(0) : null;
+	}
+
+	private static Stream<Class<?>> classesIn(Type type) {
+		return (type instanceof ParameterizedType generic)
+				? Stream.of(generic.getActualTypeArguments()).flatMap(Protobufs::classesIn)
+				: Stream.of(ResolvableType.forType(type).toClass());
+	}
+
+	/**
+	 * The text of any object. Protobuf would print each letter beyond ASCII as octal
+	 * numbers, for which nobody searches.
+	 */
+	static String print(Object value) {
+		String text = value.toString();
+		if (!isMessage(value.getClass()) || text.chars().anyMatch((character) -> character > Byte.MAX_VALUE)) {
+			return text;
+		}
+		String bytes = ESCAPE.matcher(text)
+			.replaceAll((escape) -> Matcher.quoteReplacement((escape.group(1) != null)
+					? Character.toString(Integer.parseInt(escape.group(1), 8)) : escape.group()));
+		return new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
 	}
 
 	/** Fails with a {@link ConversionException} if the bytes are no such message. */

@@ -64,6 +64,14 @@ public final class RecordDecoder {
 				record.leaderEpoch());
 	}
 
+	PartDecoder keys() {
+		return this.keys;
+	}
+
+	PartDecoder values() {
+		return this.values;
+	}
+
 	/** The record of an attempt, at the place to which it was sent. */
 	public static ConsumerRecord<byte[], byte[]> asSent(Attempt attempt) {
 		return attempt.delivery().range().role().original(attempt.record());

@@ -195,7 +195,7 @@ public class QueueRuntime implements AutoCloseable {
 			TimeSource clock) {
 		return new KafkaCopyWriter(
 				new CopySettings(settings.id(), group, fallback, written, settings.properties().dlq().onTooLarge(),
-						FIRST_PAUSE, MAX_PAUSE),
+						settings.properties().dlq().exceptionDetails(), FIRST_PAUSE, MAX_PAUSE),
 				cluster.producers(), cluster.targets(), clock, this.threads, sharedWriter());
 	}
 

@@ -128,7 +128,7 @@ class TopicIdTrackerTests {
 
 	@Test
 	void aPartitionThatTheClientHasBegunAnewIsNotBegunAgain() {
-		this.watch.startedOver(p0());
+		this.watch.startedOver(List.of(p0()));
 
 		see(SECOND, 3);
 
@@ -138,7 +138,7 @@ class TopicIdTrackerTests {
 	@Test
 	void aPartitionThatTheClientHasBegunAnewAfterItsTopicWasMissingIsNotBegunAgain() {
 		miss();
-		this.watch.startedOver(p0());
+		this.watch.startedOver(List.of(p0()));
 		answerWith(SECOND, 3);
 
 		this.watch.lookIfDue(this.partitions.values(), Duration.ofSeconds(2).toNanos());
@@ -148,7 +148,7 @@ class TopicIdTrackerTests {
 
 	@Test
 	void aPartitionThatWentBackInTheLifeBeforeIsBegunAgain() {
-		this.watch.startedOver(p0());
+		this.watch.startedOver(List.of(p0()));
 		see(FIRST, 3);
 
 		see(SECOND, 3);
@@ -159,7 +159,7 @@ class TopicIdTrackerTests {
 	@Test
 	void aPartitionThatTheClientBeginsAnewAfterTheNewTopicWasSeenIsNotBegunAgain() {
 		see(SECOND, 3);
-		this.watch.startedOver(p0());
+		this.watch.startedOver(List.of(p0()));
 
 		assertThat(renew()).isEmpty();
 	}

@@ -1,0 +1,41 @@
+package io.queuestarter.actuate;
+
+import java.util.ArrayList;
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+
+import io.queuestarter.internal.control.browse.ContentSearch;
+
+/**
+ * The end of one step of a search. If a step could not compare some records, its cursor
+ * gets a mark, so that the last step does not call the search complete.
+ *
+ * @param nextCursor continues the search, or {@code null} at its end
+ * @param gaps why records were not compared
+ * @param isComplete whether the search is at its end, and could read all records
+ */
+record SearchProgress(@Nullable String nextCursor, List<String> gaps, boolean isComplete) {
+
+	private static final String MARK = "*";
+
+	/**
+	 * Sums up a step.
+	 * @param given the cursor of the request
+	 * @param next the cursor at which the step has ended
+	 */
+	static SearchProgress of(@Nullable String given, @Nullable String next, ContentSearch content) {
+		boolean wasMarked = given != null && given.startsWith(MARK);
+		boolean isMarked = wasMarked || content.hasUnreadable();
+		List<String> gaps = new ArrayList<>(content.gaps());
+		if (wasMarked && !content.hasUnreadable()) {
+			gaps.add("An earlier step of this search could not compare some records.");
+		}
+		return new SearchProgress((next != null && isMarked) ? MARK + next : next, gaps, next == null && !isMarked);
+	}
+
+	static @Nullable String withoutMark(@Nullable String cursor) {
+		return (cursor != null && cursor.startsWith(MARK)) ? cursor.substring(MARK.length()) : cursor;
+	}
+
+}

@@ -1,0 +1,153 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.utils.Bytes;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
+
+import io.queuestarter.internal.engine.handler.decode.DecodedText.Cause;
+
+/**
+ * Decodes the keys or the payloads of one lane for operators, with the queue's
+ * deserializer. <em>Thread-safe.</em>
+ */
+/*
+ * The application's deserializer runs on a thread of this class, so that a request can
+ * stop waiting for it. There is only one thread, so deserializers that hang cannot pile
+ * up.
+ */
+public final class ContentDecoder {
+
+	/** Larger contents are not decoded. */
+	public static final int MOST_BYTES = 1024 * 1024;
+
+	/** Longest wait for one result. The first call may have to ask a schema registry. */
+	public static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+	private static final Logger LOGGER = LoggerFactory.getLogger(ContentDecoder.class);
+
+	private static final int MOST_CHARACTERS = 4 * MOST_BYTES;
+
+	private final PartDecoder ofHandler;
+
+	private final Supplier<PartDecoder> own;
+
+	private final @Nullable Class<?> protobuf;
+
+	private final ThreadPoolExecutor thread;
+
+	/**
+	 * Creates a decoder, but no thread yet.
+	 * @param own returns a decoder like that of the handler, with instances of its own if
+	 * the deserializer is configured by its class
+	 * @param protobuf the generated class to which the handler's bytes are converted, or
+	 * {@code null}
+	 */
+	public ContentDecoder(PartDecoder ofHandler, Supplier<PartDecoder> own, @Nullable Class<?> protobuf,
+			ThreadFactory threads) {
+		this.ofHandler = ofHandler;
+		this.own = own;
+		this.protobuf = protobuf;
+		this.thread = new ThreadPoolExecutor(0, 1, 5, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
+	}
+
+	/**
+	 * Decodes a key or payload.
+	 * @param topic the topic to which the record was sent
+	 * @param obstacle returns why the application's code must not get this record, or
+	 * {@code null}
+	 */
+	public DecodedText decode(String topic, Headers headers, byte[] content, Supplier<@Nullable Cause> obstacle) {
+		if (this.protobuf == null && (this.ofHandler.isUtf8() || this.ofHandler.uses(ByteArrayDeserializer.class))) {
+			return DecodedText.AS_STORED;
+		}
+		if (this.protobuf == null && this.ofHandler.isStateless()) {
+			return decodeWith(() -> this.ofHandler, topic, headers, content);
+		}
+		if (isJsonOrXml(content)) {
+			return DecodedText.AS_STORED;
+		}
+		Cause cause = (content.length > MOST_BYTES) ? Cause.TOO_LARGE : obstacle.get();
+		if (cause != null) {
+			return DecodedText.missing(cause);
+		}
+		Headers copy = new RecordHeaders(headers.toArray());
+		return await(this.thread.submit(() -> decodeWith(this.own, topic, copy, content)));
+	}
+
+	/** Such a document says more than the {@code toString()} of its object. */
+	private static boolean isJsonOrXml(byte[] content) {
+		return content.length > 0 && "{[<".indexOf(content[0]) >= 0 && StoredText.isText(content);
+	}
+
+	private DecodedText await(Future<DecodedText> result) {
+		try {
+			return result.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+		}
+		catch (ExecutionException ex) {
+			return failed(Objects.requireNonNullElse(ex.getCause(), ex));
+		}
+		catch (InterruptedException | TimeoutException ex) {
+			if (ex instanceof InterruptedException) {
+				Thread.currentThread().interrupt();
+			}
+			result.cancel(true);
+			this.thread.purge();
+			return DecodedText.missing(Cause.TOO_SLOW);
+		}
+	}
+
+	private DecodedText decodeWith(Supplier<PartDecoder> decoder, String topic, Headers headers, byte[] content) {
+		try {
+			// A deserializer may change the array, which a waiting record still needs.
+			Object value = decoder.get().decode(topic, headers, content.clone(), false);
+			return print((value instanceof byte[] bytes && this.protobuf != null) ? Protobufs.read(bytes, this.protobuf)
+					: value, content);
+		}
+		catch (RuntimeException ex) {
+			return failed(ex);
+		}
+	}
+
+	/** The message of the error may quote the content. */
+	private static DecodedText failed(Throwable error) {
+		LOGGER.debug("A record could not be decoded for an operator: {}",
+				NestedExceptionUtils.getMostSpecificCause(error).getClass().getName());
+		return DecodedText.missing(Cause.FAILED);
+	}
+
+	private static DecodedText print(@Nullable Object value, byte[] content) {
+		if (value == null || value instanceof ByteBuffer || value instanceof Bytes
+				|| (value instanceof byte[] bytes && !StoredText.isText(bytes))) {
+			return DecodedText.AS_STORED;
+		}
+		String text = (value instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8)
+				: Protobufs.print(value);
+		if (text.startsWith(value.getClass().getName() + "@") && text.endsWith(Integer.toHexString(value.hashCode()))) {
+			return DecodedText.missing(Cause.NO_TEXT);
+		}
+		if (text.length() > MOST_CHARACTERS) {
+			return DecodedText.missing(Cause.TOO_LARGE);
+		}
+		return text.equals(new String(content, StandardCharsets.UTF_8)) ? DecodedText.AS_STORED
+				: new DecodedText(text, null);
+	}
+
+}

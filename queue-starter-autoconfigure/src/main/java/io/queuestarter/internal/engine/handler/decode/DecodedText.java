@@ -1,0 +1,50 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A key or payload as its handler gets it, in the form of text.
+ *
+ * @param text the text, or {@code null} if only the stored bytes are available
+ * @param problem why it was not decoded, or {@code null}
+ */
+public record DecodedText(@Nullable String text, @Nullable Cause problem) {
+
+	/** Decoding would show no more than the stored bytes. */
+	public static final DecodedText AS_STORED = new DecodedText(null, null);
+
+	static DecodedText missing(Cause problem) {
+		return new DecodedText(null, problem);
+	}
+
+	/** Why there is no text. No description quotes the content. */
+	public enum Cause {
+
+		/** The deserializer has thrown. */
+		FAILED("the deserializer has failed"),
+
+		/** The result cannot be printed. */
+		NO_TEXT("the decoded object has no toString()"),
+
+		/** See {@link ContentDecoder#MOST_BYTES}. */
+		TOO_LARGE("the content exceeds 1 MB"),
+
+		/** See {@link ContentDecoder#TIMEOUT}. */
+		TOO_SLOW("the deserializer needs more than 5 seconds"),
+
+		/** Its deserializer may have been the cause of a crash or a timeout. */
+		DANGEROUS("decoding could crash or block the process");
+
+		private final String description;
+
+		Cause(String description) {
+			this.description = description;
+		}
+
+		public String description() {
+			return this.description;
+		}
+
+	}
+
+}

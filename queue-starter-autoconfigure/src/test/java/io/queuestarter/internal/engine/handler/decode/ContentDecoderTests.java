@@ -1,0 +1,64 @@
+package io.queuestarter.internal.engine.handler.decode;
+
+import java.nio.charset.StandardCharsets;
+
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.IntegerDeserializer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.util.function.ThrowingSupplier;
+
+import io.queuestarter.internal.base.thread.QueueThreads;
+import io.queuestarter.internal.engine.handler.decode.DecodedText.Cause;
+import io.queuestarter.testkit.Hold;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+class ContentDecoderTests {
+
+	private static final byte[] BINARY = { 0, 7 };
+
+	@Test
+	@Tag("slow")
+	void hangingDeserializerIsInterruptedAfterTheTimeout() {
+		Hold hold = new Hold();
+		ContentDecoder decoder = decoder((topic, data) -> ThrowingSupplier.of(() -> {
+			if (data.length == BINARY.length) {
+				hold.await();
+			}
+			return "order";
+		}).get());
+
+		assertThat(decode(decoder, BINARY).problem()).isEqualTo(Cause.TOO_SLOW);
+		assertThat(decode(decoder, new byte[1]).text()).isEqualTo("order");
+	}
+
+	@Test
+	void contentThatGivesNoTextSaysWhy() {
+		assertThat(decode(decoder((topic, data) -> "order"), new byte[ContentDecoder.MOST_BYTES + 1]).problem())
+			.isEqualTo(Cause.TOO_LARGE);
+		assertThat(decode(decoder((topic, data) -> new Object()), BINARY).problem()).isEqualTo(Cause.NO_TEXT);
+		assertThat(decode(decoder((topic, data) -> {
+			throw new StackOverflowError();
+		}), BINARY).problem()).isEqualTo(Cause.FAILED);
+	}
+
+	@Test
+	void jsonStaysAsItIsButANumberThatLooksLikeTextIsDecoded() {
+		assertThat(decode(decoder((topic, data) -> "order"), "{  }".getBytes(StandardCharsets.UTF_8)))
+			.isEqualTo(DecodedText.AS_STORED);
+		assertThat(decode(decoder(new IntegerDeserializer()), "{  }".getBytes(StandardCharsets.UTF_8)).text())
+			.isEqualTo("2065703037");
+	}
+
+	private static ContentDecoder decoder(Deserializer<?> deserializer) {
+		PartDecoder part = PartDecoder.single("value", deserializer);
+		return new ContentDecoder(part, () -> part, null, QueueThreads.SHARED.named("decoder"));
+	}
+
+	private static DecodedText decode(ContentDecoder decoder, byte[] content) {
+		return decoder.decode("orders", new RecordHeaders(), content, () -> null);
+	}
+
+}
