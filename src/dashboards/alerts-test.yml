@@ -445,3 +445,13 @@ tests:
         eval_time: 10m
         exp_samples:
           - { labels: '{job="shop", queue="listener-0"}', value: 1 }
+
+  - name: a new Prometheus does not page for the old counts of an old process
+    interval: 1m
+    input_series:
+      - { series: 'kafka_queue_retention_lost_total{queue="billing", instance="a"}', values: 50x80 }
+      - { series: 'process_uptime_seconds{instance="a"}', values: 900000+60x80 }
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 80m
+        exp_samples: []

@@ -43,20 +43,25 @@ groups:
             or increase(kafka_queue_recovered_total[2m]))
       # increase() misses what a process counts before its first scrape. So each counter takes the first of these that applies:
       # all of it in a new process, its increase over a reset, the difference to its earlier value, or all of it in a new series.
+      # If an old process is scraped for the first time, only its increase counts.
       - record: queue:expired_records:increase10m
         expr: |
           sum by (cluster, namespace, job, app, application, queue) (
             last_over_time(kafka_queue_retention_lost_total[10m]) and on (cluster, namespace, job, app, application, instance) process_uptime_seconds < 600
             or increase(kafka_queue_retention_lost_total[10m]) and resets(kafka_queue_retention_lost_total[10m]) > 0
             or last_over_time(kafka_queue_retention_lost_total[10m]) - last_over_time(kafka_queue_retention_lost_total[1h] offset 10m) >= 0
-            or last_over_time(kafka_queue_retention_lost_total[10m]))
+            or last_over_time(kafka_queue_retention_lost_total[10m])
+              unless on (cluster, namespace, job, app, application, instance) (process_uptime_seconds unless process_uptime_seconds offset 10m)
+            or increase(kafka_queue_retention_lost_total[10m]))
       - record: queue:dead_letters:increase10m
         expr: |
           sum by (cluster, namespace, job, app, application, queue) (
             last_over_time(kafka_queue_records_total{outcome="dlq"}[10m]) and on (cluster, namespace, job, app, application, instance) process_uptime_seconds < 600
             or increase(kafka_queue_records_total{outcome="dlq"}[10m]) and resets(kafka_queue_records_total{outcome="dlq"}[10m]) > 0
             or last_over_time(kafka_queue_records_total{outcome="dlq"}[10m]) - last_over_time(kafka_queue_records_total{outcome="dlq"}[1h] offset 10m) >= 0
-            or last_over_time(kafka_queue_records_total{outcome="dlq"}[10m]))
+            or last_over_time(kafka_queue_records_total{outcome="dlq"}[10m])
+              unless on (cluster, namespace, job, app, application, instance) (process_uptime_seconds unless process_uptime_seconds offset 10m)
+            or increase(kafka_queue_records_total{outcome="dlq"}[10m]))
 
       - alert: QueueBrokerUnreachable
         expr: count by (cluster, namespace, job, app, application) (queue:cause{cause="broker"})

@@ -86,7 +86,7 @@ interface Decoded { key: Maybe<string>; payload: Maybe<string>; truncated: boole
 
 interface FoundRecord {
   position: string; place: string; timestamp: string; state: string; waitsFor: Maybe<string>; until: Maybe<string>; instance: Maybe<string>; error: Maybe<string>;
-  key: Maybe<string>; payload: Maybe<string>; decoded: Maybe<Decoded>; outcome: Maybe<Outcome>;
+  key: Maybe<string>; payload: Maybe<string>; decoded: Maybe<Decoded>; outcome: Maybe<Outcome>; fromOtherTopic?: boolean;
 }
 
 interface SearchStep { records: FoundRecord[]; matched: number; scanned: number; toScan: number; complete: boolean; nextCursor: Maybe<string>; gaps: string[] }

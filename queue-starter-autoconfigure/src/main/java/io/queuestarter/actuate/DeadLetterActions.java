@@ -2,6 +2,7 @@ package io.queuestarter.actuate;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -15,7 +16,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.util.StringUtils;
 
+import io.queuestarter.internal.control.browse.ContentSearch;
 import io.queuestarter.internal.control.browse.InvalidParameterException;
 import io.queuestarter.internal.control.browse.LetterFilter;
 import io.queuestarter.internal.control.jobs.DeadLetterJobs;
@@ -44,6 +47,9 @@ public final class DeadLetterActions {
 	private static final String GIVE_UP = "give-up";
 
 	private static final List<String> ACTIONS = List.of("merge", "purge", "replay", GIVE_UP);
+
+	/** In a plan id, the places of the letters that the plan could not decode. */
+	private static final String UNDECODED = "undecoded";
 
 	private final DeadLetterJobs jobs;
 
@@ -109,17 +115,30 @@ public final class DeadLetterActions {
 		}
 		JobRequest request = request(queue, action, parameters, user);
 		if (dryRun) {
-			return new WebEndpointResponse<>(plan(queue, given, request));
+			return plan(queue, given, request);
 		}
 		Problem problem = unconfirmed(queue, request, parameters.text("confirm"));
 		return (problem != null) ? problem.response() : start(queue, request);
 	}
 
-	private Planned plan(Queue queue, Map<String, String> given, JobRequest request) {
+	private WebEndpointResponse<?> plan(Queue queue, Map<String, String> given, JobRequest request) {
 		Plan plan = this.planner.plan(queue, request);
+		List<String> undecoded = plan.request().filter().content().undecoded();
+		if (undecoded.size() > ContentSearch.MOST_UNDECODED) {
+			return Problem.of("queue/not-compared", "Too many letters cannot be compared", 409,
+					"The deserializer has failed or was too slow for more than " + ContentSearch.MOST_UNDECODED
+							+ " letters.",
+					"Try again if it needs a schema registry, or leave these letters out with a filter such as 'exception' or 'from'.")
+				.response();
+		}
+		Map<String, String> parameters = new HashMap<>(given);
+		if (!undecoded.isEmpty()) {
+			parameters.put(UNDECODED, String.join(",", undecoded));
+		}
 		Instant expires = queue.time().brokerNow().plus(PLAN_LIFE);
-		PlanId id = new PlanId(queue.id(), expires, given, Objects.requireNonNull(plan.request().ends()));
-		return Planned.of(plan, id.text(), expires, needsConfirmation(request) ? confirmation(queue, request) : null);
+		PlanId id = new PlanId(queue.id(), expires, parameters, Objects.requireNonNull(plan.request().ends()));
+		return new WebEndpointResponse<>(
+				Planned.of(plan, id.text(), expires, needsConfirmation(request) ? confirmation(queue, request) : null));
 	}
 
 	private WebEndpointResponse<GivenUp> giveUp(Queue queue, ActionParameters parameters, String by) {
@@ -229,6 +248,9 @@ public final class DeadLetterActions {
 		JobRequest request = request(queue, action, new ActionParameters(plan.parameters()), user)
 			.until(new PlanEnds(plan.ends().offsets(), plan.ends().topics(), plan.expires().minus(PLAN_LIFE)))
 			.by(nameOf(user), parameters.text("reason"));
+		request.filter()
+			.content()
+			.leaveUndecoded(StringUtils.commaDelimitedListToSet(plan.parameters().get(UNDECODED)));
 		Problem problem = unconfirmed(queue, request, parameters.text("confirm"));
 		if (problem != null) {
 			return problem.response();

@@ -137,7 +137,7 @@ public class QueueSearchEndpoint {
 				step.hits()
 					.stream()
 					.map((hit) -> FoundRecord.of(hit, contents,
-							outcomes.getOrDefault(hit.origin(), RecordOutcome.UNFINISHED)))
+							outcomes.getOrDefault(hit.origin(), RecordOutcome.UNFINISHED), progress))
 					.toList(),
 				step.matched(), step.scanned(), step.toScan(), progress.isComplete(), progress.nextCursor(),
 				Stream.concat(step.gaps().stream(), progress.gaps().stream()).toList()));
@@ -176,18 +176,24 @@ public class QueueSearchEndpoint {
 	 * @param payload its payload, or {@code null}
 	 * @param outcome whether its work was done
 	 * @param decoded key and payload as the deserializers read them, or {@code null}
+	 * @param fromOtherTopic whether its position is in a deleted topic with that name, or
+	 * on another cluster
 	 */
 	public record FoundRecord(String position, String place, @Nullable String id, Instant timestamp,
 			RecordStatus.State state, @Nullable WaitReason waitsFor, @Nullable Instant until, @Nullable String instance,
 			@Nullable String error, @Nullable String key, @Nullable String payload, RecordOutcome outcome,
-			@Nullable DecodedContent decoded) {
+			@Nullable DecodedContent decoded, boolean fromOtherTopic) {
 
-		static FoundRecord of(Hit hit, Contents contents, RecordOutcome outcome) {
+		static FoundRecord of(Hit hit, Contents contents, RecordOutcome outcome, SearchProgress progress) {
 			RecordStatus fate = hit.fate();
 			Hit.Excerpts excerpts = hit.excerpts().get();
+			// A copy that could not be read may be this record's.
+			boolean isInDoubt = fate.state() == RecordStatus.State.PROCESSED && progress.hasUnreadable()
+					&& outcome.kind() == RecordOutcome.Kind.UNKNOWN;
 			return new FoundRecord(hit.position(), hit.place(), contents.shown() ? hit.id() : null, hit.timestamp(),
-					fate.state(), fate.waitsFor(), fate.until(), fate.instance(), fate.error(), excerpts.key(),
-					excerpts.payload(), outcome, excerpts.decoded());
+					isInDoubt ? RecordStatus.State.SETTLED : fate.state(), fate.waitsFor(), fate.until(),
+					fate.instance(), fate.error(), excerpts.key(), excerpts.payload(), outcome, excerpts.decoded(),
+					hit.isFromOtherTopic());
 		}
 
 	}

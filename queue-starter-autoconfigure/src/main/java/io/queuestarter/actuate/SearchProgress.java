@@ -13,9 +13,9 @@ import io.queuestarter.internal.control.browse.ContentSearch;
  *
  * @param nextCursor continues the search, or {@code null} at its end
  * @param gaps why records were not compared
- * @param isComplete whether the search is at its end, and could read all records
+ * @param hasUnreadable whether this step or an earlier one could not read a record
  */
-record SearchProgress(@Nullable String nextCursor, List<String> gaps, boolean isComplete) {
+record SearchProgress(@Nullable String nextCursor, List<String> gaps, boolean hasUnreadable) {
 
 	private static final String MARK = "*";
 
@@ -31,7 +31,11 @@ record SearchProgress(@Nullable String nextCursor, List<String> gaps, boolean is
 		if (wasMarked && !content.hasUnreadable()) {
 			gaps.add("An earlier step of this search could not compare some records.");
 		}
-		return new SearchProgress((next != null && isMarked) ? MARK + next : next, gaps, next == null && !isMarked);
+		return new SearchProgress((next != null && isMarked) ? MARK + next : next, gaps, isMarked);
+	}
+
+	boolean isComplete() {
+		return this.nextCursor == null && !this.hasUnreadable;
 	}
 
 	static @Nullable String withoutMark(@Nullable String cursor) {

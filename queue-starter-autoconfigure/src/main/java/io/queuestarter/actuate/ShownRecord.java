@@ -27,6 +27,9 @@ record ShownRecord(Excerpt key, Excerpt payload, @Nullable DecodedContent decode
 	 * stored form.
 	 */
 	private static Excerpt stored(String part, byte @Nullable [] content, DecodedText decoded, Contents contents) {
+		if (decoded.isLeftOut() && !contents.masks().isEmpty()) {
+			return Excerpt.HIDDEN;
+		}
 		String text = decoded.text();
 		return (text == null || text.equals(contents.masked(part, text))) ? contents.of(part, content) : Excerpt.HIDDEN;
 	}

@@ -28,6 +28,7 @@ import org.springframework.security.web.authentication.preauth.AbstractPreAuthen
 import org.springframework.security.web.csrf.CookieCsrfTokenRepository;
 import org.springframework.security.web.csrf.CsrfFilter;
 import org.springframework.security.web.csrf.CsrfTokenRequestAttributeHandler;
+import org.springframework.security.web.session.SessionManagementFilter;
 import org.springframework.security.web.util.matcher.RequestMatcher;
 import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.filter.CompositeFilter;
@@ -104,12 +105,23 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 	private void filter(ServletRequest request, ServletResponse response, FilterChain rest)
 			throws IOException, ServletException {
 		List<Filter> filters = new ArrayList<>(loginFor((HttpServletRequest) request).getFilters());
-		filters.removeIf((filter) -> filter instanceof CsrfFilter || filter instanceof AuthorizationFilter);
+		filters.removeIf((filter) -> isReplaced(filter, (HttpServletRequest) request));
 		filters.add(this::requireRole);
 		filters.add(this.csrf);
 		CompositeFilter all = new CompositeFilter();
 		all.setFilters(filters);
 		all.doFilter(request, response, rest);
+	}
+
+	/**
+	 * The {@code FilterSecurityInterceptor} has the rules of Spring Security 6's older
+	 * syntax. Without a session, session management would take each request for a new
+	 * login, and delete the CSRF token.
+	 */
+	private static boolean isReplaced(Filter filter, HttpServletRequest request) {
+		return filter instanceof CsrfFilter || filter instanceof AuthorizationFilter
+				|| filter.getClass().getSimpleName().equals("FilterSecurityInterceptor")
+				|| (filter instanceof SessionManagementFilter && request.getSession(false) == null);
 	}
 
 	private SecurityFilterChain loginFor(HttpServletRequest request) {

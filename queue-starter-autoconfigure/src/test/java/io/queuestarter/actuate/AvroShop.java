@@ -20,6 +20,7 @@ import org.apache.avro.message.BinaryMessageEncoder;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.LongSerializer;
+import org.springframework.util.Assert;
 import org.springframework.util.function.ThrowingSupplier;
 
 import io.queuestarter.QueueListener;
@@ -45,6 +46,9 @@ class AvroShop {
 
 	/** What the deserializer was called with: the topic, a space and the customer. */
 	static final Set<String> DECODED = ConcurrentHashMap.newKeySet();
+
+	/** Entries like those above, for which the deserializer fails. */
+	static final Set<String> FAILING = ConcurrentHashMap.newKeySet();
 
 	final List<String> notes = new CopyOnWriteArrayList<>();
 
@@ -112,6 +116,7 @@ class AvroShop {
 		public GenericRecord deserialize(String topic, byte[] data) {
 			GenericRecord order = ThrowingSupplier.of(() -> this.decoder.decode(data)).get();
 			DECODED.add(topic + " " + order.get("customer"));
+			Assert.state(!FAILING.contains(topic + " " + order.get("customer")), "The registry is down");
 			return order;
 		}
 

@@ -108,6 +108,24 @@ class DecodedContentTests {
 		}
 	}
 
+	@Test
+	void jobLeavesTheLettersThatItsPlanCouldNotDecode() throws IOException {
+		try (QueueApp app = AvroShop.app(this.topic).start()) {
+			Http ops = Http.actuator(app).as("ops");
+			Broker.send(AvroShop.order(this.topic, 1, "Ada", -995));
+			AvroShop.finish(AvroShop.order(this.topic, 2, "Bob", -995));
+			AvroShop.FAILING.add(this.topic + " Ada");
+			Answer plan = ops.post("queuedlq/billing", Map.of("action", "purge", "contains", "-995"));
+			AvroShop.FAILING.clear();
+
+			assertThat(plan.at("/plan/toMove")).isEqualTo("1");
+			assertThat(ops.runJob("billing",
+					Map.of("action", "purge", "planId", plan.at("/planId"), "confirm", plan.at("/confirm"))))
+				.isOne();
+			assertThat(ops.get("queuedlq/billing").at("/records/0/decoded/key")).isEqualTo("1");
+		}
+	}
+
 	private ProducerRecord<byte[], byte[]> crashLetterOfTheFirstRecord() throws IOException {
 		ProducerRecord<byte[], byte[]> letter = AvroShop.order(this.topic + "-dlq", 1, "Deadly", 77);
 		letter.headers()

@@ -20,6 +20,7 @@ import org.springframework.http.client.JdkClientHttpRequestFactory;
 import org.springframework.security.config.Customizer;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.annotation.web.configuration.WebSecurityCustomizer;
+import org.springframework.security.config.http.SessionCreationPolicy;
 import org.springframework.security.core.authority.AuthorityUtils;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
@@ -29,6 +30,7 @@ import org.springframework.security.oauth2.client.registration.InMemoryClientReg
 import org.springframework.security.oauth2.core.AuthorizationGrantType;
 import org.springframework.security.oauth2.core.DefaultOAuth2AuthenticatedPrincipal;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.csrf.CookieCsrfTokenRepository;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
@@ -90,6 +92,19 @@ class EndpointSecurityTests {
 	void managementPortIsSecured() {
 		try (QueueApp app = withRoles(List.of()).with("management.server.port", 0).start()) {
 			requireRoles(Http.actuator(app.context().getEnvironment().getProperty("local.management.port")), Http::as);
+		}
+	}
+
+	@Test
+	void pageCanActBesideAStatelessChainWithItsOwnCsrfCookie() {
+		try (QueueApp app = withRoles(List.of(Stateless.class)).start()) {
+			Http page = Http.actuator(app)
+				.as("ops")
+				.with("Origin", "http://localhost")
+				.with("Cookie", "XSRF-TOKEN=secret");
+
+			assertThat(page.with("X-XSRF-TOKEN", "secret").post("queues/charges", RESUME).status()).isEqualTo(200);
+			assertThat(page.post("queues/charges", RESUME).status()).isEqualTo(403);
 		}
 	}
 
@@ -249,6 +264,18 @@ class EndpointSecurityTests {
 				.oauth2ResourceServer((server) -> server.opaqueToken((tokens) -> tokens
 					.introspector((token) -> new DefaultOAuth2AuthenticatedPrincipal(Map.of("sub", token),
 							AuthorityUtils.createAuthorityList("ROLE_" + token.toUpperCase(Locale.ROOT))))))
+				.build();
+		}
+
+	}
+
+	static class Stateless {
+
+		@Bean
+		SecurityFilterChain chain(HttpSecurity http) throws Exception {
+			return http.httpBasic(Customizer.withDefaults())
+				.sessionManagement((sessions) -> sessions.sessionCreationPolicy(SessionCreationPolicy.STATELESS))
+				.csrf((csrf) -> csrf.csrfTokenRepository(CookieCsrfTokenRepository.withHttpOnlyFalse()))
 				.build();
 		}
 

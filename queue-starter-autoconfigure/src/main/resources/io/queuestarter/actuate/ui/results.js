@@ -15,7 +15,7 @@ const MOST_SHOWN = 50;
  * A recreated topic uses the same positions again.
  * @param {FoundRecord} record
  */
-const nameOf = ({ position, timestamp }) => `${position} ${timestamp}`;
+const nameOf = ({ position, timestamp, fromOtherTopic }) => fromOtherTopic ? `${position} ${timestamp}` : position;
 
 /**
  * @param {string} id
@@ -27,7 +27,7 @@ function row(id, record) {
   const isResolved = state === 'RESOLVED';
   const partition = instance && waitsFor !== 'SCHEDULE' ? h('a', { href: link('queue', id, place.replace(/@\d+$/, '')) }, place) : place;
   const letter = ['DEAD_LETTERED', 'RESOLVED'].includes(state) && [h('a', { href: link('letter', id, place), className: 'name' }, 'Open the dead letter'), quiet(place)];
-  return [[position, quiet(time(timestamp))], [error && isResolved && quiet('Had failed with ' + error), open ? h('strong', {}, open) : outcome(ended), until && h('p', {}, 'until ' + time(until)),
+  return [[position, quiet(time(timestamp)), record.fromOtherTopic && quiet('Of a deleted topic, or of another cluster')], [error && isResolved && quiet('Had failed with ' + error), open ? h('strong', {}, open) : outcome(ended), until && h('p', {}, 'until ' + time(until)),
     error && !isResolved && quiet('Failed with ' + error)],
   letter || [partition, instance && quiet(instance)], [isResolved && lastEdit(ended) && quiet('Before the edit:'), content(decoded?.key ?? key, decoded?.payload ?? payload) || quiet('no key, no value')]];
 }

@@ -38,13 +38,15 @@ public final class ContentReader {
 	}
 
 	/**
-	 * Whether a letter or waiting copy has crashed the process, or has timed out within
-	 * its deserializer.
+	 * Whether a letter or waiting copy has crashed the process, or may have timed out
+	 * within its deserializer.
 	 */
 	public static boolean isDangerous(DeadLetter letter) {
-		return DeadLetterReason.CRASH.tag().equals(letter.reason())
-				|| (TimeoutException.class.getName().equals(letter.exception())
-						&& Objects.toString(letter.stackTrace(), "").contains(PartDecoder.class.getSimpleName()));
+		if (TimeoutException.class.getName().equals(letter.exception())) {
+			String trace = letter.stackTrace();
+			return trace == null || trace.contains(PartDecoder.class.getSimpleName());
+		}
+		return DeadLetterReason.CRASH.tag().equals(letter.reason());
 	}
 
 	/** Names further dangerous records, such as the originals of such letters. */

@@ -1,13 +1,17 @@
 package io.queuestarter.internal.control.browse;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 import io.queuestarter.internal.engine.handler.decode.DecodedText;
@@ -19,7 +23,8 @@ import io.queuestarter.internal.engine.handler.decode.StoredText;
  */
 public final class ContentSearch {
 
-	private static final String MASKED = "The masked parts of payloads are not compared.";
+	/** A plan id has room for this many places. */
+	public static final int MOST_UNDECODED = 1_000;
 
 	private final @Nullable ContentReader reader;
 
@@ -28,6 +33,10 @@ public final class ContentSearch {
 	private final Set<String> gaps = new TreeSet<>();
 
 	private final AtomicLong uncompared = new AtomicLong();
+
+	private final Set<String> undecoded = new TreeSet<>();
+
+	private boolean hasUnreadable;
 
 	/**
 	 * Creates a search.
@@ -49,7 +58,7 @@ public final class ContentSearch {
 				return key != null;
 			}
 			DecodedText decoded = (this.reader != null) ? this.reader.key(letter.record()) : DecodedText.AS_STORED;
-			return checkReadable("keys", key, decoded) && wanted.equals(decoded.text());
+			return checkReadable(letter, "keys", key, decoded) && wanted.equals(decoded.text());
 		};
 	}
 
@@ -65,11 +74,15 @@ public final class ContentSearch {
 				return value != null;
 			}
 			DecodedText decoded = (this.reader != null) ? this.reader.payload(letter.record()) : DecodedText.AS_STORED;
-			if (!checkReadable("payloads", value, decoded) || (this.mask == null && decoded.text() == null)) {
+			if (!checkReadable(letter, "payloads", value, decoded) || (this.mask == null && decoded.text() == null)) {
 				return false;
 			}
-			return isShownIn((decoded.text() != null) ? decoded.text() : new String(value, StandardCharsets.UTF_8),
-					bytes);
+			boolean matches = isShownIn(
+					(decoded.text() != null) ? decoded.text() : new String(value, StandardCharsets.UTF_8), bytes);
+			if (matches) {
+				this.undecoded.remove(placeOf(letter.record()));
+			}
+			return matches;
 		};
 	}
 
@@ -77,25 +90,51 @@ public final class ContentSearch {
 		String shown = (this.mask != null) ? this.mask.apply(payload) : payload;
 		boolean matches = shown != null && wanted.isPartOf(shown.getBytes(StandardCharsets.UTF_8));
 		if (!matches && !payload.equals(shown)) {
-			note(MASKED);
+			this.gaps.add("The masked parts of payloads are not compared.");
+			this.uncompared.incrementAndGet();
 		}
 		return matches;
 	}
 
 	/** Returns whether there is a text to compare, and notes it if there is none. */
-	private boolean checkReadable(String parts, byte[] content, DecodedText decoded) {
+	private boolean checkReadable(DeadLetter letter, String parts, byte[] content, DecodedText decoded) {
 		DecodedText.Cause problem = decoded.problem();
-		if (decoded.text() != null || (problem != DecodedText.Cause.TOO_SLOW && StoredText.isText(content))) {
+		if ((problem == DecodedText.Cause.FAILED || problem == DecodedText.Cause.TOO_SLOW)
+				&& this.undecoded.size() <= MOST_UNDECODED) {
+			this.undecoded.add(placeOf(letter.record()));
+		}
+		if (decoded.text() != null || (!decoded.isLeftOut() && StoredText.isText(content))) {
+			if (problem != null) {
+				this.gaps.add("Some " + parts + " are compared only as stored, because " + problem.description() + ".");
+			}
 			return true;
 		}
-		note("Some " + parts + " are not compared, because " + ((problem != null) ? problem.description()
+		this.gaps.add("Some " + parts + " are not compared, because " + ((problem != null) ? problem.description()
 				: "they are binary, and the queue's deserializer does not decode them") + ".");
+		this.uncompared.incrementAndGet();
+		this.hasUnreadable = true;
 		return false;
 	}
 
-	private void note(String gap) {
-		this.gaps.add(gap);
-		this.uncompared.incrementAndGet();
+	private static String placeOf(ConsumerRecord<?, ?> record) {
+		return record.topic() + "-" + record.partition() + "@" + record.offset();
+	}
+
+	/**
+	 * Places of the records that a second try might decode; one more than
+	 * {@link #MOST_UNDECODED} if there are too many.
+	 */
+	public List<String> undecoded() {
+		return List.copyOf(this.undecoded);
+	}
+
+	/**
+	 * Keeps a job from decoding the letters that its plan could not, because it would
+	 * then take more than the plan has counted.
+	 */
+	public void leaveUndecoded(Collection<String> places) {
+		Set<String> leftOut = new HashSet<>(places);
+		Objects.requireNonNull(this.reader).leaveOut((record) -> leftOut.contains(placeOf(record)));
 	}
 
 	/** Why records were not compared, in sentences. */
@@ -108,7 +147,7 @@ public final class ContentSearch {
 	 * is shown of it was compared.
 	 */
 	public boolean hasUnreadable() {
-		return !this.gaps.stream().allMatch(MASKED::equals);
+		return this.hasUnreadable;
 	}
 
 	/** The number of records that were not compared in full. Thread-safe. */

@@ -65,6 +65,11 @@ public final class LetterFilter {
 		this.from = parser.from;
 	}
 
+	/** Compares keys and payloads for this filter. */
+	public ContentSearch content() {
+		return this.content;
+	}
+
 	/**
 	 * Parses conditions for a queue without lanes.
 	 * @param parameters values by name of the condition

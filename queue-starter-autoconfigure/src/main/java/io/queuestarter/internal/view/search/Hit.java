@@ -1,6 +1,7 @@
 package io.queuestarter.internal.view.search;
 
 import java.time.Instant;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -18,26 +19,41 @@ import io.queuestarter.internal.engine.queue.Queue;
  *
  * @param place where it is now, or the copy that stands for it
  * @param origin where the queue first read it
+ * @param isFromOtherTopic whether that was a deleted topic with this name, or one of
+ * another cluster
  * @param id its id as its handler sees it
  * @param fate what has become of it
  * @param excerpts what is shown of its content
  */
-public record Hit(String place, Origin origin, String id, RecordStatus fate, Supplier<Excerpts> excerpts) {
+public record Hit(String place, Origin origin, boolean isFromOtherTopic, String id, RecordStatus fate,
+		Supplier<Excerpts> excerpts) {
 
 	/** A larger record is not kept, although most hits are never shown. */
 	private static final int KEPT_BYTES = 16 * 1024;
 
-	static Hit of(ConsumerRecord<byte[], byte[]> record, TopicRole role, Origin origin, Queue queue, RecordStatus fate,
+	/**
+	 * Describes a record or its copy.
+	 * @param topicId short id that its source topic has now
+	 */
+	static Hit of(ConsumerRecord<byte[], byte[]> record, TopicRole role, String topicId, Queue queue, RecordStatus fate,
 			Function<ConsumerRecord<byte[], byte[]>, Excerpts> view) {
 
 		Supplier<Excerpts> excerpts = (RangeMemory.sizeOf(record) > KEPT_BYTES)
 				? SingletonSupplier.of(view.apply(record))::obtain : () -> view.apply(record);
-		return new Hit(positionOf(record), origin, idOf(record, role, queue), fate, excerpts);
+		Origin origin = Objects.requireNonNullElseGet(role.copiedFrom(record),
+				() -> Origin.at(record).inTopic(topicId));
+		return new Hit(positionOf(record), origin, origin.isFromOtherTopicThan(topicId), idOf(record, role, queue),
+				fate, excerpts);
 	}
 
 	/** Its origin, such as {@code trips-0@1042}. */
 	public String position() {
 		return this.origin.topic() + "-" + this.origin.partition() + "@" + this.origin.offset();
+	}
+
+	/** Tells it from the record that has its position now. */
+	String name() {
+		return position() + (this.isFromOtherTopic ? " of " + this.origin.topicId() : "");
 	}
 
 	/** Its timestamp at that position. */

@@ -71,7 +71,7 @@ public final class RecordSearch {
 
 	private final Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view;
 
-	/** The best ones, by {@link #nameOf name}. */
+	/** The best ones, by name. */
 	private final Map<String, Hit> hits = new HashMap<>();
 
 	private final Comparator<Hit> order;
@@ -306,24 +306,16 @@ public final class RecordSearch {
 
 	private Hit hit(DeadLetter found, TopicRole role, RecordStatus status) {
 		ConsumerRecord<byte[], byte[]> record = found.record();
-		Origin copied = role.copiedFrom(record);
-		Origin origin = (copied != null) ? copied
-				: Origin.at(record).inTopic(this.topicIds.getOrDefault(record.topic(), ""));
-		return Hit.of(record, role, origin, this.queue, status, this.view);
-	}
-
-	/**
-	 * Its position, which a copy from a deleted topic must not take from the record that
-	 * is there now.
-	 */
-	private String nameOf(Hit hit) {
-		Origin origin = hit.origin();
-		return hit.position() + (origin.isFromOtherTopicThan(this.topicIds.getOrDefault(origin.topic(), ""))
-				? " of " + origin.topicId() : "");
+		Hit hit = Hit.of(record, role, this.topicIds.getOrDefault(role.source(), ""), this.queue, status, this.view);
+		// A mirror may have its original at the same position.
+		if (hit.isFromOtherTopic() && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
+			this.cursor.copies.add(stubOf(role.original(record)));
+		}
+		return hit;
 	}
 
 	private void add(Hit hit, boolean isCopy) {
-		String name = nameOf(hit);
+		String name = hit.name();
 		int position = name.hashCode();
 		if (!isCopy && this.cursor.copies.contains(position)) {
 			return;
@@ -335,7 +327,7 @@ public final class RecordSearch {
 		// A letter that was merged has a later copy if it is not finished.
 		this.hits.merge(name, hit, (first, later) -> (later.fate().state() == State.RESOLVED) ? first : later);
 		if (this.hits.size() > MOST_HITS) {
-			this.hits.remove(nameOf(Collections.max(this.hits.values(), this.order)));
+			this.hits.remove(Collections.max(this.hits.values(), this.order).name());
 		}
 	}
 

@@ -17,6 +17,14 @@ public record DecodedText(@Nullable String text, @Nullable Cause problem) {
 		return new DecodedText(null, problem);
 	}
 
+	/**
+	 * Whether a limit kept the deserializer from the content, so that it is unknown what
+	 * the handler would see.
+	 */
+	public boolean isLeftOut() {
+		return this.problem != null && this.problem != Cause.FAILED && this.problem != Cause.NO_TEXT;
+	}
+
 	/** Why there is no text. No description quotes the content. */
 	public enum Cause {
 

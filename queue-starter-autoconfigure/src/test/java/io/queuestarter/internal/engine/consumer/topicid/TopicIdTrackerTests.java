@@ -128,9 +128,11 @@ class TopicIdTrackerTests {
 
 	@Test
 	void aPartitionThatTheClientHasBegunAnewIsNotBegunAgain() {
+		answerWith(SECOND, 3);
+
 		this.watch.startedOver(List.of(p0()));
 
-		see(SECOND, 3);
+		assertThat(this.watch.identityOf(P0)).isEqualTo(SECOND.toString());
 
 		assertThat(renew()).isEmpty();
 	}
