@@ -13,7 +13,7 @@ const ACTIONS = { merge: ['Retry', 'retried', 'The handler gets {} again.'], rep
 const STAYS = { max_merges: 'the limit of retries and replays is reached. Raise kafka-queue.dlq.max-merges and restart, or send a new record and delete the letter',
   no_value: 'the payload was too large to keep. Supply it with "Edit and replay"', refused: 'scheduled for later, or of a lane that is not served here',
   no_origin: 'the headers name no source topic', foreign_origin: 'this queue does not read the source topic', unreadable: 'written by a later version',
-  not_compared: 'their key or payload is masked or cannot be decoded, so the filter may have missed a match' };
+  not_compared: 'their key or payload cannot be decoded, so the filter may have missed a match', masked: 'their visible text does not match, and the masked part is not compared' };
 
 /** @param {string} reason why a job skips a letter */
 export const whyStays = (reason) => STAYS[reason] ?? plain(reason);

@@ -4,10 +4,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -19,12 +20,14 @@ import io.queuestarter.internal.engine.handler.decode.StoredText;
 
 /**
  * Compares keys and payloads with a text for one request or job, and notes those that
- * cannot be compared. <em>For one thread</em>, except {@link #uncompared()}.
+ * cannot be compared. <em>For one thread</em>, except {@link #skipped()}.
  */
 public final class ContentSearch {
 
 	/** A plan id has room for this many places. */
 	public static final int MOST_UNDECODED = 1_000;
+
+	private static final String NOT_COMPARED = "not_compared";
 
 	private final @Nullable ContentReader reader;
 
@@ -32,11 +35,9 @@ public final class ContentSearch {
 
 	private final Set<String> gaps = new TreeSet<>();
 
-	private final AtomicLong uncompared = new AtomicLong();
+	private final Map<String, Long> skipped = new ConcurrentHashMap<>();
 
 	private final Set<String> undecoded = new TreeSet<>();
-
-	private boolean hasUnreadable;
 
 	/**
 	 * Creates a search.
@@ -91,7 +92,7 @@ public final class ContentSearch {
 		boolean matches = shown != null && wanted.isPartOf(shown.getBytes(StandardCharsets.UTF_8));
 		if (!matches && !payload.equals(shown)) {
 			this.gaps.add("The masked parts of payloads are not compared.");
-			this.uncompared.incrementAndGet();
+			this.skipped.merge("masked", 1L, Long::sum);
 		}
 		return matches;
 	}
@@ -111,8 +112,7 @@ public final class ContentSearch {
 		}
 		this.gaps.add("Some " + parts + " are not compared, because " + ((problem != null) ? problem.description()
 				: "they are binary, and the queue's deserializer does not decode them") + ".");
-		this.uncompared.incrementAndGet();
-		this.hasUnreadable = true;
+		this.skipped.merge(NOT_COMPARED, 1L, Long::sum);
 		return false;
 	}
 
@@ -147,12 +147,12 @@ public final class ContentSearch {
 	 * is shown of it was compared.
 	 */
 	public boolean hasUnreadable() {
-		return this.hasUnreadable;
+		return this.skipped.containsKey(NOT_COMPARED);
 	}
 
-	/** The number of records that were not compared in full. Thread-safe. */
-	long uncompared() {
-		return this.uncompared.get();
+	/** The number of records that were not compared in full, by reason. Thread-safe. */
+	Map<String, Long> skipped() {
+		return this.skipped;
 	}
 
 }

@@ -133,9 +133,7 @@ public final class LetterFilter {
 	 */
 	public Map<String, Long> withUncompared(Map<String, Long> skipped) {
 		Map<String, Long> all = new TreeMap<>(skipped);
-		if (this.content.uncompared() > 0) {
-			all.put("not_compared", this.content.uncompared());
-		}
+		all.putAll(this.content.skipped());
 		return all;
 	}
 

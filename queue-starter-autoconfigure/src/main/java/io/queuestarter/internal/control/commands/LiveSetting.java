@@ -25,7 +25,7 @@ public enum LiveSetting {
 	RATE("rate", "dispatch.rate.", "a whole number of records per second, from 1 to 999999999"),
 
 	/** Maximum duration of an attempt. */
-	TIMEOUT("timeout", "timeout", "a duration from 1ms to 1d, such as 30s"),
+	TIMEOUT("timeout", "timeout", "a duration from 1ms to 1d, as a whole number with one unit, such as 30s"),
 
 	/** Age from which new records go before a backlog. */
 	FRESH_FIRST("fresh-first", "fresh-first.", "'on', 'off', or an age from 1s to 365d, such as 1m");

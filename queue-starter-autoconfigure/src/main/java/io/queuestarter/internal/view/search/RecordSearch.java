@@ -26,6 +26,7 @@ import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.control.browse.ContentReader;
 import io.queuestarter.internal.control.browse.DeadLetter;
 import io.queuestarter.internal.control.browse.DeadLetterBrowser;
+import io.queuestarter.internal.control.browse.Deadline;
 import io.queuestarter.internal.control.browse.LetterLog;
 import io.queuestarter.internal.control.browse.LetterScanner;
 import io.queuestarter.internal.control.browse.LetterSource;
@@ -219,7 +220,10 @@ public final class RecordSearch {
 		return Math.max(span.start(), Math.min(span.end(), this.cursor.positions.getOrDefault(partition, span.end())));
 	}
 
-	/** A window that is not read in time is read again in smaller parts. */
+	/**
+	 * A window that is not read in time is read again in smaller parts. So it doubles
+	 * only if half the time was enough.
+	 */
 	private void scanSources(LetterScanner scanner, Map<TopicPartition, LogSpan> spans) {
 		Map<TopicPartition, Long> starts = new HashMap<>();
 		Map<TopicPartition, Long> ends = new HashMap<>();
@@ -232,6 +236,7 @@ public final class RecordSearch {
 			ends.put(partition, highest(partition, span));
 			starts.put(partition, Math.max(span.start(), highest(partition, span) - window));
 		});
+		Deadline half = new Deadline(SCAN.dividedBy(2), this.queue.time()::nanoTime);
 		Scan scan = scanner.scan(starts, ends, Long.MAX_VALUE, SCAN, (record) -> {
 			visit(record);
 			return ScanDecision.NEXT;
@@ -242,7 +247,8 @@ public final class RecordSearch {
 			this.cursor.scanned += end - lowest;
 		});
 		this.cursor.window = (int) ((scan.stoppedBy() == StoppedBy.END)
-				? Math.min(MOST_RECORDS, 2L * this.cursor.window) : Math.max(1, scan.scanned() / 2));
+				? Math.min(MOST_RECORDS, (half.isOver() ? 1L : 2L) * this.cursor.window)
+				: Math.max(1, scan.scanned() / 2));
 	}
 
 	private void visit(DeadLetter record) {
