@@ -24,13 +24,19 @@ import org.springframework.kafka.support.KafkaHeaders;
  */
 public record Origin(String topic, int partition, long offset, long timestamp, String topicId) {
 
-	/** Header of a copy with the {@link #topicId()} of its source; text. */
-	public static final String TOPIC_ID = "kafka_queue-topic-id";
+	/**
+	 * Header of a copy with the {@link #topicId()} of its source; text. The name is
+	 * short, because small records are moved by the million.
+	 */
+	public static final String TOPIC_ID = "kafka_queue-t";
 
 	/**
 	 * Header of a record that was merged to its source topic; text.
 	 */
 	public static final String HEADER = "kafka_queue-origin";
+
+	/** All numbers with five digits of base 36. */
+	private static final int SHORT_IDS = 36 * 36 * 36 * 36 * 36;
 
 	private static final Pattern TEXT = Pattern
 		.compile("([a-zA-Z0-9._-]{1,249})/([0-9]{1,9})/([0-9]{1,18})/([0-9]{1,18})");
@@ -40,11 +46,12 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 	}
 
 	/**
-	 * Shortens the id of a topic to at most seven characters, because each copy has it.
-	 * An unknown id stays empty.
+	 * Shortens the id of a topic to at most five characters, because each copy has it. An
+	 * unknown id stays empty.
 	 */
 	public static String shortId(String identity) {
-		return identity.isEmpty() ? "" : Integer.toUnsignedString(identity.hashCode(), Character.MAX_RADIX);
+		return identity.isEmpty() ? ""
+				: Integer.toString(Math.floorMod(identity.hashCode(), SHORT_IDS), Character.MAX_RADIX);
 	}
 
 	public Origin inTopic(String id) {
