@@ -1,9 +1,11 @@
 package io.queuestarter.internal.control.topics;
 
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -24,9 +26,11 @@ final class EmptyTopics {
 
 	private final KafkaCluster cluster;
 
-	/** Whether each topic that was asked for is known to be empty. */
 	@GuardedBy("this")
-	private final Map<String, Boolean> answers = new HashMap<>();
+	private final Set<String> asked = new HashSet<>();
+
+	@GuardedBy("this")
+	private final Set<String> empty = new HashSet<>();
 
 	EmptyTopics(KafkaCluster cluster) {
 		this.cluster = cluster;
@@ -37,28 +41,34 @@ final class EmptyTopics {
 	 * whose offsets are unknown is not empty.
 	 */
 	synchronized List<String> among(Collection<String> topics) {
-		List<String> unknown = topics.stream().filter((topic) -> !this.answers.containsKey(topic)).toList();
+		List<String> unknown = new ArrayList<>(topics);
+		unknown.removeAll(this.asked);
 		if (!unknown.isEmpty()) {
-			ask(unknown);
+			this.empty.addAll(findEmpty(unknown));
+			this.asked.addAll(unknown);
 		}
-		return topics.stream().filter((topic) -> this.answers.getOrDefault(topic, false)).toList();
+		List<String> found = new ArrayList<>(topics);
+		found.retainAll(this.empty);
+		return found;
 	}
 
-	@GuardedBy("this")
-	private void ask(List<String> names) {
+	private List<String> findEmpty(List<String> names) {
 		TopicAdmin admin = this.cluster.topics().quietly();
-		Collection<TopicState> topics = admin.states(names).values();
-		List<TopicPartition> partitions = topics.stream()
+		List<TopicState> topics = admin.states(names)
+			.values()
+			.stream()
 			.filter((topic) -> topic.allows(AclOperation.READ))
-			.flatMap((topic) -> topic.partitions().stream())
 			.toList();
+		List<TopicPartition> partitions = topics.stream().flatMap((topic) -> topic.partitions().stream()).toList();
 		Map<TopicPartition, Long> starts = admin.knownOffsets(partitions, OffsetSpec.earliest(),
 				IsolationLevel.READ_UNCOMMITTED);
 		Map<TopicPartition, Long> ends = admin.knownOffsets(starts.keySet(), OffsetSpec.latest(),
 				IsolationLevel.READ_UNCOMMITTED);
 		ends.entrySet().retainAll(starts.entrySet());
-		topics.forEach((topic) -> this.answers.put(topic.name(),
-				topic.allows(AclOperation.READ) && ends.keySet().containsAll(topic.partitions())));
+		return topics.stream()
+			.filter((topic) -> ends.keySet().containsAll(topic.partitions()))
+			.map(TopicState::name)
+			.toList();
 	}
 
 }
