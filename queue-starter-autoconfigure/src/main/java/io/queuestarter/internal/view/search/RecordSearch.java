@@ -36,6 +36,7 @@ import io.queuestarter.internal.control.browse.Scan;
 import io.queuestarter.internal.control.browse.ScanDecision;
 import io.queuestarter.internal.control.browse.StoppedBy;
 import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
+import io.queuestarter.internal.engine.deadletter.DeadLetterReason;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
@@ -280,7 +281,8 @@ public final class RecordSearch {
 	private void visitLetter(DeadLetter letter, boolean isResolved) {
 		TopicRole role = TopicRole.merge(Objects.requireNonNullElse(letter.originTopic(), letter.partition().topic()));
 		if (ContentReader.isDangerous(letter)) {
-			this.cursor.addAlways(dangerOf(role.original(letter.record())));
+			this.cursor.addDangerous(Hit.positionOf(role.original(letter.record())),
+					DeadLetterReason.CRASH.tag().equals(letter.reason()));
 		}
 		if (this.query.matches(letter, role, this.queue)) {
 			add(hit(letter, role, new RecordStatus(isResolved ? State.RESOLVED : State.DEAD_LETTERED, null, null, null,
@@ -296,13 +298,9 @@ public final class RecordSearch {
 		return ~Hit.positionOf(original).hashCode();
 	}
 
-	private static int dangerOf(ConsumerRecord<?, ?> original) {
-		return (Hit.positionOf(original) + " is dangerous").hashCode();
-	}
-
 	/** Whether a record has crashed the process, or is suspected of it. */
 	private boolean isDangerous(ConsumerRecord<byte[], byte[]> record) {
-		if (this.cursor.copies.contains(dangerOf(record))) {
+		if (this.cursor.dangerous.contains(Hit.positionOf(record).hashCode())) {
 			return true;
 		}
 		RecordStatus status = this.topicIds.containsKey(record.topic())

@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -31,6 +31,8 @@ final class SearchCursor {
 	/** Keeps the text within what servers accept in an address. */
 	static final int MOST_COPIES = 200;
 
+	private static final int MOST_DANGEROUS = 200;
+
 	private static final int MOST_PARTITIONS = 10_000;
 
 	/**
@@ -40,7 +42,10 @@ final class SearchCursor {
 	final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
 
 	/** Hash codes of the positions of records that were found as copies. */
-	final Set<Integer> copies = new LinkedHashSet<>();
+	final Set<Integer> copies = new HashSet<>();
+
+	/** Hash codes of the positions of records that must not be decoded. */
+	final Set<Integer> dangerous = new HashSet<>();
 
 	/** Number of offsets that are searched. */
 	long scanned;
@@ -69,6 +74,11 @@ final class SearchCursor {
 				Assert.isTrue(topic.length() <= TopicState.LONGEST_NAME, "No topic");
 				cursor.positions.put(new TopicPartition(topic, in.readInt()), in.readLong());
 			}
+			// Without any, the text ends here, as earlier versions expect.
+			for (int left = (cursor.positions.size() < MOST_PARTITIONS) ? Math.min(in.read(), MOST_DANGEROUS)
+					: 0; left > 0; left--) {
+				cursor.dangerous.add(in.readInt());
+			}
 			// The checksum is compared at the end.
 			Assert.isTrue(cursor.positions.size() == MOST_PARTITIONS || in.read() < 0, "Too long");
 			return cursor;
@@ -80,14 +90,13 @@ final class SearchCursor {
 	}
 
 	/**
-	 * Adds to {@link #copies}, if need be in place of another. A full set is known to be
-	 * incomplete anyway.
+	 * Half of the room is kept for crashes, because one outage can cause thousands of
+	 * timeouts.
 	 */
-	void addAlways(int hash) {
-		if (this.copies.size() >= MOST_COPIES && !this.copies.contains(hash)) {
-			this.copies.remove(this.copies.iterator().next());
+	void addDangerous(String position, boolean hasCrashed) {
+		if (this.dangerous.size() < (hasCrashed ? MOST_DANGEROUS : MOST_DANGEROUS / 2)) {
+			this.dangerous.add(position.hashCode());
 		}
-		this.copies.add(hash);
 	}
 
 	String text() {
@@ -108,6 +117,12 @@ final class SearchCursor {
 				out.writeUTF(partition.topic());
 				out.writeInt(partition.partition());
 				out.writeLong(this.positions.getOrDefault(partition, 0L));
+			}
+			if (!this.dangerous.isEmpty()) {
+				out.write(this.dangerous.size());
+			}
+			for (int position : this.dangerous) {
+				out.writeInt(position);
 			}
 		}
 		catch (IOException ex) {
