@@ -25,6 +25,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
@@ -417,9 +418,12 @@ class DeadLetterBrowserTests {
 		properties.putAll(more);
 		return new DeadLetterBrowser(
 				(cluster) -> LetterScanner.open(
-						ReadAccess.toOwnTopics(new Clusters(() -> properties, Map::of,
-								new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM))
-							.of(Map.of())),
+						new ReadAccess(
+								new Clusters(() -> properties, Map::of,
+										new ClientFactory(QueueThreads.SHARED, TimeSource.SYSTEM))
+									.of(Map.of()),
+								"read_committed".equals(properties.get("isolation.level"))
+										? IsolationLevel.READ_COMMITTED : IsolationLevel.READ_UNCOMMITTED),
 						System::nanoTime),
 				settings, System::nanoTime);
 	}
