@@ -7,12 +7,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the workers of many queues take turns on the processors. With a backlog in
- * hundreds of queues, they would otherwise starve commits, commands and probes.
- * <em>Thread-safe.</em>
+ * hundreds of queues, they would otherwise starve commits, commands and probes. A turn is
+ * a permit that a worker keeps for 3 ms before it waits behind the other workers again.
+ * Urgent work, such as a scrape of the metrics, can {@link #reserve()} permits for a
+ * moment. <em>Thread-safe.</em>
  */
 public final class CpuLimiter {
 
@@ -33,9 +36,22 @@ public final class CpuLimiter {
 
 	private static final long LONGEST_RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+	/**
+	 * Reservations may take a third of each period, so that they cannot starve the
+	 * workers.
+	 */
+	private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
+
 	private final Permits free;
 
-	/** Null without one. Whoever removes it releases its permits. */
+	@GuardedBy("this")
+	private long periodStartNanos;
+
+	/** Total duration of the reservations that have ended in this period. */
+	@GuardedBy("this")
+	private long reservedNanos;
+
+	/** Null if there is no reservation. Whoever removes it releases its permits. */
 	private final AtomicReference<@Nullable Reservation> reservation = new AtomicReference<>();
 
 	private final LongSupplier nanoTime;
@@ -46,6 +62,7 @@ public final class CpuLimiter {
 	CpuLimiter(int count, LongSupplier nanoTime) {
 		this.free = new Permits(count);
 		this.nanoTime = nanoTime;
+		this.periodStartNanos = nanoTime.getAsLong();
 	}
 
 	/**
@@ -90,14 +107,24 @@ public final class CpuLimiter {
 	 */
 	public Runnable reserve() {
 		Reservation own = new Reservation(this.nanoTime.getAsLong());
-		if (this.free.getQueueLength() >= MANY_WAITING && this.reservation.compareAndSet(null, own)) {
+		if (this.free.getQueueLength() >= MANY_WAITING && hasTimeToReserve(own.sinceNanos())
+				&& this.reservation.compareAndSet(null, own)) {
 			this.free.remove(RESERVED_TURNS);
 		}
 		return () -> end(own);
 	}
 
-	private void end(Reservation ended) {
+	private synchronized boolean hasTimeToReserve(long nowNanos) {
+		if (nowNanos - this.periodStartNanos >= PERIOD_NANOS) {
+			this.periodStartNanos = nowNanos;
+			this.reservedNanos = 0;
+		}
+		return this.reservedNanos < PERIOD_NANOS / 3;
+	}
+
+	private synchronized void end(Reservation ended) {
 		if (this.reservation.compareAndSet(ended, null)) {
+			this.reservedNanos += this.nanoTime.getAsLong() - ended.sinceNanos();
 			this.free.release(RESERVED_TURNS);
 		}
 	}

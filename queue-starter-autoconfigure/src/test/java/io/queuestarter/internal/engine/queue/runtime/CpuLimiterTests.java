@@ -20,13 +20,7 @@ class CpuLimiterTests {
 		CpuLimiter cpuLimiter = new CpuLimiter(1, time::get);
 		Runnable needless = cpuLimiter.reserve();
 		cpuLimiter.enter();
-		List<Thread> workers = Stream.generate(() -> new Thread(() -> {
-			cpuLimiter.enter();
-			cpuLimiter.leave();
-		})).limit(32).toList();
-		workers.forEach(Thread::start);
-		QueueApp.eventually()
-			.until(() -> workers.stream().allMatch((worker) -> worker.getState() == Thread.State.TIMED_WAITING));
+		List<Thread> workers = manyWaitingWorkers(cpuLimiter);
 
 		cpuLimiter.reserve();
 		needless.run();
@@ -37,6 +31,35 @@ class CpuLimiterTests {
 		cpuLimiter.look();
 
 		QueueApp.eventually().atMost(Duration.ofSeconds(4)).until(() -> workers.stream().noneMatch(Thread::isAlive));
+	}
+
+	@Test
+	void reservationsWithoutABreakLeaveTimeForTheWorkers() {
+		AtomicLong time = new AtomicLong();
+		CpuLimiter cpuLimiter = new CpuLimiter(1, time::get);
+		cpuLimiter.enter();
+		List<Thread> workers = manyWaitingWorkers(cpuLimiter);
+		for (int scrape = 0; scrape < 5; scrape++) {
+			Runnable release = cpuLimiter.reserve();
+			time.addAndGet(TimeUnit.SECONDS.toNanos(2));
+			release.run();
+		}
+
+		cpuLimiter.reserve();
+		cpuLimiter.leave();
+
+		QueueApp.eventually().atMost(Duration.ofSeconds(4)).until(() -> workers.stream().noneMatch(Thread::isAlive));
+	}
+
+	private static List<Thread> manyWaitingWorkers(CpuLimiter cpuLimiter) {
+		List<Thread> workers = Stream.generate(() -> new Thread(() -> {
+			cpuLimiter.enter();
+			cpuLimiter.leave();
+		})).limit(32).toList();
+		workers.forEach(Thread::start);
+		QueueApp.eventually()
+			.until(() -> workers.stream().allMatch((worker) -> worker.getState() == Thread.State.TIMED_WAITING));
+		return workers;
 	}
 
 	@Test
