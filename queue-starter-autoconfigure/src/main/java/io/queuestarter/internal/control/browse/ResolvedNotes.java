@@ -14,6 +14,7 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.springframework.kafka.support.KafkaHeaders;
 
@@ -128,7 +129,16 @@ public final class ResolvedNotes {
 		Map<TopicPartition, Long> limits = admin.offsets(ends.keySet(), OffsetSpec.latest());
 		ends.forEach((partition, end) -> limits.merge(partition, end, Math::min));
 		logStarts.forEach((partition, start) -> starts.merge(partition, start, Math::max));
-		Map<TopicPartition, Map<Long, OffsetRanges>> found = scan(source, scanner.get(), starts, limits, timeout);
+		Map<TopicPartition, Map<Long, OffsetRanges>> found;
+		if (isReadableUpTo(limits, source.access().isolation(), admin)) {
+			found = scan(source, scanner.get(), starts, limits, timeout);
+		}
+		else {
+			try (LetterScanner uncommitted = LetterScanner.open(ReadAccess.toOwnTopics(source.cluster()),
+					source.cluster().time()::nanoTime)) {
+				found = scan(source, uncommitted, starts, limits, timeout);
+			}
+		}
 		Map<TopicPartition, OffsetRanges> offsets = new HashMap<>();
 		ends.forEach((partition, end) -> {
 			Map<Long, OffsetRanges> notes = found.getOrDefault(partition, Map.of());
@@ -138,6 +148,15 @@ public final class ResolvedNotes {
 			offsets.put(partition, OffsetRanges.union(List.copyOf(notes.values())));
 		});
 		return offsets;
+	}
+
+	/**
+	 * Notes belong to no transaction. But with {@code read_committed}, an open
+	 * transaction of another producer hides all records behind it.
+	 */
+	private static boolean isReadableUpTo(Map<TopicPartition, Long> ends, IsolationLevel isolation, TopicAdmin admin) {
+		Map<TopicPartition, Long> readable = admin.knownOffsets(ends.keySet(), OffsetSpec.latest(), isolation);
+		return ends.entrySet().stream().allMatch((end) -> readable.getOrDefault(end.getKey(), 0L) >= end.getValue());
 	}
 
 	private static Map<TopicPartition, Map<Long, OffsetRanges>> scan(LetterSource source, LetterScanner scanner,

@@ -44,6 +44,7 @@ import io.queuestarter.internal.engine.deadletter.DeadLetterHeaders;
 import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
+import io.queuestarter.internal.engine.ledger.PartitionStamp;
 import io.queuestarter.testkit.Broker;
 import io.queuestarter.testkit.QueueApp;
 
@@ -187,6 +188,32 @@ class DeadLetterBrowserTests {
 		assertThat(all.records()).containsExactly("0@0", "0@1", "0@3");
 		assertThat(all.complete()).isTrue();
 		assertThat(find(topic, 0, 2)).isNull();
+	}
+
+	@Test
+	void noteBehindAnOpenTransactionOfAnotherProducerIsRead() {
+		String topic = Broker.newTopic("browse-open", 1);
+		TopicPartition partition = new TopicPartition(topic, 0);
+		Broker.sendNumbers(topic, 1, 4);
+		LetterSource source = new LetterSource(new ReadAccess(Broker.cluster(Map.of()), IsolationLevel.READ_COMMITTED),
+				Set.of(topic), topic, topic, "trips"::equals);
+		OffsetRanges.Builder resolved = new OffsetRanges.Builder();
+		resolved.add(1, 2);
+		try (KafkaProducer<byte[], byte[]> producer = beginTransaction(topic, "open");
+				DeadLetterBrowser committed = browser(SETTINGS,
+						Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed"))) {
+			long note = Broker.send(ResolvedNotes.of(topic, partition, resolved.build()).get(0)).offset();
+			OffsetAndMetadata commit = new ResolvedCommit(0, OffsetRanges.EMPTY, new LogSpan(note, note + 1),
+					PartitionStamp.NONE)
+				.write(new AckedSetCodec(), AckedSetCodec.MAX_LENGTH)
+				.orElseThrow();
+			Broker.await(
+					Broker.admin().alterConsumerGroupOffsets(Resolved.group(topic), Map.of(partition, commit)).all());
+
+			assertThat(committed.search(source, new LetterSearch(LetterFilter.NONE, false, 20, null), this::place)
+				.records()).containsExactly("0@0", "0@3");
+			producer.abortTransaction();
+		}
 	}
 
 	@Test
@@ -449,16 +476,21 @@ class DeadLetterBrowserTests {
 			.all());
 	}
 
-	private static void transaction(String topic, boolean commit, String... values) {
-		try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(
+	private static KafkaProducer<byte[], byte[]> beginTransaction(String topic, String... values) {
+		KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(
 				Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, Broker.bootstrap(),
 						ProducerConfig.TRANSACTIONAL_ID_CONFIG, topic),
-				new ByteArraySerializer(), new ByteArraySerializer())) {
-			producer.initTransactions();
-			producer.beginTransaction();
-			for (String value : values) {
-				Broker.await(producer.send(new ProducerRecord<>(topic, 0, null, Broker.bytes(value))));
-			}
+				new ByteArraySerializer(), new ByteArraySerializer());
+		producer.initTransactions();
+		producer.beginTransaction();
+		for (String value : values) {
+			Broker.await(producer.send(new ProducerRecord<>(topic, 0, null, Broker.bytes(value))));
+		}
+		return producer;
+	}
+
+	private static void transaction(String topic, boolean commit, String... values) {
+		try (KafkaProducer<byte[], byte[]> producer = beginTransaction(topic, values)) {
 			if (commit) {
 				producer.commitTransaction();
 			}

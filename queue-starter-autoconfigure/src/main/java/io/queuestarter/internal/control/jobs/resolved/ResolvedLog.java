@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.RetriableCommitFailedException;
@@ -95,7 +96,12 @@ public final class ResolvedLog implements AutoCloseable {
 		this.consumer = consumer;
 		this.check = check;
 		Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(starts.keySet(), TIMEOUT);
-		Map<TopicPartition, Long> ends = consumer.endOffsets(starts.keySet(), TIMEOUT);
+		// The consumer's ends stop at an open transaction, but letters behind it may be
+		// resolved.
+		Map<TopicPartition, Long> ends = source.cluster()
+			.topics()
+			.within(TIMEOUT)
+			.offsets(starts.keySet(), OffsetSpec.latest());
 		Map<String, TopicState> topics = source.cluster().topics().states(source.topics());
 		UnreadableCommits.refuse(source, topics.values(), committed);
 		this.notes = new NoteStore(source);
