@@ -45,7 +45,12 @@ import io.queuestarter.internal.engine.crash.CrashSearch;
 import io.queuestarter.internal.engine.waiting.Readers;
 
 /**
- * The poll loop of one Kafka consumer: between two polls, it gives each part its turn.
+ * The poll loop of one Kafka consumer. Only one thread may use Kafka's client, so all
+ * work that needs the client runs here between two polls: starting partitions, admitting
+ * polled records for the workers, and committing. This class fixes the order of that
+ * work, and keeps each poll short enough that none of it is late.
+ * <p>
+ *
  * <em>Consumer thread only</em>, except {@link #views()}, {@link #records()},
  * {@link #renewCommits()}, {@link #pollProblem()}, {@link #retire()} and
  * {@link #signal()}.
@@ -125,7 +130,7 @@ public final class QueueConsumer {
 
 	private final Consumer<byte[], byte[]> member;
 
-	/** Null after the first poll. */
+	/** While this is true, the first poll is delayed. Null after the first poll. */
 	private @Nullable BooleanSupplier delaysFirstPoll;
 
 	/** Volatile; written by the consumer thread. */
@@ -135,11 +140,9 @@ public final class QueueConsumer {
 	private volatile boolean isRetired;
 
 	/**
-	 * Begins to work on a consumer.
-	 * @param queue queue of the consumer
-	 * @param member the Kafka consumer
+	 * Creates the poll loop and its parts.
+	 * @param member the Kafka consumer that joins the group
 	 * @param readers creates the consumers for side and schedule partitions, and for gaps
-	 * @param time clock
 	 * @param signal wakes the consumer thread when there is room for records
 	 * @param intake receives the polled records
 	 * @param unblocker moves records that block a partition
@@ -183,7 +186,6 @@ public final class QueueConsumer {
 
 	/**
 	 * Wakes the consumer thread when there is room for records. Thread-safe.
-	 * @return the signal
 	 */
 	public ConsumerSignal signal() {
 		return this.signal;
@@ -191,7 +193,6 @@ public final class QueueConsumer {
 
 	/**
 	 * Latest snapshots of the partitions. Thread-safe.
-	 * @return the snapshots
 	 */
 	public List<PartitionView> views() {
 		return this.views.latest();
@@ -228,7 +229,7 @@ public final class QueueConsumer {
 		this.signal.raise();
 	}
 
-	/** Call it before the consumer thread starts. */
+	/** Delays joining the group. Call it before the consumer thread starts. */
 	public void delayFirstPollWhile(BooleanSupplier condition) {
 		this.delaysFirstPoll = condition;
 	}
@@ -238,8 +239,10 @@ public final class QueueConsumer {
 	}
 
 	/**
-	 * By then its session is nearly over, so a replacement costs little. A member that
-	 * the group still answers gets more time if the last replacement has not helped.
+	 * Whether polls have failed for so long that this consumer should be replaced. That
+	 * is after nearly a session timeout, when a replacement costs little. If the group
+	 * still answers and the last replacement has not solved the same problem, it takes
+	 * eight times as long.
 	 * @param earlierProblem why its predecessor was replaced, or null
 	 */
 	boolean isBeyondRecovery(@Nullable String earlierProblem) {
@@ -285,7 +288,7 @@ public final class QueueConsumer {
 		}
 		this.delaysFirstPoll = null;
 		this.results.setBackDropped();
-		proceed();
+		workBetweenPolls();
 		awaitRoom();
 		this.pauses.apply();
 		long slice = pollNanos(timeout.toNanos());
@@ -326,28 +329,87 @@ public final class QueueConsumer {
 		return false;
 	}
 
-	private void proceed() {
+	/** Each phase needs the results of those before it; its comment says why. */
+	private void workBetweenPolls() {
+		checkOwnership();
+		// Read only now, because giving up a side partition waits for its calls.
+		long now = this.time.nanoTime();
+		startAndCheckPartitions(now);
+		boolean hasJumped = choosePositions();
+		admitPendingRecords(now);
+		unblockPartitions(now);
+		commitIfDue(now);
+		// Last, so that operators see the results of all phases.
+		takeSnapshots(hasJumped);
+	}
+
+	/**
+	 * Comes first, because no record may start in a partition that another instance may
+	 * own by now.
+	 */
+	private void checkOwnership() {
 		this.session.look(this.queue.longestSilence(), this.time.nanoTime());
 		this.pauses.cutOff(this.session.isLapsed() ? this.consumer.assignment() : Set.of());
 		this.rebalances.followPlacement(this.time.nanoTime());
-		long now = this.time.nanoTime();
+	}
+
+	/**
+	 * Finds out what the brokers have changed, and starts partitions whose commit has
+	 * become known. A recreated topic must be noticed before any later phase uses or
+	 * commits the offsets of the old topic.
+	 */
+	private void startAndCheckPartitions(long now) {
 		this.topics.lookIfDue(this.intake.partitions(), now);
 		this.starter.beginAnew(this.topics.outlived(this.intake.partitions()));
 		this.rebalances.askAgainIfDue();
 		this.denied.askIfDue(now);
 		this.retentionLoss.lookIfDue(now);
 		this.starter.notePositions(this.positions);
+	}
+
+	/**
+	 * Decides where each partition is read next. This precedes admission, so that old
+	 * records that {@code fresh-first} jumps over do not start before the new ones. The
+	 * seek is the last step, because the steps before it can change the position.
+	 * @return whether {@code fresh-first} has jumped to the new records of a partition
+	 */
+	private boolean choosePositions() {
 		boolean hasJumped = this.freshFirst.lookIfDue(this.pauses.byContainer());
 		this.gaps.look(this.pauses.byContainer());
 		this.starter.place();
+		return hasJumped;
+	}
+
+	/**
+	 * The crash search comes first, because after a crash it decides which records may
+	 * start.
+	 */
+	private void admitPendingRecords(long now) {
 		this.crashes.look(now);
 		this.feed.readAhead(this.positions, now);
 		admit();
+	}
+
+	/**
+	 * Frees memory and windows, and fetches dropped records again. This follows
+	 * admission, which shows what still does not fit.
+	 */
+	private void unblockPartitions(long now) {
 		this.overflow.look(now);
 		this.unblocker.lookIfDue(this.intake.ranges(), now);
 		this.unblocker.refetcher().look(this.intake.ranges(), now);
+	}
+
+	/**
+	 * Follows admission, so that the commit has the newest watermarks and crash marks.
+	 * Records may wait for a crash mark, so the crash search can ask for an early commit.
+	 */
+	private void commitIfDue(long now) {
 		this.committer.commits().hurry(this.crashes.commitNanos(now));
 		this.committer.commitIfDue(now);
+	}
+
+	private void takeSnapshots(boolean hasJumped) {
 		if (hasJumped) {
 			this.views.take();
 		}
@@ -407,11 +469,13 @@ public final class QueueConsumer {
 		}
 		long due = this.feed.nanosUntilDue();
 		if (due < Long.MAX_VALUE) {
-			// Kafka would not wait for less than a millisecond, and operators watch.
+			// At least 1 ms, or Kafka would not wait; at most 100 ms, to keep snapshots
+			// fresh.
 			slice = Math.min(slice, Math.max(Math.min(due, ALL_PAUSED_NANOS), TimeUnit.MILLISECONDS.toNanos(1)));
 		}
 		if (this.feed.isAllPaused() && !this.feed.isCrowded() && !this.feed.isOverflowing()) {
-			// No signal tells that there is room for lower priorities.
+			// Nothing wakes this thread when a lower priority may start, so it checks
+			// often.
 			return Math.min(slice, this.feed.hasLower() ? PAUSED_POLL_NANOS : ALL_PAUSED_NANOS);
 		}
 		return this.feed.isShortOfRoom() ? Math.min(slice, PAUSED_POLL_NANOS) : slice;
@@ -429,6 +493,9 @@ public final class QueueConsumer {
 		this.ranks.assigned();
 	}
 
+	/**
+	 * Gives up all partitions, and closes the further consumers that read for this one.
+	 */
 	void leave(Runnable afterCalls) {
 		boolean interrupted = Thread.interrupted();
 		try {
@@ -445,6 +512,7 @@ public final class QueueConsumer {
 		}
 	}
 
+	/** Ends the calls that still run for partitions that were handed over. */
 	void endKeptCalls() {
 		boolean interrupted = Thread.interrupted();
 		this.revoker.endKeptCalls();
