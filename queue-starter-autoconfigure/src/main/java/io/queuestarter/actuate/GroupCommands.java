@@ -18,8 +18,9 @@ import io.queuestarter.internal.view.report.Report;
 import io.queuestarter.internal.view.report.Reports;
 
 /**
- * Gives commands to all instances, and waits some seconds for what they make of them.
- * <em>Thread-safe.</em>
+ * Gives commands to all instances, and waits some seconds for their answers. A command is
+ * stored in Kafka, where each instance finds it. The answers are part of the reports that
+ * instances publish. <em>Thread-safe.</em>
  *
  * @param reports the reports of the instances
  */
@@ -28,13 +29,18 @@ record GroupCommands(Reports reports) {
 	/** Time in which an instance must find a command for jobs or for an outage. */
 	static final Duration BRIEF = Duration.ofSeconds(15);
 
-	/** Waits until all instances follow a pause or limit, or no longer do. */
+	/**
+	 * Waits until each running instance reports that a pause or limit is in force, or
+	 * that it has ended.
+	 * @param command the command that was just stored for the target, or {@code null} if
+	 * it was removed
+	 */
 	CommandResult confirmed(Queue queue, String target, @Nullable Command command) {
 		Predicate<Report> follows = (report) -> report.status().state() == QueueState.STOPPED || report.status()
 			.commands()
 			.inForce()
 			.stream()
-			.filter((id) -> id.endsWith("Z " + target))
+			.filter((id) -> Command.targetOf(id).equals(target))
 			.toList()
 			.equals(Stream.ofNullable(command).map(Command::id).toList());
 		BooleanSupplier isOver = () -> command != null && command.isOver(queue.time().brokerNow());
@@ -54,7 +60,10 @@ record GroupCommands(Reports reports) {
 				+ (late.isEmpty() ? missing(group) : "Not confirmed by " + String.join(", ", late) + "."));
 	}
 
-	/** Why the answer of an instance may be missing. */
+	/**
+	 * Says why the answer of an instance may be missing, without the script that a
+	 * problem may end with.
+	 */
 	static String missing(Group group) {
 		return (group.problem() != null)
 				? "Other instances cannot confirm it. "

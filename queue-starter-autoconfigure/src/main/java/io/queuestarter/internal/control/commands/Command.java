@@ -61,6 +61,13 @@ public record Command(Action action, String target, Instant since, @Nullable Ins
 	}
 
 	/**
+	 * The target of the command with this {@link #id()}. The time before it has no space.
+	 */
+	public static String targetOf(String id) {
+		return id.substring(id.indexOf(' ') + 1);
+	}
+
+	/**
 	 * Partition of a target.
 	 * @param target name of a partition or record, or something else
 	 * @return the partition, or {@code null} if the target is something else

@@ -29,15 +29,41 @@ import io.queuestarter.internal.base.repeatable.Randomness;
  * thread-safe.</em>
  */
 /*
- * Kafka has no conditional commit, so one instance can overwrite what another has just
- * written. Two rules repair that. A sheet has a revision, which a change raises and a
- * renewal does not; whoever sees it fall writes the later sheet again. And a sheet lists
- * the changes that it follows; an instance that misses its own applies it again. Format
- * version 2 has neither.
+ * A command has a target: the queue, a lane, a partition, a record or a limit. The group
+ * has one commit for each partition that CommandPartitions offers, and each commit holds
+ * as many commands as fit.
+ *
+ * Invariant: for each target, all instances end up following the latest change, and a
+ * change for one target does not undo a change for another. Kafka has no conditional
+ * commit, so a write can break this for a moment. The next read repairs it, provided that
+ * an instance that knows of the lost change still runs.
+ *
+ * Step 1, change: read all commits, replace the commands of one target, sign the metadata
+ * and commit it. Signing stores this instance's id with a new, higher revision, and keeps
+ * the revisions of other instances. So a commit lists the changes that it includes. The
+ * instance remembers its change for a minute.
+ *
+ * Step 2, read: each instance reads all commits regularly, and looks for three kinds of
+ * loss. If a revision has fallen, another instance has renewed an outdated commit, so the
+ * newer metadata stays in force. If a remembered change is not listed, another instance
+ * wrote at the same time, so the change is applied again on top of that write. If a
+ * commit has vanished with its topic, its pauses and limits move to another partition.
+ *
+ * Step 3, repair: commit what step 2 has restored.
+ *
+ * For example, instances A and B both read an empty commit. A writes "pause lane east",
+ * and B overwrites that with "rate 100". At its next read, A misses its revision, and
+ * writes both commands.
+ *
+ * Instances of format version 2 sign nothing, so what they overwrite is not repaired.
+ * Their metadata is recognized by having no queue id.
  */
 public final class CommandStore {
 
-	/** Longer than another instance can take from its read to its write. */
+	/**
+	 * How long a change is remembered: longer than another instance can take from its
+	 * read to its write.
+	 */
 	static final Duration WATCH = Duration.ofMinutes(1);
 
 	private final CommandPartitions places;
@@ -46,16 +72,19 @@ public final class CommandStore {
 
 	private final TimeSource time;
 
+	/** Random id with which this instance signs its changes. */
 	private final String writer;
 
+	/** The metadata that was last read or written, with what was restored. */
 	private Map<TopicPartition, CommandMetadata> known = new HashMap<>();
 
-	/** Known sheets that the cluster does not hold. */
+	/** Partitions whose metadata was restored in memory, but is not committed yet. */
 	private final Set<TopicPartition> unsaved = new HashSet<>();
 
 	/**
-	 * Sheets whose commands were stored anew. Kafka only hides those of a denied topic,
-	 * so they may return.
+	 * Vanished metadata whose commands were moved to another partition. It may return,
+	 * because Kafka only hides the commits of a denied topic. Its commands are outdated
+	 * then.
 	 */
 	private final Map<TopicPartition, CommandMetadata> replaced = new HashMap<>();
 
@@ -82,7 +111,7 @@ public final class CommandStore {
 		return this.commits;
 	}
 
-	/** The sheets after the last request. */
+	/** The metadata of all commits, as of the last read or write. */
 	Map<TopicPartition, CommandMetadata> sheets() {
 		return OrderedCopy.of(this.known);
 	}
@@ -182,7 +211,7 @@ public final class CommandStore {
 	}
 
 	/**
-	 * Whether this instance has missed that {@link CommandMigration} deleted a sheet
+	 * Whether this instance has missed that {@link CommandMigration} deleted a commit
 	 * after its commands had ended.
 	 */
 	private boolean wasCleanedUp(TopicPartition place, CommandMetadata sheet) {
@@ -191,6 +220,10 @@ public final class CommandStore {
 						: this.places.exists(place));
 	}
 
+	/**
+	 * Drops commands for single records if their topic was recreated, because the offsets
+	 * now name other records.
+	 */
 	private CommandMetadata withoutDeletedRecords(CommandMetadata sheet) {
 		CommandMetadata.Source source = sheet.source();
 		return (source != null && sheet.inForce(this.time.brokerNow()).stream().anyMatch(sheet::isForSourceRecord))
@@ -223,7 +256,10 @@ public final class CommandStore {
 		return !lost.isEmpty();
 	}
 
-	/** Stores the commands of a sheet that is too large one by one, pauses first. */
+	/**
+	 * Distributes commands that are too many for one commit over several partitions,
+	 * pauses first.
+	 */
 	private void spread(TopicPartition place) {
 		CommandMetadata sheet = at(this.known, place);
 		this.known.put(place, sheet.with(List.of()));
@@ -277,7 +313,7 @@ public final class CommandStore {
 			watch(place.orElseThrow(), target, added);
 		}
 		else if (!former.isEmpty() && !former.contains(candidates.get(0)) && this.places.exists(candidates.get(0))) {
-			// Another instance may be copying the command to this place.
+			// Another instance may be copying the command to this partition.
 			put(candidates.subList(0, 1), source, target, added).ifPresent((place) -> watch(place, target, added));
 		}
 		for (TopicPartition place : former) {
@@ -290,7 +326,10 @@ public final class CommandStore {
 		this.watched.add(new Change(place, target, added, this.revision, this.time.nanoTime()));
 	}
 
-	/** Stores commands in the first place that takes them, and returns that. */
+	/**
+	 * Stores commands in the first partition whose commit can hold them, and returns that
+	 * partition.
+	 */
 	Optional<TopicPartition> put(List<TopicPartition> candidates, CommandMetadata.Source source, String target,
 			List<Command> added) {
 		TopicPartition last = candidates.get(candidates.size() - 1);
@@ -314,7 +353,7 @@ public final class CommandStore {
 		return Optional.empty();
 	}
 
-	/** Writes a sheet without any command, unless a partition has one. */
+	/** Commits metadata without commands, unless the partition has a commit already. */
 	void touch(TopicPartition place, CommandMetadata.Source source) {
 		if (!this.known.containsKey(place)) {
 			require(write(place, signed(CommandMetadata.EMPTY.forSource(source)), false));
@@ -322,8 +361,8 @@ public final class CommandStore {
 	}
 
 	/**
-	 * Removes the commands for a target from one place. Those of a deleted partition are
-	 * only in memory.
+	 * Removes the commands for a target from one partition. The commands of a deleted
+	 * partition are only in memory.
 	 */
 	void remove(TopicPartition place, String target) {
 		CommandMetadata sheet = signed(at(this.known, place).with(target, List.of(), this.time.brokerNow()));

@@ -18,6 +18,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 class CommandMetadataTests {
 
 	@Test
+	void idYieldsItsWholeTarget() {
+		for (String target : List.of("", "east", "AZ east", "trips-0", "east/rate")) {
+			Command command = new Command(Command.Action.PAUSE, target, Instant.EPOCH, null, "ops", "");
+			assertThat(Command.targetOf(command.id())).isEqualTo(target);
+		}
+	}
+
+	@Test
 	void anySheetIsReadAsItWasWritten() {
 		Fuzz.check("sheets", (fuzz) -> {
 			CommandMetadata sheet = sheet(fuzz).shortened(fuzz.random().nextInt(5, 100));
