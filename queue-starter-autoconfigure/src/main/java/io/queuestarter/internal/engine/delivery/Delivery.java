@@ -22,6 +22,10 @@ import io.queuestarter.internal.engine.outage.Circuit;
  * Every state change is a compare-and-set. So if a result, a timeout and a revocation
  * race, exactly one of them takes effect. A settled delivery drops its record at once, to
  * free memory.
+ * <p>
+ * A delivery ends in one of two ways. If it is <em>settled</em>, the watermark may pass
+ * it. If it is <em>released</em>, Kafka delivers it again. While it waits, its content
+ * can be <em>dropped</em> from memory, and is then fetched again.
  */
 public final class Delivery extends DeliveryHistory {
 
@@ -34,7 +38,10 @@ public final class Delivery extends DeliveryHistory {
 	private static final AtomicReferenceFieldUpdater<Delivery, @Nullable Attempt> ATTEMPT = AtomicReferenceFieldUpdater
 		.newUpdater(Delivery.class, Attempt.class, "attempt");
 
-	/** Set once by the consumer thread, before the delivery is dispatched. */
+	/**
+	 * Its position in the ledger. Set once by the consumer thread, before the delivery is
+	 * dispatched.
+	 */
 	public long sequence;
 
 	/**
@@ -51,7 +58,7 @@ public final class Delivery extends DeliveryHistory {
 	/** Volatile; whether there was an attempt that is no longer kept. */
 	private volatile boolean begun;
 
-	/** Set before each retry delay; removed by the thread that runs it. */
+	/** Cancels the current wait or copy; removed by the thread that runs it. */
 	private volatile @Nullable Runnable letGoAction;
 
 	/** Set once by the consumer thread, before the delivery is dispatched. */
@@ -66,7 +73,6 @@ public final class Delivery extends DeliveryHistory {
 	 * Starts the next attempt.
 	 * @param answers receives the result
 	 * @param slot slot that the attempt occupies
-	 * @param time the clock
 	 * @param timeout maximum duration of the attempt
 	 * @param circuit counts the outcome
 	 * @return the attempt, or {@code null} if the delivery is no longer queued
@@ -86,7 +92,7 @@ public final class Delivery extends DeliveryHistory {
 		}
 		Attempt next = new Attempt(this, current, number, answers, slot, time, timeout.toNanos(), circuit);
 		this.attempt = next;
-		if (!STATE.compareAndSet(this, DeliveryState.QUEUED, next)) {
+		if (!changeState(DeliveryState.QUEUED, next)) {
 			// An operator may have queued the record twice; the other attempt runs.
 			this.attempt = (this.state instanceof Attempt open) ? open : null;
 			return null;
@@ -125,7 +131,7 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	/**
-	 * Starts a wait that somebody else ends.
+	 * Parks the record. The caller must arrange for the end of the wait.
 	 * @param from expected state
 	 * @param why what the record waits for
 	 * @param until end of the wait in {@link TimeSource#nanoTime()}, or
@@ -150,7 +156,7 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	/**
-	 * Takes the record from where it waits.
+	 * Claims a record that waits, so that only the caller decides its next state.
 	 * @param needsContent whether to leave a dropped record alone
 	 * @return {@code true} if it is {@link DeliveryState#DECIDED} now
 	 */
@@ -183,27 +189,37 @@ public final class Delivery extends DeliveryHistory {
 	 * @return {@code false} if the result was already decided
 	 */
 	public boolean claim(Attempt open) {
-		return STATE.compareAndSet(this, open, DeliveryState.DECIDED);
+		return changeState(open, DeliveryState.DECIDED);
 	}
 
 	/**
 	 * Changes to a state that keeps the record.
 	 * @param from expected state
-	 * @param to new state
 	 * @return {@code false} if the delivery was in another state
 	 */
 	public boolean move(DeliveryState from, DeliveryState to) {
+		return changeState(from, to);
+	}
+
+	/**
+	 * Makes every transition. The check runs only with assertions on, as in all tests.
+	 */
+	private boolean changeState(Object from, Object to) {
+		assert stateOf(from).successors().contains(stateOf(to)) : stateOf(from) + " must not change to " + stateOf(to);
 		return STATE.compareAndSet(this, from, to);
+	}
+
+	private static DeliveryState stateOf(Object stateOrAttempt) {
+		return (stateOrAttempt instanceof DeliveryState named) ? named : DeliveryState.IN_FLIGHT;
 	}
 
 	/**
 	 * Settles the record with the result of its open attempt, so that the watermark can
 	 * advance.
-	 * @param open the attempt
 	 * @return {@code false} if the result was already decided; nothing changes then
 	 */
 	public boolean settle(Attempt open) {
-		boolean first = STATE.compareAndSet(this, open, DeliveryState.SETTLED);
+		boolean first = changeState(open, DeliveryState.SETTLED);
 		if (first) {
 			settled();
 		}
@@ -260,8 +276,7 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	/**
-	 * Releases the record unsettled, unless an attempt or a dead-letter write is in
-	 * progress.
+	 * Releases the record unsettled, unless an attempt or a copy is in progress.
 	 * @return {@code true} if nothing is in progress any more
 	 */
 	public boolean letGoIfIdle() {
@@ -285,7 +300,7 @@ public final class Delivery extends DeliveryHistory {
 
 	/**
 	 * Releases the record unsettled and cancels its open attempt.
-	 * @return {@code true} if an attempt or a dead-letter write was in progress
+	 * @return {@code true} if an attempt or a copy was in progress
 	 */
 	public boolean letGo() {
 		while (!letGoIfIdle()) {
@@ -299,7 +314,7 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	private boolean letGo(Object from) {
-		if (!STATE.compareAndSet(this, from, DeliveryState.LET_GO)) {
+		if (!changeState(from, DeliveryState.LET_GO)) {
 			return false;
 		}
 		this.begun = isBegun();
@@ -328,8 +343,8 @@ public final class Delivery extends DeliveryHistory {
 	}
 
 	/**
-	 * Sets the action that cancels the next retry. It runs when the record is released,
-	 * and replaces the previous action.
+	 * Sets the action that cancels the current wait or copy. It runs when the record is
+	 * released, and replaces the previous action.
 	 * @param action the action; runs at once if the record is already released
 	 */
 	public void onLetGo(Runnable action) {
@@ -339,7 +354,7 @@ public final class Delivery extends DeliveryHistory {
 		}
 	}
 
-	/** Cancels the scheduled retry, if any. */
+	/** Runs the action that cancels the current wait or copy, at most once. */
 	public void cancelBackoff() {
 		Runnable action = LET_GO_ACTION.getAndSet(this, null);
 		if (action != null) {
@@ -359,12 +374,8 @@ public final class Delivery extends DeliveryHistory {
 		return this.begun || this.attempt != null;
 	}
 
-	/**
-	 * State of the record.
-	 * @return the state
-	 */
 	public DeliveryState state() {
-		return (this.state instanceof DeliveryState current) ? current : DeliveryState.IN_FLIGHT;
+		return stateOf(this.state);
 	}
 
 	/**
@@ -397,7 +408,10 @@ public final class Delivery extends DeliveryHistory {
 		return calls != null && calls.covers(this);
 	}
 
-	/** Whether its listener has returned, and still works on it. */
+	/**
+	 * Whether its adopted listener has returned, but the asynchronous result or
+	 * acknowledgment is outstanding.
+	 */
 	public boolean awaitsResult() {
 		return this.state == DeliveryState.BACKOFF && waitedFor(WaitReason.RESULT);
 	}

@@ -33,6 +33,7 @@ import io.queuestarter.testkit.Records;
 import io.queuestarter.testkit.Trust;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 class DeliveryTests {
 
@@ -381,6 +382,33 @@ class DeliveryTests {
 		assertThat(this.range.ledger().settled()).isZero();
 	}
 
+	@Test
+	void transitionOutsideOfTheTableFailsAnyTest() {
+		Delivery delivery = admit(0);
+
+		assertThatExceptionOfType(AssertionError.class)
+			.isThrownBy(() -> delivery.move(DeliveryState.QUEUED, DeliveryState.REDIRECTED))
+			.withMessage("QUEUED must not change to " + DeliveryState.REDIRECTED);
+		assertThat(delivery.state()).isEqualTo(DeliveryState.QUEUED);
+	}
+
+	@Test
+	void tableLetsNoEndedRecordReturnAndEveryOtherBeReleased() {
+		assertThat(DeliveryState.values()).filteredOn((state) -> !state.successors().contains(DeliveryState.LET_GO))
+			.containsExactly(DeliveryState.SETTLED, DeliveryState.REDIRECTED, DeliveryState.LET_GO)
+			.allMatch((state) -> state.successors().isEmpty());
+		assertThat(DeliveryState.values()).filteredOn((state) -> state.successors().contains(DeliveryState.REDIRECTED))
+			.containsExactly(DeliveryState.DEAD_LETTERING, DeliveryState.DEAD_LETTER_HELD)
+			.noneMatch((state) -> state.successors().contains(DeliveryState.SETTLED));
+	}
+
+	@Test
+	void statesAreReportedWithTheirReleasedNames() {
+		assertThat(DeliveryState.values()).extracting(DeliveryState::reportedName)
+			.containsExactly("QUEUED", "IN_FLIGHT", "DECIDED", "BACKOFF", "DEAD_LETTERING", "DEAD_LETTER_HELD",
+					"SETTLED", "REDIRECTED", "LET_GO");
+	}
+
 	private @Nullable Attempt bring(Delivery delivery, DeliveryState state) {
 		if (state == DeliveryState.QUEUED) {
 			return null;
@@ -388,7 +416,10 @@ class DeliveryTests {
 		Attempt attempt = start(delivery);
 		if (state != DeliveryState.IN_FLIGHT) {
 			attempt.claim();
-			delivery.move(DeliveryState.DECIDED, state);
+			if (state == DeliveryState.DEAD_LETTER_HELD) {
+				delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING);
+			}
+			delivery.move(delivery.state(), state);
 		}
 		return attempt;
 	}

@@ -79,7 +79,8 @@ class ParkedRecordsTests {
 	void recordMovedAsideWhileItIsScheduledDoesNotWait() {
 		this.delivery.move(DeliveryState.QUEUED, DeliveryState.BACKOFF);
 		this.meanwhile = () -> {
-			this.delivery.move(DeliveryState.BACKOFF, DeliveryState.DEAD_LETTERING);
+			this.delivery.move(DeliveryState.BACKOFF, DeliveryState.DECIDED);
+			this.delivery.move(DeliveryState.DECIDED, DeliveryState.DEAD_LETTERING);
 			this.delivery.cancelBackoff();
 		};
 

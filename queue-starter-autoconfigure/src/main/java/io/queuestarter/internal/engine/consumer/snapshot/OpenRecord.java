@@ -67,7 +67,7 @@ public record OpenRecord(ConsumerRecord<byte[], byte[]> record, String lane, Dur
 		Instant next = (delivery.state() == DeliveryState.BACKOFF && end != Delivery.NOT_KNOWN)
 				? time.now().plusNanos(end - nowNanos) : null;
 		return new OpenRecord(record, delivery.context().lane(), millis(nowNanos - delivery.admittedNanos()),
-				delivery.state().name(), delivery.waitsFor(),
+				delivery.state().reportedName(), delivery.waitsFor(),
 				(attempt != null && !attempt.hasLeft()) ? millis(nowNanos - attempt.startedNanos()) : null,
 				delivery.attempts(), delivery.lastError(), delivery.lastDecision(), next, (attempt != null)
 						? () -> attempt.stack().stream().map(StackTraceElement::toString).toList() : List::of);
