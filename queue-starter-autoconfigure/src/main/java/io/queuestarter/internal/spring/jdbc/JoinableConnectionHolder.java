@@ -16,9 +16,10 @@ import io.queuestarter.delivery.RolledBackException;
  * transaction, so that they join it. <em>Not thread-safe.</em>
  */
 /*
- * JpaTransactionManager lends its connection without that mark. A JDBC manager would
- * begin its own transaction on the connection, and commit or roll back all work so far.
- * An id of the inbox would then stay although the handler fails.
+ * JpaTransactionManager binds its connection to the thread without marking the holder as
+ * having an active transaction. A JDBC manager would therefore begin its own transaction
+ * on that connection, and commit or roll back all work so far. The inbox would then keep
+ * the id of a record although the handler fails.
  */
 final class JoinableConnectionHolder extends ConnectionHolder implements TransactionSynchronization {
 
@@ -31,7 +32,11 @@ final class JoinableConnectionHolder extends ConnectionHolder implements Transac
 		}
 	}
 
-	/** Replaces the holder of this thread, until its manager ends the transaction. */
+	/**
+	 * Replaces the holder that is bound to this thread for a data source, until the
+	 * transaction ends. Leaves the holder of a JDBC manager alone, which is marked as
+	 * synchronized.
+	 */
 	static void bind(DataSource key) {
 		if (TransactionSynchronizationManager.getResource(key) instanceof ConnectionHolder original
 				&& !(original instanceof JoinableConnectionHolder) && !original.isSynchronizedWithTransaction()
@@ -49,7 +54,10 @@ final class JoinableConnectionHolder extends ConnectionHolder implements Transac
 		return !this.isOver || super.isTransactionActive();
 	}
 
-	/** JPA's manager does not read the mark that a JDBC manager leaves here. */
+	/**
+	 * Fails the commit if a JDBC manager has marked this holder as rollback-only, because
+	 * JPA's manager does not read that mark.
+	 */
 	@Override
 	public void beforeCommit(boolean readOnly) {
 		if (isRollbackOnly()) {
@@ -59,7 +67,11 @@ final class JoinableConnectionHolder extends ConnectionHolder implements Transac
 		}
 	}
 
-	/** Lets the application's callbacks after the end begin transactions of their own. */
+	/**
+	 * Marks the transaction as ended before the application's {@code afterCommit} and
+	 * {@code afterCompletion} callbacks run, so that they can begin their own
+	 * transactions.
+	 */
 	private final class End implements TransactionSynchronization {
 
 		@Override

@@ -19,7 +19,10 @@ public final class NetworkTimeout {
 	private NetworkTimeout() {
 	}
 
-	/** Returns the earlier limit, which the caller must set again. Zero means none. */
+	/**
+	 * Sets the network timeout, if the driver supports it.
+	 * @return the previous timeout, which the caller must restore; zero means none
+	 */
 	public static Duration set(Connection connection, Duration limit) throws SQLException {
 		try {
 			Duration before = Duration.ofMillis(connection.getNetworkTimeout());

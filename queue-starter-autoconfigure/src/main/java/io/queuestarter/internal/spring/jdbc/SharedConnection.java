@@ -30,16 +30,16 @@ import io.queuestarter.QueueConfigurationException;
 
 /**
  * Checks that statements on a {@link DataSource} commit and roll back with the
- * application's transaction. <em>Thread-safe.</em>
+ * application's transaction, as the inbox and the outbox require. <em>Thread-safe.</em>
  */
 /*
- * A transaction manager may name a DataSource and still keep its connection to itself, as
- * JpaTransactionManager does without a vendor adapter. JdbcTemplate then takes a second
- * connection without a word. That one commits each statement at once, or never. So the
- * check looks at the connection that a statement would get.
+ * A transaction manager may have a DataSource and still not expose its connection to
+ * JDBC, as JpaTransactionManager does without a vendor adapter. JdbcTemplate then
+ * silently takes a second connection, which commits each statement at once, or never. So
+ * the check inspects the connection that a statement would get.
  *
  * JTA enlists connections behind the DataSource, where Spring cannot see them. So a test
- * row is committed and rolled back once with each such manager.
+ * row is committed and rolled back once with each JTA manager.
  */
 public final class SharedConnection {
 
@@ -59,7 +59,10 @@ public final class SharedConnection {
 
 	private final Supplier<TableCheck> table;
 
-	/** For each manager of JTA, whether the test row followed its transactions. */
+	/**
+	 * For each JTA manager, whether the test row committed and rolled back with its
+	 * transactions.
+	 */
 	private final Map<PlatformTransactionManager, Boolean> enlisting = new ConcurrentHashMap<>();
 
 	public SharedConnection(DataSource database, Supplier<TableCheck> table) {
@@ -103,7 +106,8 @@ public final class SharedConnection {
 
 	/**
 	 * Returns whether statements take part in the transaction that a manager has on this
-	 * thread. If so, no other manager can end that transaction from now on.
+	 * thread. If so, it also makes JDBC transaction managers join that transaction, so
+	 * that they cannot commit or roll it back early.
 	 */
 	public boolean join(PlatformTransactionManager manager) {
 		if (manager instanceof JtaTransactionManager) {
@@ -117,7 +121,8 @@ public final class SharedConnection {
 	}
 
 	/**
-	 * Makes the part of the check that would need a second connection in a transaction.
+	 * Tests a JTA manager in advance. Call it outside of a transaction, because inside
+	 * one the test would need a second connection.
 	 */
 	public void prepare(PlatformTransactionManager manager) {
 		if (manager instanceof JtaTransactionManager) {
@@ -147,9 +152,10 @@ public final class SharedConnection {
 	}
 
 	/**
-	 * Spring also binds the second connection to the thread, and marks it as
-	 * synchronized. Of the managers, only {@link DataSourceTransactionManager} sets that
-	 * mark, and it recognizes its own connections.
+	 * Whether a transaction manager has bound the resource. Spring also binds a
+	 * connection that {@code JdbcTemplate} has taken by itself, and marks it as
+	 * synchronized. {@link DataSourceTransactionManager} is the only manager that sets
+	 * this mark too, so it is asked whether a marked connection has a transaction.
 	 */
 	private static boolean isBoundByManager(DataSource key, @Nullable Object resource) {
 		return resource instanceof ConnectionHolder holder && holder.getConnectionHandle() != null

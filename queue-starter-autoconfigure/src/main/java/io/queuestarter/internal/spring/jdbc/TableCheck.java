@@ -18,8 +18,9 @@ import org.springframework.transaction.support.TransactionTemplate;
 import io.queuestarter.QueueConfigurationException;
 
 /**
- * Tries what the inbox or outbox will do with its table, on a row that means nothing to
- * either. <em>Thread-safe.</em>
+ * Checks with a test row that the inbox or outbox can use its table: the database role
+ * needs the grants, and rows must commit and roll back with their transaction.
+ * <em>Thread-safe.</em>
  *
  * @param database has the table
  * @param table name of the table, whose primary key is {@code id}
@@ -77,6 +78,10 @@ public record TableCheck(DataSource database, String table, String values) {
 		return !isStored(manager, false) && isStored(manager, true);
 	}
 
+	/**
+	 * Inserts a test row, commits or rolls back, and returns whether the row exists.
+	 * Deletes the row afterwards.
+	 */
 	private boolean isStored(PlatformTransactionManager manager, boolean commits) {
 		String id = UUID.randomUUID().toString();
 		run(manager, "INSERT INTO " + this.table + " " + this.values, id, commits);

@@ -12,7 +12,11 @@ import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Finds a table in the way that a statement on the connection would. */
+/**
+ * Finds the schema of a table, by resolving its name as a statement on the connection
+ * would. The inbox and the outbox need the qualified name, because an application may
+ * switch connections to the schemas of its tenants.
+ */
 public final class Tables {
 
 	private Tables() {
@@ -50,7 +54,10 @@ public final class Tables {
 		}
 	}
 
-	/** The qualified names of all such tables that the connection's role can see. */
+	/**
+	 * The qualified names of all tables with this name that the connection's role can
+	 * see.
+	 */
 	public static List<String> inAllSchemas(JdbcTemplate jdbc, String table) {
 		return jdbc.query("SELECT TABLE_SCHEMA FROM INFORMATION_SCHEMA.TABLES WHERE TABLE_NAME IN (?, ?)",
 				(row, number) -> qualified(row.getStatement().getConnection(), row.getString(1), table), table,
