@@ -31,12 +31,13 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 
 /**
- * Calls handlers in a transaction that also remembers their records. So a record has its
- * effect once, although it may be delivered several times. <em>Thread-safe.</em>
+ * Calls a handler in a database transaction that also stores the ids of its records, and
+ * skips records whose ids are stored already. So a record has its effect once, although
+ * it may be delivered several times. <em>Thread-safe.</em>
  */
 /*
- * Whatever else the handler answers than success must undo its transaction. Otherwise the
- * next attempt, or a merge of the dead letter, would find the record and skip it.
+ * Every outcome other than success must roll the transaction back. Otherwise the next
+ * attempt, or a merge of the dead letter, would find the id and skip the record.
  */
 public final class Inbox implements AutoCloseable {
 
@@ -52,10 +53,7 @@ public final class Inbox implements AutoCloseable {
 
 	/**
 	 * Creates an inbox.
-	 * @param store remembers the records
-	 * @param manager manages the transactions of handlers and store
-	 * @param retention age at which records are removed
-	 * @param time the clock
+	 * @param retention age at which ids are removed
 	 */
 	public Inbox(QueueInbox store, PlatformTransactionManager manager, Duration retention, TimeSource time) {
 		this.store = store;
@@ -69,11 +67,9 @@ public final class Inbox implements AutoCloseable {
 	}
 
 	/**
-	 * Guards the handler of a queue.
-	 * @param handler processes single records
-	 * @param identities identifies them
-	 * @param isolation isolation level of its transactions
-	 * @return calls the handler once for each record
+	 * Wraps a handler of single records, so that it runs in the transaction and gets no
+	 * duplicates.
+	 * @param isolation isolation level of the transactions
 	 */
 	public AcknowledgingConsumerAwareMessageListener<Object, Object> guard(
 			AcknowledgingConsumerAwareMessageListener<Object, Object> handler, InboxIds identities, int isolation) {
@@ -82,11 +78,9 @@ public final class Inbox implements AutoCloseable {
 	}
 
 	/**
-	 * Guards the handler of a queue.
-	 * @param handler processes batches
-	 * @param identities identifies their records
-	 * @param isolation isolation level of its transactions
-	 * @return calls the handler once for each record
+	 * Wraps a handler of batches, so that it runs in the transaction and gets the batch
+	 * without its duplicates.
+	 * @param isolation isolation level of the transactions
 	 */
 	public BatchAcknowledgingConsumerAwareMessageListener<Object, Object> guard(
 			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> handler, InboxIds identities,
@@ -107,6 +101,10 @@ public final class Inbox implements AutoCloseable {
 		return (HandlerCall) Objects.requireNonNull(acknowledgment);
 	}
 
+	/**
+	 * Runs one handler call. If several records of a batch have the same id, only the
+	 * first takes part, and the others are postponed to a later call.
+	 */
 	private void run(HandlerCall call, InboxIds identities, int isolation, Runnable handler) {
 		Map<Attempt, List<String>> attempts = new LinkedHashMap<>();
 		Set<String> ownIds = new HashSet<>();
@@ -141,11 +139,16 @@ public final class Inbox implements AutoCloseable {
 			throw ex;
 		}
 		finally {
-			// Not earlier, or another call would wait for this transaction.
+			// Only now, because their next call would otherwise wait for this
+			// transaction.
 			repeated.forEach(Attempt::postpone);
 		}
 	}
 
+	/**
+	 * Adds the ids, skips the duplicates, and calls the handler with the remaining
+	 * records.
+	 */
 	private InboxTransaction.End run(HandlerCall call, Map<Attempt, List<String>> attempts, Runnable handler) {
 		Optional<Set<String>> stored = add(attempts);
 		if (stored.isEmpty()) {
@@ -163,7 +166,9 @@ public final class Inbox implements AutoCloseable {
 			return InboxTransaction.End.ROLLBACK;
 		}
 		if (!idsOf(attempts).containsAll(added)) {
-			// A skipped record must leave none of its ids, or its merge would be skipped.
+			// A duplicate had one known and one new id. The new id must not be
+			// committed, or a merge of that record would be skipped. So begin again
+			// without the duplicate.
 			return InboxTransaction.End.BEGIN_AGAIN;
 		}
 		handler.run();
@@ -171,7 +176,9 @@ public final class Inbox implements AutoCloseable {
 			return InboxTransaction.End.ROLLBACK;
 		}
 		if (this.store instanceof JdbcInbox table) {
-			// After a hidden rollback, another transaction may have added a shared id.
+			// The database may have rolled back unnoticed. Check the record's own id,
+			// which is the first, because another transaction may have added an id that
+			// it shares.
 			table.requireAdded(attempts.values().iterator().next().get(0));
 		}
 		return InboxTransaction.End.COMMIT;

@@ -12,8 +12,9 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.thread.RecurringTask;
 
 /**
- * Removes old records from the inbox. Age is the only safe sign: a merge by another group
- * or an offset reset can bring any record back. <em>Thread-safe.</em>
+ * Removes the ids that are older than the retention from the inbox. Age is the only safe
+ * criterion, because a merge by another group or an offset reset can deliver any record
+ * again. <em>Thread-safe.</em>
  */
 final class InboxCleaner {
 
@@ -24,8 +25,8 @@ final class InboxCleaner {
 	private static final Duration LONGEST_INTERVAL = Duration.ofHours(1);
 
 	/**
-	 * Without an index, a search that finds nothing reads the whole table. The pause is
-	 * this many times as long.
+	 * The pause after a run is this many times as long as its last search, because
+	 * without an index a search that finds nothing reads the whole table.
 	 */
 	private static final int REST = 100;
 
@@ -40,9 +41,7 @@ final class InboxCleaner {
 	/** Volatile; set once. */
 	private volatile boolean isClosed;
 
-	/**
-	 * Confined to the task.
-	 */
+	/** Confined to the task; whether the last removal failed. */
 	private boolean failing;
 
 	InboxCleaner(QueueInbox store, TransactionTemplate transactions, Duration retention, TimeSource time) {
@@ -56,6 +55,9 @@ final class InboxCleaner {
 		return new RecurringTask(this::clean, () -> this.isClosed);
 	}
 
+	/**
+	 * Removes batches until no old id is left, and returns the time until the next run.
+	 */
 	private Duration clean() {
 		Instant limit = this.time.now().minus(this.retention);
 		long start = this.time.nanoTime();
@@ -66,9 +68,7 @@ final class InboxCleaner {
 		return Duration.ofNanos(Math.min(Math.max(rest, INTERVAL.toNanos()), LONGEST_INTERVAL.toNanos()));
 	}
 
-	/**
-	 * Returns whether more may be left.
-	 */
+	/** Returns whether more old ids may be left. */
 	private boolean removeBatch(Instant time) {
 		try {
 			Integer removed = this.transactions.execute((transaction) -> this.store.removeBefore(time));

@@ -11,30 +11,40 @@ import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 
 /**
- * The ids that a record adds to the inbox. It runs only if all of them are new.
+ * Derives the ids that a record adds to the inbox. The record runs only if all of them
+ * are new. Usually there is one id; a record from an outbox may have a second.
  *
- * @param records identifies the records of a lane
+ * @param records derives the own id of each record of a lane
  * @param hasListener whether the queue has a dead-letter listener
  */
 /*
- * The outbox can send a row twice. One copy may be dead-lettered while the other
- * succeeds. So a copy also adds the id that the dead-letter listener would add for it,
- * and only one of the two can commit. The listener does not add the record's own id,
- * because a merge must still run the record, and so must a new record with its key.
+ * The outbox can send a row twice. One duplicate may be dead-lettered while the other
+ * succeeds, so the handler and the dead-letter listener would both take effect. To
+ * prevent that, the handler also adds the id that the listener would add for the record's
+ * first dead letter. Only one of the two can commit this "shared id". The listener does
+ * not add the record's own id, because a merge of the record must still run, and so must
+ * a new record with the same key.
  *
- * The shared id uses the listener's default group, because queues of different groups may
- * have set the same one. A listener with another group adds the shared id beside its own.
+ * The shared id is derived from the listener's default group, because queues of different
+ * groups may have configured the same group for their listeners. A listener with a
+ * configured group adds the shared id beside its own.
  */
 public record InboxIds(IdentityRule records, BooleanSupplier hasListener) {
 
-	/** The first is the record's own id. */
+	/** Returns the record's own id, followed by the shared id if it has one. */
 	List<String> of(Attempt attempt) {
 		String own = this.records.of(attempt);
 		String shared = IdentityRule.isFromOutbox(attempt.record()) ? sharedId(attempt) : null;
 		return (shared != null && !shared.equals(own)) ? List.of(own, shared) : List.of(own);
 	}
 
+	/**
+	 * The id of the record's first dead letter. It is null after a merge, and if the
+	 * queue has no dead-letter listener.
+	 */
 	private @Nullable String sharedId(Attempt attempt) {
+		// The attempt belongs to the dead-letter listener, so its record is a dead
+		// letter.
 		if (this.records.part().equals(IdentityRule.LETTER)) {
 			DeadLetter letter = DeadLetter.of(attempt.record());
 			String group = letter.group();

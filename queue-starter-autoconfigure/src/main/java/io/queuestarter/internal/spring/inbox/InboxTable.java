@@ -47,10 +47,6 @@ public final class InboxTable {
 	/** Volatile; null until the table is checked. */
 	private volatile @Nullable String qualifiedName;
 
-	/**
-	 * Creates the check.
-	 * @param database the database
-	 */
 	public InboxTable(DataSource database) {
 		this.database = database;
 		this.jdbc = new JdbcTemplate(database);
@@ -68,7 +64,8 @@ public final class InboxTable {
 			product = ask((connection) -> connection.getMetaData().getDatabaseProductName().toLowerCase(Locale.ROOT));
 		}
 		catch (DataAccessException ex) {
-			// Fails startup if nobody else would create the table.
+			// If the settings ask for the table to be created, this fails startup,
+			// because nobody else would create it.
 			initializer.accept(SCRIPTS + ".sql");
 			LOGGER.warn("The database is not available; queues with an inbox will retry: {}",
 					ex.getMostSpecificCause().toString());

@@ -17,8 +17,10 @@ import org.springframework.transaction.support.TransactionTemplate;
 import io.queuestarter.QueueInbox;
 
 /**
- * The transaction of one handler call. It refuses work that needs a stricter isolation.
- * <em>Worker thread only.</em>
+ * The transaction in which the inbox stores the ids of one handler call and the handler
+ * does its work. Spring ignores the isolation level of code that joins a transaction. So
+ * {@link IsolationGuard} reports such code here, and it fails if it needs a stricter
+ * level. <em>Worker thread only.</em>
  */
 final class InboxTransaction {
 
@@ -52,7 +54,8 @@ final class InboxTransaction {
 					transaction.setRollbackOnly();
 				}
 				else if (this.refusal != null) {
-					// The handler has caught it.
+					// The handler has caught the exception, but its work must not
+					// commit.
 					throw this.refusal;
 				}
 				return end;
@@ -83,6 +86,7 @@ final class InboxTransaction {
 	/**
 	 * Throws if work would run with a weaker isolation than it asks for.
 	 * @param used transaction manager of the work; {@code null} if unknown
+	 * @param who names the work in the error message
 	 */
 	void admit(@Nullable TransactionManager used, TransactionDefinition wanted, String who) {
 		if ((used == null || used.equals(this.manager)) && wanted.getIsolationLevel() > actualIsolation()) {

@@ -31,13 +31,15 @@ import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
 /**
- * Shows {@link InboxTransaction} which isolation the beans of the application ask for.
- * <em>Thread-safe.</em>
+ * Detects application code that asks for a stricter isolation than the inbox's
+ * transaction has, which it joins. It hooks into the {@code @Transactional} interceptors
+ * and {@code TransactionTemplate}s of all beans, and reports the requested level to
+ * {@link InboxTransaction}, which throws. <em>Thread-safe.</em>
  */
 /*
- * Spring ignores the isolation of a transaction that joins another, and tells no
- * listener. Its switch validateExistingTransaction would also change the rest of the
- * application, where read-only methods could no longer call others.
+ * Spring ignores the isolation of a transaction that joins another, and notifies no
+ * listener. Its setting validateExistingTransaction would also affect the rest of the
+ * application, where read-only methods could no longer call read-write methods.
  */
 public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered {
 
@@ -45,23 +47,22 @@ public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered 
 
 	private final BeanFactory beans;
 
-	/** Beans stay as they are until a queue has an inbox. */
+	/**
+	 * The interceptors and templates found so far. They are not changed until a queue has
+	 * an inbox.
+	 */
 	@GuardedBy("this")
 	private final List<Candidate> candidates = new ArrayList<>();
 
 	@GuardedBy("this")
 	private boolean isEnabled;
 
-	/**
-	 * Creates the guard.
-	 * @param beans has the transaction managers
-	 */
 	public IsolationGuard(BeanFactory beans) {
 		this.beans = beans;
 	}
 
 	/**
-	 * Before proxies hide the fields of beans.
+	 * Being {@code PriorityOrdered}, it runs before proxies hide the fields of beans.
 	 */
 	@Override
 	public int getOrder() {
@@ -86,7 +87,10 @@ public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered 
 		return bean;
 	}
 
-	/** Starts to watch, because a queue has an inbox. */
+	/**
+	 * Hooks into all interceptors and templates, now and later. Called when a queue has
+	 * an inbox.
+	 */
 	public synchronized void enable() {
 		this.isEnabled = true;
 		this.candidates.forEach((candidate) -> wrap(candidate.object().get(), candidate.bean()));
@@ -123,7 +127,8 @@ public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered 
 	}
 
 	/**
-	 * The interceptor asks its source at each call.
+	 * Checks {@code @Transactional} methods. This works because the interceptor asks its
+	 * attribute source at each call.
 	 */
 	private record WatchedMethods(TransactionAttributeSource source,
 			BeanFactory beans) implements TransactionAttributeSource {
@@ -153,6 +158,7 @@ public final class IsolationGuard implements BeanPostProcessor, PriorityOrdered 
 
 	}
 
+	/** Checks the transactions of a {@code TransactionTemplate}. */
 	private record WatchedManager(PlatformTransactionManager manager,
 			String bean) implements PlatformTransactionManager {
 

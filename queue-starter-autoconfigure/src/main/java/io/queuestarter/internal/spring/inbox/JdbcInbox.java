@@ -39,12 +39,13 @@ import io.queuestarter.internal.spring.jdbc.SharedConnection;
 import io.queuestarter.internal.spring.jdbc.Tables;
 
 /**
- * Remembers processed records in the table {@code kafka_queue_inbox}.
- * <em>Thread-safe.</em>
+ * Stores the ids of processed records in the table {@code kafka_queue_inbox}, within the
+ * handler's transaction. The primary key detects duplicates. <em>Thread-safe.</em>
  */
 /*
- * A transaction uses the table that its connection sees, because a tenant may have its
- * own. If it sees none, it uses the table of the default schema.
+ * A transaction uses the table that its connection sees, because each tenant of the
+ * application may have its own schema. If the connection sees no such table, the
+ * transaction uses the table of the default schema.
  */
 public final class JdbcInbox implements QueueInbox {
 
@@ -62,13 +63,12 @@ public final class JdbcInbox implements QueueInbox {
 
 	private final InboxTable table;
 
-	/** Volatile; set once a transaction has not found the table in its own schema. */
+	/**
+	 * Volatile; whether each transaction must first look up the table's schema. Set once
+	 * a statement with the plain table name has failed.
+	 */
 	private volatile boolean looksForTable;
 
-	/**
-	 * Creates an inbox.
-	 * @param dataSource the database
-	 */
 	public JdbcInbox(DataSource dataSource) {
 		this.jdbc = new JdbcTemplate(dataSource);
 		this.table = new InboxTable(dataSource);
@@ -113,7 +113,8 @@ public final class JdbcInbox implements QueueInbox {
 	 */
 	void requireTransactionOf(PlatformTransactionManager manager) {
 		if (!this.connection.join(manager)) {
-			// The queue takes this exception for an outage, so it blames no record.
+			// The queue treats this exception as an outage, not as a failure of the
+			// record.
 			throw new CannotCreateTransactionException(
 					"The handler has not run, because the inbox would not commit and roll back with its work. "
 							+ SharedConnection.FIX);
@@ -170,7 +171,10 @@ public final class JdbcInbox implements QueueInbox {
 		});
 	}
 
-	/** Most records are unknown, so ask no question first. */
+	/**
+	 * Inserts without a query first, because most records are new. Returns no ids after a
+	 * duplicate key.
+	 */
 	private Set<String> addAllOrNone(Set<String> ids) {
 		try {
 			return insert(tableName(), (statement) -> {
@@ -186,7 +190,10 @@ public final class JdbcInbox implements QueueInbox {
 		}
 	}
 
-	/** Insert the ids in order, so that two transactions cannot wait for each other. */
+	/**
+	 * Runs the inserts with a timeout. Callers insert the ids in sorted order, so that
+	 * two transactions cannot deadlock.
+	 */
 	private Set<String> insert(String name, PreparedStatementCallback<Set<String>> inserts) {
 		return Objects.requireNonNull(
 				this.jdbc.execute("INSERT INTO " + name + " (id) VALUES (?)", (PreparedStatement statement) -> {
@@ -206,18 +213,23 @@ public final class JdbcInbox implements QueueInbox {
 	}
 
 	/**
-	 * Throws if the transaction that added a record is lost. After a deadlock, MariaDB
-	 * rolls it back and runs further statements in a new one.
+	 * Throws if the database has rolled back the transaction that added an id. For
+	 * example, after a deadlock MariaDB rolls back and runs further statements in a new
+	 * transaction.
 	 */
 	void requireAdded(String id) {
-		// A query would cause conflicts between PostgreSQL's serializable transactions.
+		// Ask PostgreSQL's driver if possible, because a query would cause conflicts
+		// between serializable transactions.
 		boolean isChecked = Boolean.TRUE.equals(this.jdbc.execute((ConnectionCallback<Boolean>) HiddenRollback::check));
 		if (!isChecked && !contains(id)) {
 			throw HiddenRollback.failure();
 		}
 	}
 
-	/** The handler may have changed the connection's schema since the id was added. */
+	/**
+	 * Also searches the table of the default schema, because the handler may have changed
+	 * the connection's schema since the id was added.
+	 */
 	private boolean contains(String id) {
 		Predicate<String> isIn = (
 				name) -> !this.jdbc.queryForList("SELECT id FROM " + name + " WHERE id = ?", id).isEmpty();
@@ -252,7 +264,8 @@ public final class JdbcInbox implements QueueInbox {
 				(row, number) -> row.getTimestamp(1));
 		Timestamp limit = Timestamp
 			.from(Objects.requireNonNull(now).toInstant().minus(Duration.between(time, TimeSource.SYSTEM.now())));
-		// MySQL would lock all rows that the DELETE reads, and so block handlers.
+		// Select first and delete by id, because MySQL would lock all rows that a DELETE
+		// reads, and so block handlers.
 		List<Object[]> rows = this.old
 			.queryForList("SELECT id FROM " + name + " WHERE processed_at < ?", String.class, limit)
 			.stream()
@@ -265,7 +278,7 @@ public final class JdbcInbox implements QueueInbox {
 		return rows.size();
 	}
 
-	/** In order, so that two transactions cannot wait for each other. */
+	/** Sorts the ids, so that two transactions cannot deadlock. */
 	private static List<Object[]> rows(Collection<String> ids) {
 		List<Object[]> rows = new ArrayList<>(ids.size());
 		ids.stream().sorted().forEach((id) -> rows.add(new Object[] { id }));
