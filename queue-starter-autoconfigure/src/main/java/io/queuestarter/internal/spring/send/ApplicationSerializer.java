@@ -16,8 +16,10 @@ import org.springframework.util.ClassUtils;
 import io.queuestarter.QueueConfigurationException;
 
 /**
- * A serializer of the application's producer factory. <em>Thread-safe</em>, as Kafka
- * requires of each serializer.
+ * A serializer of the application's producer factory, which {@code QueueTemplate} and
+ * {@code QueueOutbox} use if {@code kafka-queue.send.application-serializers} is set. The
+ * wrapper explains a wrong payload type, and keeps producers from closing the serializer.
+ * <em>Thread-safe</em>, as Kafka requires of each serializer.
  *
  * @param serializer the configured serializer
  * @param isKey whether it writes keys
@@ -28,7 +30,8 @@ record ApplicationSerializer(Serializer<Object> serializer, boolean isKey,
 		boolean isShared) implements Serializer<Object> {
 
 	/**
-	 * As with a producer, an instance wins over a class in the settings.
+	 * Takes the factory's instance, or else creates the class that the settings name, as
+	 * a producer does.
 	 * @param instance the instance that the factory has, or {@code null}
 	 */
 	@SuppressWarnings("unchecked")
@@ -74,7 +77,10 @@ record ApplicationSerializer(Serializer<Object> serializer, boolean isKey,
 		}
 	}
 
-	/** Not {@link #close()}, which each producer calls when it is replaced. */
+	/**
+	 * Closes the serializer unless it is shared. {@link #close()} does nothing, because
+	 * each producer calls it when the producer is replaced.
+	 */
 	void destroy() {
 		if (!this.isShared) {
 			this.serializer.close();

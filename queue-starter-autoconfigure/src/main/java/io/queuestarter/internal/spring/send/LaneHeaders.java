@@ -22,13 +22,18 @@ import io.queuestarter.setting.QueueProperties.Lane;
 import io.queuestarter.setting.QueueProperties.Lanes;
 
 /**
- * Finds the header that puts a record into a lane. <em>Thread-safe.</em>
+ * Translates between the name of a lane and the header that puts a record into that lane,
+ * for records that the application sends. <em>Thread-safe.</em>
  *
  * @param queues the queues of this application, which know the lanes of their topics
  * @param defaults the default settings of lanes, or {@code null}
  */
 public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 
+	/**
+	 * The header for a lane. If a queue of this application consumes the topic, that
+	 * queue must have the lane.
+	 */
 	public Header of(String topic, String lane) {
 		List<Queue> laned = this.queues.all().stream().filter((queue) -> lanesOf(queue).header() != null).toList();
 		for (Queue queue : laned) {
@@ -47,8 +52,8 @@ public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 	}
 
 	/**
-	 * The lane that headers name; empty for the default one. If no setting knows the
-	 * lane, it is the header's value.
+	 * The lane that the headers select; empty for the default lane. If no configured lane
+	 * matches, the result is the header's value.
 	 */
 	public String laneOf(String topic, Headers headers) {
 		Queue queue = this.queues.all()
@@ -98,7 +103,10 @@ public record LaneHeaders(Queues queues, @Nullable Lanes defaults) {
 		return header;
 	}
 
-	/** A lane with {@code values} does not take its own name. */
+	/**
+	 * The header's value is the lane's name, or its first value if the lane lists {@code
+	 * values} that do not include the name.
+	 */
 	private static Header header(Lanes lanes, String name) {
 		Lane lane = (lanes.named() != null) ? lanes.named().get(name) : null;
 		List<String> values = (lane != null && lane.values() != null) ? lane.values() : List.of();

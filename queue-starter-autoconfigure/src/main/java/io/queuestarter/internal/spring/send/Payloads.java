@@ -12,8 +12,9 @@ import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.handler.decode.Protobufs;
 
 /**
- * Makes bytes of payloads, in the form that a queue reads without any setting.
- * <em>Thread-safe.</em>
+ * The built-in serializer, whose output a queue reads without any setting. Bytes stay as
+ * they are, text becomes UTF-8, Protobuf messages get their binary form, and other
+ * objects become JSON. <em>Thread-safe.</em>
  *
  * @param json the application's JSON mapper, or {@code null}
  * @param namesTypes whether objects get a header with their class
@@ -28,8 +29,8 @@ public record Payloads(@Nullable JsonPayloads json, boolean namesTypes) implemen
 	@Override
 	public byte @Nullable [] serialize(String topic, Headers headers, @Nullable Object payload) {
 		boolean isObject = payload != null && !(payload instanceof byte[] || payload instanceof String);
-		// A JSON deserializer cannot create the JDK's hidden classes, such as that of
-		// List.of.
+		// JDK classes get no type header, because a JSON deserializer cannot create the
+		// hidden ones, such as the class of List.of.
 		if (payload != null && isObject && this.namesTypes && !payload.getClass().getName().startsWith("java.")
 				&& headers.lastHeader(JsonPayloads.TYPE_HEADER) == null) {
 			headers.add(JsonPayloads.TYPE_HEADER, bytes(payload.getClass().getName()));

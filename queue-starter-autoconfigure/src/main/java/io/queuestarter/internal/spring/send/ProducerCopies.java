@@ -9,8 +9,8 @@ import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.ProducerFactory;
 
 /**
- * Derives producers without transactions from the application's factory, which stays as
- * it is.
+ * Copies the application's producer factory for {@code QueueTemplate} and the outbox. The
+ * new factory has other serializers and no transactions; the original is not changed.
  */
 public final class ProducerCopies {
 
@@ -25,7 +25,7 @@ public final class ProducerCopies {
 		Map<String, Object> properties = new HashMap<>(application.getConfigurationProperties());
 		properties.remove(ProducerConfig.TRANSACTIONAL_ID_CONFIG);
 		properties.computeIfPresent(ProducerConfig.CLIENT_ID_CONFIG, (name, id) -> id + suffix);
-		// With 0, the result would complete without the broker's answer.
+		// With acks=0, a send would complete without the broker's answer.
 		properties.computeIfPresent(ProducerConfig.ACKS_CONFIG,
 				(name, acks) -> acks.toString().strip().equals("0") ? "all" : acks);
 		DefaultKafkaProducerFactory<K, Object> own = new DefaultKafkaProducerFactory<>(properties,

@@ -20,12 +20,14 @@ import io.queuestarter.QueueTemplate.Draft;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * A record without its payload. <em>Immutable.</em>
+ * The builder that {@code QueueTemplate.to} returns: a record that still lacks its
+ * payload. <em>Immutable.</em>
  *
- * @param sender sends it
+ * @param sender sends the record
  * @param topic its topic
  * @param key its key, or {@code null}
- * @param time returns its due time when it is sent, or {@code null} if it has none
+ * @param time supplies its due time, so that a delay counts from the send; {@code null}
+ * if it is not scheduled
  * @param headers its headers
  */
 record RecordDraft(Sender sender, String topic, @Nullable String key, @Nullable Supplier<Instant> time,

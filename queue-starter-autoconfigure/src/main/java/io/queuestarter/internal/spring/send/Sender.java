@@ -41,8 +41,6 @@ public final class Sender implements QueueTemplate, AutoCloseable {
 	/**
 	 * Creates a sender.
 	 * @param application returns the application's producer factory
-	 * @param serializers creates the serializers of keys and payloads
-	 * @param lanes the headers of lanes
 	 * @param preparation sets up the observation of sends
 	 * @param threads has the class loader for the producer
 	 */
