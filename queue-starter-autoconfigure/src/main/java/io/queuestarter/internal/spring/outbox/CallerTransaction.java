@@ -18,7 +18,8 @@ import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 import io.queuestarter.internal.spring.jdbc.SharedConnection;
 
 /**
- * Checks that a row would commit and roll back with the caller's work.
+ * Checks that the thread that calls {@code QueueOutbox} has a writable transaction on the
+ * outbox's database, so that the new row commits and rolls back with the caller's work.
  * <em>Thread-safe.</em>
  */
 public final class CallerTransaction {
@@ -34,7 +35,8 @@ public final class CallerTransaction {
 	public CallerTransaction(DataSource database, SharedConnection connection,
 			Supplier<Stream<PlatformTransactionManager>> beans) {
 		this.connection = connection;
-		// The last one also sees the transactions of a manager that is no bean.
+		// The added manager detects the transactions of a JDBC manager that is not a
+		// bean.
 		this.managers = SingletonSupplier
 			.of(() -> Stream.concat(beans.get(), Stream.of(new DataSourceTransactionManager(database)))
 				.toList())::obtain;

@@ -10,7 +10,9 @@ import java.util.stream.Stream;
 
 import io.queuestarter.QueueConfigurationException;
 
-/** The SQL that differs between the databases. */
+/**
+ * The databases that the outbox supports, and the SQL that differs between them.
+ */
 enum Dialect {
 
 	POSTGRESQL, MARIADB, MYSQL, H2;
@@ -36,7 +38,10 @@ enum Dialect {
 		return "io/queuestarter/outbox/schema-" + name().toLowerCase(Locale.ROOT) + ".sql";
 	}
 
-	/** Milliseconds since 1970, whatever the session's time zone is. */
+	/**
+	 * An SQL expression for the current time in milliseconds since 1970, whatever the
+	 * session's time zone is.
+	 */
 	String now() {
 		return switch (this) {
 			case POSTGRESQL -> "CAST(FLOOR(EXTRACT(EPOCH FROM statement_timestamp()) * 1000) AS BIGINT)";
@@ -46,8 +51,9 @@ enum Dialect {
 	}
 
 	/**
-	 * A query whose answer is equal for two connections if a qualified name means the
-	 * same table to both. A copy of the database gives another answer.
+	 * A query that identifies the database. If two connections get the same answer, a
+	 * qualified name means the same table to both. A clone of the database gives another
+	 * answer.
 	 */
 	String identityQuery() {
 		return switch (this) {
@@ -59,8 +65,9 @@ enum Dialect {
 	}
 
 	/**
-	 * Inserts a row, or replaces the one with its id. On PostgreSQL, a duplicate key
-	 * would abort the caller's transaction.
+	 * A statement that inserts a row, or replaces the row with the same id, which is the
+	 * first column. Catching a duplicate key instead would abort the caller's transaction
+	 * on PostgreSQL.
 	 */
 	String upsert(String table, List<String> columns, String values) {
 		String into = "INTO " + table + " (" + String.join(", ", columns) + ") ";
@@ -78,8 +85,9 @@ enum Dialect {
 	}
 
 	/**
-	 * Compares a column with the {@link #arguments} for some values. An array keeps the
-	 * statement the same for any number of values.
+	 * The SQL after a column's name that compares it with several values; bind them with
+	 * {@link #arguments}. PostgreSQL gets an array, so that the statement is the same for
+	 * any number of values.
 	 */
 	String among(int count) {
 		return (this != POSTGRESQL) ? " IN (?" + ", ?".repeat(count - 1) + ")" : " = ANY (?)";

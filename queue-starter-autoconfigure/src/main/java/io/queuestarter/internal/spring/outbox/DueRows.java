@@ -17,8 +17,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the rows of one round, so that no busy key, failing topic or locked row keeps
- * the others waiting. <em>Relay thread only.</em>
+ * Selects the outbox rows that the relay sends in one round, so that no busy key, failing
+ * topic or locked row keeps the others waiting. It first finds them without their
+ * payloads, and then reads them by id.
+ * <p>
+ * The column {@code send_at} tells the kinds of rows apart:
+ * <ul>
+ * <li>0: an <em>ordered</em> row, sent at once and in the order of {@code seq} within its
+ * key</li>
+ * <li>above 0: a <em>timed</em> row (scheduled, named or retried), sent at that time</li>
+ * <li>-1: a row that is held behind a delayed row of its key</li>
+ * </ul>
+ * <p>
+ * The expression {@code send_at + 0} keeps the database from using the index for that
+ * term. <em>Relay thread only.</em>
  *
  * @param table the table
  * @param session has the transaction
@@ -27,7 +39,10 @@ import org.jspecify.annotations.Nullable;
  */
 record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> failingTopics) {
 
-	/** Of the ordered rows, and again of the others, so that neither starves. */
+	/**
+	 * The limit of one query. Ordered and timed rows are queried separately, so that
+	 * neither kind starves.
+	 */
 	static final int MOST_ROWS = 500;
 
 	/**
@@ -43,7 +58,7 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 
 	private static final String SKIP_LOCKED = " FOR UPDATE SKIP LOCKED";
 
-	/** Whether any row is due, or waits for its key. */
+	/** Whether any row is due, or is held behind a delayed row of its key. */
 	boolean exist() {
 		return !this.session.jdbc()
 			.queryForList(
@@ -59,8 +74,9 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 	}
 
 	/**
-	 * A busy key sends one row at a time, so the other keys must get past its rows. Each
-	 * key still begins with its first row.
+	 * Finds ordered rows. The rows of one key are sent one at a time, so if a full result
+	 * has busy keys, a second query finds the rows of the other keys. Each key still
+	 * begins with its first row.
 	 */
 	private List<Entry> ordered(Condition isDue) {
 		List<Entry> first = withHealthyTopics(isDue, "");
@@ -88,7 +104,10 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 							.toList());
 	}
 
-	/** If failing topics fill the round, the other topics get as many rows again. */
+	/**
+	 * Finds rows. If the result is full and has rows of failing topics, a second query
+	 * finds the rows of the other topics.
+	 */
 	private List<Entry> withHealthyTopics(Condition condition, String lock) {
 		List<Entry> first = first(condition, lock);
 		List<Entry> failing = first.stream().filter((entry) -> this.failingTopics.contains(entry.topic())).toList();
@@ -131,8 +150,8 @@ record DueRows(OutboxTable table, OutboxSession session, long now, Set<String> f
 	}
 
 	/**
-	 * Reads and locks the rows that have a time. A row that is locked already is being
-	 * cancelled or replaced, so the rows behind it take its place.
+	 * Reads and locks the timed rows. A row that is locked already is being cancelled or
+	 * replaced, and is skipped. If the result was full, later rows are read instead.
 	 */
 	List<OutboxRow> lockTimed(Found found) {
 		String isStillDue = " AND send_at + 0 <= " + this.session.dialect().now() + " ORDER BY send_at + 0, seq"

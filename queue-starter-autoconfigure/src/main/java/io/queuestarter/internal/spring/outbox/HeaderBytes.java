@@ -10,8 +10,9 @@ import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The column {@code headers}: a line for each, with its URL-encoded name and, unless that
- * is null, {@code =} and its URL-encoded value.
+ * Encodes the headers of a record for the outbox's column {@code headers}. Each header is
+ * a line {@code name=value}, with both parts URL-encoded. A header with a null value has
+ * only its name. Values pass through ISO-8859-1, which preserves any byte.
  */
 final class HeaderBytes {
 
@@ -32,7 +33,7 @@ final class HeaderBytes {
 		return text.toString().getBytes(StandardCharsets.US_ASCII);
 	}
 
-	/** Throws an {@link IllegalArgumentException} if they are damaged. */
+	/** Throws an {@link IllegalArgumentException} if the bytes are damaged. */
 	static Headers read(byte @Nullable [] bytes) {
 		Headers headers = new RecordHeaders();
 		new String((bytes != null) ? bytes : new byte[0], StandardCharsets.US_ASCII).lines()

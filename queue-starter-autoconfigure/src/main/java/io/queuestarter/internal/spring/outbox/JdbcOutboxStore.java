@@ -14,15 +14,20 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 
 /**
- * Writes rows in the caller's transaction. <em>Thread-safe.</em>
+ * Adds, replaces and cancels outbox rows in the transaction of the application's thread.
+ * The relay sends them to Kafka after the commit. Only a record that the application has
+ * named can be replaced or cancelled. <em>Thread-safe.</em>
  *
  * @param table the table
- * @param caller checks that transaction
- * @param onCommit runs after a due row was committed
+ * @param caller checks the application's transaction
+ * @param onCommit wakes the relay after a due row was committed
  */
 /*
- * A name decides the primary key of its row. With a second unique index, InnoDB would
- * lock gaps, and transactions with different names would deadlock.
+ * The primary key of a named row is derived from its name. With a second unique index,
+ * InnoDB would lock gaps, and transactions with different names would deadlock.
+ *
+ * A row without name and due time gets send_at 0, which means "at once, in the order of
+ * its key".
  */
 public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runnable onCommit) implements OutboxStore {
 
@@ -64,7 +69,10 @@ public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runna
 				: delete(schema, idOf(name))) > 0;
 	}
 
-	/** Throws unless a row would follow the caller's transaction, and would be sent. */
+	/**
+	 * Throws unless a row would commit with the caller's transaction, and in the database
+	 * that the relay reads.
+	 */
 	private OutboxSchema checkedSchema(String topic) {
 		this.caller.require(topic);
 		OutboxSchema schema = this.table.schemaForCaller();
@@ -73,7 +81,9 @@ public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runna
 	}
 
 	/**
-	 * The row is first made to exist, because InnoDB would lock the gap of a missing one.
+	 * Deletes a row, and returns 1 if it had a record. If the row is missing, a
+	 * placeholder without a topic is inserted first, because InnoDB would otherwise lock
+	 * the gap in the index.
 	 */
 	private int delete(OutboxSchema schema, String id) {
 		JdbcTemplate jdbc = this.table.jdbc();
@@ -90,9 +100,11 @@ public record JdbcOutboxStore(OutboxTable table, CallerTransaction caller, Runna
 	}
 
 	/**
-	 * For PostgreSQL, a search by id reads a page of the index or the whole table, so
-	 * serializable transactions with different names would conflict. The upsert does not
-	 * count as a read, also finds a row that is being replaced, and returns its address.
+	 * Deletes a row on PostgreSQL by its physical address ({@code ctid}). A search by id
+	 * would read a page of the index or the whole table, so serializable transactions
+	 * with different names would conflict. Instead, the upsert of a placeholder returns
+	 * the address. It does not count as a read, and also finds a row that is being
+	 * replaced.
 	 */
 	private int deleteByAddress(OutboxSchema schema, String id) {
 		JdbcTemplate jdbc = this.table.jdbc();

@@ -22,18 +22,19 @@ import io.queuestarter.internal.spring.send.LaneHeaders;
 import io.queuestarter.internal.spring.send.RecordSerializers;
 
 /**
- * Completes and checks records on the caller's thread, which alone knows their lane, zone
- * and trace. <em>Thread-safe.</em>
+ * Implements {@code QueueOutbox}: adds the headers to a record, serializes it, checks its
+ * size and passes it to the store. This happens on the caller's thread, because only that
+ * thread knows the lane, zone and trace. Each record gets a random id, by which an inbox
+ * recognizes it if it is sent twice. <em>Thread-safe.</em>
  */
 public final class Outbox implements QueueOutbox {
 
 	private static final Pattern TOPIC = Pattern.compile("(?!\\.{1,2}$)[a-zA-Z0-9._-]{1,249}");
 
-	/**
-	 * Upper bounds of what Kafka adds to a record in a batch of its own, and to a header.
-	 */
+	/** At most this many bytes are added by Kafka to a record in a batch of its own. */
 	private static final int RECORD_OVERHEAD = 100;
 
+	/** At most this many bytes are added by Kafka to a header. */
 	private static final int HEADER_OVERHEAD = 10;
 
 	private final OutboxStore store;

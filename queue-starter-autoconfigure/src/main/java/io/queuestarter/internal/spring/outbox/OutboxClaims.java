@@ -20,22 +20,39 @@ import org.springframework.util.StringUtils;
 import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 
-/** The transactions before and after the sends of a round. <em>Relay thread only.</em> */
+/**
+ * The two database transactions of a round of the outbox's relay. Before the sends,
+ * {@link #claim} takes the lease, which lets one instance at a time claim rows, and reads
+ * the due rows. After the sends, {@link #finish} deletes the acknowledged rows and delays
+ * the others. <em>Relay thread only.</em>
+ */
 /*
- * A refused or slow row gets a later send_at, and its held_key. Later rows of that key
- * get the same held_key and the send_at -1, so that they fill no round. They are released
- * when no delayed row has that held_key. Only the holder of the lease releases them,
- * because a claim that ran at the same time could miss them and send a later row first.
+ * The rows of a key keep their order although a send fails. Say that rows 1, 2 and 3 have
+ * one key, and the send of row 1 is refused or slow. Row 1 is delayed: it gets a later
+ * send_at, and the hash of its topic and key as held_key. The next claim holds rows 2 and
+ * 3: they get the same held_key and send_at -1, so that they fill no further round. Once
+ * no delayed row has that held_key, they are released with send_at 0.
+ *
+ * Only the holder of the lease releases rows, because a claim that ran at the same time
+ * could miss them and send a later row first.
  */
 final class OutboxClaims {
 
+	/**
+	 * The delay of a refused row doubles up to this limit, so that it is retried at least
+	 * every 30 seconds.
+	 */
 	private static final long LONGEST_DELAY_SECONDS = 30 - DueRows.YIELD_SECONDS;
 
-	/** Time between two searches for rows to release, as a multiple of its duration. */
+	/**
+	 * Time between two searches for rows to release, as a multiple of the search's
+	 * duration.
+	 */
 	private static final int RELEASE_PAUSE_FACTOR = 50;
 
 	private static final long LONGEST_RELEASE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+	/** The column {@code last_error} has 500 characters. */
 	private static final int LONGEST_ERROR = 450;
 
 	private final OutboxTable table;
@@ -79,7 +96,8 @@ final class OutboxClaims {
 			releaseIfDue(session);
 			DueRows.Found found = this.scanStart.search(session, due::find);
 			if (!failingTopics.isEmpty()) {
-				// The search has left due rows to other instances.
+				// The search has left due rows of failing topics to other instances. The
+				// next search must not start behind them.
 				this.scanStart.resetTimed();
 			}
 			if (found.isEmpty()) {
@@ -95,7 +113,10 @@ final class OutboxClaims {
 		});
 	}
 
-	/** Afterwards a cancel finds nothing, and a send of that name makes a new row. */
+	/**
+	 * Gives each named row a new id and no name, because it is about to be sent.
+	 * Afterwards a cancel finds nothing, and a send with that name creates a new row.
+	 */
 	private List<OutboxRow> withoutNames(OutboxSession session, List<OutboxRow> rows) {
 		List<OutboxRow> unnamed = new ArrayList<>();
 		List<Object[]> changes = new ArrayList<>();
@@ -110,6 +131,7 @@ final class OutboxClaims {
 		return unnamed;
 	}
 
+	/** Holds the rows whose key has a delayed or held row, and returns the others. */
 	private List<OutboxRow> withoutHeld(OutboxSession session, List<OutboxRow> rows) {
 		Long[] keys = rows.stream().flatMap((row) -> Stream.ofNullable(row.orderKey())).distinct().toArray(Long[]::new);
 		if (keys.length == 0) {
@@ -158,7 +180,8 @@ final class OutboxClaims {
 						keys.stream().map((key) -> new Object[] { key }).toList());
 		}
 		else if (!keys.isEmpty()) {
-			// The next claim of this instance finds them, unless the holder is quicker.
+			// Another instance has the lease. The next claim of this instance searches
+			// for these keys, in case that instance has not released them.
 			this.nextReleaseNanos = this.time.nanoTime();
 		}
 	}
@@ -178,9 +201,9 @@ final class OutboxClaims {
 	}
 
 	/**
-	 * Deletes the rows that the broker has, and delays the refused and slow ones. That
-	 * needs no lease, because no earlier row of their keys is left. A slow row waits as
-	 * long as after a crash, and then any instance may send it.
+	 * Deletes the acknowledged rows, and delays the refused and slow rows. That needs no
+	 * lease, because no earlier row of their keys is left. A slow row waits as long as a
+	 * lease lasts, and then any instance may send it.
 	 */
 	void finish(Results results) {
 		this.connection.inTransaction((session) -> {
@@ -195,8 +218,8 @@ final class OutboxClaims {
 	}
 
 	/**
-	 * For a list of ids, MariaDB may read a small table whole, and would wait for the
-	 * rows of open transactions.
+	 * Deletes the rows one by one, except on PostgreSQL. For a list of ids, MariaDB may
+	 * scan a small table, and would then wait for the rows of open transactions.
 	 */
 	private void delete(OutboxSession session, List<OutboxRow> rows) {
 		if (session.dialect() == Dialect.POSTGRESQL) {
@@ -212,7 +235,8 @@ final class OutboxClaims {
 	}
 
 	/**
-	 * A row without order gets the held_key 0, so that the index finds all delayed rows.
+	 * Schedules the next attempt of each row. A row that needs no order gets the held_key
+	 * 0, so that the index on that column finds all delayed rows.
 	 */
 	private void delay(OutboxSession session, Collection<OutboxRow> rows, ToLongFunction<OutboxRow> seconds,
 			Function<OutboxRow, @Nullable String> error) {
@@ -239,12 +263,12 @@ final class OutboxClaims {
 	}
 
 	/**
-	 * What a round has learned.
+	 * The results of a round's sends.
 	 *
-	 * @param sent rows that the broker has
-	 * @param freedKeys keys that were held behind one of these
+	 * @param sent rows that the broker has acknowledged
+	 * @param freedKeys keys whose later rows may be held behind a sent row
 	 * @param refused rows whose send has failed
-	 * @param slow rows whose send is still open
+	 * @param slow rows whose send has no answer yet
 	 */
 	record Results(List<OutboxRow> sent, List<Long> freedKeys, Map<OutboxRow, Exception> refused,
 			List<OutboxRow> slow) {
@@ -276,6 +300,10 @@ final class OutboxClaims {
 			return this.kind == Kind.ROWS || this.kind == Kind.BACKLOG;
 		}
 
+		/**
+		 * {@code LEASE_TAKEN} means that another instance has the lease, and {@code
+		 * BACKLOG} that more rows may be due than were claimed.
+		 */
 		enum Kind {
 
 			NOTHING_DUE, LEASE_TAKEN, ROWS, BACKLOG

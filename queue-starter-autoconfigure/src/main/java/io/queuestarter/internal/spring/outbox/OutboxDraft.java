@@ -16,13 +16,14 @@ import io.queuestarter.QueueOutbox;
 import io.queuestarter.internal.base.log.Text;
 
 /**
- * A record for the outbox, without its payload. <em>Immutable.</em>
+ * The builder that {@code QueueOutbox.to} returns: a record that still lacks its payload.
+ * <em>Immutable.</em>
  *
- * @param outbox stores it
+ * @param outbox stores the record
  * @param topic its topic
  * @param key its key, or {@code null}
- * @param name its name, or {@code null}
- * @param due its time, or {@code null}
+ * @param name the name by which it can be replaced or cancelled, or {@code null}
+ * @param due when it is to be sent, or {@code null} for at once
  * @param headers its headers
  */
 record OutboxDraft(Outbox outbox, String topic, @Nullable String key, @Nullable String name,
@@ -30,7 +31,7 @@ record OutboxDraft(Outbox outbox, String topic, @Nullable String key, @Nullable 
 
 	private static final int LONGEST_NAME = 255;
 
-	/** Keeps all sums far from an overflow. */
+	/** Limits due times and delays, so that sums of milliseconds cannot overflow. */
 	private static final Duration FARTHEST = Duration.ofDays(365L * 10_000);
 
 	@Override
@@ -59,6 +60,11 @@ record OutboxDraft(Outbox outbox, String topic, @Nullable String key, @Nullable 
 		return dueIn(Objects.requireNonNull(delay, "'delay' must not be null"), true, delay);
 	}
 
+	/**
+	 * Sets the due time, rounded up to milliseconds.
+	 * @param time a delay, or the time since 1970
+	 * @param given the caller's argument, for the error message
+	 */
 	private QueueOutbox.Draft dueIn(Duration time, boolean isDelay, Object given) {
 		if (time.compareTo(FARTHEST) > 0) {
 			throw new IllegalArgumentException("The time of a record for '" + this.topic + "' is " + given

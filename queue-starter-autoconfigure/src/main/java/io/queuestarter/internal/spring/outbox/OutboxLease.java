@@ -4,16 +4,20 @@ import java.time.Duration;
 import java.util.UUID;
 
 /**
- * The right to claim the rows of a service, which one instance has at a time. Its row
- * names the last holder, also after that has freed it. Each change locks the row until
+ * The right to claim the outbox rows of a service, which one instance has at a time. The
+ * lease is a row of the outbox's table: {@code name} is the last holder, and {@code
+ * due_at} the expiry, or 0 after the holder has freed it. Each change locks the row until
  * the transaction ends. <em>Relay thread only.</em>
  */
 final class OutboxLease {
 
-	/** After a crash, the other instances wait this long. */
+	/**
+	 * How long the lease lasts without renewal. After a crash, the other instances wait
+	 * this long.
+	 */
 	static final Duration LIFE = Duration.ofSeconds(10);
 
-	/** Time after which the holder renews it. */
+	/** Time after which the holder renews the lease. */
 	static final Duration RENEWAL = LIFE.dividedBy(4);
 
 	private final OutboxTable table;
@@ -29,7 +33,7 @@ final class OutboxLease {
 		this.id = table.leaseId();
 	}
 
-	/** Whether this instance had it at its last statement. */
+	/** Whether this instance held the lease when it last read or changed the row. */
 	boolean isHeld() {
 		return this.isHeld;
 	}
@@ -45,7 +49,10 @@ final class OutboxLease {
 		return state;
 	}
 
-	/** Returns false if another instance has it. */
+	/**
+	 * Takes the lease, and creates its row if necessary. Returns false if another
+	 * instance holds it.
+	 */
 	boolean take(OutboxSession session) {
 		if (update(session, "OR due_at <= " + session.dialect().now())) {
 			return true;
@@ -58,9 +65,10 @@ final class OutboxLease {
 	}
 
 	/**
-	 * Locks the lease, and renews it if that is due. A change for each round would leave
-	 * versions of the row that the database must keep while any old transaction is open.
-	 * @return false if another instance has taken it since this one had it
+	 * Locks the lease's row, and renews the lease only if that is due. An update in each
+	 * round would leave row versions that the database must keep while any old
+	 * transaction is open.
+	 * @return false if another instance has taken the lease meanwhile
 	 */
 	boolean keep(OutboxSession session, State state) {
 		if (state.end() - state.now() < LIFE.minus(RENEWAL).toMillis()) {
@@ -73,7 +81,7 @@ final class OutboxLease {
 		return this.isHeld;
 	}
 
-	/** Returns false if another instance has taken it since this one had it. */
+	/** Returns false if another instance has taken the lease meanwhile. */
 	boolean renew(OutboxSession session) {
 		return update(session, "");
 	}
@@ -86,7 +94,7 @@ final class OutboxLease {
 		return this.isHeld;
 	}
 
-	/** Returns whether this instance still had it. */
+	/** Frees the lease, and returns whether this instance was still its last holder. */
 	boolean free(OutboxSession session) {
 		this.isHeld = false;
 		return session.jdbc()

@@ -26,20 +26,28 @@ import io.queuestarter.internal.spring.send.ProducerCopies;
 import io.queuestarter.internal.spring.send.RecordSerializers;
 
 /**
- * Hands rows to a producer of its own. A topic that is missing or denied delays the
- * others only once. <em>Relay thread only</em>, except {@link #close()}.
+ * The Kafka producer of the outbox's relay, with the application's connection settings
+ * and short timeouts. It remembers the topics that are missing or denied, so that the
+ * long wait for their metadata delays other rows only once. <em>Relay thread only</em>,
+ * except {@link #close()}.
  */
 public final class OutboxProducer implements AutoCloseable {
 
-	/** Time for the first connection. */
+	/**
+	 * Longest wait for a topic's metadata until the broker has answered for the first
+	 * time.
+	 */
 	private static final long FIRST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+	/** Longest wait for a topic's metadata after that. */
 	private static final long NEW_TOPIC_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+	/** For this time, an unavailable topic fails at once with its last error. */
 	private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	/**
-	 * Failed rows are sent again anyway, so it gives up soon.
+	 * These override the application's settings. The timeouts are short, because a failed
+	 * row stays in the table and is sent again.
 	 */
 	private static final Map<String, Object> FORCED = Map.of(ProducerConfig.ACKS_CONFIG, "all",
 			ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true, ProducerConfig.RETRIES_CONFIG, Integer.MAX_VALUE,
@@ -131,19 +139,25 @@ public final class OutboxProducer implements AutoCloseable {
 		}
 	}
 
-	/** Call it between rounds. */
+	/**
+	 * Replaces the producer if the host's clock was set back, which would stall Kafka's
+	 * client. Call it between rounds.
+	 */
 	void followClock() {
 		if (this.clock.wasSetBack()) {
 			this.factory.reset();
 		}
 	}
 
-	/** Call it between rounds. After some errors, a producer refuses all records. */
+	/**
+	 * Replaces the producer after an error that would make it refuse all further records.
+	 * Call it between rounds.
+	 */
 	void recoverFrom(Exception error) {
 		if (error instanceof ClusterAuthorizationException
 				|| error.getCause() instanceof ClusterAuthorizationException) {
-			// Some services deny idempotence. One row of a key is in flight, so its order
-			// holds.
+			// Some managed services deny idempotent writes. The order still holds,
+			// because only one row of a key is in flight.
 			this.factory.updateConfigs(Map.of(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, false));
 			this.factory.reset();
 		}

@@ -17,13 +17,16 @@ import io.queuestarter.internal.base.log.LogLimit;
 import io.queuestarter.internal.base.thread.RecurringTask;
 
 /**
- * Sends the due rows of the outbox: after each local commit, and at least once a second.
- * <em>Thread-safe.</em>
+ * The background task that sends the due rows of the outbox to Kafka: after each local
+ * commit, and at least once a second. It works in rounds. A round claims rows, sends
+ * them, and deletes those that the broker has acknowledged. Only the instance with the
+ * lease, a row in the same table, may claim rows. <em>Thread-safe.</em>
  */
 /*
  * An instance keeps the lease while it finds rows and the broker acknowledges them. It
- * frees the lease after a round that has sent nothing, and while a partition is silent,
- * because another instance may reach Kafka.
+ * frees the lease after a round whose sends all failed or were slow, and while a
+ * partition is silent (acknowledges nothing), because another instance may be able to
+ * reach Kafka.
  */
 public final class OutboxRelay implements SmartLifecycle {
 
@@ -31,7 +34,10 @@ public final class OutboxRelay implements SmartLifecycle {
 
 	private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-	/** The holder of the lease also sends the rows that other instances commit. */
+	/**
+	 * The holder of the lease polls this often, because it also sends the rows that other
+	 * instances commit.
+	 */
 	private static final Duration ACTIVE_INTERVAL = Duration.ofMillis(20);
 
 	/** An idle holder frees the lease after this time, and others ask for it as often. */
@@ -40,6 +46,7 @@ public final class OutboxRelay implements SmartLifecycle {
 	/** Shortest round, so that many commits share the cost of one. */
 	private static final Duration SHORTEST = Duration.ofMillis(5);
 
+	/** Longest wait for each of the three steps of {@link #stop()}. */
 	private static final long STOP_SECONDS = 3;
 
 	private final RelayConnection connection;
@@ -62,7 +69,10 @@ public final class OutboxRelay implements SmartLifecycle {
 
 	private volatile boolean isClosed;
 
-	/** Opens when a run ends that has begun after it was set. */
+	/**
+	 * Lets {@link #stop()} wait for a whole run of the task. A run counts down the latch
+	 * that it found at its start.
+	 */
 	private volatile CountDownLatch nextRun = new CountDownLatch(0);
 
 	/** Confined to the task; end of the last round that had rows. */
@@ -107,7 +117,8 @@ public final class OutboxRelay implements SmartLifecycle {
 						OutboxClaims.textOf(ex));
 			}
 			this.isFailing = true;
-			// Otherwise each commit would repeat the failure.
+			// Sleep here, because each commit would otherwise wake the task and repeat
+			// the failure.
 			this.time.sleep(INTERVAL);
 			return this.isRunning ? Duration.ZERO : INTERVAL;
 		}
@@ -161,7 +172,10 @@ public final class OutboxRelay implements SmartLifecycle {
 				: INTERVAL;
 	}
 
-	/** Once for each row, and within a limit; the table has the later errors. */
+	/**
+	 * Warns only of a row's first failure, and at a limited rate. Later errors are in the
+	 * column {@code last_error}.
+	 */
 	private void log(Map<OutboxRow, Exception> refused) {
 		refused.entrySet()
 			.stream()

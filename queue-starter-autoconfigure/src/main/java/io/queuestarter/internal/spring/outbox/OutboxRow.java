@@ -8,16 +8,16 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row that the relay has claimed.
+ * A row of the outbox that the relay has read in order to send it to Kafka.
  *
  * @param id its primary key
- * @param isNamed whether callers can still cancel or replace it
+ * @param isNamed whether it has a name, by which callers can still cancel or replace it
  * @param topic topic of its record
  * @param key key of its record, or {@code null}
- * @param headers the stored headers
+ * @param headers the encoded headers
  * @param payload value of its record, or {@code null}
- * @param orderKey the same for all rows that must keep their order; {@code null} if it
- * has none
+ * @param orderKey hash of topic and key, shared by the rows that must keep their order;
+ * {@code null} if the row needs no order
  * @param attempts failed or slow sends so far
  * @param bytes size of its record, above 0
  */
@@ -25,15 +25,16 @@ import org.jspecify.annotations.Nullable;
 record OutboxRow(String id, boolean isNamed, String topic, byte @Nullable [] key, byte @Nullable [] headers,
 		byte @Nullable [] payload, @Nullable Long orderKey, int attempts, long bytes) {
 
+	/** Also replaces the id, because the id of a named row is derived from its name. */
 	OutboxRow withoutName() {
 		return new OutboxRow(OutboxTable.newId(), false, this.topic, this.key, this.headers, this.payload,
 				this.orderKey, this.attempts, this.bytes);
 	}
 
 	/**
-	 * The record has no timestamp, because an old one would trigger fresh-first and
-	 * retention. Interceptors and partitioners get its key as text where that is
-	 * possible.
+	 * The record to send. It has no timestamp, because an old timestamp would trigger
+	 * {@code fresh-first} and retention. Interceptors and partitioners get the key as
+	 * text where that is possible.
 	 */
 	@SuppressWarnings("NullAway")
 	ProducerRecord<Object, Object> record() {

@@ -13,7 +13,8 @@ import io.queuestarter.internal.spring.jdbc.TableCheck;
 import io.queuestarter.internal.spring.jdbc.Tables;
 
 /**
- * The table of the outbox, as its own connections have found and checked it.
+ * What statements need to know about the outbox's table, once it has been found and
+ * checked.
  *
  * @param dialect the kind of database
  * @param table name of the table with its schema, so that a caller in a tenant's schema
@@ -45,14 +46,17 @@ record OutboxSchema(Dialect dialect, String table, String withoutSnapshot) {
 				&& !session.jdbc().queryForList("SHOW VARIABLES LIKE 'innodb_snapshot_isolation'").isEmpty();
 	}
 
-	/** The test row belongs to no service, and is never due. */
+	/**
+	 * The check of the table's grants and transactions. Its test row belongs to no
+	 * service and is never due, so no relay sends it.
+	 */
 	TableCheck check(DataSource database) {
 		return new TableCheck(database, this.table, "(id, service) VALUES (?, '')");
 	}
 
 	/**
-	 * The statement that creates a row without a record unless it exists, and locks it.
-	 * Its parameters are id and service.
+	 * The statement that locks the row with an id. If there is no such row, it inserts a
+	 * placeholder without a record. Its parameters are id and service.
 	 */
 	String reserve() {
 		return this.withoutSnapshot + this.dialect.upsert(this.table, List.of("id", "service"), "VALUES (?, ?)");

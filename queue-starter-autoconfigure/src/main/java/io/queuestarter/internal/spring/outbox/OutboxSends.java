@@ -21,21 +21,27 @@ import io.queuestarter.QueueException;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Sends claimed rows: keys in parallel, and the rows of one key one after the other.
- * <em>Relay thread only.</em>
+ * Sends the outbox rows that the relay has claimed for a round, and stores the results in
+ * the table. Different keys are sent in parallel. Within a key, a row is sent only after
+ * the broker has acknowledged the previous row. <em>Relay thread only.</em>
  */
 /*
- * A round does not wait for a slow send, or a partition without a leader would stop all
- * others. Its row is delayed in the table, and a later round takes the answer.
+ * A round does not wait for a slow send, because a partition without a leader would then
+ * stop all others. The row is delayed in the table, and a later round processes the late
+ * answer.
  */
 final class OutboxSends {
 
 	/**
-	 * After this time without an answer, the open sends are slow.
+	 * If no answer arrives for this time, the round ends and its unanswered sends count
+	 * as slow.
 	 */
 	private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-	/** After this time, the remaining rows of a busy key wait for the next round. */
+	/**
+	 * Once a round has lasted this long, the remaining rows of each key wait for the next
+	 * round.
+	 */
 	private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
 	private static final int MOST_REPEATS = 2;
@@ -54,10 +60,10 @@ final class OutboxSends {
 
 	private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
 
-	/** The open sends that this round has started. */
+	/** The unanswered sends that this round has started. */
 	private final Set<Send> started = new HashSet<>();
 
-	/** Results that the table does not have yet. */
+	/** Results that are not stored in the table yet. */
 	private OutboxClaims.Results results = new OutboxClaims.Results();
 
 	private long startNanos;
@@ -110,6 +116,10 @@ final class OutboxSends {
 		return store();
 	}
 
+	/**
+	 * Returns null if the round should end. Does not wait for silent partitions, which
+	 * have acknowledged nothing since an earlier send was slow.
+	 */
 	private @Nullable Answer nextAnswer() throws InterruptedException {
 		boolean waits = this.answers.isEmpty()
 				&& this.started.stream().anyMatch((send) -> !this.unanswered.isSilent(send.partition));
@@ -140,6 +150,7 @@ final class OutboxSends {
 			refuse(row, ex);
 			return;
 		}
+		// The producer may still hold this row from an earlier round.
 		if (this.unanswered.contain(partition, row)) {
 			this.results.slow().add(row);
 		}
@@ -169,8 +180,10 @@ final class OutboxSends {
 	private void answered(Send send, @Nullable Exception error) {
 		OutboxRow row = send.row;
 		this.unanswered.remove(send.partition, row);
-		// A valid record gets this error if its batch has an invalid one. After the same
-		// delay, they would meet again. A producer that is closed reports it, too.
+		// A valid record gets a plain KafkaException if its batch has an invalid record.
+		// Resend it at once, because after equal delays both would share a batch again.
+		// A producer that is being closed reports this error too, so do not resend
+		// during a stop.
 		if (error != null && error.getClass() == KafkaException.class && this.isRunning.getAsBoolean()
 				&& send.repeats++ < MOST_REPEATS) {
 			start(send);
@@ -183,6 +196,8 @@ final class OutboxSends {
 		}
 		this.unanswered.noteAcknowledged(send.partition);
 		this.results.sent().add(row);
+		// The row was delayed in the table, so later rows of its key may be held behind
+		// it.
 		if (row.orderKey() != null && (!isPrompt || row.attempts() > 0)) {
 			this.results.freedKeys().add(row.orderKey());
 		}

@@ -23,13 +23,15 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import io.queuestarter.internal.spring.jdbc.NetworkTimeout;
 
 /**
- * A connection of the application's pool, borrowed for the outbox's own transactions. It
- * goes back with the settings that it had. Its thread must have no other transaction.
- * <em>Not thread-safe.</em>
+ * A connection of the application's pool, borrowed for the outbox's own transactions,
+ * which run with {@code READ COMMITTED} and timeouts. Closing the session restores the
+ * connection's settings. The thread must have no other transaction. <em>Not
+ * thread-safe.</em>
  */
 /*
- * If the network goes silent, both ends must give up. This instance stops waiting for the
- * answer. The database ends the transaction, whose locks would stop the other instances.
+ * If the network drops all packets, both ends must time out. This instance stops waiting
+ * for the answer. The database ends the transaction, whose locks would block the other
+ * instances.
  */
 final class OutboxSession implements AutoCloseable {
 
@@ -41,10 +43,11 @@ final class OutboxSession implements AutoCloseable {
 	private static final String READ_COMMITTED = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED";
 
 	/**
-	 * These settings end with the transaction, because PgBouncer then gives the session
-	 * to another client. The table grows faster than its statistics change, so the plan
-	 * for an empty table could meet a million rows. The limit of TCP applies while the
-	 * server sends a result, and exists on Linux since version 12.
+	 * Begins a transaction on PostgreSQL. The settings end with the transaction, because
+	 * PgBouncer then gives the session to another client. Index scans are forced, because
+	 * the table grows faster than its statistics change, so a plan for an empty table
+	 * could run on a million rows. {@code tcp_user_timeout} applies while the server
+	 * sends a result, and exists on Linux since PostgreSQL 12.
 	 */
 	private static final String POSTGRESQL_BEGIN = READ_COMMITTED + """
 			; SELECT set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),
@@ -54,7 +57,10 @@ final class OutboxSession implements AutoCloseable {
 			THEN set_config('tcp_user_timeout', '#s', true) END""".replace("#",
 			Long.toString(OutboxLease.LIFE.toSeconds()));
 
-	/** MySQL has no limit for an idle transaction, but these also end one. */
+	/**
+	 * MySQL has no timeout for an idle transaction, but these timeouts end its
+	 * connection.
+	 */
 	private static final String MYSQL_TIMEOUTS = "SET SESSION wait_timeout = ?, net_read_timeout = ?, net_write_timeout = ?";
 
 	private final Connection connection;
@@ -80,7 +86,8 @@ final class OutboxSession implements AutoCloseable {
 	 */
 	static OutboxSession open(DataSource database, Duration timeout) {
 		OutboxSession session = new OutboxSession(connect(database), timeout);
-		// A lazy DataSource chooses its target now, and must not choose a replica.
+		// A lazy routing DataSource chooses its target now. Pretend to have a
+		// transaction, so that it does not choose a replica.
 		TransactionSynchronizationManager.setActualTransactionActive(true);
 		try {
 			session.run(session::configure);
@@ -96,7 +103,8 @@ final class OutboxSession implements AutoCloseable {
 	}
 
 	/**
-	 * Wrappers throw exceptions of their own, for example if the thread has no tenant.
+	 * Also translates runtime exceptions, which wrappers of a data source throw, for
+	 * example if the thread has no tenant.
 	 */
 	private static Connection connect(DataSource database) {
 		try {
@@ -153,7 +161,10 @@ final class OutboxSession implements AutoCloseable {
 		return Objects.requireNonNullElse(this.jdbc.queryForObject(sql, Long.class, arguments), 0L);
 	}
 
-	/** Commits the work. If it fails, close the session, which rolls back. */
+	/**
+	 * Runs the work and commits. After a failure, the caller must close the session,
+	 * which rolls back.
+	 */
 	<T> T inTransaction(Function<OutboxSession, T> work) {
 		this.resets.push(this.connection::rollback);
 		begin();
@@ -171,13 +182,14 @@ final class OutboxSession implements AutoCloseable {
 			});
 		}
 		else if (dialect() != Dialect.H2) {
-			// The isolation applies to the next transaction, so that must be this one.
+			// The isolation applies only to the next transaction, so start that
+			// explicitly.
 			this.jdbc.execute(READ_COMMITTED);
 			this.jdbc.execute("START TRANSACTION");
 		}
 	}
 
-	/** Translates the step's exception. */
+	/** Runs a step, and translates its {@code SQLException} to Spring's exceptions. */
 	private void run(Step step) {
 		this.jdbc.execute((Connection unused) -> {
 			step.run();

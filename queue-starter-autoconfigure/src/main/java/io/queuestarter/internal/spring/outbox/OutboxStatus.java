@@ -3,7 +3,8 @@ package io.queuestarter.internal.spring.outbox;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a service's outbox. All instances see the same ones.
+ * The row counts of a service's outbox, for operators. They cover all instances, because
+ * these share the table.
  *
  * @param due rows that should have been sent, or {@code null} if unknown
  * @param oldestSeconds time since the oldest of them became due, or {@code null} if

@@ -37,8 +37,10 @@ import io.queuestarter.internal.engine.delivery.Digests;
 import io.queuestarter.internal.spring.jdbc.TableCheck;
 
 /**
- * The rows of one service in the table {@code kafka_queue_outbox}, and the way to them.
- * <em>Thread-safe.</em>
+ * Gives access to the rows of one service in the table {@code kafka_queue_outbox}. It
+ * finds, creates and checks the table, opens the outbox's own database sessions, and
+ * derives the ids of rows. If the database is unavailable at startup, the first use
+ * repeats the search for the table. <em>Thread-safe.</em>
  */
 public final class OutboxTable {
 
@@ -62,7 +64,10 @@ public final class OutboxTable {
 	@GuardedBy("this")
 	private @Nullable CompletableFuture<OutboxSchema> search;
 
-	/** That search with a shorter limit; null until a caller waits for it. */
+	/**
+	 * That search with the shorter timeout for application threads; null until such a
+	 * thread waits for it.
+	 */
 	@GuardedBy("this")
 	private @Nullable CompletableFuture<OutboxSchema> callersWait;
 
@@ -87,6 +92,8 @@ public final class OutboxTable {
 			return true;
 		}
 		catch (DataAccessException | TransactionException ex) {
+			// Then the DataSource itself has refused, for example because the thread has
+			// no tenant.
 			if (!ex.contains(SQLException.class) && !ex.contains(TimeoutException.class)) {
 				throw new QueueConfigurationException(
 						"The outbox got no connection on a thread of its own: " + ex.getMostSpecificCause(),
@@ -107,8 +114,9 @@ public final class OutboxTable {
 	}
 
 	/**
-	 * Like {@link #schema()}, for a thread that holds a connection. Such threads wait
-	 * five seconds in all, because the check may need one of their connections.
+	 * Like {@link #schema()}, for an application thread that holds a connection. All such
+	 * threads share one timeout of five seconds, because the check may need one of their
+	 * connections.
 	 */
 	OutboxSchema schemaForCaller() {
 		CompletableFuture<OutboxSchema> result;
@@ -145,7 +153,10 @@ public final class OutboxTable {
 		}
 	}
 
-	/** Another instance may be creating it, too. */
+	/**
+	 * Creates the table. The script may fail because another instance is creating the
+	 * table too.
+	 */
 	private OutboxSchema create(Consumer<String> initializer) {
 		Dialect dialect;
 		try (OutboxSession session = OutboxSession.open(this.database, OutboxSession.LONG_TIMEOUT)) {
@@ -163,7 +174,10 @@ public final class OutboxTable {
 		return find().orElseThrow(() -> OutboxSchema.missing(dialect));
 	}
 
-	/** Like the relay's thread, a new one has neither a tenant nor a transaction. */
+	/**
+	 * Runs work on a new thread, which has neither a tenant nor a transaction. So it sees
+	 * the same table as the relay, which sends the rows.
+	 */
 	private <T> CompletableFuture<T> onOwnThread(Supplier<T> work) {
 		return CompletableFuture.supplyAsync(work, (task) -> this.threads.create("queue-outbox", task).start());
 	}
@@ -185,7 +199,8 @@ public final class OutboxTable {
 
 	/** Borrows a connection. For the outbox's own threads only. */
 	OutboxSession open(Duration timeout) {
-		// The check needs a connection, too, and the pool may have only one.
+		// Finish the check of the table first, because it needs a connection too, and
+		// the pool may have only one.
 		schema();
 		return OutboxSession.open(this.database, timeout);
 	}
@@ -219,7 +234,7 @@ public final class OutboxTable {
 		return new JdbcTemplate(this.database);
 	}
 
-	/** The name for statements. */
+	/** The table's name with its schema, for use in statements. */
 	String name() {
 		return schema().table();
 	}
@@ -233,8 +248,8 @@ public final class OutboxTable {
 	}
 
 	/**
-	 * The id of a row that all instances of the service must find. Unlike a name, it does
-	 * not depend on a collation.
+	 * The id of a row that all instances of the service must find: a named record or the
+	 * lease. It is a hash, so that comparisons do not depend on the database's collation.
 	 */
 	String idOf(String... parts) {
 		return "n" + HexFormat.of().formatHex(digest(parts), 0, 17);
@@ -247,8 +262,8 @@ public final class OutboxTable {
 	}
 
 	/**
-	 * The id of any other row. It starts with the time, so that new rows are neighbours
-	 * in the index.
+	 * A random id for a row without a name. It starts with the time, so that new rows are
+	 * neighbours in the index.
 	 */
 	static String newId() {
 		return HexFormat.of().toHexDigits(TimeSource.SYSTEM.now().toEpochMilli(), 12)

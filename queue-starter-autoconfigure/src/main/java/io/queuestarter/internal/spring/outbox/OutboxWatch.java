@@ -25,7 +25,9 @@ import io.queuestarter.internal.control.Queues;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Counts the rows of the outbox, and reports when it falls behind. <em>Thread-safe.</em>
+ * A background task that counts the due and scheduled rows of the outbox for operators.
+ * If a row has been due for over a minute, it reports {@code OUTBOX_BEHIND}: as a finding
+ * of the queues that consume the row's topic, or else in the log. <em>Thread-safe.</em>
  */
 public final class OutboxWatch implements AutoCloseable {
 
@@ -35,12 +37,16 @@ public final class OutboxWatch implements AutoCloseable {
 
 	private static final long BEHIND_MILLIS = 60_000;
 
+	/** From this age, the status text mentions a due row. */
 	private static final long SLOW_MILLIS = 5_000;
 
-	/** If a count takes longer, the last one is out of date. */
+	/** If a count takes longer, the status says that the database does not answer. */
 	private static final long SILENT_SECONDS = 10;
 
-	/** Counting reads each row. The pause after a count is this many times as long. */
+	/**
+	 * Counting reads each row. So the pause after a count grows by this multiple of the
+	 * count's duration.
+	 */
 	private static final int REST_AFTER_DUE = 10;
 
 	private static final int REST_AFTER_SCHEDULED = 200;
@@ -111,7 +117,7 @@ public final class OutboxWatch implements AutoCloseable {
 				.plusNanos(Math.min(REST_AFTER_DUE * (this.time.nanoTime() - start), LONGEST_REST_NANOS / 4));
 		}
 		catch (DataAccessException | TransactionException | QueueException ex) {
-			// The relay logs it.
+			// Not logged here, because the relay logs such failures.
 			this.status = new OutboxStatus(null, null, null, null, true, "The table cannot be read: "
 					+ NestedExceptionUtils.getMostSpecificCause(ex).getClass().getName() + ".");
 			return INTERVAL;
@@ -121,7 +127,10 @@ public final class OutboxWatch implements AutoCloseable {
 		}
 	}
 
-	/** A refused row is due, although its next attempt is not. */
+	/**
+	 * Counts the due rows of each topic. The second query adds the rows that wait for a
+	 * retry, which have a {@code held_key} and a future {@code send_at}.
+	 */
 	private List<Due> due(OutboxSession session) {
 		this.table.relayDatabase().learnFrom(session);
 		long now = session.now();
@@ -148,7 +157,8 @@ public final class OutboxWatch implements AutoCloseable {
 			this.scheduled = this.table.inTransaction((session) -> session.number(
 					"SELECT COUNT(*) FROM " + this.table.name() + " WHERE service = ? AND send_at > ? AND attempts = 0",
 					this.table.service(), session.now()));
-			// One slow answer is no sign of a large table.
+			// Use the shorter of the last two counts, because one slow answer is no sign
+			// of a large table.
 			long took = this.time.nanoTime() - start;
 			this.nextScheduledNanos = start
 					+ Math.min(REST_AFTER_SCHEDULED * Math.min(took, this.lastCountNanos), LONGEST_REST_NANOS);
@@ -191,6 +201,10 @@ public final class OutboxWatch implements AutoCloseable {
 		this.isClosed = true;
 	}
 
+	/**
+	 * The due rows of one topic, with the age of the oldest and the number that have
+	 * failed.
+	 */
 	private record Due(String topic, long rows, long ageMillis, long refused, @Nullable String error) {
 
 		Due plus(Due other) {

@@ -9,10 +9,13 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Decides how long the relay keeps its connection. Usually that is one round. But if the
- * application's threads queue for the pool, the relay would get one round for hundreds of
- * their commits. So it then keeps the connection while rows keep coming. <em>Relay thread
- * only</em>, except {@link #rowCommitted()}.
+ * The database connection of the outbox's relay, which sends rows to Kafka in rounds.
+ * Usually the connection returns to the pool after each round. But if the application's
+ * threads queue for the pool, the relay would get only one round for hundreds of their
+ * commits. So it then keeps the connection while rows keep coming.
+ * <p>
+ * For example, after waiting 400 ms for the pool, it keeps the connection until no row
+ * was committed for 100 ms. <em>Relay thread only</em>, except {@link #rowCommitted()}.
  */
 final class RelayConnection {
 
@@ -20,8 +23,8 @@ final class RelayConnection {
 	private static final long SCARCE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
 	/**
-	 * Without new rows, a connection is kept for a quarter of the time that it was
-	 * awaited. The application may be unable to commit until it gets this connection.
+	 * Without new rows, a connection is kept for only a quarter of the wait for it,
+	 * because the application may be unable to commit until it gets this connection.
 	 */
 	private static final int IDLE_DIVISOR = 4;
 
@@ -38,7 +41,10 @@ final class RelayConnection {
 
 	private long waitedNanos;
 
-	/** Short, to notice a vanished host soon; long after a failure, for a slow host. */
+	/**
+	 * The network timeout of the next connection. It is short, to notice a vanished host
+	 * soon. After a failure it is long, in case the host is only slow.
+	 */
 	private Duration timeout = OutboxLease.LIFE;
 
 	/** Volatile; the last call of {@link #rowCommitted()}. */
@@ -82,7 +88,11 @@ final class RelayConnection {
 		return this.session != null;
 	}
 
-	/** For a backlog alone, it keeps the connection as long as it has waited for it. */
+	/**
+	 * Returns the connection to the pool, unless connections are scarce and there is
+	 * work. With a backlog but no new rows, the relay keeps the connection as long as it
+	 * has waited for it.
+	 */
 	void releaseUnlessScarce(boolean hasBacklog) {
 		long now = this.time.nanoTime();
 		long held = now - this.borrowedNanos;

@@ -8,8 +8,9 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Recognizes connections to the database that the relay reads, whatever wraps or routes
- * them. <em>Thread-safe.</em>
+ * Checks that the application writes an outbox row to the database from which the relay
+ * sends rows. A routing {@code DataSource} could choose another database, where the row
+ * would stay forever. <em>Thread-safe.</em>
  */
 /*
  * The check reads no table, because that would make serializable transactions conflict.
@@ -17,10 +18,15 @@ import org.springframework.transaction.IllegalTransactionStateException;
  */
 final class RelayDatabase {
 
-	/** An address may contain a password, so it is never logged. */
+	/**
+	 * The JDBC URLs that are known to lead to that database. They may contain a password,
+	 * so they are never logged.
+	 */
 	private final Set<String> addresses = ConcurrentHashMap.newKeySet();
 
-	/** A restart or a failover adds one. */
+	/**
+	 * How that database has identified itself. A restart or a failover can add an entry.
+	 */
 	private final Set<String> identities = ConcurrentHashMap.newKeySet();
 
 	/** Notes where one of the outbox's own connections leads. */
@@ -43,7 +49,10 @@ final class RelayDatabase {
 		this.addresses.add(address);
 	}
 
-	/** A pooler for PostgreSQL may choose the server by the user's name. */
+	/**
+	 * For PostgreSQL, the address includes the user, because a pooler may choose the
+	 * server by the user's name.
+	 */
 	private static String addressOf(JdbcTemplate jdbc, Dialect dialect) {
 		return String.valueOf(jdbc
 			.execute((Connection connection) -> connection.getMetaData().getURL() + ((dialect == Dialect.POSTGRESQL)

@@ -9,9 +9,9 @@ import java.util.stream.Stream;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Lets a search for due rows skip the deleted ones on PostgreSQL. While any old
- * transaction is open, they stay in the index, and each search would read them all.
- * <em>Relay thread only.</em>
+ * Chooses where in the index the outbox's search for due rows starts on PostgreSQL. While
+ * any old transaction is open, deleted rows stay in the index, and a search from the
+ * beginning would read them all. <em>Relay thread only.</em>
  */
 /*
  * Rows commit out of order, so a search may not simply start behind the last row. A row
@@ -58,7 +58,7 @@ final class ScanStart {
 		this.start = Start.FIRST;
 	}
 
-	/** Like {@link #reset()}, but only for the rows that have a time. */
+	/** Like {@link #reset()}, but only for scheduled, named and retried rows. */
 	void resetTimed() {
 		this.start = new Start(new Position(this.start.position().seq(), Position.FIRST.sendAt()),
 				this.start.writers());
@@ -86,7 +86,10 @@ final class ScanStart {
 		return found;
 	}
 
-	/** The start that is valid once a search has found no row before it. */
+	/**
+	 * The start for later searches. The caller moves it back if the current search finds
+	 * a row before it.
+	 */
 	private Start nextStart(OutboxSession session) {
 		long now = this.time.nanoTime();
 		boolean isMarkDue = this.marks.isEmpty() || now - this.marks.get(this.marks.size() - 1).nanos() >= MARK_NANOS;
@@ -103,10 +106,10 @@ final class ScanStart {
 	}
 
 	/**
-	 * A place in the index.
+	 * A position in the index.
 	 *
-	 * @param seq the place among the ordered rows
-	 * @param sendAt the place among the rows that have a time
+	 * @param seq the sequence number, for rows that are sent at once and in order
+	 * @param sendAt the time to send, for scheduled, named and retried rows
 	 */
 	record Position(long seq, long sendAt) {
 
@@ -121,10 +124,17 @@ final class ScanStart {
 
 	}
 
+	/**
+	 * The position that searches had reached at some time, and the next transaction id at
+	 * that time.
+	 */
 	private record Mark(long nanos, Position position, long nextId) {
 	}
 
-	/** The running transactions whose id is below the next one. */
+	/**
+	 * PostgreSQL's next transaction id, and the ids below it whose transactions still
+	 * run.
+	 */
 	private record Snapshot(long nextId, List<Long> running) {
 
 		/** Reads a text such as {@code 10:20:10,14}: lowest, next and running ids. */

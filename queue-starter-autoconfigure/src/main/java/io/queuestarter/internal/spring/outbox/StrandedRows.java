@@ -9,8 +9,8 @@ import org.springframework.jdbc.BadSqlGrammarException;
 import io.queuestarter.internal.spring.jdbc.Tables;
 
 /**
- * Warns of waiting rows that may belong to this service, but that its relay does not
- * read.
+ * Warns of outbox rows that may belong to this service but that it never sends, because
+ * they have another service name or are in another schema.
  *
  * @param table the table that the relay reads
  */
@@ -19,9 +19,10 @@ record StrandedRows(OutboxTable table) {
 	private static final Logger LOGGER = LoggerFactory.getLogger(OutboxWatch.class);
 
 	/**
-	 * A renamed service no longer sends its old rows. It has no lease yet under its new
-	 * name.
-	 * @param lateMillis age from which the rows of another service count in any case
+	 * Warns of the rows of other service names, because a renamed service no longer sends
+	 * its old rows. If this service is new to the table, as after a rename, all such rows
+	 * count.
+	 * @param lateMillis otherwise, only rows that have been due for this time count
 	 */
 	void warnOfOtherServices(long lateMillis) {
 		List<String> others = this.table.inTransaction((session) -> session.jdbc()
@@ -35,7 +36,10 @@ record StrandedRows(OutboxTable table) {
 		}
 	}
 
-	/** An earlier start may have found the table in the schema of a tenant. */
+	/**
+	 * Warns of this service's rows in other schemas. An earlier start may have used the
+	 * table in the schema of a tenant.
+	 */
 	void warnOfOtherSchemas() {
 		List<String> others = this.table
 			.inTransaction((session) -> Tables.inAllSchemas(session.jdbc(), OutboxSchema.NAME))

@@ -15,22 +15,32 @@ import org.apache.kafka.common.TopicPartition;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * The rows that the producer holds, and the partitions that do not answer. Such a
- * partition gets no further rows, or it would use up the memory of all. <em>Relay thread
- * only.</em>
+ * Tracks the outbox rows that the producer holds and the broker has not answered. A
+ * partition is <em>silent</em> from a slow send until its next acknowledgement. If that
+ * lasts, the partition is <em>stalled</em> and gets no further rows, because they would
+ * use up the memory that all partitions share. <em>Relay thread only.</em>
  */
 final class UnansweredSends {
 
-	/** A silent partition gets no further rows once a send has been open this long. */
+	/**
+	 * A silent partition is stalled once its oldest send has been unanswered this long.
+	 */
 	private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-	/** A silent partition also gets none while all open sends have this size. */
+	/**
+	 * A silent partition is also stalled while all unanswered sends together have this
+	 * size.
+	 */
 	private static final long STALLED_BYTES = 2L * 1024 * 1024;
 
+	/** While the unanswered sends have this size, the relay claims no rows at all. */
 	private static final long MOST_BYTES = Math.min(16L * 1024 * 1024,
 			Math.max(2 * STALLED_BYTES, Runtime.getRuntime().maxMemory() / 32));
 
-	/** Longer than a refused row waits for its next attempt. */
+	/**
+	 * A topic counts as failing for this time, which is longer than a refused row waits
+	 * for its next attempt.
+	 */
 	private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	private final TimeSource time;
@@ -71,8 +81,9 @@ final class UnansweredSends {
 	}
 
 	/**
-	 * Whether a row should stay in the table. If the producer chooses its partition, that
-	 * may be a healthy one, so only the memory counts.
+	 * Whether further rows for a partition should stay in the table. If the partition is
+	 * unknown, the producer may choose a healthy partition, so only the memory limit
+	 * applies.
 	 */
 	boolean isStalled(TopicPartition partition) {
 		Map<String, Long> starts = this.open.get(partition);
