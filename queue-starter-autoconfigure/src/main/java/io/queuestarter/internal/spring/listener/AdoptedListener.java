@@ -3,7 +3,9 @@ package io.queuestarter.internal.spring.listener;
 import java.time.Duration;
 
 /**
- * What the settings of an adopted {@code @KafkaListener} follow from.
+ * The facts about an adopted listener from which its queue's settings are derived. An
+ * adopted listener is a plain {@code @KafkaListener} that runs as a queue, because {@code
+ * kafka-queue.adopt} selects it.
  *
  * @param group its consumer group
  * @param hasPattern whether it has a topic pattern

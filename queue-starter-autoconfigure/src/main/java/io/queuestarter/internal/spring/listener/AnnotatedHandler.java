@@ -14,17 +14,19 @@ import io.queuestarter.internal.base.reflect.PrivateField;
 /**
  * The handler of a {@code @QueueListener} or {@code @QueueLaneListener}.
  *
- * @param adapter resolves arguments and calls a method
+ * @param adapter Spring Kafka's listener, which resolves arguments and calls a method
  * @param filter discards records, or {@code null}
- * @param methods the methods that it may call
- * @param needsBytes whether their payloads would not survive as text
+ * @param methods the methods that the adapter may call
+ * @param needsBytes whether their payloads are binary, so that a {@code
+ * StringDeserializer} would damage them
  */
 record AnnotatedHandler(Object adapter, @Nullable RecordFilterStrategy<Object, Object> filter, List<Method> methods,
 		boolean needsBytes) implements Handler {
 
 	/**
-	 * Takes the filter out of Spring Kafka's listener. There it would run after the
-	 * inbox, and change the indexes of a batch.
+	 * Takes the adapter from a container, and separates the filter from it. Inside Spring
+	 * Kafka's listener, the filter would run after the inbox, and change the indexes of a
+	 * batch.
 	 */
 	@SuppressWarnings("unchecked")
 	static Handler of(MessageListenerContainer container, List<Method> methods, boolean needsBytes) {

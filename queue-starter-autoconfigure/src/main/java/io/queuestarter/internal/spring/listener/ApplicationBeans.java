@@ -15,16 +15,17 @@ import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.setting.Compatibility;
 
 /**
- * What queues take from the application. It is looked up for the first queue, when all
- * other beans exist.
+ * The beans and settings of the application that a queue uses. They are looked up when
+ * the first queue is created, because all other beans exist by then.
  *
  * @param consumers factory of the consumers
- * @param isOwnFactory whether that is another one than the application's bean
+ * @param isOwnFactory whether {@code consumers} differs from the application's default
+ * consumer factory
  * @param isolationLevel {@code isolation.level} of queues whose annotation has none
  * @param handlerMethods resolves the arguments of handlers, as Spring Kafka does
  * @param validation validates payloads, or {@code null}
  * @param converter converts records to messages
- * @param values fits values to the types of handlers
+ * @param values converts record values to the parameter types of handlers
  * @param transactions transactions for the sends of handlers, or {@code null}
  * @param observer observes attempts, or {@code null}
  * @param inbox creates the inbox; it returns {@code null} without a database
@@ -38,15 +39,15 @@ public record ApplicationBeans(ConsumerFactory<?, ?> consumers, boolean isOwnFac
 		@Nullable AttemptObserver observer, Supplier<@Nullable Inbox> inbox, boolean hasMdc,
 		Compatibility compatibility) {
 
-	/** Looks them up. */
+	/** Looks up the beans. */
 	public interface Source {
 
-		/** For a queue that has no container factory. */
+		/** The beans for a queue that names no container factory. */
 		ApplicationBeans common();
 
 		/**
-		 * With these two instead of the beans. Without a converter, the queue has its
-		 * own.
+		 * The beans for a queue that brings its own consumer factory and converter. If
+		 * the converter is null, the built-in converter is used.
 		 */
 		ApplicationBeans with(ConsumerFactory<?, ?> consumers, @Nullable RecordMessageConverter converter);
 

@@ -12,7 +12,9 @@ import org.springframework.kafka.support.converter.RecordMessageConverter;
 import io.queuestarter.internal.base.reflect.PrivateField;
 
 /**
- * A container factory of the application, from which a queue can take settings.
+ * A listener container factory of the application, from which a queue takes its consumer
+ * factory, converter, filter and interceptor. Most of these have no getter, so they are
+ * read from private fields.
  *
  * @param name its name, for messages
  * @param factory the factory

@@ -11,17 +11,19 @@ import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * A queue, and how it reads its records.
+ * A queue that is connected to its handler, with everything that it uses to read records.
+ * A dead-letter listener needs these parts to read a letter as the queue read the record.
  *
  * @param queue the queue
  * @param container its container
- * @param beans what it takes from the application
+ * @param beans the application's beans that it uses
  * @param converter converts its records
- * @param decoders returns deserializers for the sole use of a name, and for a method that
- * needs bytes or not
+ * @param decoders returns a decoder, given a name under which its deserializers are kept
+ * apart from others, and whether the payload is binary
  * @param interceptors its interceptors for decoded records
  * @param ownLanes lanes that have a handler of their own
- * @param hasRecoverer whether the application takes its failed records
+ * @param hasRecoverer whether the recoverer of the application's error handler gets the
+ * failed records, which are then not dead-lettered
  */
 public record BoundQueue(Queue queue, MessageListenerContainer container, ApplicationBeans beans,
 		RecordMessageConverter converter, BiFunction<String, Boolean, RecordDecoder> decoders,

@@ -22,9 +22,15 @@ import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Makes the application's consumer factory create consumers of bytes. Properties alone
- * cannot, because the deserializer instances and the supplied servers of a factory
- * override them, and so may the code of a subclass. <em>Thread-safe.</em>
+ * Makes the application's consumer factory create the {@code byte[]} consumers of a
+ * queue. Passing properties is not always enough, because a factory's deserializer
+ * instances and its supplier of bootstrap servers override them, and so may the code of a
+ * subclass.
+ * <p>
+ * If a standard factory would override the properties, a copy of the factory is used. A
+ * custom factory is probed instead: it creates one test consumer, which reveals the
+ * properties that its code sets. The custom factory of an adopted {@code @KafkaListener}
+ * is always probed. <em>Thread-safe.</em>
  */
 final class ByteConsumers {
 
@@ -38,7 +44,7 @@ final class ByteConsumers {
 
 	private final BooleanSupplier hasInstances;
 
-	/** Chosen for the first consumer of a custom factory. */
+	/** How a custom factory creates consumers; null until it has been probed. */
 	@GuardedBy("this")
 	private @Nullable Creation chosen;
 
@@ -67,8 +73,8 @@ final class ByteConsumers {
 	}
 
 	/**
-	 * The copy is not kept, because the application may change the properties of its
-	 * factory.
+	 * Uses the factory, or a copy without its overrides. Each consumer gets a new copy,
+	 * because the application may change the properties of its factory.
 	 */
 	private Creation ofStandard(Properties properties) {
 		return overrides(properties) ? (group, prefix, suffix, own) -> copy(this.factory.getConfigurationProperties())
@@ -84,7 +90,7 @@ final class ByteConsumers {
 					.orElseGet(() -> withoutProbe(custom, properties, "insists on its own deserializers"));
 			}
 			catch (RuntimeException ex) {
-				// Not kept, because the failure may pass.
+				// The next consumer probes again, because the failure may be temporary.
 				return withoutProbe(custom, properties, "failed to create a consumer of bytes: " + ex);
 			}
 		}
@@ -101,7 +107,9 @@ final class ByteConsumers {
 	}
 
 	/**
-	 * Code that overrides what keeps records safe only contributes its other properties.
+	 * Uses the custom factory, unless its code overrides auto-commit, the offset reset or
+	 * the group, which the queue must set itself. In that case, a standard factory gets
+	 * the probed properties.
 	 */
 	private Creation ofProbed(CustomConsumerFactory custom, Properties asked, Map<String, Object> actual) {
 		List<String> overridden = Stream

@@ -9,8 +9,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the commits of a consumer on to the interceptors that run on the workers. Public
- * because Kafka creates it. <em>Consumer thread only.</em>
+ * Passes the commits of a consumer on to the application's {@code ConsumerInterceptor}s.
+ * Those run on the worker threads, where records are decoded, so Kafka does not call
+ * their {@code onCommit}. Public because Kafka creates it. <em>Consumer thread only.</em>
  */
 public final class CommitRelay implements ConsumerInterceptor<byte[], byte[]> {
 
@@ -35,7 +36,7 @@ public final class CommitRelay implements ConsumerInterceptor<byte[], byte[]> {
 
 	@Override
 	public void close() {
-		// They outlive the consumer.
+		// The application's interceptors outlive the consumer; the queue closes them.
 	}
 
 }

@@ -9,10 +9,10 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consumer properties of a queue.
+ * The Kafka consumer properties of a queue, from its two sources.
  *
- * @param application those of the application's consumer factory
- * @param listener those of the annotation, which override them
+ * @param application the properties of the application's consumer factory
+ * @param listener the properties of the annotation, which take precedence
  */
 record ConsumerSettings(Map<String, Object> application, Properties listener) {
 
@@ -38,15 +38,20 @@ record ConsumerSettings(Map<String, Object> application, Properties listener) {
 	}
 
 	/**
-	 * Shortly before the session ends. With the consumer protocol the broker decides, by
-	 * default also on 45 seconds.
+	 * How long a consumer can be out of contact and still assume that it owns its
+	 * partitions. This is a little less than the session timeout: 36.6 s for a timeout of
+	 * 45 s and heartbeats every 3 s. With the {@code consumer} group protocol, the broker
+	 * sets the timeout, by default also to 45 s.
 	 */
 	Duration longestSilence() {
 		long session = millis(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
 		return Duration.ofMillis(session - (session - millis(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG)) / 5);
 	}
 
-	/** Kafka's client resolves or refuses a value that is no number. */
+	/**
+	 * Uses Kafka's default if the value is missing or not a number. Kafka's client
+	 * resolves or refuses such a value itself.
+	 */
 	private long millis(String name) {
 		String value = String.valueOf(get(name)).trim();
 		return Long.parseLong(value.matches("[0-9]{1,10}") ? value

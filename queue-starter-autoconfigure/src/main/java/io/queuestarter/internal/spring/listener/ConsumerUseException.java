@@ -1,8 +1,8 @@
 package io.queuestarter.internal.spring.listener;
 
 /**
- * Code of the application has used the Kafka consumer on a worker thread. That says
- * nothing about the record.
+ * Thrown when application code calls the Kafka consumer on a worker thread, where only a
+ * few read-only methods are available. It is a fault of the code, not of the record.
  */
 public final class ConsumerUseException extends UnsupportedOperationException {
 

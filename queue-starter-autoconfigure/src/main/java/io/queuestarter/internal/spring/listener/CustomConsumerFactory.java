@@ -21,8 +21,10 @@ import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import io.queuestarter.internal.base.reflect.PrivateField;
 
 /**
- * A consumer factory whose class the application has written. Its code may set properties
- * that it does not report. <em>Thread-safe.</em>
+ * Inspects a consumer factory whose class the application has written. Its code may set
+ * properties that {@code getConfigurationProperties()} does not report. To learn them, a
+ * test consumer is created with a deserializer that records its configuration.
+ * <em>Thread-safe.</em>
  *
  * @param factory the factory, or its proxy
  */
@@ -45,8 +47,8 @@ public record CustomConsumerFactory(ConsumerFactory<?, ?> factory) {
 
 	/**
 	 * Creates and closes a consumer that never polls, to learn its properties.
-	 * @return those besides the deserializers; empty if the factory insists on its own
-	 * deserializers
+	 * @return the properties without the deserializers; empty if the factory insists on
+	 * its own deserializers
 	 */
 	public Optional<Map<String, Object>> probe(String group, Properties listener) {
 		if (!(PrivateField.targetOf(this.factory) instanceof DefaultKafkaConsumerFactory)
@@ -61,7 +63,8 @@ public record CustomConsumerFactory(ConsumerFactory<?, ?> factory) {
 		try {
 			Consumer<?, ?> consumer = withPropertiesFirst(properties,
 					() -> this.factory.createConsumer(group, "", "-probe", properties));
-			// A test may return the same one each time.
+			// A test's factory may return the same MockConsumer each time, so it must
+			// stay open.
 			if (!(consumer instanceof MockConsumer)) {
 				consumer.close();
 			}
@@ -73,9 +76,9 @@ public record CustomConsumerFactory(ConsumerFactory<?, ?> factory) {
 	}
 
 	/**
-	 * Creates a consumer while the factory's deserializer instances and supplied servers
-	 * yield to the properties. Only the calling thread sees that, and the factory is
-	 * restored afterwards.
+	 * Creates a consumer while the factory's deserializer instances and supplier of
+	 * bootstrap servers are hidden, so that the properties apply. Only the calling thread
+	 * sees that change, and the factory is restored afterwards.
 	 */
 	@SuppressWarnings({ "unchecked", "rawtypes" })
 	<T> T withPropertiesFirst(Properties properties, Supplier<T> creation) {
@@ -109,7 +112,10 @@ public record CustomConsumerFactory(ConsumerFactory<?, ?> factory) {
 		}
 	}
 
-	/** Kafka's consumer creates it by name, and gives it all its properties. */
+	/**
+	 * Records the properties of the consumer, which creates this class by name and
+	 * configures it.
+	 */
 	public static final class ProbingDeserializer extends ByteArrayDeserializer {
 
 		@Override

@@ -21,8 +21,9 @@ import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 
 /**
  * Creates, configures and closes the deserializers of one queue, as the application's
- * consumer factory would. Each lane has its own, so a hanging one stops no other lane.
- * <em>Thread-safe</em> once the queue has started.
+ * consumer factory would. The queue needs them because it fetches bytes and decodes them
+ * on its worker threads. Each lane has its own, so that a hanging deserializer stops no
+ * other lane. <em>Thread-safe</em> once the queue has started.
  */
 final class Decoders implements AutoCloseable {
 
@@ -33,8 +34,8 @@ final class Decoders implements AutoCloseable {
 	private final ConsumerSettings settings;
 
 	/**
-	 * Whether the factory's instance wins over the listener's property, as for a plain
-	 * listener.
+	 * Whether the factory's deserializer instance takes precedence over the listener's
+	 * property, as for a plain {@code @KafkaListener}.
 	 */
 	private final boolean prefersInstances;
 
@@ -54,7 +55,8 @@ final class Decoders implements AutoCloseable {
 
 	/**
 	 * The decoder of a lane.
-	 * @param isBinary whether the handler's payloads would not survive as text
+	 * @param isBinary whether the handler takes binary payloads; a {@code
+	 * StringDeserializer} would damage them, and is replaced
 	 */
 	RecordDecoder of(String lane, boolean isBinary) {
 		Parts parts = this.lanes.computeIfAbsent(lane,
@@ -65,8 +67,8 @@ final class Decoders implements AutoCloseable {
 	}
 
 	/**
-	 * The decoder for operators. It has its own instances like a lane, under a name that
-	 * no lane can have.
+	 * The decoder that shows records to operators. It has its own deserializers, under a
+	 * name that no lane can have.
 	 */
 	RecordDecoder ofOperators(boolean isBinary) {
 		return of("", isBinary);

@@ -10,8 +10,10 @@ import org.springframework.kafka.config.MethodKafkaListenerEndpoint;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * The endpoint of a queue that is checked already, but has no container yet. Its handler
- * gets bytes.
+ * The listener endpoint of a queue that is defined by configuration instead of an
+ * annotated method, such as a push queue. The queue is created and checked with the
+ * endpoint, so that it can be rejected before it gets a container. Its handler gets
+ * bytes.
  */
 public final class DraftEndpoint extends MethodKafkaListenerEndpoint<Object, Object> {
 
@@ -28,10 +30,7 @@ public final class DraftEndpoint extends MethodKafkaListenerEndpoint<Object, Obj
 		this.queue = queue.apply(this);
 	}
 
-	/**
-	 * The queue.
-	 * @return the queue, which has not started
-	 */
+	/** The queue, which has not started yet. */
 	public Queue queue() {
 		return this.queue;
 	}

@@ -22,8 +22,9 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.internal.base.names.Spelling;
 
 /**
- * Resolves placeholders and SpEL in attributes. {@code __listener} is the bean whose
- * annotations Spring Kafka is reading. <em>Thread-safe.</em>
+ * Resolves placeholders and SpEL in the attributes of the queue annotations. As in Spring
+ * Kafka, {@code __listener} means the annotated bean. This class is a post-processor only
+ * to learn which bean Spring Kafka reads next. <em>Thread-safe.</em>
  */
 public final class Expressions implements UnaryOperator<String>, BeanPostProcessor, Ordered {
 
@@ -36,10 +37,6 @@ public final class Expressions implements UnaryOperator<String>, BeanPostProcess
 
 	private final BeanExpressionContext context;
 
-	/**
-	 * Creates a resolver.
-	 * @param beans the application's beans
-	 */
 	public Expressions(ConfigurableListableBeanFactory beans) {
 		this.beans = beans;
 		this.context = new BeanExpressionContext(beans, new SimpleThreadScope() {
@@ -52,7 +49,7 @@ public final class Expressions implements UnaryOperator<String>, BeanPostProcess
 		});
 	}
 
-	/** Just before Spring Kafka's post-processor. */
+	/** Runs just before Spring Kafka's post-processor. */
 	@Override
 	public int getOrder() {
 		return LOWEST_PRECEDENCE - 1;
@@ -75,8 +72,8 @@ public final class Expressions implements UnaryOperator<String>, BeanPostProcess
 	}
 
 	/**
-	 * Resolves the attribute {@code containerFactory}; null if it names none of the
-	 * application.
+	 * Resolves the attribute {@code containerFactory}. Returns null if it is empty or
+	 * names the queues' default factory.
 	 */
 	@Nullable ApplicationFactory factory(String text, String method) {
 		WeakReference<Object> listener = this.current.get();
@@ -86,7 +83,7 @@ public final class Expressions implements UnaryOperator<String>, BeanPostProcess
 			return null;
 		}
 		Object bean = this.beans.containsBean(name) ? this.beans.getBean(name) : value;
-		// The factory may have been created just now.
+		// If the factory bean was created just now, it has replaced the current bean.
 		this.current.set(listener);
 		if (bean instanceof AbstractKafkaListenerContainerFactory<?, ?, ?> factory) {
 			return new ApplicationFactory(name, factory);

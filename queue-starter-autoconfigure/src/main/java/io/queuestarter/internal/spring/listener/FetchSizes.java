@@ -3,9 +3,9 @@ package io.queuestarter.internal.spring.listener;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 
 /**
- * The default sizes of the fetches and polls of a queue's consumers. Kafka's client keeps
- * each response until all its partitions are polled. A batch that exceeds a limit is
- * still fetched, alone.
+ * Lowers Kafka's default fetch and poll sizes, so that a queue's consumers fit into their
+ * share of the heap. Kafka's client keeps each response in memory until all its
+ * partitions are polled. A record batch that exceeds a limit is still fetched, alone.
  */
 final class FetchSizes {
 
@@ -13,8 +13,8 @@ final class FetchSizes {
 	private static final int PARTITIONS = 4;
 
 	/**
-	 * A poll is limited in records and returns them decompressed, so their size is
-	 * guessed.
+	 * The assumed size of a record, because a poll is limited only in records and returns
+	 * them decompressed.
 	 */
 	private static final int RECORD_BYTES = 10 * 1024;
 

@@ -16,9 +16,9 @@ import io.queuestarter.internal.base.names.Quotes;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Checks the name of a group for quotes, and for characters that nobody sees. Removing
- * them would detach a queue from the dead letters, waiting records and ids that it stored
- * under that name.
+ * Checks the name of a consumer group for quotes and invisible characters. They are
+ * reported instead of removed, because a changed name would detach a queue from the dead
+ * letters, waiting records and inbox ids that it has stored.
  */
 final class GroupNames {
 
@@ -30,9 +30,11 @@ final class GroupNames {
 	}
 
 	/**
-	 * Refuses such a name. One that the queue shares with plain listeners is only logged.
-	 * @param source where the name is set, or {@code null} for the consumer's
-	 * {@code group.id}
+	 * Refuses a name with an invisible character, or a space at either end. The
+	 * consumer's {@code group.id} causes only a warning, because plain listeners share
+	 * it.
+	 * @param source where the name is set, or {@code null} for the consumer's {@code
+	 * group.id}
 	 */
 	static void check(String group, @Nullable String source, String queue) {
 		Matcher invisible = INVISIBLE.matcher(group);
@@ -53,8 +55,8 @@ final class GroupNames {
 	}
 
 	/**
-	 * Refuses a name in quotes, unless the queue may have run with it. Waits for the
-	 * broker if it has quotes.
+	 * Refuses a name in quotes, unless the queue may have run with it. To find that out,
+	 * it asks the broker for the group's commits, and blocks.
 	 * @param name the configured name, without the suffix of lanes
 	 * @param source where it is set, or {@code null} for the consumer's {@code group.id}
 	 */

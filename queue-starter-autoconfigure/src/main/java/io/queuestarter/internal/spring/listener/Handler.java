@@ -18,17 +18,22 @@ import io.queuestarter.internal.engine.handler.HandlerEnvironment;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 
 /**
- * The code that a queue or lane calls.
+ * The code that a queue or lane calls for its records: an annotated method, a dead-letter
+ * listener, or an adopted listener (a plain {@code @KafkaListener} that runs as a queue).
+ * The default methods suit an annotated method.
  */
 public interface Handler {
 
 	/** Spring Kafka's listener, which resolves arguments and calls a method. */
 	Object adapter();
 
-	/** The methods that it may call. */
+	/** The application's methods that the adapter may call. */
 	List<Method> methods();
 
-	/** Whether it takes bytes that a deserializer for text would damage. */
+	/**
+	 * Whether the handler takes binary payloads, which a {@code StringDeserializer} would
+	 * damage.
+	 */
 	default boolean needsBytes() {
 		return false;
 	}
@@ -46,24 +51,36 @@ public interface Handler {
 		return false;
 	}
 
-	/** The observer of its attempts, given that of all queues. */
+	/**
+	 * The observer of this handler's attempts.
+	 * @param common the observer that queues use by default
+	 */
 	default @Nullable AttemptObserver observer(@Nullable AttemptObserver common) {
 		return common;
 	}
 
-	/** Whether the error handler of a container decides about its failures. */
+	/**
+	 * Whether the error handler of an adopted listener's container decides what follows a
+	 * failure.
+	 */
 	default boolean decidesFailures() {
 		return false;
 	}
 
-	/** The listener of a lane. It runs the adapter within the inbox. */
+	/**
+	 * The listener that a lane calls for each record.
+	 * @param inbox wraps a listener in the inbox's transaction, if the queue has an inbox
+	 */
 	@SuppressWarnings("unchecked")
 	default AcknowledgingConsumerAwareMessageListener<Object, Object> records(LaneEngine lane,
 			UnaryOperator<AcknowledgingConsumerAwareMessageListener<Object, Object>> inbox) {
 		return inbox.apply((AcknowledgingConsumerAwareMessageListener<Object, Object>) adapter());
 	}
 
-	/** The same for batches. */
+	/**
+	 * The listener that a lane calls for each batch.
+	 * @param inbox wraps a listener in the inbox's transaction, if the queue has an inbox
+	 */
 	@SuppressWarnings("unchecked")
 	default BatchAcknowledgingConsumerAwareMessageListener<Object, Object> batches(LaneEngine lane,
 			HandlerEnvironment environment,
@@ -71,7 +88,7 @@ public interface Handler {
 		return inbox.apply((BatchAcknowledgingConsumerAwareMessageListener<Object, Object>) adapter());
 	}
 
-	/** The order in which it gets the records of a batch. */
+	/** Puts the records of a batch into the order in which the handler gets them. */
 	default List<TaskInSlot<Delivery>> arrange(List<TaskInSlot<Delivery>> batch) {
 		return batch;
 	}
@@ -82,8 +99,8 @@ public interface Handler {
 	}
 
 	/**
-	 * Whether that error handler takes failed records, so that they are not
-	 * dead-lettered.
+	 * Whether the recoverer of an adopted listener's error handler gets the failed
+	 * records, so that they are not dead-lettered.
 	 */
 	default boolean hasRecoverer() {
 		return false;

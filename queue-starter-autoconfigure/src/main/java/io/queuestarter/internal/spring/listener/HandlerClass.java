@@ -30,9 +30,10 @@ import io.queuestarter.internal.engine.handler.decode.JsonPayloads;
 import io.queuestarter.internal.engine.handler.decode.Protobufs;
 
 /**
- * The payloads of a class with one {@link KafkaHandler} method for each. Text and bytes
- * are read as the type that their header names. Only the types of these methods count, so
- * no record can make the queue load another class.
+ * Chooses the payload type of each record for a {@code @QueueListener} class, which has
+ * one {@link KafkaHandler} method for each type. Text and bytes are converted to the type
+ * that the record's type header names. Only the parameter types of these methods count,
+ * so no record can make the queue load another class.
  */
 final class HandlerClass implements PayloadTypes {
 
@@ -44,7 +45,9 @@ final class HandlerClass implements PayloadTypes {
 
 	private final @Nullable Class<?> parent;
 
-	/** What a record without a type header is read as; null to leave it as it is. */
+	/**
+	 * The type of a record without a type header; null to leave its value unconverted.
+	 */
 	private final @Nullable Type common;
 
 	HandlerClass(List<Method> methods, Class<?> bean) {
@@ -71,7 +74,10 @@ final class HandlerClass implements PayloadTypes {
 			.findFirst();
 	}
 
-	/** A supertype of all whose JSON names its subtype. */
+	/**
+	 * A common supertype of all payloads that has {@code @JsonTypeInfo}, so that the JSON
+	 * itself names the subtype.
+	 */
 	private static @Nullable Class<?> parentOf(List<ResolvableType> payloads) {
 		return payloads.stream()
 			.limit(1)

@@ -12,7 +12,9 @@ import io.queuestarter.internal.engine.handler.decode.ElementConverter;
 import io.queuestarter.internal.engine.handler.decode.Signature;
 
 /**
- * The payload of one method.
+ * Chooses the type to which records are converted for a queue with one handler method.
+ * The type comes from the method's signature. Spring Kafka's own inference is relied on
+ * only for a single parameter without annotations or generics.
  */
 final class HandlerMethod implements PayloadTypes {
 
@@ -41,7 +43,10 @@ final class HandlerMethod implements PayloadTypes {
 				&& parameters[0].getParameterizedType() == this.raw;
 	}
 
-	/** Without a type, a converter of the application follows the type headers. */
+	/**
+	 * If Spring Kafka has inferred no type, a converter of the application gets none
+	 * either, so that it follows the type headers.
+	 */
 	@Override
 	public @Nullable Type of(ConsumerRecord<?, ?> record, @Nullable Type inferred) {
 		if (this.isOwnConverter) {

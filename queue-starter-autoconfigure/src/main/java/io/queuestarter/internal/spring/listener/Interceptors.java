@@ -31,15 +31,16 @@ import io.queuestarter.internal.engine.handler.RecordFiltering;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * The application's {@link ConsumerInterceptor}s for one queue. They expect decoded
- * records, but its consumers fetch bytes. So they run on the workers, one call at a time.
- * Those declared for bytes stay in the consumers. <em>Thread-safe.</em>
+ * Runs the application's {@link ConsumerInterceptor}s for one queue. They expect decoded
+ * records, but the queue's consumers fetch bytes. So they run on the worker threads, one
+ * call at a time. Interceptors that are declared for {@code byte[]} stay in the
+ * consumers. <em>Thread-safe.</em>
  */
 final class Interceptors implements RecordFiltering.Interception, AutoCloseable {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Interceptors.class);
 
-	/** A consumer property whose value is this object. */
+	/** The consumer property through which {@link CommitRelay} gets this object. */
 	static final String PROPERTY = "kafka-queue.interceptors";
 
 	private final List<Class<?>> ofBytes = new ArrayList<>();
@@ -48,7 +49,7 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 
 	private final ReentrantLock lock = new ReentrantLock();
 
-	/** The last commits that they have not been told yet. */
+	/** The latest commits that have not been passed to {@code onCommit} yet. */
 	private final Map<TopicPartition, OffsetAndMetadata> commits = new ConcurrentHashMap<>();
 
 	private final LogLimit failures;
@@ -75,7 +76,10 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 		}
 	}
 
-	/** The types do not tell whether it unwraps bytes, or sets the header of a lane. */
+	/**
+	 * Warns if the interceptor may need to run in the consumer. Its type does not reveal
+	 * whether it unwraps bytes, or sets the header of a lane.
+	 */
 	private static void warnIfForBytes(ResolvableType declared, Class<?> type, Queue queue) {
 		if (declared.getGeneric(1).toClass().isAssignableFrom(byte[].class) || !queue.servedLanes().isEmpty()) {
 			LOGGER
@@ -106,13 +110,14 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 		}
 	}
 
-	/** Whether none of them runs on the workers. */
+	/** Whether no interceptor runs on the worker threads. */
 	boolean isEmpty() {
 		return this.ofValues.isEmpty();
 	}
 
 	/**
-	 * Leaves only those for bytes in a consumer, and passes its commits on to the others.
+	 * Changes a consumer's properties, so that it runs only the interceptors for bytes,
+	 * and passes its commits to this object.
 	 */
 	void configure(Properties consumer) {
 		if (!isEmpty()) {
@@ -124,7 +129,10 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 		}
 	}
 
-	/** As in Kafka's consumer, the records go on if an interceptor fails. */
+	/**
+	 * Calls the interceptors in turn. As in Kafka's consumer, an interceptor that throws
+	 * is logged and skipped.
+	 */
 	@Override
 	public ConsumerRecords<Object, Object> apply(ConsumerRecords<Object, Object> records, boolean mayDrop) {
 		ConsumerRecords<Object, Object> current = records;
@@ -147,7 +155,7 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 		}
 	}
 
-	/** The timeout of the attempt ends the wait. */
+	/** Takes the lock. If the attempt times out, its interrupt ends the wait. */
 	private void awaitTurn() {
 		try {
 			this.lock.lockInterruptibly();
@@ -158,7 +166,10 @@ final class Interceptors implements RecordFiltering.Interception, AutoCloseable 
 		}
 	}
 
-	/** The consumer thread must not wait for a worker, which then tells them itself. */
+	/**
+	 * Passes a commit to the interceptors. The consumer thread must not wait, so if a
+	 * worker has the lock, the commit is left for a worker to pass on.
+	 */
 	void committed(Map<TopicPartition, OffsetAndMetadata> offsets) {
 		this.commits.putAll(offsets);
 		if (this.lock.tryLock()) {

@@ -13,9 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers the partitions of topics, as Kafka's consumer does. Spring Kafka's recoverer
- * asks for each record. Without an answer, it sends to a partition that may not exist,
- * and blocks for a minute. <em>Thread-safe.</em>
+ * Caches the partitions of topics for 30 seconds, to answer {@code
+ * Consumer.partitionsFor} on worker threads. Spring Kafka's {@code
+ * DeadLetterPublishingRecoverer} calls that for each record. Without an answer, it sends
+ * to a partition that may not exist, and blocks for a minute. <em>Thread-safe.</em>
  */
 final class KnownPartitions {
 
@@ -27,7 +28,7 @@ final class KnownPartitions {
 
 	private final LongSupplier nanos;
 
-	/** Only topics that exist. */
+	/** The last answer for each topic. Missing topics are not cached. */
 	private final Map<String, Answer> answers = new ConcurrentHashMap<>();
 
 	KnownPartitions(Function<String, List<PartitionInfo>> broker, LongSupplier nanos) {

@@ -7,8 +7,9 @@ import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
 
 /**
- * Container of a {@link LaneHandler} for Spring Kafka. It consumes nothing, since the
- * queue does.
+ * A placeholder container for a method that handles one lane of a queue. Spring Kafka
+ * needs a container for each listener method, but the queue's own container consumes the
+ * records. Starting the placeholder only checks that the lane exists.
  */
 final class LaneHandlerContainer extends ConcurrentMessageListenerContainer<byte[], byte[]> {
 

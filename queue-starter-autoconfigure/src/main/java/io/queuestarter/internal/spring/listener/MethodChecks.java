@@ -45,7 +45,10 @@ final class MethodChecks {
 	private MethodChecks() {
 	}
 
-	/** Returns the {@code @KafkaHandler} methods of a class. */
+	/**
+	 * Checks a class with {@code @QueueListener}, and returns its {@code @KafkaHandler}
+	 * methods.
+	 */
 	static List<Method> handlersOf(Class<?> type, String batch) {
 		List<Method> methods = List.copyOf(MethodIntrospector.selectMethods(type,
 				(MethodFilter) (method) -> AnnotationUtils.findAnnotation(method, KafkaHandler.class) != null));
@@ -149,7 +152,10 @@ final class MethodChecks {
 		}
 	}
 
-	/** The inbox commits when the method returns, in the thread that called it. */
+	/**
+	 * Rejects a method whose work would be outside the inbox's transaction. That
+	 * transaction commits when the method returns, on the thread that called it.
+	 */
 	private static void inbox(QueueSettings settings, Method method) {
 		if (settings.inbox() == null) {
 			return;
@@ -173,7 +179,10 @@ final class MethodChecks {
 		}
 	}
 
-	/** Batches have no such header, so every record would be dead-lettered. */
+	/**
+	 * Rejects a required custom header on a batch method. A batch has no such header, so
+	 * every record would be dead-lettered.
+	 */
 	private static void checkHeader(String method, Parameter parameter) {
 		Header header = AnnotatedElementUtils.findMergedAnnotation(parameter, Header.class);
 		if (header != null && header.required() && header.defaultValue().equals(ValueConstants.DEFAULT_NONE)

@@ -32,8 +32,9 @@ final class MethodWarnings {
 	}
 
 	/**
-	 * Reports what Spring Kafka would do for a {@code @KafkaListener} method only. Other
-	 * methods of the class may need the interface or the {@code @DltHandler}.
+	 * Reports features that work only for a {@code @KafkaListener} method. If the class
+	 * also has such a method, {@code ConsumerSeekAware} and {@code @DltHandler} are not
+	 * reported, because that method may need them.
 	 */
 	static void reportUnsupported(String name, Method method) {
 		Class<?> type = method.getDeclaringClass();
@@ -47,7 +48,7 @@ final class MethodWarnings {
 			LOGGER.warn("Queue method {} has @SendTo, which queues ignore. Remove it.", name);
 		}
 		List<Method> methods = List.of(type.getDeclaredMethods());
-		// Our annotations contain @KafkaListener.
+		// The queue annotations are meta-annotated with @KafkaListener, so exclude them.
 		if (methods.stream()
 			.anyMatch((other) -> AnnotatedElementUtils.hasAnnotation(other, KafkaListener.class)
 					&& !AnnotatedElementUtils.hasAnnotation(other, QueueListener.class)
@@ -67,7 +68,10 @@ final class MethodWarnings {
 		}
 	}
 
-	/** A validator, resolver or converter of the application may handle these. */
+	/**
+	 * Warns of parameters that are probably mistakes. They are not rejected, because a
+	 * validator, resolver or converter of the application may handle them.
+	 */
 	static void reportParameters(String name, Method method) {
 		boolean hasPayload = false;
 		for (Parameter parameter : method.getParameters()) {

@@ -14,14 +14,16 @@ import io.queuestarter.internal.engine.handler.decode.OnDemandMessageConverter;
 import io.queuestarter.internal.engine.handler.decode.PortableConverter;
 
 /**
- * Converts records to another type than the one that Spring Kafka infers.
+ * Wraps a message converter, so that it converts to the type that the handler takes where
+ * Spring Kafka would infer another type or none. There are two {@code toMessage} methods,
+ * because the signature differs between versions of Spring Kafka.
  *
- * @param converter the converter
- * @param types the payloads of the handler
+ * @param converter does the conversion
+ * @param types chooses the type for each record
  */
 record PayloadConverter(RecordMessageConverter converter, PayloadTypes types) implements PortableConverter {
 
-	/** Returns the converter itself if the handler needs no other. */
+	/** Wraps a converter, unless the inferred type is always right. */
 	static RecordMessageConverter of(RecordMessageConverter converter, PayloadTypes types) {
 		return types.areInferred() ? converter : new PayloadConverter(converter, types);
 	}
@@ -41,7 +43,10 @@ record PayloadConverter(RecordMessageConverter converter, PayloadTypes types) im
 				record);
 	}
 
-	/** The application's own converter has its own rules for type headers. */
+	/**
+	 * For a class with {@code @KafkaHandler} methods, only the built-in converter gets
+	 * the chosen type. A converter of the application has its own rules for type headers.
+	 */
 	private @Nullable Type typeOf(ConsumerRecord<?, ?> record, @Nullable Type inferred) {
 		return (this.types instanceof HandlerClass && !(this.converter instanceof OnDemandMessageConverter)) ? inferred
 				: this.types.of(record, inferred);

@@ -7,20 +7,27 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.Message;
 
 /**
- * The payloads that the handler of a queue takes.
+ * Chooses the type to which a record is converted for a queue's handler, which is one
+ * method or a class with {@code @KafkaHandler} methods.
  */
 sealed interface PayloadTypes permits HandlerMethod, HandlerClass {
 
 	/** Whether the type that Spring Kafka infers is right for every record. */
 	boolean areInferred();
 
-	/** The type to which a record is converted. */
+	/**
+	 * The type to which a record is converted, or null to give the converter no type.
+	 * @param inferred the type that Spring Kafka has inferred
+	 */
 	@Nullable Type of(ConsumerRecord<?, ?> record, @Nullable Type inferred);
 
 	/** Whether a payload is an array of bytes or a Protobuf message. */
 	boolean areBinary();
 
-	/** Returns the message for a method, or fails with a {@code ConversionException}. */
+	/**
+	 * Returns the converted message in a form that a method takes, or fails with a {@code
+	 * ConversionException}.
+	 */
 	default Message<?> check(Message<?> message, ConsumerRecord<?, ?> record) {
 		return message;
 	}

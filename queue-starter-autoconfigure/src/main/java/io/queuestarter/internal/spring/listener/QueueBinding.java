@@ -29,7 +29,9 @@ import io.queuestarter.internal.spring.inbox.Inbox;
 import io.queuestarter.internal.spring.inbox.InboxIds;
 
 /**
- * Connects the lanes of one queue to their handlers, and owns what runs before those.
+ * Connects each lane of one queue to its handler. It builds the chain that a worker
+ * thread runs for a record or batch: deserializers, interceptors and filter, inbox, and
+ * then the handler. Closing it closes the deserializers and interceptors.
  */
 final class QueueBinding implements AutoCloseable {
 
@@ -39,13 +41,19 @@ final class QueueBinding implements AutoCloseable {
 
 	private final ApplicationBeans application;
 
-	/** Volatile; an adopted listener replaces it before each start. */
+	/**
+	 * Volatile; the handler of all lanes that have none of their own. An adopted
+	 * {@code @KafkaListener} replaces it before each start.
+	 */
 	private volatile Handler ownHandler;
 
-	/** Those with a handler of their own. */
+	/** The lanes that have a handler of their own. */
 	private final Set<String> boundLanes = ConcurrentHashMap.newKeySet();
 
-	/** Binds all lanes to the queue's own handler, whose filter stays with all. */
+	/**
+	 * Binds all lanes to the queue's own handler. Its filter also applies to lanes that
+	 * later get another handler.
+	 */
 	QueueBinding(QueueConsumerFactory consumers, Handler handler, ApplicationBeans application,
 			@Nullable RecordInterceptor<Object, Object> interceptor) {
 		this.consumers = consumers;
@@ -73,6 +81,10 @@ final class QueueBinding implements AutoCloseable {
 				this.ownHandler.filter(), readBefore(queue().settings().inbox()));
 	}
 
+	/**
+	 * Headers that the queue reads from the raw record, so that an interceptor cannot
+	 * change them.
+	 */
 	private static List<String> readBefore(@Nullable String inbox) {
 		return (inbox != null && inbox.startsWith(IdentityRule.HEADER))
 				? List.of(QueueSchedule.HEADER, inbox.substring(IdentityRule.HEADER.length()))

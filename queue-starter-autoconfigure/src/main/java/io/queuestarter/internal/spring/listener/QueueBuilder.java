@@ -62,7 +62,11 @@ public final class QueueBuilder {
 		return this.settings.settingsOf(definition);
 	}
 
-	/** The definition is null for the lane handler of an unknown queue. */
+	/**
+	 * The application's beans for a queue, or the parts of the container factory that it
+	 * names.
+	 * @param definition {@code null} for the lane handler of an unknown queue
+	 */
 	ApplicationBeans beansOf(@Nullable QueueDefinition definition) {
 		ApplicationFactory factory = (definition != null) ? definition.factory() : null;
 		if (definition == null || factory == null) {
@@ -76,7 +80,10 @@ public final class QueueBuilder {
 		return this.application.with(consumers, factory.converter(definition.takesBatch()));
 	}
 
-	/** Creates a queue that would run beside others. */
+	/**
+	 * Creates and checks a queue, without registering it.
+	 * @param others the queues whose groups and topics it must not conflict with
+	 */
 	Queue newQueue(QueueDefinition definition, MethodKafkaListenerEndpoint<?, ?> endpoint, QueueSettings queueSettings,
 			ApplicationBeans beans, Collection<Queue> others) {
 		if (endpoint.getTopicPattern() == null && endpoint.getTopics() != null) {
@@ -84,8 +91,8 @@ public final class QueueBuilder {
 		}
 		QueueChecks checks = new QueueChecks(definition, endpoint, beans.consumers().getConfigurationProperties());
 		String named = checks.group(queueSettings, beans.compatibility());
-		// The default group of a dead-letter listener begins with that of its queue,
-		// which has the lanes already.
+		// The default group of a dead-letter listener begins with the group of its
+		// queue, which already has the suffix for the served lanes.
 		boolean hasLanes = definition.lettersOf() != null && named.startsWith(definition.lettersOf().group() + ".");
 		String group = hasLanes ? named : named + queueSettings.lanes().groupSuffix();
 		checks.consumer(queueSettings);
@@ -144,14 +151,16 @@ public final class QueueBuilder {
 	}
 
 	/**
-	 * Adds the queue of a listener whose adapter exists already.
+	 * Adds a queue whose handler exists already: an adopted {@code @KafkaListener}, or a
+	 * dead-letter listener.
 	 * @param subscription its topics and consumer properties
 	 * @param containers creates its container
 	 */
 	public <C extends QueueMessageListenerContainer> C adopt(QueueDefinition definition, QueueSettings queueSettings,
 			MethodKafkaListenerEndpoint<?, ?> subscription, ConsumerFactory<?, ?> factory, Handler handler,
 			Function<QueueMessageListenerContainer.Parts, C> containers) {
-		// The adapter has its converter. The queue's own would need a unique JSON mapper.
+		// The handler brings its own converter. Pass a placeholder, because the built-in
+		// converter would need a unique JSON mapper.
 		ApplicationBeans beans = this.application.with(factory, new MessagingMessageConverter());
 		Queue queue = newQueue(definition, subscription, queueSettings, beans, this.queues.all());
 		try {
@@ -170,8 +179,8 @@ public final class QueueBuilder {
 	}
 
 	/**
-	 * Returns what replaces the handler of a queue. Any thread may use it while the queue
-	 * is stopped.
+	 * Returns a function that replaces the handler of a queue. Any thread may call it
+	 * while the queue is stopped.
 	 */
 	public Consumer<Handler> binderOf(String id) {
 		return Objects.requireNonNull(this.bound.get(id))::bindOwn;
@@ -204,7 +213,10 @@ public final class QueueBuilder {
 		bindLane(handler, adapter);
 	}
 
-	/** Until now the queue's own method would have processed its records. */
+	/**
+	 * Refuses a lane handler after its queue has started, because the queue's own method
+	 * may have processed records of that lane already.
+	 */
 	private void refuseLate(LaneHandler handler) {
 		QueueBinding binding = this.bound.get(handler.queue());
 		if (binding != null && binding.queue().isStarted()) {
@@ -216,7 +228,8 @@ public final class QueueBuilder {
 	}
 
 	/**
-	 * Queue and lane handler may be created in any order, but before the queue starts.
+	 * Binds a lane handler if its queue exists. Otherwise that happens when the queue is
+	 * added, because the two may be created in any order.
 	 */
 	private void bindLane(LaneHandler handler, Handler adapter) {
 		QueueBinding queue = this.bound.get(handler.queue());

@@ -28,7 +28,8 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings.Origin;
 import io.queuestarter.setting.Compatibility;
 
 /**
- * Validates the consumer configuration of a queue before any queue starts.
+ * Validates the group, topics and consumer properties of a queue before it starts, also
+ * against the other queues. A failed check throws an exception that names the fix.
  */
 final class QueueChecks {
 
@@ -47,8 +48,8 @@ final class QueueChecks {
 	private final @Nullable Properties listener;
 
 	/**
-	 * Where the group is set; null before {@link #group}, and for the consumer's
-	 * {@code group.id}.
+	 * The setting that names the group, for messages. It is null before {@link #group}
+	 * has run, and if the group is the consumer's {@code group.id}.
 	 */
 	private @Nullable String groupSource;
 
@@ -60,7 +61,8 @@ final class QueueChecks {
 	}
 
 	/**
-	 * Consumer group, from the queue's property, the annotation or the application.
+	 * Resolves and checks the consumer group. The queue's own property comes first, then
+	 * the annotation, the default for all queues, and the consumer's {@code group.id}.
 	 */
 	String group(QueueSettings settings, Compatibility compatibility) {
 		Origin origin = settings.origins().get("group");
@@ -89,7 +91,10 @@ final class QueueChecks {
 		return group;
 	}
 
-	/** Checks the result of {@link #group} against the queue's cluster. */
+	/**
+	 * Checks the result of {@link #group} for quotes, which may need a request to the
+	 * broker.
+	 */
 	void quotesInGroup(String name, Queue queue) {
 		if (queue.settings().adopted() == null) {
 			GroupNames.checkQuotes(name, this.groupSource, queue);
@@ -114,8 +119,9 @@ final class QueueChecks {
 	}
 
 	/**
-	 * A queue works without its side and schedule topics, and a pattern may match any
-	 * topic later. Such names are reported as findings.
+	 * Refuses illegal names of the topics that the queue only writes. Other illegal names
+	 * become findings instead, because a queue works without its side and schedule
+	 * topics, and a pattern may match any topic later.
 	 */
 	void topicNames(Queue queue) {
 		try {
@@ -145,7 +151,10 @@ final class QueueChecks {
 		}
 	}
 
-	/** A pattern may match any topic later. */
+	/**
+	 * Refuses a priority for a topic that the queue does not consume. A pattern is not
+	 * checked, because it may match any topic later.
+	 */
 	void priorities(QueueSettings settings) {
 		Set<String> unknown = new TreeSet<>(settings.properties().priority().topics().keySet());
 		subscription().forEach(unknown::remove);
@@ -249,7 +258,10 @@ final class QueueChecks {
 		return other.group().equals(queue.group()) && other.cluster().address().equals(queue.cluster().address());
 	}
 
-	/** What the application sets for its other consumers is switched off. */
+	/**
+	 * Refuses auto-commit in the annotation. If the application enables it for all
+	 * consumers, the queue just switches it off for its own.
+	 */
 	private void refuseAutoCommit() {
 		String name = ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG;
 		if (Boolean.parseBoolean(own(name))) {

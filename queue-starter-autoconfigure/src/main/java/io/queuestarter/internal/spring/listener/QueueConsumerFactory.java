@@ -27,8 +27,11 @@ import io.queuestarter.internal.engine.spread.SpreadAssignor;
 import io.queuestarter.internal.engine.waiting.Readers;
 
 /**
- * Creates the consumers of one queue with the application's consumer factory, each behind
- * a gate. The consumers fetch bytes; the application's deserializers run on the worker
+ * Creates the consumers of one queue with the application's consumer factory, and sets
+ * the properties that a queue needs. The queue wraps each consumer, to intercept the
+ * container's calls.
+ * <p>
+ * The consumers fetch bytes, and the application's deserializers run on the worker
  * threads. So an undecodable record does not stop the consumer, and its bytes go to the
  * dead letter.
  */
@@ -81,7 +84,10 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		return this.queue;
 	}
 
-	/** An adopted listener keeps Kafka's defaults, and its place in the group. */
+	/**
+	 * Whether this is a plain {@code @KafkaListener} that runs as a queue. Such a
+	 * listener keeps Kafka's defaults, its assignor and its {@code group.instance.id}.
+	 */
 	private boolean isAdopted() {
 		return this.queue.settings().adopted() != null;
 	}
@@ -92,8 +98,10 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	}
 
 	/**
-	 * A dead-letter listener has too little work to count as a queue. Only Kafka's
-	 * assignor prefers the partitions of a consumer's rack.
+	 * Whether the queue may use {@code SpreadAssignor}, which balances the partitions of
+	 * all queues between instances. A dead-letter listener has too little work to count.
+	 * With a rack or zone, Kafka's assignor stays, because only it prefers the partitions
+	 * of a consumer's rack.
 	 */
 	boolean maySpread() {
 		return choosesAssignor(this.annotated) && !this.queue.settings().readsLetters()
@@ -172,8 +180,9 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	}
 
 	/**
-	 * The queue applies {@code latest} itself. Kafka's client would also skip the rest of
-	 * a log after retention has deleted its position.
+	 * Replaces {@code auto.offset.reset=latest} with {@code earliest}, and returns
+	 * whether the queue must apply {@code latest} itself. Kafka's client would also skip
+	 * the rest of a log after retention has deleted its position.
 	 */
 	private OffsetReset offsetReset(ConsumerSettings settings, Properties properties) {
 		// These settings include what the code of an adopted listener's factory sets.
@@ -191,8 +200,8 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	}
 
 	/**
-	 * A group uses the first assignor that all members have, also those of earlier
-	 * versions.
+	 * Sets the assignors. Kafka's assignor is always listed, because a group uses the
+	 * first assignor that all members have, including members of earlier versions.
 	 */
 	private void assignors(Properties properties) {
 		String assignors = CooperativeStickyAssignor.class.getName();
@@ -204,7 +213,10 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 		properties.setProperty(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, assignors);
 	}
 
-	/** Readers never subscribe, so they do not join the group. */
+	/**
+	 * The factory of the queue's additional consumers, for example for side topics. They
+	 * never subscribe, so they do not join the group.
+	 */
 	private Readers readers(@Nullable String groupId, @Nullable String prefix, @Nullable String suffix,
 			Properties member) {
 		return (purpose) -> {
@@ -238,7 +250,8 @@ final class QueueConsumerFactory implements ConsumerFactory<byte[], byte[]> {
 	}
 
 	/**
-	 * Kafka allows the same characters in a {@code group.instance.id} as in topic names.
+	 * Escapes the characters that Kafka forbids in a {@code group.instance.id}, which
+	 * follows the rules of topic names.
 	 */
 	private static String legal(String id) {
 		return ILLEGAL.matcher(id).replaceAll((match) -> "_" + Integer.toHexString(match.group().codePointAt(0)));

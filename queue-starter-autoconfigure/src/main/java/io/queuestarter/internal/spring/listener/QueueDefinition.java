@@ -16,7 +16,8 @@ import io.queuestarter.QueueListener;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * A method or class annotated with {@link QueueListener}.
+ * What the application has declared about a queue, before its settings are resolved.
+ * Usually this is a method or class annotated with {@link QueueListener}.
  *
  * @param id resolved id of the queue
  * @param annotation the annotation, with unresolved placeholders
@@ -34,12 +35,7 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 	private static final AnnotationTransactionAttributeSource TRANSACTIONS = new AnnotationTransactionAttributeSource(
 			false);
 
-	/**
-	 * Creates the definition of a method.
-	 * @param id id of the queue
-	 * @param annotation its annotation
-	 * @param method its method
-	 */
+	/** Creates the definition of a queue with one method. */
 	public QueueDefinition(String id, QueueListener annotation, Method method) {
 		this(id, annotation, List.of(method), null, null, null, null);
 	}
@@ -47,7 +43,6 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 	/**
 	 * Whether the method takes batches: it has a parameter of type {@link List} that is
 	 * not a header, and {@code batch} is not {@code false}.
-	 * @return {@code false} if it takes single records
 	 */
 	public boolean takesBatch() {
 		return (this.adopted != null) ? this.adopted.takesBatch() : this.lettersOf == null && this.type == null
@@ -60,18 +55,14 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 					&& !parameter.isAnnotationPresent(Header.class));
 	}
 
-	/**
-	 * Name of the method for error messages.
-	 * @return class and method
-	 */
+	/** The handler's class and method, for error messages. */
 	public String methodName() {
 		return (this.type != null) ? this.type.getSimpleName() : nameOf(this.methods.get(0));
 	}
 
 	/**
-	 * Whether the method runs in a transaction of the default transaction manager. A
-	 * named one may be for Kafka, or for another database.
-	 * @return {@code true} with {@code @Transactional} at the method or its class
+	 * Whether a method has {@code @Transactional} for the default transaction manager. A
+	 * named manager does not count, because it may be for Kafka or another database.
 	 */
 	public boolean isTransactional() {
 		return this.methods.stream()
@@ -79,7 +70,7 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 			.anyMatch((transaction) -> transaction != null && !StringUtils.hasText(transaction.getQualifier()));
 	}
 
-	/** Whether it runs in a transaction of any manager. */
+	/** Whether a method has {@code @Transactional} for any transaction manager. */
 	public boolean hasAnyTransaction() {
 		return this.methods.stream().anyMatch((method) -> transactionOf(method) != null);
 	}
@@ -88,7 +79,10 @@ public record QueueDefinition(String id, QueueListener annotation, List<Method> 
 		return TRANSACTIONS.getTransactionAttribute(method, method.getDeclaringClass());
 	}
 
-	/** The strictest level, because the inbox begins before the method is known. */
+	/**
+	 * The strictest isolation level of the methods, because the inbox begins its
+	 * transaction before it is known which method gets the record.
+	 */
 	static int isolationOf(List<Method> methods) {
 		return methods.stream()
 			.flatMap((method) -> Stream.ofNullable(transactionOf(method)))

@@ -81,14 +81,18 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 	}
 
 	/**
-	 * Sets who hears of each method or class with a plain listener that Spring Kafka
-	 * finds from now on.
+	 * Sets the callback for each method or class with a plain {@code @KafkaListener} that
+	 * Spring Kafka finds from now on.
 	 */
 	public void onPlainListener(Consumer<AnnotatedElement> action) {
 		this.plainListeners = action;
 	}
 
-	/** Settings are resolved later, when {@code __listener} is no longer known. */
+	/**
+	 * Resolves {@code batch}, and the attributes that use {@code __listener} (the
+	 * annotated bean). The other attributes are resolved later, when that bean is no
+	 * longer known.
+	 */
 	private QueueListener withListener(QueueListener annotation, @Nullable ApplicationFactory factory) {
 		Map<String, Object> attributes = new HashMap<>(AnnotationUtils.getAnnotationAttributes(annotation));
 		attributes.replaceAll((name, value) -> (value instanceof String text && text.contains(Expressions.LISTENER))
@@ -120,6 +124,10 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		return definition.id();
 	}
 
+	/**
+	 * Refuses two bean classes that inherit one annotated method and get the same queue
+	 * id.
+	 */
 	private void refuseSecondHeir(QueueDefinition definition) {
 		Object bean = this.resolver.listener();
 		Class<?> type = (bean != null) ? AopProxyUtils.ultimateTargetClass(bean) : Object.class;
@@ -132,10 +140,6 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		}
 	}
 
-	/**
-	 * Adds a queue.
-	 * @param definition the queue
-	 */
 	public void add(QueueDefinition definition) {
 		QueueDefinition other = this.definitions.putIfAbsent(definition.id(), definition);
 		if (other != null && !other.methods().equals(definition.methods())) {
@@ -144,10 +148,7 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		}
 	}
 
-	/**
-	 * Removes a queue that has no method of the application.
-	 * @param id id of the queue
-	 */
+	/** Removes a queue that was defined by configuration, such as a push queue. */
 	public void remove(String id) {
 		this.definitions.remove(id);
 	}
@@ -195,18 +196,10 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 		return (id != null) ? this.definitions.get(id) : null;
 	}
 
-	/**
-	 * All queues.
-	 * @return their definitions
-	 */
 	public List<QueueDefinition> all() {
 		return List.copyOf(this.definitions.values());
 	}
 
-	/**
-	 * Ids of all queues.
-	 * @return the ids
-	 */
 	public Collection<String> ids() {
 		return List.copyOf(Objects.requireNonNull(this.definitions.keySet()));
 	}

@@ -48,7 +48,7 @@ final class QueueErrorHandler implements CommonErrorHandler {
 			MessageListenerContainer container, Runnable invokeListener) {
 		LOGGER.error("Queue '{}' stops because it could not accept {} polled records; they will be polled again",
 				this.queue.id(), records.count(), error);
-		// On another thread, since the stop may wait for this one.
+		// Stop on another thread, because the stop may wait for the consumer thread.
 		QueueThreads.likeCurrent().runInCommonPool(() -> container.stopAbnormally(() -> {
 		}));
 	}

@@ -57,7 +57,10 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	/** Replaces the converter of the application. */
 	private @Nullable RecordMessageConverter converter;
 
-	/** What was set here in vain, and is not logged yet. */
+	/**
+	 * The interceptors and error handlers that were set on this factory, which queues
+	 * ignore, until a warning has named them.
+	 */
 	private final Set<String> ignored = new ConcurrentSkipListSet<>();
 
 	/** The queue whose container is being created; Spring Kafka creates one at a time. */
@@ -66,20 +69,12 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	/** The lane handler whose container is being created. */
 	private @Nullable LaneHandler currentLane;
 
-	/**
-	 * Creates a factory.
-	 * @param application looks up the beans of the application
-	 * @param definitions annotated methods
-	 * @param settings resolves the settings of a queue
-	 * @param runtime resources shared by all queues
-	 * @param queues registry to which new queues are added
-	 */
 	public QueueListenerContainerFactory(ApplicationBeans.Source application, QueueDefinitions definitions,
 			QueueSettingsSource settings, QueueRuntime runtime, Queues queues) {
 		this.builder = new QueueBuilder(application, definitions, settings, runtime, queues);
 		this.definitions = definitions;
-		// Only for code that reads it from every container factory. Each queue has its
-		// own.
+		// A placeholder for code that reads the consumer factory of every container
+		// factory. Each queue has its own consumer factory.
 		setConsumerFactory(new DefaultKafkaConsumerFactory<>(Map.of()));
 	}
 
@@ -140,9 +135,8 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 	}
 
 	/**
-	 * Checks a queue that has no method of the application, without disturbing any other.
-	 * @param definition the queue
-	 * @param queueSettings its settings
+	 * Creates and checks a queue that is defined by configuration, such as a push queue.
+	 * Running queues are not affected.
 	 * @param others the queues that would run beside it
 	 * @return its endpoint; register it with a handler, or discard its queue
 	 */
@@ -151,10 +145,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 				this.builder.beansOf(definition), others));
 	}
 
-	/**
-	 * Removes a queue whose container has stopped.
-	 * @param queue the queue
-	 */
+	/** Removes a queue whose container has stopped. */
 	public synchronized void remove(Queue queue) {
 		this.builder.remove(queue);
 	}
@@ -226,7 +217,7 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		return new QueueMessageListenerContainer(this.builder.containerParts(consumers, endpoint));
 	}
 
-	/** All containers have stopped by now. */
+	/** Closes the deserializers and interceptors. All containers have stopped by now. */
 	@Override
 	public synchronized void destroy() {
 		this.builder.close();
@@ -247,7 +238,9 @@ public final class QueueListenerContainerFactory extends ConcurrentKafkaListener
 		this.ignored.add("CommonErrorHandler");
 	}
 
-	/** Libraries for tracing set these on every container factory. */
+	/**
+	 * Only warns, because tracing libraries set interceptors on every container factory.
+	 */
 	private void warnOfIgnored() {
 		if (!this.ignored.isEmpty()) {
 			LOGGER.warn("Queues ignore the {} of '{}'. Use an aspect around the method, or the settings retry and dlq",

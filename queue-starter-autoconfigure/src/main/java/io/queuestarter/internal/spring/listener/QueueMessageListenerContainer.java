@@ -70,7 +70,10 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 		});
 	}
 
-	/** Container and queue must agree if a pause and a resume race. */
+	/**
+	 * Runs a change under the lifecycle lock, so that container and queue agree if a
+	 * pause and a resume race.
+	 */
 	private void whileLocked(Runnable change) {
 		this.lifecycleLock.lock();
 		try {
@@ -82,7 +85,8 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 	}
 
 	/**
-	 * Named as Spring Kafka names it. It keeps an application without a web server alive.
+	 * Creates a consumer thread with the name that Spring Kafka would give it. It is no
+	 * daemon, so that it keeps an application without a web server alive.
 	 */
 	protected final Thread newConsumerThread(Runnable consumer) {
 		int index = this.started.getAndIncrement() % getConcurrency();
@@ -103,8 +107,8 @@ public class QueueMessageListenerContainer extends ConcurrentMessageListenerCont
 		properties.setKafkaAwareTransactionManager(null);
 		properties.setMicrometerEnabled(false);
 		properties.setObservationEnabled(false);
-		// An adopted listener may stop its own container, and must not wait for its own
-		// drain.
+		// An adopted @KafkaListener keeps its timeout, because it may stop its own
+		// container, and must not wait for its own drain.
 		if (this.queue.settings().adopted() == null) {
 			properties.setShutdownTimeout(
 					this.queue.settings().properties().shutdown().drainTimeout().plus(CLOSE_MARGIN).toMillis());

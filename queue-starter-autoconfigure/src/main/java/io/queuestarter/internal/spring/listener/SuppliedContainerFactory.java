@@ -7,7 +7,8 @@ import org.springframework.kafka.config.KafkaListenerEndpoint;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 
 /**
- * Hands a container to Spring Kafka's registry, which only takes factories.
+ * Registers a container that is built elsewhere with Spring Kafka's registry, which
+ * accepts only container factories.
  */
 public final class SuppliedContainerFactory extends ConcurrentKafkaListenerContainerFactory<Object, Object> {
 

@@ -9,7 +9,8 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.base.context.TypedHeaders;
 
 /**
- * Reads the attribute {@code topics}. A placeholder may stand for several topics.
+ * Splits and checks the attribute {@code topics} of a queue. One placeholder may resolve
+ * to several topics, such as {@code a, b} or {@code [a, b]}.
  */
 final class TopicNames {
 

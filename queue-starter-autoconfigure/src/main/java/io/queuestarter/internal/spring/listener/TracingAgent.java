@@ -20,8 +20,10 @@ import org.springframework.kafka.listener.RecordInterceptor;
 import io.queuestarter.internal.engine.handler.RecordFiltering;
 
 /**
- * Gets the interceptors with which OpenTelemetry's Java agent traces a listener. Without
- * an agent, each method returns its argument. <em>Thread-safe.</em>
+ * Gets the interceptors with which OpenTelemetry's Java agent traces a listener. The
+ * agent instruments Spring Kafka's container, but a queue calls its handlers on worker
+ * threads, so it must call these interceptors itself. Without an agent, each method
+ * returns its argument. <em>Thread-safe.</em>
  */
 public final class TracingAgent {
 
@@ -34,15 +36,18 @@ public final class TracingAgent {
 	private TracingAgent() {
 	}
 
-	/** The agent wraps the result of each container's {@code getRecordInterceptor()}. */
+	/**
+	 * Wraps an interceptor in the agent's. A dummy container does that, because the agent
+	 * wraps the result of each container's {@code getRecordInterceptor()}.
+	 */
 	public static @Nullable RecordInterceptor<Object, Object> aroundRecords(
 			@Nullable RecordInterceptor<Object, Object> own) {
 		return new UnusedContainer().wrap(own);
 	}
 
 	/**
-	 * For batches, the agent hooks a private method of the poll loop. So we ask its own
-	 * classes.
+	 * Wraps a batch interceptor in the agent's. This needs reflection on the agent's
+	 * classes, because for batches the agent hooks a private method of the poll loop.
 	 */
 	@SuppressWarnings("unchecked")
 	public static @Nullable BatchInterceptor<Object, Object> aroundBatches(
@@ -68,7 +73,10 @@ public final class TracingAgent {
 		}
 	}
 
-	/** Runs each call of a handler that has no interceptor in a span. */
+	/**
+	 * Wraps a batch handler that calls no interceptors itself, so that each call runs in
+	 * a span.
+	 */
 	@SuppressWarnings("unchecked")
 	static BatchAcknowledgingConsumerAwareMessageListener<Object, Object> trace(
 			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> handler) {
@@ -92,7 +100,10 @@ public final class TracingAgent {
 		};
 	}
 
-	/** The getter is protected in Spring Kafka 3. */
+	/**
+	 * A container that never starts. It is a subclass because {@code
+	 * getRecordInterceptor()} is protected in Spring Kafka 3.
+	 */
 	private static final class UnusedContainer extends ConcurrentMessageListenerContainer<Object, Object> {
 
 		UnusedContainer() {

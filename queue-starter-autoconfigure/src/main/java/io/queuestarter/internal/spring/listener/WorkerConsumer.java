@@ -18,11 +18,12 @@ import io.queuestarter.internal.engine.consumer.snapshot.PartitionView;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * The consumer that interceptors and recoverers get on a worker thread. It answers
- * questions about group and topics, and refuses all else.
+ * The stand-in for the Kafka consumer that interceptors and recoverers get on a worker
+ * thread, because the real consumer is not thread-safe. It answers questions about group,
+ * topics and positions from the queue's state, and refuses all other calls.
  *
  * @param queue its queue
- * @param partitions those of any topic
+ * @param partitions caches the answers to {@code partitionsFor}
  */
 record WorkerConsumer(Queue queue, KnownPartitions partitions) implements InvocationHandler {
 
