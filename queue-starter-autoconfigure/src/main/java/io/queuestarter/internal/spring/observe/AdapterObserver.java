@@ -14,8 +14,9 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.handler.AttemptObserver;
 
 /**
- * Shows Spring Kafka's adapter the observation of its call. The adapter adds the failures
- * that an {@code errorHandler} swallows, and sends the reply of a future in its trace.
+ * An observer of attempts that also gives Spring Kafka's listener adapter access to the
+ * current Micrometer observation. The adapter needs it to record the failures that an
+ * {@code errorHandler} swallows, and to send the reply of a future in the same trace.
  * <em>Thread-safe.</em>
  *
  * @param delegate starts and stops the observations
@@ -40,7 +41,8 @@ record AdapterObserver(AttemptObserver delegate) implements AttemptObserver {
 	}
 
 	/**
-	 * The adapter would stop an observation before its outcome is known.
+	 * A registry whose current observation ignores {@code stop()}, because the adapter
+	 * would stop it before the attempt's outcome is known.
 	 *
 	 * @param registry any registry, because all share the current observation of a thread
 	 */

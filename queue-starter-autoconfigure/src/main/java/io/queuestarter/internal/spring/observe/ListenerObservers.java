@@ -17,14 +17,18 @@ import io.queuestarter.observe.QueueObservationConvention;
 import io.queuestarter.observe.QueueObserver;
 
 /**
- * Observes an adopted listener as its container asks. Without {@code observationEnabled},
- * it has a timer but no spans, as a plain listener does.
+ * Chooses the Micrometer observer for an adopted listener, a plain {@code @KafkaListener}
+ * that runs as a queue. As before its adoption, the listener has spans only if its
+ * container has {@code observationEnabled}, and otherwise just a timer.
  *
  * @param beans the beans of the application
  */
 public record ListenerObservers(BeanFactory beans) {
 
-	/** Spring Kafka 3.3.0 lacks that setting. */
+	/**
+	 * Whether a container can have its own observation registry, which Spring Kafka 3.3.0
+	 * does not support.
+	 */
 	private static final boolean HAS_OWN_REGISTRY = ClassUtils.hasMethod(ContainerProperties.class,
 			"getObservationRegistry");
 
@@ -53,8 +57,8 @@ public record ListenerObservers(BeanFactory beans) {
 	private static final class Timers {
 
 		/**
-		 * It has the application's filters, because all timers of one name need the same
-		 * tags.
+		 * Creates a registry that records meters but no spans. It has the application's
+		 * filters, because all timers of one name need the same tags.
 		 */
 		static ObservationRegistry registry(BeanFactory beans) {
 			ObservationRegistry registry = ObservationRegistry.create();

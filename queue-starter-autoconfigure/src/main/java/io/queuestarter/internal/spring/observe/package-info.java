@@ -1,5 +1,6 @@
 /**
- * Chooses how the calls of adopted listeners are observed.
+ * Chooses how Micrometer observes adopted listeners: plain {@code @KafkaListener}s that
+ * run as queues.
  */
 @NullMarked
 package io.queuestarter.internal.spring.observe;
