@@ -21,9 +21,9 @@ import io.queuestarter.internal.view.report.IdleInstanceCheck;
 import io.queuestarter.internal.view.report.Reports;
 
 /**
- * The list of all recurring work beside the engine. A task runs on threads named
- * {@code queue-<name>}. One without an interval here returns its own after each run.
- * <em>Thread-safe.</em>
+ * Schedules all recurring work outside the engine, so that names and intervals are listed
+ * in one class. A task runs on threads named {@code queue-<name>}. A task that is not
+ * scheduled with {@code every} returns the time until its next run. <em>Thread-safe.</em>
  */
 public final class BackgroundTasks implements AutoCloseable {
 
@@ -40,7 +40,10 @@ public final class BackgroundTasks implements AutoCloseable {
 		this.scheduler = runtime.newScheduler();
 	}
 
-	/** Starts the tasks of each queue, also of those that are added later. */
+	/**
+	 * Starts the tasks that keep queues running and apply operators' commands, also for
+	 * queues that are added later.
+	 */
 	public void startControl(Queues queues, CommitRenewal renewal) {
 		ClockWatch clock = new ClockWatch(this.runtime.time());
 		this.scheduler.every("clock", Duration.ofSeconds(1), () -> {
@@ -67,7 +70,10 @@ public final class BackgroundTasks implements AutoCloseable {
 		});
 	}
 
-	/** Starts the tasks that find out what operators see. */
+	/**
+	 * Starts the tasks that detect findings, count dead letters, and exchange reports
+	 * with other instances.
+	 */
 	public void startView(Doctor doctor, DeadLetterWatch deadLetters, Reports reports) {
 		this.scheduler.every("doctor", doctor.interval(), doctor::check);
 		this.scheduler.every("doctor", Duration.ofSeconds(1), doctor::checkNewGaps);
@@ -84,8 +90,9 @@ public final class BackgroundTasks implements AutoCloseable {
 	}
 
 	/**
-	 * Starts soon, because an instance may not live long. An interrupt could close an
-	 * embedded database.
+	 * Starts the removal of old ids. The first run comes soon, because an instance may
+	 * not live long. The task is never interrupted, because that could close an embedded
+	 * database.
 	 */
 	public void startInbox(Inbox inbox) {
 		this.scheduler.startUninterrupted("inbox", Duration.ofSeconds(2), inbox.removeOldIds());
