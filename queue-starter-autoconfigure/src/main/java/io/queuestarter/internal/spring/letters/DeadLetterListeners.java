@@ -39,7 +39,9 @@ import io.queuestarter.internal.spring.listener.QueueMessageListenerContainer;
 import io.queuestarter.internal.spring.listener.SuppliedContainerFactory;
 
 /**
- * Adds a second queue to each one that has dead-letter listeners, once all queues exist.
+ * Sets up the {@code @QueueDeadLetterListener} methods, once all queues exist. The
+ * methods for one queue, the <em>source queue</em>, run in a second queue with the id
+ * {@code <id>-letters}, which consumes the source queue's dead-letter topics.
  */
 public final class DeadLetterListeners implements SmartInitializingSingleton {
 
@@ -48,8 +50,8 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 	private static final String BYTES = ByteArrayDeserializer.class.getName();
 
 	/**
-	 * The letters are fetched as they are; the first queue's deserializers and
-	 * interceptors get the records in them.
+	 * The letters are fetched as bytes and without interceptors. The source queue's
+	 * deserializers and interceptors are applied later, to the restored record.
 	 */
 	private static final Map<String, String> CONSUMER = Map.of(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, BYTES,
 			ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, BYTES, ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, "",
@@ -140,6 +142,8 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 		if (!topics.hasPattern()) {
 			return new TreeSet<>(topics.deadLetters());
 		}
+		// Two arbitrary source topics show whether the dead-letter topic depends on the
+		// source.
 		if (!topics.deadLettersOf("one").equals(topics.deadLettersOf("other"))) {
 			throw method.refusal(
 					"names queue '" + first.id()
@@ -174,7 +178,10 @@ public final class DeadLetterListeners implements SmartInitializingSingleton {
 		}
 	}
 
-	/** Starts the listener when the application starts its queue. */
+	/**
+	 * Starts the dead-letter listener when the application starts a source queue that has
+	 * no auto-startup.
+	 */
 	private record LateStart(MessageListenerContainer first,
 			MessageListenerContainer letters) implements ApplicationListener<ConsumerStartedEvent> {
 

@@ -26,16 +26,22 @@ import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Decides where a dead-letter listener starts in partitions for which its group has no
- * offset. <em>Consumer thread only.</em>
+ * offset, so that it skips the letters from before its first deployment. <em>Consumer
+ * thread only.</em>
  */
 /*
- * Such a group is new, or its offsets have expired. The letters tell which: a queue with
- * a listener marks those that it writes. So a partition starts at its first marked
- * letter, or at the first since this instance started, or else at its end. The queue need
- * not wait for that.
+ * Such a group is new, or its offsets have expired. The letters show which, because a
+ * queue that has a listener marks its letters with the NOTIFY header. So a partition
+ * starts at the first letter that is marked or was written since this instance started,
+ * or else at its end. For example, if letters 0 to 6 are old and 7 is marked, it starts
+ * at 7. The source queue, which writes the letters, need not wait for this search.
  */
 final class FirstOffsets {
 
+	/**
+	 * Longest scan in one call. A longer search throws a timeout, and the next call
+	 * continues it.
+	 */
 	private static final Duration STEP = Duration.ofSeconds(3);
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -44,7 +50,10 @@ final class FirstOffsets {
 
 	private final Instant started;
 
-	/** How far each partition of an unfinished search holds only old letters. */
+	/**
+	 * For each partition of an unfinished search, the offset below which all letters are
+	 * old.
+	 */
 	private final Map<TopicPartition, Long> passed = new HashMap<>();
 
 	FirstOffsets(Queue first, Instant started) {
@@ -53,8 +62,8 @@ final class FirstOffsets {
 	}
 
 	/**
-	 * Commits the missing offsets, and moves the consumer there. After a Kafka exception,
-	 * the caller asks again.
+	 * Replaces {@code Consumer.committed}: finds and commits the missing offsets, and
+	 * seeks to them. After a Kafka exception, the caller tries again.
 	 */
 	Map<TopicPartition, OffsetAndMetadata> committed(Consumer<?, ?> consumer, Set<TopicPartition> partitions) {
 		Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>(consumer.committed(partitions, TIMEOUT));
@@ -63,7 +72,8 @@ final class FirstOffsets {
 			.toList();
 		if (!missing.isEmpty()) {
 			Map<TopicPartition, OffsetAndMetadata> starts = find(missing);
-			// First, because a commit may succeed although it throws.
+			// Do this before the commit, because a commit may succeed although it
+			// throws.
 			missing.forEach(this.passed::remove);
 			starts.forEach(consumer::seek);
 			consumer.commitSync(starts, TIMEOUT);
@@ -117,6 +127,9 @@ final class FirstOffsets {
 				|| !letter.timestamp().isBefore(this.started);
 	}
 
+	/**
+	 * Whether the letter's mark names the group of this queue's dead-letter listener.
+	 */
 	static boolean isMarkedFor(Queue queue, DeadLetter letter) {
 		Header mark = letter.record().headers().lastHeader(DeadLetterHeaders.NOTIFY);
 		return mark != null && mark.value() != null

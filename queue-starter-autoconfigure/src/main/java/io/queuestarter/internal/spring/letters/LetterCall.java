@@ -39,8 +39,9 @@ import io.queuestarter.internal.spring.listener.BoundQueue;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 
 /**
- * Reads a dead letter as its queue read the record, and calls one method.
- * <em>Thread-safe.</em>
+ * Calls one {@code @QueueDeadLetterListener} method for a dead letter. The payload is
+ * decoded as the source queue, which wrote the letter, decoded the record. If the payload
+ * cannot be read, the method is called with {@code null} instead. <em>Thread-safe.</em>
  */
 final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Object, Object> {
 
@@ -56,11 +57,12 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 
 	private final LogLimit unreadable;
 
-	/** Letters whose decoding has not ended in time. */
+	/** Letters that are being decoded, or whose attempt was cut off while decoding. */
 	private final Set<Delivery> hanging = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
 	/**
-	 * For headers alone; the application's converter may refuse a record without a value.
+	 * Builds the message of a call without payload, because the application's converter
+	 * may refuse a record without a value.
 	 */
 	private final RecordMessageConverter headers = new OnDemandMessageConverter(null);
 
@@ -89,7 +91,8 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 	}
 
 	private void call(Attempt attempt, DeadLetter letter) throws Exception {
-		// Decoding may be what has killed the process, or has timed out.
+		// Do not decode a record whose decoding may have killed the process, or may hang
+		// again.
 		boolean isSafe = !DeadLetterReason.CRASH.tag().equals(letter.reason())
 				&& !(DeadLetterReason.TIMEOUT.tag().equals(letter.reason())
 						&& this.hanging.contains(attempt.delivery()));
@@ -147,8 +150,9 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 	}
 
 	/**
-	 * If the queue's own handler could read the record, the method probably takes the
-	 * wrong type.
+	 * Whether an error means that the record cannot be read, and not that the method
+	 * failed. Warns if the source queue could read the record, because the method then
+	 * probably takes the wrong type.
 	 */
 	private boolean isUnreadable(Throwable error, Attempt attempt, DeadLetter letter) {
 		if (attempt.isCalled() || attempt.isDecided()
@@ -163,7 +167,7 @@ final class LetterCall implements AcknowledgingConsumerAwareMessageListener<Obje
 		return true;
 	}
 
-	/** A schema registry may need the original topic. */
+	/** Restores the record with its original topic, which a schema registry may need. */
 	@SuppressWarnings("NullAway")
 	private static ConsumerRecord<byte[], byte[]> original(DeadLetter letter, byte @Nullable [] value) {
 		ConsumerRecord<byte[], byte[]> record = Origin.restore(letter.record());

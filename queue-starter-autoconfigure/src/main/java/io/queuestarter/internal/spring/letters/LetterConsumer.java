@@ -19,8 +19,10 @@ import io.queuestarter.internal.base.cluster.ClusterException;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * The consumer of a dead-letter listener. It joins its group once a dead-letter topic
- * exists, and passes over old letters. <em>Consumer thread only.</em>
+ * A proxy for the Kafka consumer of a dead-letter listener. It does not poll, and so does
+ * not join its group, until a dead-letter topic exists. Where the group has no committed
+ * offset, {@link FirstOffsets} supplies an offset that skips the letters from before the
+ * listener's first deployment. <em>Consumer thread only.</em>
  */
 final class LetterConsumer implements InvocationHandler {
 
@@ -49,7 +51,11 @@ final class LetterConsumer implements InvocationHandler {
 		this.askedNanos = first.time().nanoTime();
 	}
 
-	/** Without a start, it reads the old letters, too. */
+	/**
+	 * Wraps a consumer.
+	 * @param first the queue that writes the dead letters
+	 * @param start {@code null} to read the old letters too
+	 */
 	@SuppressWarnings("unchecked")
 	static Consumer<byte[], byte[]> of(Consumer<byte[], byte[]> kafka, Queue first, @Nullable FirstOffsets start) {
 		return (Consumer<byte[], byte[]>) Proxy.newProxyInstance(Consumer.class.getClassLoader(),
@@ -70,8 +76,9 @@ final class LetterConsumer implements InvocationHandler {
 	}
 
 	/**
-	 * The first queue creates it soon after its start. Until then, each poll would log a
-	 * warning.
+	 * Whether a dead-letter topic exists; asks the broker at growing intervals. The
+	 * source queue creates the topic soon after its start. Until then, each poll would
+	 * log a warning.
 	 */
 	private boolean hasTopic() {
 		if (!this.hasTopic && this.first.time().nanoTime() - this.askedNanos >= this.pauseNanos) {

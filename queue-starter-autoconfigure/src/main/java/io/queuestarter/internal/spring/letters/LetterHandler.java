@@ -31,8 +31,10 @@ import io.queuestarter.internal.spring.listener.BoundQueue;
 import io.queuestarter.internal.spring.listener.Handler;
 
 /**
- * The dead-letter listeners of one queue, and which letters each gets.
- * <em>Thread-safe.</em>
+ * Passes each dead letter of one queue, the source queue, to the
+ * {@code @QueueDeadLetterListener} method for its lane. A method that names no lane gets
+ * the lanes that have neither their own listener nor their own handler. Letters of other
+ * queues in the same topic are skipped. <em>Thread-safe.</em>
  */
 final class LetterHandler implements Handler {
 
@@ -42,7 +44,7 @@ final class LetterHandler implements Handler {
 
 	private final List<LetterMethod> methods;
 
-	/** By served lane. */
+	/** The method to call for each lane that this instance serves. */
 	private final Map<String, LetterCall> calls = new HashMap<>();
 
 	private final SingletonSupplier<LetterSource> source;
@@ -91,7 +93,7 @@ final class LetterHandler implements Handler {
 
 	/**
 	 * Whether a record of a dead-letter topic is for one of the methods. A letter without
-	 * a group must at least name a source of the queue.
+	 * a group must at least name a source topic of the queue.
 	 */
 	boolean wants(ConsumerRecord<byte[], byte[]> record) {
 		DeadLetter letter = DeadLetter.of(record);
@@ -135,8 +137,9 @@ final class LetterHandler implements Handler {
 	}
 
 	/**
-	 * Whether a letter is meant for the listener of another service, which has the same
-	 * group.
+	 * Whether a letter is meant for another service's listener that uses the same
+	 * consumer group. Such a letter is accepted and then fails, because skipping would
+	 * commit it, and that listener would never get it.
 	 */
 	private boolean isOfRival(DeadLetter letter) {
 		return !this.source.obtain().owns(letter) && FirstOffsets.isMarkedFor(this.first, letter);

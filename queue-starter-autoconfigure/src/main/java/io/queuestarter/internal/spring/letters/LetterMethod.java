@@ -23,7 +23,7 @@ import io.queuestarter.internal.engine.handler.decode.Signature;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 
 /**
- * A method with {@link QueueDeadLetterListener}.
+ * A method with {@link QueueDeadLetterListener}, and the startup checks of its signature.
  *
  * @param bean its bean
  * @param method the method of the bean's own class
@@ -103,7 +103,10 @@ record LetterMethod(Object bean, Method method, String queue, String lane, boole
 		return new QueueConfigurationException("Dead-letter listener " + name() + " " + problem, action);
 	}
 
-	/** Each of the two would skip the letters of the other. */
+	/**
+	 * The error for two listeners that share group and topic, because each would skip the
+	 * letters of the other.
+	 */
 	QueueConfigurationException sharesGroupWith(String other) {
 		return refusal("shares its group and topic with '" + other + "'.",
 				"Set kafka-queue.listeners." + this.queue + "-letters.group to a name of its own.");

@@ -16,7 +16,8 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * What a dead letter says about its record.
+ * The {@code QueueDeadLetter} that a dead-letter listener gets, read from the letter's
+ * headers.
  *
  * @param key key of the record, as text
  * @param reason why it was dead-lettered
@@ -34,6 +35,10 @@ record StoredLetter(@Nullable String key, String reason, @Nullable String except
 		int attempts, int mergeCount, String topic, int partition, long offset, String lane,
 		@Nullable String id) implements QueueDeadLetter {
 
+	/**
+	 * Reads a letter. The id is null if it depends on the record's value and the letter
+	 * is a stub, which was written without that value.
+	 */
 	static StoredLetter of(DeadLetter letter, @Nullable Object decodedKey, String lane, Queue queue) {
 		ConsumerRecord<byte[], byte[]> record = letter.record();
 		Origin origin = Origin.written(record);
