@@ -12,15 +12,20 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * The admin client of one user. It is created on first use and replaced when it cannot
- * connect. A client never recovers from an expired key store, an old password, or brokers
- * that all have moved. <em>Thread-safe.</em>
+ * Holds the admin client of one Kafka user (one set of credentials). The client is
+ * created on first use. It is replaced when it cannot connect, because a client never
+ * recovers from an expired key store, an old password, or brokers that all have moved.
+ * <em>Thread-safe.</em>
  */
 final class AdminConnection {
 
-	/** Minimum life of a client, because each one logs a hundred lines. */
+	/**
+	 * Minimum age at which a failing client is replaced, because each new client logs a
+	 * hundred lines.
+	 */
 	private static final Duration LIFE = Duration.ofMinutes(1);
 
+	/** Time until the next try, after a client could not be created. */
 	private static final Duration CREATION_PAUSE = Duration.ofSeconds(10);
 
 	private final Supplier<Map<String, Object>> user;
@@ -30,6 +35,7 @@ final class AdminConnection {
 	@GuardedBy("this")
 	private @Nullable Admin client;
 
+	/** The security properties with which the client was created. */
 	@GuardedBy("this")
 	private Map<String, Object> login = Map.of();
 
@@ -69,7 +75,10 @@ final class AdminConnection {
 		return this.client;
 	}
 
-	/** A request timed out, or the login failed. */
+	/**
+	 * Call this after a request has timed out or a login has failed. It closes the client
+	 * if that is older than a minute, or if the application's credentials have changed.
+	 */
 	synchronized void failed() {
 		if (this.client != null && (isOlderThan(LIFE) || !this.login.equals(ClientProperties.login(this.user.get())))) {
 			disconnect();

@@ -15,8 +15,9 @@ import io.queuestarter.internal.base.repeatable.Randomness;
 import io.queuestarter.internal.base.thread.QueueThreads;
 
 /**
- * Creates Kafka clients, with the application's class loader. A simulation overrides it.
- * <em>Thread-safe.</em>
+ * Creates Kafka clients with the application's class loader, so that they find its
+ * plug-ins. It also provides threads, time and randomness, so that a test can replace all
+ * of them with a simulation by overriding this class. <em>Thread-safe.</em>
  */
 public class ClientFactory {
 

@@ -19,9 +19,9 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.springframework.util.StringUtils;
 
 /**
- * Derives the properties of the queues' own clients from those of the application.
- * Properties that Kafka does not know are kept, because plug-ins read them: SSL bundles,
- * login handlers and config providers.
+ * Derives the properties of the starter's own admin clients, producers and group-less
+ * consumers from those of the application. Properties that Kafka does not know are kept,
+ * because plug-ins read them: SSL bundles, login handlers and config providers.
  */
 final class ClientProperties {
 
@@ -32,10 +32,16 @@ final class ClientProperties {
 			ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, ProducerConfig.CONNECTIONS_MAX_IDLE_MS_CONFIG,
 			ProducerConfig.METADATA_MAX_AGE_CONFIG, ProducerConfig.METADATA_MAX_IDLE_CONFIG);
 
-	/** Below 100 MiB, the broker's default for {@code socket.request.max.bytes}. */
+	/**
+	 * Default buffer of a producer. It stays below 100 MiB, the broker's default for
+	 * {@code socket.request.max.bytes}.
+	 */
 	private static final long BUFFER_BYTES = 64L * 1024 * 1024;
 
-	/** Five searches and the jobs may each hold a response. */
+	/**
+	 * Maximum size of a fetch of a group-less consumer. It is a small part of the heap,
+	 * because five searches and the jobs may each hold a response.
+	 */
 	private static final int READER_FETCH_BYTES = (int) Math.min(8 * 1024 * 1024,
 			Runtime.getRuntime().maxMemory() / 128);
 
@@ -47,7 +53,10 @@ final class ClientProperties {
 	private ClientProperties() {
 	}
 
-	/** Bootstrap servers in one form, however they were set. */
+	/**
+	 * Returns the bootstrap servers, sorted and separated by commas, so that addresses
+	 * can be compared.
+	 */
 	static String address(Map<String, Object> properties) {
 		Object servers = properties.getOrDefault(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, "");
 		String text = (servers instanceof Collection<?> list) ? StringUtils.collectionToCommaDelimitedString(list)
@@ -55,20 +64,28 @@ final class ClientProperties {
 		return String.join(",", new TreeSet<>(List.of(StringUtils.tokenizeToStringArray(text, ","))));
 	}
 
-	/** Properties that determine the user. */
+	/**
+	 * Returns the security properties, which determine the user that a client logs in as.
+	 */
 	static Map<String, Object> login(Map<String, Object> properties) {
 		Map<String, Object> login = new HashMap<>(properties);
 		login.keySet().removeIf((name) -> !LOGIN.matcher(name).find());
 		return login;
 	}
 
-	/** Whether a property of a listener also concerns its other clients. */
+	/**
+	 * Whether a consumer property of a listener also applies to the admin clients and
+	 * producers of its queue.
+	 */
 	static boolean isShared(String name) {
 		return !name.equals(CommonClientConfigs.CLIENT_ID_CONFIG)
 				&& (AdminClientConfig.configNames().contains(name) || TUNING.contains(name));
 	}
 
-	/** Properties of the application's producers, with the limits of a listener. */
+	/**
+	 * Returns the properties of the application's producers, overridden by the
+	 * {@link #TUNING} settings that a listener has.
+	 */
 	static Map<String, Object> tuned(Map<String, Object> producer, Map<String, String> listener) {
 		Map<String, Object> properties = new HashMap<>(producer);
 		TUNING.stream().filter(listener::containsKey).forEach((name) -> properties.put(name, listener.get(name)));
@@ -81,6 +98,10 @@ final class ClientProperties {
 			.toUpperCase(Locale.ROOT);
 	}
 
+	/**
+	 * Keeps the properties that any kind of client needs to connect, and sets a unique
+	 * client id.
+	 */
 	private static Map<String, Object> connection(Map<String, Object> user, String client) {
 		Map<String, Object> properties = new HashMap<>(user);
 		properties.keySet()
@@ -103,9 +124,10 @@ final class ClientProperties {
 	}
 
 	/**
-	 * Properties of a producer of copies.
-	 * @param user properties of the client whose user writes
-	 * @param producer properties of the application's producers
+	 * Returns the properties of a producer of copies.
+	 * @param user properties of the application's client whose credentials are used
+	 * @param producer properties of the application's producers, of which only
+	 * {@link #TUNING} is used
 	 */
 	static Map<String, Object> producer(Map<String, Object> user, Map<String, Object> producer, String client) {
 		Map<String, Object> properties = connection(user, client);
@@ -121,15 +143,18 @@ final class ClientProperties {
 		long request = number(properties, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);
 		properties.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, (int) Math.min(request + 10_000, Integer.MAX_VALUE));
 		properties.put(ProducerConfig.ACKS_CONFIG, "all");
-		// Requests to a new topic may overtake each other. The broker then refuses the
-		// first one until it times out.
+		// Only one request at a time, because requests to a new topic may overtake each
+		// other. The broker would then refuse the first request until it times out.
 		properties.put(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1);
 		properties.put(ProducerConfig.LINGER_MS_CONFIG, 5);
 		properties.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 5_000);
 		return properties;
 	}
 
-	/** Properties of a consumer of dead letters, without a group. */
+	/**
+	 * Returns the properties of a consumer without a group, which reads stored records
+	 * such as dead letters.
+	 */
 	static Map<String, Object> reader(Map<String, Object> consumer) {
 		Map<String, Object> properties = new HashMap<>(consumer);
 		List.of(ConsumerConfig.GROUP_ID_CONFIG, ConsumerConfig.GROUP_INSTANCE_ID_CONFIG,
@@ -145,7 +170,8 @@ final class ClientProperties {
 		atMost(properties, ConsumerConfig.FETCH_MAX_BYTES_CONFIG, READER_FETCH_BYTES);
 		atMost(properties, ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG,
 				ConsumerConfig.DEFAULT_MAX_PARTITION_FETCH_BYTES);
-		// Only this limits the memory of compressed records, with five readers at once.
+		// The limits above count compressed bytes. Only this limit bounds the memory
+		// after decompression, and five readers may run at once.
 		atMost(properties, ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 20);
 		// These consumers wait for no new record, and an empty fetch delays the next.
 		properties.put(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, 1);

@@ -16,8 +16,8 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
 import io.queuestarter.QueueException;
 
 /**
- * Thrown when the cluster denied, refused or did not answer a request. What was asked is
- * then unknown.
+ * Thrown when the cluster denied, refused or did not answer an admin request. The caller
+ * must treat the requested state as unknown.
  */
 public final class ClusterException extends QueueException {
 
@@ -27,7 +27,10 @@ public final class ClusterException extends QueueException {
 		super("Could not " + request + ": " + describe(cause), cause);
 	}
 
-	/** For these errors, Kafka's messages describe the inside of its client. */
+	/**
+	 * Replaces two of Kafka's messages, because they describe the internals of its
+	 * client.
+	 */
 	private static String describe(Throwable cause) {
 		if (cause instanceof TimeoutException) {
 			return "no broker answered in time";
@@ -36,10 +39,7 @@ public final class ClusterException extends QueueException {
 				? "GroupAuthorizationException: Grant this application READ on the group" : cause.toString();
 	}
 
-	/**
-	 * Whether a permission is missing.
-	 * @return {@code false} also if the login failed
-	 */
+	/** Whether an ACL is missing. A failed login does not count. */
 	public boolean isDenied() {
 		return getCause() instanceof AuthorizationException;
 	}
@@ -60,13 +60,17 @@ public final class ClusterException extends QueueException {
 		return getCause() instanceof UnsupportedVersionException || getCause() instanceof InvalidRequestException;
 	}
 
-	/** Whether the cluster does not allow a topic with these settings. */
+	/**
+	 * Whether the cluster refused to create a topic because of the requested settings.
+	 */
 	boolean isRefused() {
 		Throwable cause = Objects.requireNonNull(getCause());
-		// In newer clients, denials and other errors extend the second class.
+		// Compare the exact class, because in newer clients denials and other errors
+		// extend InvalidConfigurationException.
 		return cause instanceof PolicyViolationException || cause.getClass() == InvalidConfigurationException.class;
 	}
 
+	/** Whether the topic or group does not exist. */
 	boolean isAbsent() {
 		return getCause() instanceof UnknownTopicOrPartitionException || getCause() instanceof InvalidTopicException
 				|| getCause() instanceof GroupIdNotFoundException;

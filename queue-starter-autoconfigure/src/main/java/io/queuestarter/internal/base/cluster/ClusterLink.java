@@ -7,9 +7,10 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.Producer;
 
 /**
- * The cluster of one queue. If the application switches to other bootstrap servers, it
- * changes together with the queue's consumers, so that copies stay with their source.
- * <em>Thread-safe.</em>
+ * Refers to the cluster that one queue currently uses. An application may switch to other
+ * bootstrap servers at run time. The link follows only when the queue creates new
+ * consumers, so that copies are written to the cluster from which their records were
+ * read. <em>Thread-safe.</em>
  */
 public final class ClusterLink implements Supplier<KafkaCluster>, CopyProducers {
 
@@ -27,8 +28,8 @@ public final class ClusterLink implements Supplier<KafkaCluster>, CopyProducers 
 	}
 
 	/**
-	 * Follows the application's properties. Call it before the queue creates its
-	 * consumers.
+	 * Switches to the cluster that the application's properties name now. Call it before
+	 * the queue creates its consumers.
 	 */
 	public void update() {
 		KafkaCluster next = this.configured.get();

@@ -25,34 +25,42 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Producers for one cluster, created on first use. A topic is written as the consumers'
- * user, unless only the producers' user may write it. <em>Thread-safe.</em>
+ * The producers that write to one cluster for one {@link Purpose}. Each is created on
+ * first use. <em>Thread-safe.</em>
+ * <p>
+ * An application may log in as one Kafka user for its consumers and as another for its
+ * producers. A topic is written as the consumers' user, unless only the producers' user
+ * may write it. If the cluster denies idempotent writes, or refuses gzip for reports, the
+ * producers are replaced by ones without that feature.
  */
 final class ClusterProducers implements CopyProducers {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ClusterProducers.class);
 
 	/**
-	 * A write that times out may have been stored. So an idempotent producer keeps trying
-	 * for as long as brokers remember it by default.
+	 * Delivery timeout of copies. A write that times out may have been stored, so sending
+	 * it anew could duplicate it. An idempotent producer therefore keeps trying for as
+	 * long as brokers remember its id by default.
 	 */
 	private static final int COPY_TIMEOUT_MILLIS = (int) TimeUnit.DAYS.toMillis(1);
 
 	/**
-	 * Longer than a quota delays a write. A job does not repeat one that has timed out.
+	 * Delivery timeout of jobs. It is longer than a quota delays a write, because a job
+	 * does not repeat a write that has timed out.
 	 */
 	private static final int JOB_TIMEOUT_MILLIS = 120_000;
 
+	/** Timeout of each request with which {@link #hasOutage} checks the cluster. */
 	private static final Duration OUTAGE_TIMEOUT = Duration.ofSeconds(3);
 
 	private final Users users;
 
 	private final Purpose purpose;
 
-	/** By topic. */
+	/** The user that was chosen to write, by topic. */
 	private final Map<String, Writer> writers = new ConcurrentHashMap<>();
 
-	/** Volatile; set once. */
+	/** Whether the cluster has refused a compressed report. Volatile; set once. */
 	private volatile boolean isGzipRefused;
 
 	/** The user whose write was denied last, by topic. */
@@ -77,7 +85,9 @@ final class ClusterProducers implements CopyProducers {
 		if (producer != null) {
 			return producer;
 		}
-		// A producer without an id would ask for one again and again.
+		// Close the producers whose settings the cluster has rejected meanwhile. An
+		// idempotent producer that was denied a producer id would ask for one again and
+		// again.
 		close((other) -> !other.equals(variant(other.user(), other.compression())));
 		return this.producers.computeIfAbsent(wanted, this::create);
 	}
@@ -87,6 +97,10 @@ final class ClusterProducers implements CopyProducers {
 				this.purpose == Purpose.REPORTS && !this.isGzipRefused);
 	}
 
+	/**
+	 * Chooses the consumers' user, unless it lacks the permission or was just denied, and
+	 * the producers' user may write.
+	 */
 	private Writer choose(String topic) {
 		User consumer = this.users.consumer();
 		TopicState state = consumer.topics().quietly().state(topic);
@@ -103,7 +117,8 @@ final class ClusterProducers implements CopyProducers {
 	private static boolean mayWrite(User other, TopicState topic) {
 		try {
 			TopicState seen = other.topics().state(topic.name());
-			// Clusters that were set up from one template may have the same cluster id.
+			// Also compare the topic ids, because two clusters that were set up from one
+			// template may have the same cluster id.
 			return seen.allows(AclOperation.WRITE) && (topic.isDenied() || Objects.equals(topic.id(), seen.id()));
 		}
 		catch (ClusterException ex) {
@@ -147,6 +162,7 @@ final class ClusterProducers implements CopyProducers {
 	public boolean failed(String topic, Throwable error) {
 		Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
 		Writer writer = this.writers.get(topic);
+		// The user may write the topic, so a denial on the cluster concerns idempotence.
 		if (writer != null && writer.isAllowed() && cause instanceof ClusterAuthorizationException) {
 			return giveUpIdempotence(writer.user());
 		}
@@ -157,7 +173,12 @@ final class ClusterProducers implements CopyProducers {
 		return this.purpose == Purpose.REPORTS && Compression.mayBeRefused(cause) && giveUpGzip(cause);
 	}
 
-	/** Kafka allows it to every user that may write, but some services do not. */
+	/**
+	 * Switches idempotence off for a user. Kafka allows it to every user that may write,
+	 * but some managed services do not.
+	 * @return whether idempotence may have caused the failure, so that a new write can
+	 * succeed
+	 */
 	private static boolean giveUpIdempotence(User user) {
 		if (user.denyIdempotence()) {
 			LOGGER
@@ -168,6 +189,11 @@ final class ClusterProducers implements CopyProducers {
 		return user.isDenialRecent();
 	}
 
+	/**
+	 * Stops compressing reports by default.
+	 * @return whether a producer that prefers gzip is still open, and so may have caused
+	 * the failure
+	 */
 	private boolean giveUpGzip(Throwable cause) {
 		if (!this.isGzipRefused) {
 			this.isGzipRefused = true;
@@ -194,7 +220,10 @@ final class ClusterProducers implements CopyProducers {
 		}
 	}
 
-	/** If the minimum cannot be read, every missing replica counts. */
+	/**
+	 * Whether a partition has fewer in-sync replicas than {@code min.insync.replicas}. If
+	 * that setting cannot be read, every missing replica counts.
+	 */
 	private static boolean lacksReplicas(TopicState topic, TopicAdmin admin) {
 		int needed = Optional.ofNullable(admin.configs(List.of(topic)).get(topic.name()))
 			.map((config) -> config.get(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG))
@@ -206,7 +235,10 @@ final class ClusterProducers implements CopyProducers {
 			.anyMatch((partition) -> partition.isr().size() < Math.min(needed, partition.replicas().size()));
 	}
 
-	/** At a shutdown, the records of open writes run again anyway. */
+	/**
+	 * Closes the producers at shutdown. It waits only a second for each, because records
+	 * whose copy is not acknowledged run again anyway.
+	 */
 	void close() {
 		this.producers.values().forEach((producer) -> producer.close(Duration.ofSeconds(1)));
 		this.producers.clear();
@@ -233,7 +265,7 @@ final class ClusterProducers implements CopyProducers {
 		/** Dead letters and other copies. */
 		COPIES("queue-dead-letters", 20),
 
-		/** Merged dead letters, and notes. */
+		/** Merged dead letters, and the notes that mark letters as resolved. */
 		JOBS("queue-jobs", 20),
 
 		/** Reports, which must not delay a shutdown. */
@@ -251,9 +283,13 @@ final class ClusterProducers implements CopyProducers {
 
 	}
 
+	/** The user that writes a topic, and whether it is known to have the permission. */
 	private record Writer(User user, boolean isAllowed) {
 	}
 
+	/**
+	 * The settings in which producers differ. There is one producer for each variant.
+	 */
 	private record Variant(User user, Compression compression, boolean isIdempotenceDenied, boolean prefersGzip) {
 	}
 

@@ -40,16 +40,19 @@ public final class Clusters implements AutoCloseable {
 	}
 
 	/**
-	 * The cluster to which a listener's consumers would connect now.
+	 * Returns the cluster to which a listener's consumers would connect now.
 	 * @param listener consumer properties of the listener, which override the
 	 * application's
-	 * @return the cluster
 	 */
 	public KafkaCluster of(Map<String, String> listener) {
 		return of(new ConsumerOverrides(null, listener));
 	}
 
-	/** The same for a listener that may have its own consumer factory. */
+	/**
+	 * Returns the cluster to which the consumers of a listener would connect now, if the
+	 * listener may have its own consumer factory. A listener that only overrides pure
+	 * consumer settings shares the cluster with other listeners of its factory.
+	 */
 	public KafkaCluster of(ConsumerOverrides overrides) {
 		ConsumerFactory<?, ?> factory = overrides.factory();
 		Map<String, String> listener = overrides.properties();
@@ -66,7 +69,10 @@ public final class Clusters implements AutoCloseable {
 						factory != null || own.containsKey(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG))));
 	}
 
-	/** Replaces the clients of all clusters. Waits for their writes. */
+	/**
+	 * Replaces the clients of all clusters, and waits for their pending writes. That is
+	 * needed after the host's clock was set back, which stalls Kafka's clients.
+	 */
 	public void replaceClients() {
 		this.clusters.values().forEach(KafkaCluster::replaceClients);
 	}

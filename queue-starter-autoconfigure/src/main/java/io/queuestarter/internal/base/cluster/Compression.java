@@ -20,7 +20,7 @@ import org.springframework.core.NestedExceptionUtils;
  */
 public enum Compression {
 
-	/** As the application's producers. */
+	/** The compression that the application's producers use. */
 	CONFIGURED,
 
 	/** Usually the smallest. */
@@ -30,9 +30,8 @@ public enum Compression {
 	GZIP;
 
 	/**
-	 * Whether a write failed for a reason that another compression may avoid.
-	 * @param error the write error
-	 * @return {@code true} if the copy is too large, or this compression is not available
+	 * Whether a write failed for a reason that another compression may avoid: the copy is
+	 * too large, or this compression is not available.
 	 */
 	public boolean isInsufficient(Throwable error) {
 		if (error instanceof RecordTooLargeException || error instanceof RecordBatchTooLargeException) {
@@ -45,17 +44,16 @@ public enum Compression {
 	}
 
 	/**
-	 * The compression to try after a failed write.
-	 * @param error the write error
-	 * @return the compression, or {@code null} if no other can help
+	 * Returns the compression to try after a failed write, or {@code null} if no other
+	 * can help.
 	 */
 	public @Nullable Compression after(Throwable error) {
 		return (this != GZIP && isInsufficient(error) && clientLimit(error) == null) ? values()[ordinal() + 1] : null;
 	}
 
 	/**
-	 * The producer's own limit that a copy exceeds. It applies before compression.
-	 * @param error the write error
+	 * Finds the producer's own limit that a copy exceeds. Such a limit applies before
+	 * compression.
 	 * @return name of the property, or {@code null} if the error has another cause
 	 */
 	public static @Nullable String clientLimit(Throwable error) {
@@ -67,7 +65,9 @@ public enum Compression {
 			.orElse(null);
 	}
 
-	/** Whether a service may answer so to a compression that it does not offer. */
+	/**
+	 * Whether an error may mean that a managed service does not offer the compression.
+	 */
 	static boolean mayBeRefused(Throwable cause) {
 		return cause instanceof UnsupportedCompressionTypeException
 				|| cause instanceof UnsupportedForMessageFormatException || cause instanceof InvalidRecordException

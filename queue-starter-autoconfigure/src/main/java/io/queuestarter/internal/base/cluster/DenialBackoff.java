@@ -11,12 +11,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a background check repeats a denied request. <em>Thread-safe.</em>
- */
-/*
- * Each denied request adds a line to the brokers' audit log, so the pauses between them
- * grow. But lists of topics and groups leave out what is denied without logging it. A
- * resource that holds state exists, so it appears there as soon as it is granted.
+ * Decides when a background check may repeat a request that the cluster has denied.
+ * <em>Thread-safe.</em>
+ * <p>
+ * Each denied request adds a line to the brokers' audit log, so the pause between
+ * requests doubles: 30 seconds, 60, 120, and so on up to ten minutes.
+ * <p>
+ * A new permission is noticed sooner by listing all topics or groups, at most every 15
+ * seconds. Such a list leaves out denied resources without logging that. A resource that
+ * holds state exists, so it appears in the list as soon as access is granted.
  */
 final class DenialBackoff {
 
@@ -28,7 +31,10 @@ final class DenialBackoff {
 
 	private final Map<String, Denial> denials = new ConcurrentHashMap<>();
 
-	/** Volatile; two threads may both list. */
+	/**
+	 * The last list of visible resources. Volatile; two threads may both request a new
+	 * list.
+	 */
 	private volatile @Nullable Listing listing;
 
 	DenialBackoff(LongSupplier nanoTime) {
@@ -36,7 +42,7 @@ final class DenialBackoff {
 	}
 
 	/**
-	 * The last denial for a resource, or null if it is time to ask.
+	 * Returns the last denial for a topic or group, or null if the request may be sent.
 	 * @param visible lists the resources that may be described
 	 */
 	@Nullable ClusterException standing(String name, Supplier<Set<String>> visible) {
@@ -63,7 +69,7 @@ final class DenialBackoff {
 		return last.names();
 	}
 
-	/** Sends a request, and notes whether it was denied or refused. */
+	/** Sends a request, and remembers whether it was denied or refused. */
 	<T> T note(String name, Supplier<T> request) {
 		try {
 			T answer = request.get();
@@ -83,6 +89,7 @@ final class DenialBackoff {
 	private record Denial(ClusterException error, long firstNanos, long lastNanos) {
 	}
 
+	/** The resources that were denied earlier, but were in the list at that time. */
 	private record Listing(Set<String> names, long nanos) {
 	}
 

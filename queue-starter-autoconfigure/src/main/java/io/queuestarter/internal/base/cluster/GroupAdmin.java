@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests about consumer groups. One that fails or takes ten seconds throws a
- * {@link ClusterException}. <em>Thread-safe.</em>
+ * Sends admin requests about consumer groups. A request that fails or times out, by
+ * default after ten seconds, throws a {@link ClusterException}. <em>Thread-safe.</em>
  */
 public final class GroupAdmin {
 
@@ -45,27 +45,19 @@ public final class GroupAdmin {
 	}
 
 	/**
-	 * For background checks, which must not repeat denied requests all the time.
-	 * @return a view that may answer with a recent denial
+	 * Returns a view for background checks. It throws a recent denial again instead of
+	 * repeating the request, because brokers log each denied request.
 	 */
 	public GroupAdmin quietly() {
 		return new GroupAdmin(this.requests.quietly());
 	}
 
-	/**
-	 * Sets another timeout.
-	 * @param timeout maximum duration of a request
-	 * @return a view with that timeout
-	 */
+	/** Returns a view whose requests have another timeout. */
 	public GroupAdmin within(Duration timeout) {
 		return new GroupAdmin(this.requests.within(timeout));
 	}
 
-	/**
-	 * Members of a group.
-	 * @param group the group
-	 * @return the members; none if the group does not exist
-	 */
+	/** Returns the members of a group; none if the group does not exist. */
 	public Collection<MemberDescription> members(String group) {
 		return find(group, "describe",
 				(admin) -> admin
@@ -76,7 +68,9 @@ public final class GroupAdmin {
 			.orElse(List.of());
 	}
 
-	/** Describes a group without waiting. Every failure ends up in the result. */
+	/**
+	 * Describes a group without waiting. Any failure completes the future exceptionally.
+	 */
 	public CompletableFuture<GroupDescription> requestDescription(String group) {
 		try {
 			return this.requests
@@ -93,19 +87,18 @@ public final class GroupAdmin {
 	}
 
 	/**
-	 * Commits of a group. Kafka leaves out those of topics that are denied.
-	 * @param group the group
-	 * @return the commits; none if the group does not exist
+	 * Returns the committed offsets of a group; none if the group does not exist. Kafka
+	 * leaves out the topics to which access is denied.
 	 */
 	public Map<TopicPartition, OffsetAndMetadata> commits(String group) {
 		return requestCommits(group).get();
 	}
 
 	/**
-	 * Requests the commits of a group without waiting, so that many groups take no longer
-	 * than one.
-	 * @param group the group
-	 * @return waits for the answer, and throws as {@link #commits} does
+	 * Requests the committed offsets of a group without waiting, so that many groups take
+	 * no longer than one.
+	 * @return a supplier that waits for the answer, and throws a {@link ClusterException}
+	 * if the request failed
 	 */
 	public Supplier<Map<TopicPartition, OffsetAndMetadata>> requestCommits(String group) {
 		DenialBackoff denials = this.requests.denials("group");
@@ -136,11 +129,7 @@ public final class GroupAdmin {
 		return groups.stream().collect(Collectors.toMap(Function.identity(), answers::partitionsToOffsetAndMetadata));
 	}
 
-	/**
-	 * Commits for a group that has no members.
-	 * @param group the group
-	 * @param commits the commits
-	 */
+	/** Commits for a group that has no members. */
 	public void commit(String group, Map<TopicPartition, OffsetAndMetadata> commits) {
 		this.requests.ask("commit for group '" + group + "'",
 				(admin) -> admin
@@ -149,11 +138,7 @@ public final class GroupAdmin {
 					.all());
 	}
 
-	/**
-	 * Deletes commits of a group that has no members.
-	 * @param group the group
-	 * @param partitions the partitions
-	 */
+	/** Deletes commits of a group that has no members. */
 	public void deleteCommits(String group, Set<TopicPartition> partitions) {
 		this.requests.find("delete offsets of group '" + group + "'",
 				this.requests.send((admin) -> admin
@@ -169,9 +154,8 @@ public final class GroupAdmin {
 	}
 
 	/**
-	 * Groups that the application may describe. Uses the deprecated request, because its
-	 * successor requires Kafka 4.
-	 * @return their ids
+	 * Returns the ids of the groups that the application may describe. It uses the
+	 * deprecated request, because its successor requires Kafka 4.
 	 */
 	@SuppressWarnings({ "deprecation", "removal" })
 	public Set<String> names() {
@@ -189,6 +173,10 @@ public final class GroupAdmin {
 			.collect(Collectors.toSet());
 	}
 
+	/**
+	 * Lists the groups of the brokers that answer, to find out whether a denied group has
+	 * become visible.
+	 */
 	@SuppressWarnings({ "deprecation", "removal" })
 	private Set<String> visible() {
 		try {

@@ -15,8 +15,12 @@ import io.queuestarter.internal.base.clock.TimeWithSkew;
 import io.queuestarter.internal.base.thread.QueueThreads;
 
 /**
- * A cluster as queues connect to it. It creates all their clients, except the consumers
- * of their containers. <em>Thread-safe.</em>
+ * The access of queues to one Kafka cluster: admin requests, producers, consumers without
+ * a group, and the brokers' clock. It creates all clients of the queues, except the
+ * consumers of their listener containers. <em>Thread-safe.</em>
+ * <p>
+ * The "consumers' user" is the Kafka user as which the application's consumers log in.
+ * Its producers may log in as a second user.
  */
 public final class KafkaCluster {
 
@@ -28,7 +32,10 @@ public final class KafkaCluster {
 
 	private final TimeSource time;
 
-	/** The consumers that callers still hold. */
+	/**
+	 * The consumers that callers still hold, so that they can be woken when the clients
+	 * are replaced.
+	 */
 	private final Set<Consumer<?, ?>> consumers = Collections
 		.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
@@ -41,49 +48,37 @@ public final class KafkaCluster {
 		this.producers = new ClusterProducers(users, ClusterProducers.Purpose.COPIES);
 	}
 
-	/**
-	 * Bootstrap servers.
-	 * @return the servers, sorted and separated by commas
-	 */
+	/** Returns the bootstrap servers, sorted and separated by commas. */
 	public String address() {
 		return this.users.consumer().address();
 	}
 
-	/**
-	 * Requests about topics, as the consumers' user.
-	 * @return the requests
-	 */
+	/** Requests about topics, as the consumers' user. */
 	public TopicAdmin topics() {
 		return this.users.consumer().topics();
 	}
 
-	/**
-	 * Requests about consumer groups, as the consumers' user.
-	 * @return the requests
-	 */
+	/** Requests about consumer groups, as the consumers' user. */
 	public GroupAdmin groups() {
 		return this.users.consumer().groups();
 	}
 
 	/**
-	 * Requests about topics that are written, as whichever user has the permission.
-	 * @return the requests
+	 * Requests about the topics that queues write to, as whichever user has the
+	 * permission.
 	 */
 	public WrittenTopics writtenTopics() {
 		return new WrittenTopics(this.users, User::topics);
 	}
 
-	/**
-	 * Producers that all queues share.
-	 * @return the producers
-	 */
+	/** Producers that all queues share. */
 	public CopyProducers producers() {
 		return this.producers;
 	}
 
 	/**
-	 * Creates producers for existing topics, whose writes do not delay those of the
-	 * queues.
+	 * Creates separate producers for a job, so that its writes do not delay those of the
+	 * queues. They may write to existing topics only.
 	 * @return the producers; the caller must reset them when it is done
 	 */
 	public CopyProducers newJobProducers() {
@@ -113,14 +108,14 @@ public final class KafkaCluster {
 		return consumer;
 	}
 
-	/**
-	 * Creates threads on which clients of this cluster can run.
-	 * @return the factory
-	 */
+	/** Returns the factory of threads on which clients of this cluster can run. */
 	public QueueThreads threads() {
 		return this.users.consumer().clients().threads();
 	}
 
+	/**
+	 * Returns this host's clock, which also knows its difference from the brokers' clock.
+	 */
 	public TimeSource time() {
 		return this.time;
 	}
@@ -130,8 +125,7 @@ public final class KafkaCluster {
 	}
 
 	/**
-	 * Commands for operators.
-	 * @return commands with the address of this cluster
+	 * Returns a writer of shell commands for operators, with the address of this cluster.
 	 */
 	public KafkaScripts scripts() {
 		return new KafkaScripts(address().split(",", 2)[0]);
@@ -144,14 +138,17 @@ public final class KafkaCluster {
 	}
 
 	/**
-	 * Changes when the clients are replaced. A consumer of an earlier generation must not
-	 * be used again.
+	 * Returns a number that rises when the clients are replaced. A consumer of an earlier
+	 * generation must not be used again.
 	 */
 	public int generation() {
 		return this.generation.get();
 	}
 
-	/** Calls of the existing consumers end with a {@code WakeupException}. */
+	/**
+	 * Closes the shared clients, and ends the calls of existing consumers with a {@code
+	 * WakeupException}.
+	 */
 	void replaceClients() {
 		this.generation.incrementAndGet();
 		List.copyOf(this.consumers).forEach(Consumer::wakeup);

@@ -15,21 +15,22 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.springframework.util.StringUtils;
 
 /**
- * Writes shell commands with Kafka's scripts, for messages to operators.
+ * Builds the text of shell commands such as {@code kafka-topics.sh --create}, so that a
+ * message can show operators how to repair a problem. It runs nothing.
  *
  * @param server a bootstrap server
  */
 public record KafkaScripts(String server) {
 
-	/** Keeps a command readable. Once these are repaired, the next ones follow. */
+	/**
+	 * Maximum number of partitions in one reassignment, to keep it readable. Once these
+	 * are repaired, the next message lists the next partitions.
+	 */
 	private static final int MOST_PARTITIONS = 50;
 
 	/**
-	 * Grants permissions.
-	 * @param type topic or group
-	 * @param name its name
-	 * @param operations the operations
-	 * @return the command, which reads the user from {@code $PRINCIPAL}
+	 * Command that grants permissions on a topic or group. It reads the user from {@code
+	 * $PRINCIPAL}.
 	 */
 	public String grant(ResourceType type, String name, Collection<AclOperation> operations) {
 		return script("acls") + " --add --allow-principal \"$PRINCIPAL\""
@@ -45,47 +46,27 @@ public record KafkaScripts(String server) {
 			.collect(Collectors.joining());
 	}
 
-	/**
-	 * Creates a topic.
-	 * @param topic its name
-	 * @param partitions number of partitions
-	 * @param safety its replicas and settings
-	 * @return the command
-	 */
+	/** Command that creates a topic with the replicas and settings of {@code safety}. */
 	public String create(String topic, int partitions, TopicSafety safety) {
 		return script("topics") + " --create --topic " + quoted(topic) + " --partitions " + partitions
 				+ " --replication-factor " + safety.replicas() + " --config " + join(safety.settings(), " --config ");
 	}
 
-	/**
-	 * Creates a topic with the default number of replicas.
-	 * @param topic its name
-	 * @param partitions number of partitions
-	 * @param settings its settings
-	 * @return the command
-	 */
+	/** Command that creates a topic with the default number of replicas. */
 	public String create(String topic, int partitions, Map<String, String> settings) {
 		return script("topics") + " --create --topic " + quoted(topic) + " --partitions " + partitions + " --config "
 				+ join(new TreeMap<>(settings), " --config ");
 	}
 
 	/**
-	 * Adds partitions to a topic.
-	 * @param topic its name
+	 * Command that adds partitions to a topic.
 	 * @param partitions number of partitions afterwards
-	 * @return the command
 	 */
 	public String grow(String topic, int partitions) {
 		return script("topics") + " --alter --topic " + topic + " --partitions " + partitions;
 	}
 
-	/**
-	 * Command that deletes commits.
-	 * @param group their group
-	 * @param topic their topic
-	 * @param partitions their partitions
-	 * @return the command
-	 */
+	/** Command that deletes commits. */
 	public String deleteOffsets(String group, String topic, Collection<Integer> partitions) {
 		return script("consumer-groups") + " --delete-offsets --group " + quoted(group) + " --topic " + topic + ":"
 				+ partitions.stream().map(String::valueOf).collect(Collectors.joining(","));
@@ -97,13 +78,9 @@ public record KafkaScripts(String server) {
 				+ " --topic " + topic;
 	}
 
-	/**
-	 * Command that deletes a topic.
-	 * @param topic its name
-	 * @return the command
-	 */
+	/** Command that deletes a topic. */
 	public String delete(String topic) {
-		// The script takes a pattern.
+		// Dots are escaped, because the script takes a regular expression.
 		return script("topics") + " --delete --topic " + quoted(topic.replace(".", "\\."));
 	}
 
@@ -112,7 +89,10 @@ public record KafkaScripts(String server) {
 				+ join(settings, ",");
 	}
 
-	/** Keeps the replicas of each partition, and adds brokers of a source partition. */
+	/**
+	 * Commands that give a topic as many replicas as its source. Each partition keeps its
+	 * replicas, and gains brokers of a source partition.
+	 */
 	String addReplicas(TopicState topic, TopicState source) {
 		int wanted = source.replicas();
 		String partitions = topic.placement()

@@ -6,7 +6,8 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaFuture;
 
 /**
- * Answers to come about topics. They complete on the thread of the admin client.
+ * The futures of a request that describes topics and their cluster. They complete on the
+ * thread of the admin client.
  *
  * @param cluster id of the cluster
  * @param topics descriptions by name

@@ -15,25 +15,32 @@ import org.apache.kafka.common.internals.KafkaFutureImpl;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the questions of many queues into one request. The admin client sends one request
- * at a time to a broker, which is too slow for hundreds of queues. <em>Thread-safe.</em>
+ * Combines the queries of many queues, each about some topics or groups, into one admin
+ * request. The admin client sends one request at a time to a broker, which is too slow
+ * for hundreds of queues. <em>Thread-safe.</em>
+ * <p>
+ * A query is sent at once, unless an earlier request has no answer yet. It then waits,
+ * for at most 500 ms, and is sent together with all other waiting queries. If 200 queues
+ * ask at the same time, the first request has one query and the second has 199. A query
+ * never joins a request that was already sent, so its answer is never older than itself.
  *
  * @param <V> type of an answer
  */
-/*
- * A question is sent at once, unless an earlier request has no answer yet. It then waits
- * for that answer together with later questions. It never gets an answer that is older
- * than itself.
- */
 final class RequestBatcher<V> {
 
-	/** A broker that does not answer holds up the questions for others no longer. */
+	/**
+	 * Maximum wait for an earlier request, so that a silent broker does not hold up
+	 * queries to other brokers.
+	 */
 	private static final long PATIENCE_MILLIS = 500;
 
+	/** The queries that are not sent yet, by topic or group. */
 	@GuardedBy("this")
 	private Map<String, KafkaFutureImpl<V>> waiting = new HashMap<>();
 
-	/** That of the waiting question with the longest timeout. */
+	/**
+	 * The sender of the waiting query with the longest timeout. It sends the whole batch.
+	 */
 	@GuardedBy("this")
 	private @Nullable Sender<V> sender;
 
@@ -44,11 +51,11 @@ final class RequestBatcher<V> {
 	private boolean isBusy;
 
 	/**
-	 * Never blocks.
+	 * Adds a query, and returns a future for each name. Never blocks.
 	 * @param names groups or topics
-	 * @param millis timeout of the sender
-	 * @param own sends a request; it may be called for other names, and on the client's
-	 * thread
+	 * @param millis timeout that the sender gives to its request
+	 * @param own sends a request; it may also get the names of other callers, and may be
+	 * called on the admin client's thread
 	 */
 	Map<String, KafkaFuture<V>> ask(Collection<String> names, int millis, Sender<V> own) {
 		Map<String, KafkaFuture<V>> answers = new HashMap<>();

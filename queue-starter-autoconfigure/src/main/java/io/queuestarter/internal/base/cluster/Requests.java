@@ -21,20 +21,23 @@ import org.apache.kafka.common.errors.AuthenticationException;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Sends administrative requests and waits for the answers. Every failure becomes a
- * {@link ClusterException}. <em>Thread-safe.</em>
+ * Sends the admin requests of one Kafka user and waits for the answers. Every failure
+ * becomes a {@link ClusterException}. <em>Thread-safe.</em>
  *
- * @param connection provides the client
  * @param timeout maximum duration of a request
- * @param isQuiet whether a recent denial is returned without a request
- * @param denials denials by kind of request
+ * @param isQuiet whether a recent denial is thrown again instead of repeating the
+ * request; background checks use that, because brokers log each denied request
+ * @param denials recent denials by kind of request, such as "topic" or "group"
  * @param descriptions describes topics for checks that repeat
- * @param commits gathers the requests for the commits of groups
+ * @param commits combines the requests for the committed offsets of groups
  */
 record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, Map<String, DenialBackoff> denials,
 		TopicDescriber descriptions, RequestBatcher<Map<TopicPartition, OffsetAndMetadata>> commits) {
 
-	/** Lets the client end a request first, so that it is not sent after it failed. */
+	/**
+	 * A caller waits this much longer than the timeout. So the client expires the request
+	 * first, and does not send it after the caller has seen it fail.
+	 */
 	private static final long MARGIN_MILLIS = 2_000;
 
 	Requests(AdminConnection connection) {
@@ -58,7 +61,11 @@ record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, M
 		return this.denials.computeIfAbsent(kind, (key) -> new DenialBackoff(this.connection.time()::nanoTime));
 	}
 
-	/** Runs a request for one resource, unless a recent denial answers it. */
+	/**
+	 * Runs a request for one topic or group. With denial backoff, a recent denial is
+	 * thrown instead.
+	 * @param visible lists the resources that the user may see now
+	 */
 	<T> T unlessDenied(String kind, String name, Supplier<Set<String>> visible, Supplier<T> request) {
 		ClusterException denial = this.isQuiet ? denials(kind).standing(name, visible) : null;
 		if (denial != null) {
@@ -76,11 +83,15 @@ record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, M
 		}
 	}
 
+	/**
+	 * Sends a request and waits for its answer.
+	 * @param what continues the error message "Could not"
+	 */
 	<T> T ask(String what, Function<Admin, KafkaFuture<T>> request) {
 		return await(what, send(request));
 	}
 
-	/** Returns nothing if the broker answers that the topic or group does not exist. */
+	/** Waits for an answer. Returns nothing if the topic or group does not exist. */
 	<T> Optional<T> find(String what, KafkaFuture<T> answer) {
 		try {
 			return Optional.of(await(what, answer));
@@ -112,7 +123,8 @@ record Requests(AdminConnection connection, Duration timeout, boolean isQuiet, M
 
 	private ClusterException failed(String what, Throwable cause) {
 		ClusterException error = new ClusterException(what, cause);
-		// A caller that had little time left says nothing about the connection.
+		// If a request with a very short timeout expires, that does not show a broken
+		// connection.
 		if ((error.isUnanswered() && millis() > MARGIN_MILLIS) || cause instanceof AuthenticationException) {
 			this.connection.failed();
 		}

@@ -38,8 +38,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests about topics, as one user. One that fails or takes ten seconds throws a
- * {@link ClusterException}. <em>Thread-safe.</em>
+ * Sends admin requests about topics, as one Kafka user. A request that fails or times
+ * out, by default after ten seconds, throws a {@link ClusterException}.
+ * <em>Thread-safe.</em>
  */
 public final class TopicAdmin {
 
@@ -52,44 +53,32 @@ public final class TopicAdmin {
 	}
 
 	/**
-	 * For background checks, which must not repeat denied requests all the time.
-	 * @return a view that may answer with a recent denial
+	 * Returns a view for background checks. It answers with a recent denial instead of
+	 * repeating the request, because brokers log each denied request. It also combines
+	 * the descriptions of many callers into one request.
 	 */
 	public TopicAdmin quietly() {
 		return new TopicAdmin(this.requests.quietly());
 	}
 
-	/**
-	 * Sets another timeout.
-	 * @param timeout maximum duration of a request
-	 * @return a view with that timeout
-	 */
+	/** Returns a view whose requests have another timeout. */
 	public TopicAdmin within(Duration timeout) {
 		return new TopicAdmin(this.requests.within(timeout));
 	}
 
-	/**
-	 * All topics that the user may see.
-	 * @return their names
-	 */
+	/** Returns the names of all topics that the user may see. */
 	public Set<String> names() {
 		return this.requests.ask("list the topics",
 				(admin) -> admin.listTopics(new ListTopicsOptions().timeoutMs(this.requests.millis())).names());
 	}
 
-	/**
-	 * Describes a topic.
-	 * @param topic its name
-	 * @return its state
-	 */
 	public TopicState state(String topic) {
 		return Objects.requireNonNull(states(List.of(topic)).get(topic));
 	}
 
 	/**
-	 * Describes topics.
-	 * @param topics their names
-	 * @return the state of each
+	 * Describes topics. A topic that is absent or denied causes no exception; its state
+	 * says so.
 	 */
 	public Map<String, TopicState> states(Collection<String> topics) {
 		Map<String, TopicState> states = new HashMap<>();
@@ -136,9 +125,7 @@ public final class TopicAdmin {
 	}
 
 	/**
-	 * Describes topics without waiting.
-	 * @param topics their names
-	 * @return the answers to come
+	 * Requests the descriptions of topics and the id of their cluster, without waiting.
 	 */
 	public PendingDescriptions sight(Collection<String> topics) {
 		TopicDescriber descriptions = this.requests.descriptions();
@@ -156,19 +143,14 @@ public final class TopicAdmin {
 		return admin.describeCluster(new DescribeClusterOptions().timeoutMs(this.requests.millis())).clusterId();
 	}
 
-	/**
-	 * Partitions of topics.
-	 * @param topics their names
-	 * @return the partitions of those that exist
-	 */
+	/** Returns the partitions of those topics that exist. */
 	public List<TopicPartition> partitions(Collection<String> topics) {
 		return states(topics).values().stream().flatMap((topic) -> topic.partitions().stream()).toList();
 	}
 
 	/**
-	 * Reads the settings of topics.
-	 * @param topics the topics
-	 * @return settings by name, without topics whose settings the cluster does not reveal
+	 * Reads the settings of topics. The result leaves out topics whose settings the
+	 * cluster does not reveal.
 	 */
 	public Map<String, Config> configs(Collection<TopicState> topics) {
 		List<ConfigResource> resources = topics.stream()
@@ -194,12 +176,7 @@ public final class TopicAdmin {
 		return configs;
 	}
 
-	/**
-	 * Reads the start or end offsets of partitions.
-	 * @param partitions the partitions
-	 * @param which the offset to read
-	 * @return the offset of each
-	 */
+	/** Reads the start or end offsets of partitions. */
 	public Map<TopicPartition, Long> offsets(Collection<TopicPartition> partitions, OffsetSpec which) {
 		return offsets(partitions, which, IsolationLevel.READ_UNCOMMITTED, (error) -> {
 			throw error;
@@ -208,10 +185,8 @@ public final class TopicAdmin {
 
 	/**
 	 * Reads the offsets of those partitions whose leader answers.
-	 * @param partitions the partitions
-	 * @param which the offset to read
-	 * @param isolation whether an open transaction ends a partition
-	 * @return the offsets that are known
+	 * @param isolation with {@code READ_COMMITTED}, the end of a partition is before its
+	 * first open transaction
 	 */
 	public Map<TopicPartition, Long> knownOffsets(Collection<TopicPartition> partitions, OffsetSpec which,
 			IsolationLevel isolation) {
@@ -261,7 +236,7 @@ public final class TopicAdmin {
 		return offsets;
 	}
 
-	/** Returns false if somebody else has created the topic. */
+	/** Creates a topic. Returns false if it exists already. */
 	boolean create(NewTopic topic) {
 
 		try {
@@ -279,15 +254,18 @@ public final class TopicAdmin {
 		}
 	}
 
-	/** Runs the attempts to create a topic, unless a recent refusal answers them. */
+	/**
+	 * Runs the attempts to create a topic. With denial backoff, a recent refusal is
+	 * thrown instead.
+	 */
 	TopicState unlessRefused(String topic, Supplier<TopicState> attempts) {
 		return this.requests.unlessDenied("create", topic, Set::of, attempts);
 	}
 
 	/**
 	 * Deletes records.
-	 * @param deletions what to delete, by partition
-	 * @return the failures; after a timeout, the records may be deleted all the same
+	 * @return the failures; after a timeout, the records may have been deleted
+	 * nevertheless
 	 */
 	public Map<TopicPartition, ClusterException> delete(Map<TopicPartition, RecordsToDelete> deletions) {
 		Map<TopicPartition, ClusterException> failures = new HashMap<>();

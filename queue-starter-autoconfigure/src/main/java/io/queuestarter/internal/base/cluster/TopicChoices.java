@@ -7,8 +7,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The settings of a new topic, and what may replace each if the cluster refuses it.
- * <em>Immutable.</em>
+ * The settings to try for a new topic, in order of preference, because a cluster's policy
+ * may refuse some values. <em>Immutable.</em>
+ * <p>
+ * Settings are added by importance, each with its fallbacks. For example, "3 replicas or
+ * the default", then "7 days of retention or the default" gives four combinations: (3, 7
+ * days), (3, default), (default, 7 days) and (default, default).
  */
 public final class TopicChoices {
 
@@ -18,7 +22,9 @@ public final class TopicChoices {
 	/** The value that leaves a setting to the broker. */
 	public static final String DEFAULT = "";
 
-	/** Stands for the number of replicas, which is no setting in Kafka. */
+	/**
+	 * The key for the number of replicas, which Kafka does not treat as a topic setting.
+	 */
 	static final String REPLICAS = "replication.factor";
 
 	private final List<Map<String, String>> combinations;
@@ -29,9 +35,7 @@ public final class TopicChoices {
 
 	/**
 	 * Adds a setting that is less important than the earlier ones.
-	 * @param name its name
 	 * @param values its values, the best first
-	 * @return the choices with it
 	 */
 	public TopicChoices then(String name, String... values) {
 		return new TopicChoices(this.combinations.stream()
@@ -40,9 +44,8 @@ public final class TopicChoices {
 	}
 
 	/**
-	 * Adds the number of replicas.
-	 * @param model a topic with that number
-	 * @return the choices with it
+	 * Adds the number of replicas of another topic, with the broker's default as the
+	 * fallback.
 	 */
 	public TopicChoices thenReplicasOf(TopicState model) {
 		return then(REPLICAS, Integer.toString(model.replicas()), DEFAULT);
@@ -56,17 +59,14 @@ public final class TopicChoices {
 		return Collections.unmodifiableMap(settings);
 	}
 
-	/**
-	 * The settings if nothing is refused.
-	 * @return them by name
-	 */
+	/** Returns the settings that apply if nothing is refused. */
 	public Map<String, String> best() {
 		return this.combinations.get(0);
 	}
 
 	/**
-	 * Each combination, the best first, because a policy may refuse one setting and
-	 * require another.
+	 * Returns every combination, the best first. All are needed, because a policy may
+	 * refuse one setting and require another.
 	 */
 	List<Map<String, String>> all() {
 		return this.combinations;

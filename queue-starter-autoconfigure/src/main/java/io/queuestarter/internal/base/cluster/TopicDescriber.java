@@ -24,21 +24,27 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.repeatable.OrderedCopy;
 
 /**
- * Describes topics with few requests, for checks that repeat. Kafka's client needs two
- * requests for a name, but one for an id. A topic that still has its id is the same one,
- * in the same cluster. <em>Thread-safe.</em>
+ * Describes topics with few requests, for checks that repeat. <em>Thread-safe.</em>
+ * <p>
+ * Kafka's client needs two requests to describe a topic by name, but one by id. So this
+ * class remembers the ids, and asks by name only if an id is unknown or rejected. It also
+ * caches the cluster's id, because a topic that still has its id is the same topic in the
+ * same cluster.
  */
 final class TopicDescriber {
 
-	/** By name. */
+	/** The last known id of each topic, by name. */
 	private final Map<String, Uuid> ids = new ConcurrentHashMap<>();
 
 	private final RequestBatcher<TopicDescription> batcher = new RequestBatcher<>();
 
-	/** Volatile; null since a topic had a new id. */
+	/**
+	 * The cached id of the cluster. Volatile; cleared whenever a topic is described by
+	 * name, because its id may be new.
+	 */
 	private volatile @Nullable KafkaFuture<String> cluster;
 
-	/** Never blocks. */
+	/** Requests descriptions, in one batch with those of other callers. Never blocks. */
 	Map<String, KafkaFuture<TopicDescription>> of(Admin admin, Collection<String> topics,
 			DescribeTopicsOptions options) {
 		return this.batcher.ask(topics, Objects.requireNonNullElse(options.timeoutMs(), 0),
@@ -88,7 +94,11 @@ final class TopicDescriber {
 		return topic;
 	}
 
-	/** The id of the cluster that has given some answers. Never blocks. */
+	/**
+	 * Returns the id of the cluster, once the given descriptions have arrived. Never
+	 * blocks.
+	 * @param request asks for the id if none is cached
+	 */
 	KafkaFuture<String> cluster(Collection<KafkaFuture<TopicDescription>> answers,
 			Supplier<KafkaFuture<String>> request) {
 		return after(KafkaFuture.allOf(answers.toArray(KafkaFuture<?>[]::new)), (all, error) -> {
@@ -99,7 +109,10 @@ final class TopicDescriber {
 		});
 	}
 
-	/** Kafka's futures cannot be composed. */
+	/**
+	 * Continues with a second future when the first has succeeded or failed. {@code
+	 * KafkaFuture} has no such method.
+	 */
 	private static <F, T> KafkaFuture<T> after(KafkaFuture<F> first,
 			BiFunction<KafkaFuture<F>, @Nullable Throwable, KafkaFuture<T>> next) {
 		KafkaFutureImpl<T> result = new KafkaFutureImpl<>();

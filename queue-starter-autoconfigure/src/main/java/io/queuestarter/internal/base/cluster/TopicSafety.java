@@ -18,29 +18,37 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a topic needs to keep copies as safe as their originals. With several source
- * topics, the safest value of each setting counts. <em>Immutable.</em>
+ * Derives the replicas and settings that a dead-letter or side topic needs, so that
+ * copies are as safe there as the records in their source topics. They are used to create
+ * such a topic, and to report an existing one that is weaker. With several source topics,
+ * the safest value of each setting counts. <em>Immutable.</em>
  */
 public final class TopicSafety {
 
 	/** Extra size of a copy for its headers, in bytes. */
 	private static final long HEADERS_BYTES = 64 * 1024;
 
-	/** Gives people time to merge records, even if their source deletes them sooner. */
+	/**
+	 * Minimum retention of a new topic. It gives people time to merge records, even if
+	 * the source deletes records sooner.
+	 */
 	private static final long LEAST_RETENTION_MS = TimeUnit.DAYS.toMillis(7);
 
-	/** Reported even if somebody chose it: a scheduled record may wait half as long. */
+	/**
+	 * A shorter retention is reported even if somebody set it on the topic, because a
+	 * scheduled record may wait there for half of this time.
+	 */
 	private static final long SHORT_RETENTION_MS = TimeUnit.DAYS.toMillis(1);
 
 	private static final long UNLIMITED = Long.MAX_VALUE;
 
 	private final List<TopicState> sources;
 
-	/** Of those sources whose settings are known. */
+	/** The settings of those sources whose settings could be read. */
 	private final List<Config> configs;
 
 	/**
-	 * Derives the needs.
+	 * Creates the requirements for copies from some topics.
 	 * @param sources source topics that exist
 	 * @param configs settings by topic, as far as they are known
 	 */
@@ -53,14 +61,19 @@ public final class TopicSafety {
 		return this.sources.stream().mapToInt(TopicState::replicas).max().orElse(0);
 	}
 
-	/** Settings of a new topic. For an unknown source, the safe value is assumed. */
+	/**
+	 * Returns the settings of a new topic. If the settings of a source could not be read,
+	 * safe values are assumed: unlimited retention, and from three replicas on a majority
+	 * in sync.
+	 */
 	Map<String, String> settings() {
 		boolean isKnown = this.configs.size() == this.sources.size();
 		Map<String, String> settings = new TreeMap<>();
 		settings.put(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_DELETE);
 		settings.put(TopicConfig.RETENTION_MS_CONFIG,
 				text(isKnown ? Math.max(LEAST_RETENTION_MS, highest(TopicConfig.RETENTION_MS_CONFIG)) : UNLIMITED));
-		// One partition may receive the records of all partitions of the source.
+		// No size limit, because one partition may receive the records of all partitions
+		// of the source.
 		settings.put(TopicConfig.RETENTION_BYTES_CONFIG, text(UNLIMITED));
 		long inSync = Math.max(inSync(), (!isKnown && replicas() > 2) ? replicas() / 2 + 1 : 0);
 		if (inSync > 0 || replicas() == 1) {
@@ -79,12 +92,16 @@ public final class TopicSafety {
 		return settings;
 	}
 
-	/** The settings with their substitutes, the most important first. */
+	/**
+	 * Returns the settings with fallbacks for values that the cluster refuses, the most
+	 * important setting first.
+	 */
 	TopicChoices choices() {
 		String none = TopicChoices.DEFAULT;
 		Map<String, String> settings = settings();
 		UnaryOperator<String> best = (name) -> settings.getOrDefault(name, none);
-		// Compaction would delete records, so the broker's default must be known.
+		// Compaction would delete records. So the cleanup policy may be left to the
+		// broker only if a source shows that its default does not compact.
 		boolean deletesByDefault = entries(TopicConfig.CLEANUP_POLICY_CONFIG)
 			.anyMatch((entry) -> !isChosen(entry) && !isWeak(entry));
 		String delete = TopicConfig.CLEANUP_POLICY_DELETE;
@@ -107,16 +124,15 @@ public final class TopicSafety {
 
 	/**
 	 * Compares an existing topic with its sources.
-	 * @param topic the topic
 	 * @param config its settings, or {@code null} if they are unknown
-	 * @param scripts writes the commands
 	 * @return how it is weaker and the commands that repair it, or {@code null} if it is
-	 * not
+	 * not weaker
 	 */
 	public @Nullable String weakness(TopicState topic, @Nullable Config config, KafkaScripts scripts) {
 		List<String> faults = new ArrayList<>();
 		List<String> commands = new ArrayList<>();
-		// First, because min.insync.replicas must not exceed them.
+		// The replicas are repaired first, because min.insync.replicas must not exceed
+		// their number.
 		if (topic.replicas() < replicas()) {
 			faults.add("its replication factor is " + topic.replicas() + " instead of " + replicas());
 			commands.add(scripts.addReplicas(topic,
@@ -154,7 +170,9 @@ public final class TopicSafety {
 		return Math.min(replicas(), highest(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG));
 	}
 
-	/** Returns 0 if the setting is unknown. */
+	/**
+	 * Returns the highest value of a setting among the sources, or 0 if it is unknown.
+	 */
 	private long highest(String name) {
 		return entries(name).mapToLong(TopicSafety::number).max().orElse(0);
 	}

@@ -15,12 +15,10 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the cluster says about a topic: it exists, it does not, or the application may not
- * know.
+ * What the cluster says about a topic: it exists, it does not exist, or it is denied,
+ * which means that the application lacks the permission to describe it.
  *
- * @param name name of the topic
  * @param description its description, or {@code null} if it is absent or denied
- * @param isDenied whether the application may not describe it
  * @param allowed operations that the application may use on an existing topic
  */
 public record TopicState(String name, @Nullable TopicDescription description, boolean isDenied,
@@ -32,7 +30,8 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	public static final int LONGEST_NAME = 249;
 
 	static TopicState of(TopicDescription topic) {
-		// Some clusters do not list operations. Only a request shows what they allow.
+		// Some clusters do not list the allowed operations. Then assume all, because
+		// only a request shows what is allowed.
 		Set<AclOperation> listed = topic.authorizedOperations();
 		return new TopicState(topic.name(), topic, false,
 				(listed == null || listed.isEmpty()) ? EnumSet.allOf(AclOperation.class) : listed);
@@ -58,19 +57,14 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 		return this.description != null;
 	}
 
-	/**
-	 * Whether the topic exists and the application has a permission for it.
-	 * @param operation the operation
-	 * @return {@code false} also for an absent or denied topic
-	 */
+	/** Whether the topic exists and the application has a permission for it. */
 	public boolean allows(AclOperation operation) {
 		return this.allowed.contains(operation);
 	}
 
 	/**
-	 * Requires a permission, if the topic exists.
-	 * @param operation the operation
-	 * @throws ClusterException if it is missing
+	 * Requires a permission, unless the topic is known to be absent.
+	 * @throws ClusterException if the permission is missing
 	 */
 	public void require(AclOperation operation) {
 		if (this.isDenied || (this.description != null && !allows(operation))) {
@@ -93,18 +87,14 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 	}
 
 	/**
-	 * What tells a topic from its copies.
-	 * @param topic the topic
-	 * @return its id, or its name if the cluster has no ids
+	 * Returns what distinguishes a topic from a recreated or mirrored one: its id, or its
+	 * name if the cluster has no topic ids.
 	 */
 	public static String identity(TopicDescription topic) {
 		return Uuid.ZERO_UUID.equals(topic.topicId()) ? topic.name() : topic.topicId().toString();
 	}
 
-	/**
-	 * What tells this topic from its copies.
-	 * @return its id, or its name if it has none
-	 */
+	/** Returns the id of this topic as text, or its name if no id is known. */
 	public String identity() {
 		return (this.description != null) ? identity(this.description) : this.name;
 	}
@@ -122,12 +112,19 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 		return exists() ? Objects.requireNonNull(this.description).partitions() : List.of();
 	}
 
-	/** The fewest of any partition: one that is being moved has more for a while. */
+	/**
+	 * Returns the replication factor. It takes the minimum over all partitions, because a
+	 * partition has extra replicas while it is reassigned.
+	 */
 	int replicas() {
 		return placement().stream().mapToInt((partition) -> partition.replicas().size()).min().orElse(0);
 	}
 
-	/** Adds what a second user sees of the topic, and its permission to write. */
+	/**
+	 * Combines this state with what the user of the application's producers sees, and
+	 * adds that user's permission to write. Nothing changes if that user is denied, or
+	 * sees a topic with another id.
+	 */
 	TopicState with(TopicState writer) {
 		if (writer.isDenied || (!this.isDenied && !Objects.equals(id(), writer.id()))) {
 			return this;
@@ -139,11 +136,7 @@ public record TopicState(String name, @Nullable TopicDescription description, bo
 		return new TopicState(this.name, writer.description, false, both);
 	}
 
-	/**
-	 * Makes a text fit for the name of a topic.
-	 * @param text the text
-	 * @return the text with '_' for each character that Kafka does not allow
-	 */
+	/** Replaces each character that Kafka does not allow in a topic name with '_'. */
 	public static String legal(String text) {
 		return text.replaceAll("[^a-zA-Z0-9._-]", "_");
 	}

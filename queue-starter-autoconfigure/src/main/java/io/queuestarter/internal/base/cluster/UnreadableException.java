@@ -3,7 +3,8 @@ package io.queuestarter.internal.base.cluster;
 import io.queuestarter.QueueException;
 
 /**
- * Thrown when stored state is damaged, or has a later format. It is left as it is.
+ * Thrown when state that a queue has stored in Kafka is damaged, or has the format of a
+ * later version. The stored state is left unchanged.
  */
 public final class UnreadableException extends QueueException {
 

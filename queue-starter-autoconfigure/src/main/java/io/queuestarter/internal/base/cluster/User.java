@@ -9,8 +9,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user at fixed bootstrap servers. It follows the application's properties while they
- * name these servers. <em>Thread-safe.</em>
+ * One Kafka user (one set of credentials) at fixed bootstrap servers, with its admin
+ * client. New clients get the application's current properties, such as a rotated
+ * password. If the application switches to other servers, this user keeps the last
+ * properties for its own servers. <em>Thread-safe.</em>
  */
 final class User {
 
@@ -22,7 +24,10 @@ final class User {
 
 	private final ClientFactory clients;
 
-	/** When the cluster first denied this user a producer id. */
+	/**
+	 * When the cluster first denied this user the producer id that idempotent writes
+	 * need; null if it never did.
+	 */
 	private final AtomicReference<@Nullable Long> idempotenceDenied = new AtomicReference<>();
 
 	/** Volatile; the last properties that named the address. */
@@ -43,13 +48,18 @@ final class User {
 		return this.idempotenceDenied.get() != null;
 	}
 
-	/** Whether writes from before that denial may still fail. */
+	/**
+	 * Whether idempotence was denied so recently that writes of the old, idempotent
+	 * producers may still fail.
+	 */
 	boolean isDenialRecent() {
 		Long nanos = this.idempotenceDenied.get();
 		return nanos != null && this.clients.time().nanoTime() - nanos < TimeUnit.SECONDS.toNanos(30);
 	}
 
-	/** Returns whether that is new. */
+	/**
+	 * Remembers that the cluster denies idempotent writes. Returns true the first time.
+	 */
 	boolean denyIdempotence() {
 		return this.idempotenceDenied.compareAndSet(null, this.clients.time().nanoTime());
 	}

@@ -11,8 +11,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.StringUtils;
 
 /**
- * The users as which the application connects to one cluster: that of its consumers, and
- * perhaps another one of its producers. <em>Thread-safe.</em>
+ * The Kafka users as which the application connects to one cluster: the user of its
+ * consumers, and perhaps a second user of its producers. Queues fall back to the second
+ * user if the first may not write or create a topic. <em>Thread-safe.</em>
  */
 final class Users {
 
@@ -22,13 +23,16 @@ final class Users {
 
 	private final Supplier<Map<String, Object>> producerProperties;
 
-	/** By bootstrap servers. */
+	/** The producers' user, by its bootstrap servers. */
 	private final Map<String, User> producers = new ConcurrentHashMap<>();
 
 	/** Whether bootstrap servers lead to the consumers' cluster. */
 	private final Map<String, Boolean> sameCluster = new ConcurrentHashMap<>();
 
-	/** Whether a listener chose the cluster. The application's own may not even exist. */
+	/**
+	 * Whether a listener has its own consumer factory or bootstrap servers. The servers
+	 * of the application's producers may then not even exist.
+	 */
 	private final boolean isOfListener;
 
 	Users(User consumer, Supplier<Map<String, Object>> producerProperties, boolean isOfListener) {
@@ -47,8 +51,9 @@ final class Users {
 	}
 
 	/**
-	 * The producers' user, if it is another one and known to be on the same cluster. Its
-	 * credentials go to the producers' own bootstrap servers only. May block.
+	 * Returns the producers' user, if it differs from the consumers' user and is known to
+	 * be on the same cluster. Its credentials go to the producers' own bootstrap servers
+	 * only. May block.
 	 */
 	Optional<User> producer() {
 		Map<String, Object> properties = producerProperties();
@@ -63,8 +68,10 @@ final class Users {
 	}
 
 	/**
-	 * Spring Boot also configures producers that nobody uses. One that speaks plain text
-	 * to a TLS port takes the answer for a length, and runs out of memory.
+	 * Whether the producers have other credentials, and it is safe to connect with them.
+	 * Spring Boot also configures producers that nobody uses, so their protocol may be
+	 * wrong. A client that speaks plain text to a TLS port takes the answer for a length,
+	 * and runs out of memory.
 	 */
 	private boolean isSecondUser(Map<String, Object> producer) {
 		Map<String, Object> own = this.consumer.properties();
@@ -89,7 +96,8 @@ final class Users {
 			return isSame;
 		}
 		catch (ClusterException ex) {
-			// The caller reports what the consumers' user may not do.
+			// No warning here, because the caller reports the permission that the
+			// consumers' user lacks.
 			LOGGER.debug("The cluster of the application's producers is unknown", ex);
 			return false;
 		}

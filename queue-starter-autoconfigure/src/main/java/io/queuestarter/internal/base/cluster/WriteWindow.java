@@ -9,9 +9,15 @@ import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the unanswered bytes of a writer to what the brokers have lately accepted in one
- * or two seconds. Under a quota, more would wait in the producer until they time out, and
- * some of those are written nevertheless. <em>Thread-safe.</em>
+ * Limits the bytes that a writer has sent without an answer to what the brokers have
+ * lately accepted in one or two seconds. Under a quota, more records would wait in the
+ * producer until they time out, and some of them would be written nevertheless.
+ * <em>Thread-safe.</em>
+ * <p>
+ * Written bytes are counted in periods of three seconds. The limit is 128 KiB plus a
+ * third of the bytes of the current and the previous period, and at most 16 MiB. For
+ * example, 3 MiB in the previous period and 1.5 MiB in the current one allow 1.5 MiB plus
+ * 128 KiB.
  */
 public final class WriteWindow {
 
@@ -21,7 +27,10 @@ public final class WriteWindow {
 
 	private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-	/** Kafka allows a burst of ten seconds before it throttles, so only a part counts. */
+	/**
+	 * Only a third of the written bytes counts, because Kafka allows a burst of ten
+	 * seconds before it throttles.
+	 */
 	private static final int PARTS = 3;
 
 	private final LongSupplier nanoTime;
@@ -42,10 +51,6 @@ public final class WriteWindow {
 	@GuardedBy("this")
 	private boolean isAwaited;
 
-	/**
-	 * Creates the window of a writer that has not written yet.
-	 * @param nanoTime the clock
-	 */
 	public WriteWindow(LongSupplier nanoTime) {
 		this.nanoTime = nanoTime;
 		this.periodNanos = nanoTime.getAsLong();
@@ -65,24 +70,19 @@ public final class WriteWindow {
 		return hasRoom;
 	}
 
-	/** Whether the unanswered bytes have reached what any rate would allow. */
+	/** Whether the unanswered bytes have reached the upper bound of the limit. */
 	public synchronized boolean isAtMaximum() {
 		return this.unanswered >= MOST_BYTES;
 	}
 
-	/**
-	 * Notes a write.
-	 * @param bytes its size
-	 */
+	/** Counts a record that was passed to the producer. */
 	public synchronized void sent(long bytes) {
 		this.unanswered += bytes;
 	}
 
 	/**
-	 * Notes the end of a write.
-	 * @param bytes its size
-	 * @param isWritten whether it has succeeded
-	 * @return whether a writer waits, and should ask for room again
+	 * Counts a write that has succeeded or failed.
+	 * @return whether a writer waits, and should call {@link #hasRoom} again
 	 */
 	public synchronized boolean answered(long bytes, boolean isWritten) {
 		turnPeriod();
@@ -103,11 +103,7 @@ public final class WriteWindow {
 		}
 	}
 
-	/**
-	 * Estimates the size of a record before compression.
-	 * @param record the record
-	 * @return its bytes
-	 */
+	/** Estimates the bytes of a record before compression. */
 	public static long sizeOf(ProducerRecord<byte[], byte[]> record) {
 		long size = lengthOf(record.key()) + lengthOf(record.value());
 		for (Header header : record.headers().toArray()) {

@@ -18,14 +18,15 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Describes and creates topics that queues write to. If the consumers' user lacks a
- * permission for that, the producers' user is tried. <em>Thread-safe.</em>
+ * Describes and creates the topics that queues write to. It acts as the Kafka user of the
+ * application's consumers. If that user lacks a permission and the application's
+ * producers have other credentials, it tries those. <em>Thread-safe.</em>
  */
 public final class WrittenTopics {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(WrittenTopics.class);
 
-	/** Time in which brokers learn what the controller has created. */
+	/** Maximum wait until the brokers know a topic that the controller has created. */
 	private static final Duration PROPAGATION = Duration.ofSeconds(5);
 
 	private final Users users;
@@ -38,27 +39,19 @@ public final class WrittenTopics {
 	}
 
 	/**
-	 * For background checks, which must not repeat denied requests all the time.
-	 * @return a view that may answer with a recent denial
+	 * Returns a view for background checks. It answers with a recent denial instead of
+	 * repeating the request, because brokers log each denied request.
 	 */
 	public WrittenTopics quietly() {
 		return new WrittenTopics(this.users, (user) -> user.topics().quietly());
 	}
 
-	/**
-	 * Describes a topic.
-	 * @param topic its name
-	 * @return its state; it allows writing if either user may write
-	 */
+	/** Describes a topic. Its state allows writing if either user may write. */
 	public TopicState state(String topic) {
 		return Objects.requireNonNull(states(List.of(topic)).get(topic));
 	}
 
-	/**
-	 * Describes topics.
-	 * @param topics their names
-	 * @return the state of each; it allows writing if either user may write
-	 */
+	/** Describes topics. A state allows writing if either user may write. */
 	public Map<String, TopicState> states(Collection<String> topics) {
 		Map<String, TopicState> states = this.admin.apply(this.users.consumer()).states(topics);
 		List<String> closed = states.values()
@@ -74,7 +67,8 @@ public final class WrittenTopics {
 						.forEach((name, seen) -> states.merge(name, seen, TopicState::with)));
 			}
 			catch (ClusterException ex) {
-				// The caller reports what the consumers' user may not do.
+				// No warning here, because the caller reports the permission that the
+				// consumers' user lacks.
 				LOGGER.debug("Permissions of the application's producers are unknown", ex);
 			}
 		}
@@ -82,22 +76,16 @@ public final class WrittenTopics {
 	}
 
 	/**
-	 * Creates a topic. Settings that the cluster refuses are left out.
-	 * @param topic its name
-	 * @param partitions number of partitions
-	 * @param safety its replicas and settings
-	 * @return its state afterwards
+	 * Creates a topic that is as safe as its sources. Settings that the cluster refuses
+	 * are replaced or left out.
 	 */
 	public TopicState create(String topic, int partitions, TopicSafety safety) {
 		return create(topic, partitions, safety.choices());
 	}
 
 	/**
-	 * Creates a topic with the first settings that the cluster accepts.
-	 * @param topic its name
-	 * @param partitions number of partitions
-	 * @param choices its replicas and settings
-	 * @return its state afterwards
+	 * Creates a topic with the first combination of settings that the cluster accepts,
+	 * and waits until it can be described.
 	 */
 	public TopicState create(String topic, int partitions, TopicChoices choices) {
 		return this.admin.apply(this.users.consumer())
