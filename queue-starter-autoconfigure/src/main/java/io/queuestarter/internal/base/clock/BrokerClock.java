@@ -8,9 +8,14 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Estimates the brokers' time of day from the timestamps that they give to records.
- * Between two records it follows the monotonic clock, so a jump of this host's clock does
- * not move it. <em>Thread-safe.</em>
+ * Estimates the brokers' time of day from the timestamps that they give to written
+ * records, so that instances with different clocks can agree on a time.
+ * <em>Thread-safe.</em>
+ * <p>
+ * If a record gets the timestamp 1,000 and its write took 40 ms, the brokers' time is now
+ * between 1,000 and 1,041. The estimate changes only as far as needed to lie in that
+ * span. Between two records it follows the monotonic clock, so a jump of this host's
+ * clock does not move it.
  */
 public final class BrokerClock {
 
@@ -18,11 +23,15 @@ public final class BrokerClock {
 	private static final long TOLERANCE_MILLIS = 2_000;
 
 	/**
-	 * The monotonic clock stands still while a host is suspended, so estimates expire.
+	 * An older estimate is ignored, because the monotonic clock stands still while a host
+	 * is suspended.
 	 */
 	private static final long LIFE_NANOS = TimeUnit.HOURS.toNanos(1);
 
-	/** After this time without a record, another topic may take over. */
+	/**
+	 * After this time without a record from the estimate's topic, the timestamps of any
+	 * other topic are accepted.
+	 */
 	private static final long SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	private final TimeSource local;
@@ -35,8 +44,9 @@ public final class BrokerClock {
 	}
 
 	/**
-	 * Notes the timestamp of a record that was acknowledged just now. Of several topics,
-	 * the first by name counts, so that all instances follow the same broker.
+	 * Updates the estimate with the broker's timestamp of a record that was acknowledged
+	 * just now. Of several topics, the alphabetically first counts, so that all instances
+	 * follow the same broker.
 	 */
 	public synchronized void observe(String topic, long sentNanos, long timestamp) {
 		long now = this.local.nanoTime();
@@ -51,7 +61,10 @@ public final class BrokerClock {
 		this.estimate = new Estimate(topic, Math.max(timestamp, Math.min(expected, latest)), now);
 	}
 
-	/** See {@link TimeSource#skew()}. */
+	/**
+	 * Returns how far this host's clock is ahead of the brokers' clock; zero if the
+	 * difference is small or unknown.
+	 */
 	public Duration skew() {
 		Estimate last = this.estimate;
 		if (last == null) {
@@ -59,13 +72,17 @@ public final class BrokerClock {
 		}
 		long before = this.local.nanoTime();
 		long own = this.local.now().toEpochMilli();
-		// The thread may have been stopped between two readings.
+		// The monotonic clock is read before and after the time of day, because the
+		// thread may be suspended between two readings.
 		boolean agrees = own > last.millisAt(before) - TOLERANCE_MILLIS
 				&& own < last.millisAt(this.local.nanoTime()) + TOLERANCE_MILLIS;
 		return (agrees || before - last.nanos() > LIFE_NANOS) ? Duration.ZERO
 				: Duration.ofMillis(own - last.millisAt(before));
 	}
 
+	/**
+	 * The brokers' time was {@code millis} when the monotonic clock showed {@code nanos}.
+	 */
 	private record Estimate(String topic, long millis, long nanos) {
 
 		long millisAt(long nowNanos) {

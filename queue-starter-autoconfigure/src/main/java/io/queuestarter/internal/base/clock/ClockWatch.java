@@ -3,13 +3,16 @@ package io.queuestarter.internal.base.clock;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Notices that the time of day was set back. Kafka's clients measure their intervals by
- * it. So until it has caught up, they send no heartbeat, make no new connection, and do
- * not return from an empty poll. <em>Not thread-safe.</em>
+ * Notices that the host's clock was set back, so that the queues can replace their Kafka
+ * clients. These measure their intervals by the time of day. So until the clock has
+ * caught up, they send no heartbeat, make no new connection, and do not return from an
+ * empty poll. <em>Not thread-safe.</em>
  */
 public final class ClockWatch {
 
-	/** Kafka's clients survive a shorter standstill. */
+	/**
+	 * A smaller step back is ignored, because Kafka's clients survive such a short stall.
+	 */
 	private static final long TOLERANCE_MILLIS = 2_000;
 
 	private final TimeSource time;

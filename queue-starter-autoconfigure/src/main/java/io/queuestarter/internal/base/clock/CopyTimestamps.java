@@ -31,7 +31,10 @@ public final class CopyTimestamps {
 		return this.isRefused ? Collections.min(both) : Collections.max(both);
 	}
 
-	/** The broker has refused a timestamp, so further copies get the earlier time. */
+	/**
+	 * Call this when the broker has refused a timestamp. Further copies get the earlier
+	 * of the two times, until the clocks agree again.
+	 */
 	public void refused() {
 		this.isRefused = true;
 	}
