@@ -14,9 +14,10 @@ import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines lane and zone of a record from its headers. Records without a clear lane
- * belong to the lane {@value #UNKNOWN_LANE}, which is served only if configured by name.
- * <em>Immutable.</em>
+ * Determines the context of a record, which is its lane and zone, from its headers. A
+ * record without the lane header belongs to the default lane. If the header matches no
+ * lane or several, the record belongs to the lane {@value #UNKNOWN_LANE}, which an
+ * instance processes only if {@code lanes.serve} names it. <em>Immutable.</em>
  */
 public final class ContextRules {
 
@@ -38,6 +39,7 @@ public final class ContextRules {
 
 	private final List<String> headers;
 
+	/** The context of records without the lane header. */
 	private final RecordContext missing;
 
 	private final Map<String, RecordContext> contexts = new HashMap<>();
@@ -80,10 +82,7 @@ public final class ContextRules {
 	}
 
 	/**
-	 * Whether a lane exists.
-	 * @param lane name of the lane
-	 * @return {@code true} for the default lane, all named lanes and
-	 * {@value #UNKNOWN_LANE}
+	 * Whether a lane exists: the default lane, a named lane or {@value #UNKNOWN_LANE}.
 	 */
 	public boolean knows(String lane) {
 		return this.contexts.containsKey(lane);
@@ -99,11 +98,6 @@ public final class ContextRules {
 				: Set.of(this.missing.lane());
 	}
 
-	/**
-	 * Returns the context of a record.
-	 * @param headers headers of the record
-	 * @return the context
-	 */
 	public RecordContext of(Headers headers) {
 		RecordContext context = this.missing;
 		if (this.lanes != null) {

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueContext;
 
 /**
- * The current attempt of the calling thread. {@code ContextInterceptor} reads it when the
- * handler sends records.
+ * Holds the attempt that the calling thread runs. {@code ContextInterceptor} reads it to
+ * copy the lane and zone headers to the records that the handler sends.
  */
 public final class CurrentContext {
 

@@ -17,14 +17,20 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.base.log.Text;
 
 /**
- * Maps the value of a header to a lane or zone name. A value that matches nothing as it
- * was sent is tried without spaces and quotes, and then in any case and with '_' for '-'.
- * Patterns match text only, never binary values. A header with a {@code null} value
- * counts as absent. <em>Immutable.</em>
+ * Maps the value of a header to the name of a lane or zone. <em>Immutable.</em>
+ * <p>
+ * The value is compared with the configured values and patterns in up to three steps,
+ * until something matches: as it was sent; without surrounding spaces and quotes; and
+ * ignoring case. In the last step, '_' also equals '-' for configured values, so {@code
+ * "LOAD_TEST"} finds {@code load-test}. Patterns match text only, never binary values. A
+ * header with a {@code null} value counts as absent.
  */
 public final class HeaderNames {
 
-	/** Replaces undecodable bytes in a string. */
+	/**
+	 * The character that stands for bytes that are not valid UTF-8. It marks a binary
+	 * value.
+	 */
 	private static final char NO_TEXT = '\uFFFD';
 
 	/**
@@ -39,7 +45,9 @@ public final class HeaderNames {
 
 	private final Map<String, Pattern> patterns = new LinkedHashMap<>();
 
-	/** Names by folded value. More than one name makes a value ambiguous. */
+	/**
+	 * Names by {@link #fold folded} value. More than one name makes a value ambiguous.
+	 */
 	private final Map<String, Set<String>> folded = new HashMap<>();
 
 	private final Map<String, Pattern> anyCase = new LinkedHashMap<>();
@@ -74,18 +82,15 @@ public final class HeaderNames {
 		});
 	}
 
-	/**
-	 * Key of the header.
-	 * @return the key
-	 */
+	/** Key of the header. */
 	public String header() {
 		return this.header;
 	}
 
 	/**
-	 * Returns the name for the headers of a record.
-	 * @param headers the headers
-	 * @return the name, or {@code null} if the header is absent
+	 * Returns the lane or zone that the headers of a record name, or {@code null} if the
+	 * header is absent. Other spellings of the header's key count only if the exact key
+	 * has no value.
 	 */
 	public @Nullable String nameIn(Headers headers) {
 		String found = null;
@@ -158,7 +163,10 @@ public final class HeaderNames {
 		return found;
 	}
 
-	/** The enum constant {@code LOAD_TEST} stands for {@code load-test}. */
+	/**
+	 * Normalizes a value, so that an enum constant such as {@code LOAD_TEST} equals
+	 * {@code load-test}.
+	 */
 	private static String fold(String value) {
 		return TypedHeaders.plain(value).toLowerCase(Locale.ROOT).replace('_', '-');
 	}

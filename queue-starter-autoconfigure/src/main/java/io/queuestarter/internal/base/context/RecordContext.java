@@ -27,9 +27,7 @@ public record RecordContext(String lane, int index, @Nullable String zone, boole
 	 */
 	public static final RecordContext DEFAULT = new RecordContext(DEFAULT_LANE, 0, null, false, List.of());
 
-	/**
-	 * Context of a record whose format cannot be read. No lane serves it.
-	 */
+	/** Context of a record whose format cannot be read. No handler may process it. */
 	public static final RecordContext UNREADABLE = new RecordContext(ContextRules.UNKNOWN_LANE, -1, null, false,
 			List.of());
 
@@ -41,10 +39,7 @@ public record RecordContext(String lane, int index, @Nullable String zone, boole
 		return this.index >= 0;
 	}
 
-	/**
-	 * Whether lanes or zones are configured.
-	 * @return {@code false} if no header is read
-	 */
+	/** Whether lanes or zones are configured, so that there may be headers to copy. */
 	public boolean isTold() {
 		return !this.headers.isEmpty();
 	}
@@ -68,6 +63,7 @@ public record RecordContext(String lane, int index, @Nullable String zone, boole
 		}
 	}
 
+	/** Returns this context with the zone of a record, if the record has one. */
 	RecordContext in(@Nullable String recordZone, @Nullable String ownZone) {
 		return (recordZone != null) ? new RecordContext(this.lane, this.index, recordZone,
 				ownZone != null && !ownZone.equalsIgnoreCase(recordZone), this.headers) : this;

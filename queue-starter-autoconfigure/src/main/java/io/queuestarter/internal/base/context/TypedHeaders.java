@@ -8,8 +8,10 @@ import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads headers that producers set. Gateways change the case and the dashes of names, and
- * Spring writes values such as enums as JSON.
+ * Reads the headers that producers set, and tolerates differences in spelling. Gateways
+ * change the case and the dashes of names, so {@code Tenant_Id} counts as {@code
+ * tenant-id}. Spring writes values such as enums as JSON, so quotes around a value are
+ * removed.
  */
 public final class TypedHeaders {
 
@@ -19,9 +21,6 @@ public final class TypedHeaders {
 	/**
 	 * Finds the last header with a name, or else with {@link #isNamed another spelling}
 	 * of it.
-	 * @param headers headers of a record
-	 * @param name the name
-	 * @return the header, or {@code null}
 	 */
 	public static @Nullable Header last(Headers headers, String name) {
 		Header found = null;
@@ -35,11 +34,8 @@ public final class TypedHeaders {
 	}
 
 	/**
-	 * Compares the names of headers, without case, surrounding spaces, and the difference
-	 * between '-' and '_'.
-	 * @param key the name in a record
-	 * @param name the expected name
-	 * @return whether they are the same
+	 * Whether the key of a header is the expected name, ignoring case, surrounding
+	 * spaces, and the difference between '-' and '_'.
 	 */
 	public static boolean isNamed(String key, String name) {
 		String typed = key.strip();
@@ -55,11 +51,9 @@ public final class TypedHeaders {
 	}
 
 	/**
-	 * Reads the value of {@link #last} as {@link #plain} text. A binary value, such as a
-	 * number of four bytes, is written as {@code 0x000000c8}, so that different values
-	 * stay different.
-	 * @param headers headers of a record
-	 * @param name name of the header
+	 * Reads the value of the {@link #last} header with a name, without surrounding spaces
+	 * and quotes. A binary value, such as a number of four bytes, is written as {@code
+	 * 0x000000c8}, so that different values stay different.
 	 * @return the text, or {@code null} if there is no value
 	 */
 	public static @Nullable String text(Headers headers, String name) {
@@ -76,7 +70,11 @@ public final class TypedHeaders {
 		return isBinary(text, value) ? "0x" + HexFormat.of().formatHex(value) : text;
 	}
 
-	/** A single byte that looks like padding is a number, such as 9 or 10. */
+	/**
+	 * Whether a value has control characters or is not valid UTF-8. A single byte that
+	 * looks like padding, such as 9 (tab) or 10 (line feed), counts as a binary number,
+	 * unless it is a space.
+	 */
 	private static boolean isBinary(String text, byte[] value) {
 		boolean isBinary = text.isEmpty() && value.length == 1 && value[0] != ' ';
 		for (int index = 0; !isBinary && index < text.length(); index++) {
@@ -87,11 +85,7 @@ public final class TypedHeaders {
 		return isBinary;
 	}
 
-	/**
-	 * Removes the spaces and quotes around a value.
-	 * @param value the value as it was sent
-	 * @return the value itself
-	 */
+	/** Removes the spaces and quotes around a value. */
 	public static String plain(String value) {
 		int start = 0;
 		int end = value.length();
