@@ -24,7 +24,7 @@ public final class ActiveFindings {
 
 	private final TimeSource time;
 
-	/** By the check that reports them. */
+	/** The current findings, by the name of the check that reports them. */
 	@GuardedBy("this")
 	private final Map<String, List<Finding>> current = new TreeMap<>();
 
@@ -37,7 +37,8 @@ public final class ActiveFindings {
 	}
 
 	/**
-	 * Replaces the findings of a check. One that it has reported before keeps its time.
+	 * Replaces the findings of a check. A finding with the same kind, topic and partition
+	 * as before keeps its start time.
 	 */
 	public synchronized void report(String check, List<Finding> findings) {
 		if (this.isClosed || Thread.currentThread().isInterrupted()) {
@@ -50,7 +51,8 @@ public final class ActiveFindings {
 				.filter((other) -> subject(other).equals(subject(found)))
 				.findAny()
 				.orElse(null);
-			// Other texts quote errors, which differ each time.
+			// A changed text is logged again only for missing permissions, because other
+			// kinds quote errors, which differ each time.
 			if (known == null
 					|| (found.kind() == Finding.Kind.PERMISSION_MISSING && !known.text().equals(found.text()))) {
 				LOGGER.warn("{}: {}", subject(found), found.text());
@@ -63,7 +65,7 @@ public final class ActiveFindings {
 		this.current.put(check, now);
 	}
 
-	/** Reports that a check has failed. */
+	/** Reports that a check could not run, so the state that it checks is unknown. */
 	public void unknown(String check, String consequence, RuntimeException error) {
 		report(check, List.of(Finding.of(Finding.Kind.STATE_UNKNOWN, null, this.time.now(), consequence
 				+ "; the queue keeps trying. " + ((error instanceof QueueException) ? error.getMessage() : error))));
@@ -82,7 +84,7 @@ public final class ActiveFindings {
 		return all().stream().anyMatch((finding) -> finding.kind() == kind);
 	}
 
-	/** Checks that the shutdown cuts short are not reported. */
+	/** Ignores all further reports, because the shutdown makes running checks fail. */
 	public synchronized void close() {
 		this.isClosed = true;
 	}

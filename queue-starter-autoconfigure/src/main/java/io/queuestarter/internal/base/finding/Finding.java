@@ -29,8 +29,9 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 	public enum Kind {
 
 		/**
-		 * The oldest unsettled record is close to expiry, or a backlog goes first to
-		 * avoid that.
+		 * Records may expire before they run: the oldest unsettled record or the queue's
+		 * delay is close to the retention, or {@code fresh-first} runs the backlog first
+		 * to save it.
 		 */
 		RETENTION,
 
@@ -66,13 +67,16 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		 */
 		PAUSED,
 
-		/** A function is off, because a permission is missing. */
+		/** A feature is off, because a permission is missing. */
 		PERMISSION_MISSING,
 
 		/** A topic that the queue writes to is missing or cannot be used. */
 		TOPIC_UNUSABLE,
 
-		/** A topic that the queue writes to is weaker than its source. */
+		/**
+		 * A topic that the queue writes to has fewer replicas or less safe settings than
+		 * its source.
+		 */
 		TOPIC_WEAK,
 
 		/** State that the queue keeps in the cluster could not be read or renewed. */
@@ -96,7 +100,9 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		/** Many records time out, while others succeed. */
 		PARTIAL_OUTAGE,
 
-		/** The group does not answer, so no record starts on this instance. */
+		/**
+		 * The group's coordinator does not answer, so no record starts on this instance.
+		 */
 		CUT_OFF,
 
 		/** Records wait for a source topic that the queue no longer has. */
@@ -118,8 +124,8 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		CLOCK_SKEW,
 
 		/**
-		 * An operator has set offsets past records that had been moved, and that still
-		 * run.
+		 * An operator has reset the offsets of a source topic to skip records, but those
+		 * that had already moved to the queue's own topics still run.
 		 */
 		SOURCE_RESET,
 
@@ -132,10 +138,7 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 		/** Records wait for a slot, while other instances have no partition. */
 		TOO_FEW_PARTITIONS;
 
-		/**
-		 * Value of the meter tag {@code kind}.
-		 * @return the name in lower case
-		 */
+		/** Value of the meter tag {@code kind}. */
 		public String tag() {
 			return name().toLowerCase(java.util.Locale.ROOT);
 		}
@@ -143,8 +146,8 @@ public record Finding(Kind kind, @Nullable String topic, @Nullable Integer parti
 	}
 
 	/**
-	 * Affected topic or partition; only for findings with a topic.
-	 * @return its name
+	 * Returns the affected topic or partition, such as {@code trips-0}. Call it only for
+	 * a finding with a topic.
 	 */
 	public String place() {
 		return this.topic + ((this.partition != null) ? "-" + this.partition : "");
