@@ -7,8 +7,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads exceptions safely. {@link #describe} leaves out messages, because they may
- * contain data of a record, except for parts that name only types and headers.
+ * Reads and describes the exceptions of handlers, even if their own methods throw. A
+ * description leaves out the message, because that may contain data of a record. Only
+ * beginnings of messages that are known to be free of such data are kept.
  */
 public final class Errors {
 
@@ -28,8 +29,9 @@ public final class Errors {
 			"io.queuestarter.internal.base.thread.");
 
 	/**
-	 * Messages without data of a record: of Spring and this library about records that do
-	 * not fit a handler, and of the package {@code push} about answers.
+	 * Matches the beginnings of messages that have no data of a record. Spring and this
+	 * library write them when a record does not fit its handler, or when a push request
+	 * fails.
 	 */
 	private static final Pattern PLAIN = Pattern
 		.compile("Cannot convert from \\[[^\\]]{1,200}\\] to \\[[^\\]]{1,200}\\]"
@@ -44,10 +46,8 @@ public final class Errors {
 	}
 
 	/**
-	 * Describes an exception. Never throws, even if the exception's own methods do.
-	 * @param error the exception
-	 * @return its class, the first frame outside common libraries, and the class of its
-	 * root cause
+	 * Describes an exception by its class, the first frame outside common libraries, the
+	 * class of its root cause, and the safe part of a message. Never throws.
 	 */
 	public static String describe(Throwable error) {
 		StringBuilder text = new StringBuilder(error.getClass().getName());
@@ -83,11 +83,7 @@ public final class Errors {
 		return part.lookingAt() ? part.group() : null;
 	}
 
-	/**
-	 * Returns the cause of an exception. Never throws.
-	 * @param error the exception
-	 * @return the cause, or {@code null}
-	 */
+	/** Returns the cause of an exception. Never throws. */
 	public static @Nullable Throwable causeOf(Throwable error) {
 		try {
 			return error.getCause();
@@ -97,11 +93,7 @@ public final class Errors {
 		}
 	}
 
-	/**
-	 * Returns the message of an exception. Never throws.
-	 * @param error the exception
-	 * @return the message, or {@code null}
-	 */
+	/** Returns the message of an exception. Never throws. */
 	public static @Nullable String messageOf(Throwable error) {
 		try {
 			return error.getMessage();

@@ -64,7 +64,6 @@ public final class LogContext {
 	/**
 	 * Runs a task with these entries added to the MDC. The previous MDC is restored
 	 * afterwards.
-	 * @param task the task
 	 */
 	public void run(Runnable task) {
 		if (this.entries.isEmpty()) {
@@ -82,9 +81,8 @@ public final class LogContext {
 	}
 
 	/**
-	 * Runs a task with a changed MDC. The previous MDC is restored afterwards.
-	 * @param filling changes the MDC
-	 * @param task the task; it runs even if {@code filling} fails
+	 * Runs a task with a changed MDC, and restores the previous MDC afterwards. The task
+	 * runs even if the change fails.
 	 */
 	public static void run(Runnable filling, Runnable task) {
 		LogContext before = current();

@@ -58,7 +58,6 @@ public final class LogLimit {
 
 	/**
 	 * Logs or counts an event. Never throws, even if an argument's {@code toString} does.
-	 * @param logger the logger
 	 * @param text what happened, a sentence without a full stop
 	 * @param arguments values for the placeholders, optionally followed by an exception
 	 */

@@ -11,10 +11,8 @@ public final class Text {
 	}
 
 	/**
-	 * Replaces control characters, such as line breaks that would forge a log line, and
-	 * shortens the text.
-	 * @param text text that a producer may have chosen
-	 * @return the text if it is short and printable
+	 * Replaces control characters, such as line breaks with which a producer could forge
+	 * a log line, and shortens the text to 100 characters.
 	 */
 	public static String printable(String text) {
 		String cut = (text.length() > MAX_LENGTH) ? text.substring(0, MAX_LENGTH - 1) + "\u2026" : text;
