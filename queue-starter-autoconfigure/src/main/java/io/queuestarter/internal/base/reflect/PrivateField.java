@@ -14,145 +14,155 @@ import org.springframework.util.ReflectionUtils;
 import io.queuestarter.QueueConfigurationException;
 
 /**
- * All private fields of Spring that the starter reads. If one is missing, a listener
- * under {@code "*"} stays plain; otherwise start-up fails.
+ * Lists and reads all private fields of Spring that the starter needs. They show how the
+ * application has configured its listeners, and Spring has no public getters for them.
+ * <p>
+ * Another version of Spring may lack a field. A listener that {@code kafka-queue.adopt:
+ * "*"} would run as a queue then stays a plain Spring Kafka listener. In any other case,
+ * startup fails.
  */
 public enum PrivateField {
 
-	/** Of a consumer factory. */
+	/** Whether a consumer factory configures its deserializer instances. */
 	CONFIGURES_DESERIALIZERS("kafka.core.DefaultKafkaConsumerFactory", "configureDeserializers"),
 
-	/** Of a consumer factory. */
+	/** Supplies the bootstrap servers of a consumer factory. */
 	SERVERS_SUPPLIER("kafka.core.DefaultKafkaConsumerFactory", "bootstrapServersSupplier"),
 
-	/** Of a consumer factory. */
+	/** Supplies the key deserializers of a consumer factory. */
 	KEY_DESERIALIZERS("kafka.core.DefaultKafkaConsumerFactory", "keyDeserializerSupplier"),
 
-	/** Of a consumer factory. */
+	/** Supplies the value deserializers of a consumer factory. */
 	VALUE_DESERIALIZERS("kafka.core.DefaultKafkaConsumerFactory", "valueDeserializerSupplier"),
 
-	/** Of the factory of a listener with retry topics. */
+	/** The container factory that Spring wraps for a listener with retry topics. */
 	DECORATED_FACTORY("kafka.retrytopic.ListenerContainerFactoryConfigurer$RetryTopicListenerContainerFactoryDecorator",
 			"delegate"),
 
-	/** Of its adapter. */
+	/** Pauses a partition of a retry topic until its next record is due. */
 	BACK_OFF_MANAGER("kafka.listener.adapter.KafkaBackoffAwareMessageListenerAdapter", "kafkaConsumerBackoffManager"),
 
-	/** Of its adapter. */
+	/** The id of a listener with retry topics. */
 	BACK_OFF_LISTENER("kafka.listener.adapter.KafkaBackoffAwareMessageListenerAdapter", "listenerId"),
 
-	/** Of its adapter. */
+	/** The name of the header that says when a record of a retry topic is due. */
 	BACK_OFF_HEADER("kafka.listener.adapter.KafkaBackoffAwareMessageListenerAdapter", "backoffTimestampHeader"),
 
-	/** Of its adapter. */
+	/** The clock of a listener with retry topics. */
 	BACK_OFF_CLOCK("kafka.listener.adapter.KafkaBackoffAwareMessageListenerAdapter", "clock"),
 
-	/** Of an executor. */
+	/** The task decorator of a {@code SimpleAsyncTaskExecutor}. */
 	SIMPLE_DECORATOR("core.task.SimpleAsyncTaskExecutor", "taskDecorator"),
 
-	/** Of an executor. */
+	/** The task decorator of a {@code TaskExecutorAdapter}. */
 	ADAPTER_DECORATOR("core.task.support.TaskExecutorAdapter", "taskDecorator"),
 
-	/** Of an executor. */
+	/** The task decorator of a {@code ConcurrentTaskExecutor}. */
 	CONCURRENT_DECORATOR("scheduling.concurrent.ConcurrentTaskExecutor", "taskDecorator"),
 
-	/** Of an executor. */
+	/** The task decorator of a {@code ThreadPoolTaskExecutor}. */
 	POOL_DECORATOR("scheduling.concurrent.ThreadPoolTaskExecutor", "taskDecorator"),
 
-	/** Of an executor. */
+	/** The thread factory of a pooled executor. */
 	POOL_THREADS("scheduling.concurrent.ExecutorConfigurationSupport", "threadFactory"),
 
-	/** Of a container. */
+	/** Whether a container adds a suffix to the client id even with one consumer. */
 	CLIENT_ID_SUFFIX("kafka.listener.ConcurrentMessageListenerContainer", "alwaysClientIdSuffix"),
 
-	/** Of a container. */
+	/** How long a container waits when it checks that its topics exist. */
 	TOPIC_CHECK_TIMEOUT("kafka.listener.AbstractMessageListenerContainer", "topicCheckTimeout"),
 
-	/** Of a filtering adapter. */
+	/** The record filter of a listener. */
 	LISTENER_FILTER("kafka.listener.adapter.AbstractFilteringMessageListener", "recordFilterStrategy"),
 
-	/** Of a filtering adapter. */
+	/** Whether a listener acknowledges the records that its filter discards. */
 	ACKS_DISCARDED("kafka.listener.adapter.FilteringMessageListenerAdapter", "ackDiscarded"),
 
-	/** Of a filtering adapter for batches. */
+	/** Whether a batch listener acknowledges the records that its filter discards. */
 	BATCH_ACKS_DISCARDED("kafka.listener.adapter.FilteringBatchMessageListenerAdapter", "ackDiscarded"),
 
-	/** Of an adapter for batches. */
+	/** The adapter that passes a batch to a method record by record. */
 	BATCH_TO_RECORD("kafka.listener.adapter.BatchMessagingMessageListenerAdapter", "batchToRecordAdapter"),
 
-	/** Of an endpoint. */
+	/** The error handler that the annotation of a listener names. */
 	LISTENER_ERROR_HANDLER("kafka.config.MethodKafkaListenerEndpoint", "errorHandler"),
 
-	/** Of a container factory. */
+	/** The message converter of a container factory. */
 	FACTORY_CONVERTER("kafka.config.AbstractKafkaListenerContainerFactory", "recordMessageConverter"),
 
-	/** Of a container factory. */
+	/** The batch converter of a container factory. */
 	FACTORY_BATCH_CONVERTER("kafka.config.AbstractKafkaListenerContainerFactory", "batchMessageConverter"),
 
-	/** Of a container factory. */
+	/** The record filter of a container factory. */
 	FACTORY_FILTER("kafka.config.AbstractKafkaListenerContainerFactory", "recordFilterStrategy"),
 
-	/** Of a container factory. */
+	/** The record interceptor of a container factory. */
 	FACTORY_INTERCEPTOR("kafka.config.AbstractKafkaListenerContainerFactory", "recordInterceptor"),
 
-	/** Of a container factory. */
+	/** The batch interceptor of a container factory. */
 	FACTORY_BATCH_INTERCEPTOR("kafka.config.AbstractKafkaListenerContainerFactory", "batchInterceptor"),
 
-	/** Of a container factory. */
+	/** Whether the containers of a factory start with the application. */
 	FACTORY_AUTO_STARTUP("kafka.config.AbstractKafkaListenerContainerFactory", "autoStartup"),
 
-	/** Of a container factory. */
+	/** The error handler of a container factory. */
 	FACTORY_ERROR_HANDLER("kafka.config.AbstractKafkaListenerContainerFactory", "commonErrorHandler"),
 
-	/** Of a container factory. */
+	/** The container customizer of a container factory. */
 	FACTORY_CUSTOMIZER("kafka.config.AbstractKafkaListenerContainerFactory", "containerCustomizer"),
 
-	/** Of a container factory. */
+	/** The number of consumers in each container of a factory. */
 	FACTORY_CONCURRENCY("kafka.config.ConcurrentKafkaListenerContainerFactory", "concurrency"),
 
-	/** Of a container. */
+	/** The consumer factory of a container. */
 	CONTAINER_CONSUMERS("kafka.listener.AbstractMessageListenerContainer", "consumerFactory"),
 
-	/** Of a container. */
+	/** The record interceptor of a container. */
 	CONTAINER_INTERCEPTOR("kafka.listener.AbstractMessageListenerContainer", "recordInterceptor"),
 
-	/** Of a container. */
+	/** The batch interceptor of a container. */
 	CONTAINER_BATCH_INTERCEPTOR("kafka.listener.AbstractMessageListenerContainer", "batchInterceptor"),
 
-	/** Of an error handler. */
+	/** Whether an error handler commits the offset of a recovered record. */
 	COMMITS_RECOVERED("kafka.listener.FailedRecordProcessor", "commitRecovered"),
 
-	/** Of an error handler. */
+	/**
+	 * The object in which an error handler keeps its retry settings and counts failures.
+	 */
 	FAILURE_TRACKER("kafka.listener.FailedRecordProcessor", "failureTracker"),
 
-	/** Of the failure tracker. */
+	/** The back-off of an error handler. */
 	BACK_OFF("kafka.listener.FailedRecordTracker", "backOff"),
 
-	/** Of the failure tracker. */
+	/** Chooses an error handler's back-off by record and exception. */
 	BACK_OFF_FUNCTION("kafka.listener.FailedRecordTracker", "backOffFunction"),
 
-	/** Of the failure tracker. */
+	/** Carries out an error handler's wait between two attempts. */
 	BACK_OFF_HANDLER("kafka.listener.FailedRecordTracker", "backOffHandler"),
 
-	/** Of the failure tracker. */
+	/** Whether an error handler's back-off allows no retry. */
 	NO_RETRIES("kafka.listener.FailedRecordTracker", "noRetries"),
 
-	/** Of the failure tracker. */
+	/** Gets a record when an error handler's retries are used up. */
 	RECOVERER("kafka.listener.FailedRecordTracker", "recoverer"),
 
-	/** Of the failure tracker. */
+	/** The retry listeners of an error handler. */
 	RETRY_LISTENERS("kafka.listener.FailedRecordTracker", "retryListeners"),
 
-	/** Of the failure tracker. */
+	/**
+	 * Whether an error handler restarts its back-off when the type of exception changes.
+	 */
 	RESETS_ON_OTHER_EXCEPTION("kafka.listener.FailedRecordTracker", "resetStateOnExceptionChange"),
 
-	/** Of the failure tracker. */
+	/** Whether an error handler restarts its back-off when the recoverer fails. */
 	RESETS_ON_FAILED_RECOVERY("kafka.listener.FailedRecordTracker", "resetStateOnRecoveryFailure"),
 
-	/** Of the failure tracker; earlier versions lack it. */
+	/**
+	 * How often the recoverer may fail. Earlier versions of Spring Kafka lack this field.
+	 */
 	MAX_RECOVERY_FAILURES("kafka.listener.FailedRecordTracker", "maxRecoveryFailures"),
 
-	/** Of a handler method. */
+	/** The argument resolvers of a handler method. */
 	ARGUMENT_RESOLVERS("messaging.handler.invocation.InvocableHandlerMethod", "resolvers");
 
 	private final String owner;
@@ -173,7 +183,7 @@ public enum PrivateField {
 				: Optional.empty();
 	}
 
-	/** The value in an object, or in the target of a proxy. */
+	/** Reads this field from an object, or from its target if the object is a proxy. */
 	public @Nullable Object of(Object object) {
 		return read(find().orElseThrow(this::missing), targetOf(object));
 	}
@@ -188,7 +198,7 @@ public enum PrivateField {
 		return (target != null) ? targetOf(target) : object;
 	}
 
-	/** The same for a field that always has a value. */
+	/** Reads this field as {@link #of} does, but throws if its value is null. */
 	public Object required(Object object) {
 		return Optional.ofNullable(of(object)).orElseThrow(this::missing);
 	}
