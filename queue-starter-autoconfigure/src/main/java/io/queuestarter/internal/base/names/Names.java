@@ -14,20 +14,19 @@ public final class Names {
 	}
 
 	/**
-	 * Reduces a name to what all its spellings have in common.
-	 * @param name the name
-	 * @return its letters and digits, in lower case
+	 * Reduces a name to what all its spellings have in common: its letters and digits, in
+	 * lower case.
 	 */
 	public static String fold(String name) {
 		return name.replaceAll("[^\\p{L}\\p{N}]", "").toLowerCase(Locale.ROOT);
 	}
 
 	/**
-	 * Finds the key under which a queue is configured.
-	 * @param id id of the queue
+	 * Finds the key under which a queue is configured: its exact id, or else another
+	 * spelling of that id.
 	 * @param keys the keys of {@code kafka-queue.listeners}
-	 * @param ids ids of all queues; the exact id of one never configures another
-	 * @return the key, if there is one
+	 * @param ids ids of all queues; a key that is the exact id of one queue never
+	 * configures another queue
 	 */
 	public static Optional<String> keyOf(String id, Collection<String> keys, Collection<String> ids) {
 		return keys.contains(id) ? Optional.of(id)

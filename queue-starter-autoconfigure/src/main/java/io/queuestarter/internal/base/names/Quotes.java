@@ -4,17 +4,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds quotes in the values of settings. A properties file keeps all quotes, and YAML
- * keeps the curly ones that word processors type.
+ * Finds and removes quotes that have become part of a setting's value by mistake. A
+ * properties file keeps all quotes, and YAML keeps the curly ones that word processors
+ * type.
  */
 public final class Quotes {
 
 	/**
-	 * Spring Boot reads a properties file as Latin-1, so a curly quote becomes three
-	 * characters.
+	 * Matches a straight or curly quote. Spring Boot reads a properties file as Latin-1,
+	 * so a curly quote may also arrive as three characters.
 	 */
 	private static final String QUOTE = "(?:[\"'`\\p{Pi}\\p{Pf}\\u201A\\u201E]|\\u00E2\\u0080[\\u0098-\\u009E])";
 
+	/**
+	 * Matches spaces and invisible characters, including a no-break space that was read
+	 * as Latin-1.
+	 */
 	private static final String SPACES = "(?:\\u00C2\\u00A0|[\\s\\p{Z}\\p{Cf}])+";
 
 	private static final Pattern PADDING = Pattern.compile("^" + SPACES + "|" + SPACES + "$");

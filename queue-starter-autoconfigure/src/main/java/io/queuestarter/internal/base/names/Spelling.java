@@ -12,9 +12,7 @@ public final class Spelling {
 	}
 
 	/**
-	 * Suggests the candidate closest to a word.
-	 * @param word the misspelled word
-	 * @param candidates valid words
+	 * Suggests the valid word that is closest to a misspelled one.
 	 * @return a sentence with a leading space, or an empty string if no candidate is
 	 * close
 	 */

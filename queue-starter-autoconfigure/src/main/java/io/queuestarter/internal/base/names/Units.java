@@ -18,6 +18,7 @@ final class Units {
 	/** A number, whose thousands may be set apart by spaces, and its unit. */
 	private static final Pattern QUANTITY = Pattern.compile("(\\+?\\d+(?: \\d{3}){0,5}) *([a-z]+)");
 
+	/** Maps a regular expression for the spellings of a unit to Spring Boot's suffix. */
 	private static final Map<String, String> TIME_UNITS = Map.of("ns", "ns", "us", "us",
 			"ms|msecs?|millis|milliseconds?", "ms", "s|secs?|seconds?", "s", "m|mins?|minutes?", "m", "h|hrs?|hours?",
 			"h", "d|days?", "d");

@@ -7,9 +7,9 @@ import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.core.convert.ConversionException;
 
 /**
- * Reads durations, sizes and numbers. Annotations, endpoints and the page all use it, and
- * settings do where Spring Boot's own parser refuses a text. So a text means the same
- * everywhere.
+ * Parses durations, sizes and numbers, including spellings such as {@code 5 mins} or
+ * {@code 10mb}. Annotations, endpoints and the web page all use it. Settings use it if
+ * Spring Boot's own parser refuses a text. So a text means the same everywhere.
  */
 public final class ValueParser {
 
