@@ -10,8 +10,9 @@ import java.util.stream.Collector;
 import java.util.stream.Collectors;
 
 /**
- * Unmodifiable copies that keep the order of their source. Those of {@code Set.copyOf}
- * and {@code Map.copyOf} have another order in each JVM.
+ * Creates unmodifiable copies that keep the order of their source. {@code Set.copyOf} and
+ * {@code Map.copyOf} iterate in another order in each JVM, so a simulated test that used
+ * them could not be repeated exactly.
  */
 public final class OrderedCopy {
 

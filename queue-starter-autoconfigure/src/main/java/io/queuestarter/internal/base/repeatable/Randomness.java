@@ -6,14 +6,12 @@ import java.util.UUID;
 import java.util.random.RandomGenerator;
 
 /**
- * Source of ids and random waits. A simulation gives it a seed. <em>Thread-safe if its
- * generator is.</em>
- *
- * @param generator draws the numbers
+ * Source of ids and random waits. A simulated test passes a generator with a seed, so
+ * that its run can be repeated. <em>Thread-safe if its generator is.</em>
  */
 public record Randomness(RandomGenerator generator) {
 
-	/** Its ids differ between all processes. */
+	/** The source for production, whose ids differ between all processes. */
 	public static final Randomness SYSTEM = new Randomness(new SecureRandom());
 
 	/** A new id, in the form of a UUID. */
@@ -21,7 +19,10 @@ public record Randomness(RandomGenerator generator) {
 		return new UUID(this.generator.nextLong(), this.generator.nextLong()).toString();
 	}
 
-	/** A time of at least {@code least}, and less than {@code most}. */
+	/**
+	 * Returns a random duration of at least {@code minMillis}, and less than {@code
+	 * maxMillis}.
+	 */
 	public Duration millisBetween(long least, long most) {
 		return Duration.ofMillis(this.generator.nextLong(least, most));
 	}
