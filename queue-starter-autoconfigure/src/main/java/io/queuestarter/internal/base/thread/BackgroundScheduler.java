@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs {@link RecurringTask recurring tasks}. Each name has its own threads, which start
- * as they are needed. So a task that blocks delays no other. <em>Thread-safe.</em>
+ * Runs {@link RecurringTask recurring tasks}. One timer only triggers them. Tasks with
+ * the same name share a pool of up to 32 threads, which start as they are needed. So a
+ * task that blocks on a broker does not delay other tasks. <em>Thread-safe.</em>
  */
 public final class BackgroundScheduler implements AutoCloseable {
 
@@ -42,12 +43,18 @@ public final class BackgroundScheduler implements AutoCloseable {
 		this.newThreads = newThreads;
 	}
 
-	/** Adds a task that sets its own intervals, and starts when it is woken. */
+	/**
+	 * Adds a task without scheduling it. It first runs when {@link RecurringTask#wake()}
+	 * is or has been called.
+	 */
 	public void add(String name, RecurringTask task) {
 		task.runOn(new RecurringTask.Pool(name, this.threads.computeIfAbsent(name, this.newThreads), this.timer));
 	}
 
-	/** Starts a task that {@link #close()} leaves alone; it must end itself. */
+	/**
+	 * Starts a task that {@link #close()} neither interrupts nor waits for. The task must
+	 * end itself.
+	 */
 	public void startUninterrupted(String name, Duration delay, RecurringTask task) {
 		task.runOn(new RecurringTask.Pool(name, this.newThreads.apply(name), this.timer));
 		task.wakeAfter(delay);
@@ -66,7 +73,9 @@ public final class BackgroundScheduler implements AutoCloseable {
 		start(name, interval, task);
 	}
 
-	/** Starts a task that sets its own intervals, and that nobody has woken yet. */
+	/**
+	 * Adds a task and schedules its first run. The task must not have been woken yet.
+	 */
 	public void start(String name, Duration delay, RecurringTask task) {
 		add(name, task);
 		task.wakeAfter(delay);
@@ -81,7 +90,8 @@ public final class BackgroundScheduler implements AutoCloseable {
 			for (Map.Entry<String, ExecutorService> named : this.threads.entrySet()) {
 				if (!named.getValue().awaitTermination(nanos, TimeUnit.NANOSECONDS)) {
 					LOGGER.warn("Background task '{}' did not stop within {}", named.getKey(), STOP_LIMIT);
-					// The others have had the same time.
+					// Do not wait again, because the other pools have had the same time
+					// to stop.
 					nanos = 0;
 				}
 			}

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * Creates threads that have the application's class loader and inherit no thread-local
  * value. <em>Thread-safe.</em>
  * <p>
- * A pool starts a thread from whichever thread submits a task. That may serve a request
- * of one tenant, or belong to the JDK's common pool, whose class loader cannot see into
- * an executable jar.
+ * By default, a new thread of a pool inherits both from whichever thread submits a task.
+ * The submitting thread may be serving the request of one tenant, or belong to the JDK's
+ * common pool, whose class loader cannot see into an executable jar.
  */
 public final class QueueThreads {
 
@@ -27,7 +27,7 @@ public final class QueueThreads {
 	private final ClassLoader loader;
 
 	/**
-	 * Creates no thread yet.
+	 * Creates the factory.
 	 * @param loader class loader of the application, or {@code null} for that of the
 	 * starter
 	 */
@@ -36,8 +36,8 @@ public final class QueueThreads {
 	}
 
 	/**
-	 * For code that runs on a worker or consumer thread.
-	 * @return threads with the class loader of the current one
+	 * Returns a factory with the class loader of the current thread. Use it on a worker
+	 * or consumer thread.
 	 */
 	public static QueueThreads likeCurrent() {
 		return new QueueThreads(Thread.currentThread().getContextClassLoader());
@@ -46,7 +46,6 @@ public final class QueueThreads {
 	/**
 	 * Runs a task in the JDK's common pool, with the application's class loader. That
 	 * pool also takes tasks after a queue has stopped.
-	 * @param task the task
 	 */
 	public void runInCommonPool(Runnable task) {
 		ForkJoinPool.commonPool().execute(() -> withClassLoader(() -> {
@@ -55,12 +54,7 @@ public final class QueueThreads {
 		}));
 	}
 
-	/**
-	 * Creates a daemon thread.
-	 * @param name its name
-	 * @param task its task
-	 * @return the thread, not started
-	 */
+	/** Creates a daemon thread, but does not start it. */
 	@SuppressWarnings("ThreadPriorityCheck")
 	public Thread create(String name, Runnable task) {
 		Thread thread = new Thread(null, task, name, 0, false);
@@ -70,29 +64,20 @@ public final class QueueThreads {
 		return thread;
 	}
 
-	/**
-	 * Daemon threads that all have the same name.
-	 * @param name the name
-	 * @return their factory
-	 */
+	/** Returns a factory of daemon threads that all have the same name. */
 	public ThreadFactory named(String name) {
 		return (task) -> create(name, task);
 	}
 
-	/**
-	 * Daemon threads that are numbered from 1.
-	 * @param prefix start of their names
-	 * @return their factory
-	 */
+	/** Returns a factory of daemon threads that are numbered from 1. */
 	public ThreadFactory numbered(String prefix) {
 		AtomicLong count = new AtomicLong();
 		return (task) -> create(prefix + count.incrementAndGet(), task);
 	}
 
 	/**
-	 * Virtual threads that are numbered from 1. Requires Java 21.
-	 * @param prefix start of their names
-	 * @return their factory
+	 * Returns a factory of virtual threads that are numbered from 1. It requires Java 21,
+	 * and uses reflection because the starter also runs on Java 17.
 	 */
 	public ThreadFactory virtual(String prefix) {
 		try {
@@ -115,9 +100,6 @@ public final class QueueThreads {
 	/**
 	 * Calls code on the current thread, with the application's class loader. A new Kafka
 	 * client loads its plug-ins with the loader of the thread that creates it.
-	 * @param <T> type of the result
-	 * @param code the code
-	 * @return its result
 	 */
 	public <T> T withClassLoader(Supplier<T> code) {
 		Thread thread = Thread.currentThread();

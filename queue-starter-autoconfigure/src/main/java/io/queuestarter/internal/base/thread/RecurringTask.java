@@ -16,16 +16,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Work that repeats and may wait for a broker. It first runs once it is woken and a
- * {@link BackgroundScheduler} has it. It never runs twice at once. <em>Thread-safe.</em>
+ * Background work that repeats, and that may block, for instance on a broker. Each run
+ * returns the time until the next run, and {@link #wake()} ends that wait early. The task
+ * does not run before it is added to a {@link BackgroundScheduler}, and never runs twice
+ * at once. <em>Thread-safe.</em>
  */
 public final class RecurringTask {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(RecurringTask.class);
 
-	/** Time until a task looks again for a free thread. */
+	/** Time until the next try, if no thread was free. */
 	private static final Duration BUSY_PAUSE = Duration.ofMillis(100);
 
+	/** Default time until the next run, if the work has thrown. */
 	static final Duration FAILURE_PAUSE = Duration.ofSeconds(10);
 
 	private final Supplier<Duration> work;
@@ -40,6 +43,10 @@ public final class RecurringTask {
 	@GuardedBy("this")
 	private boolean isRunning;
 
+	/**
+	 * Whether a wake-up came while the task was running or had no pool yet, so that a run
+	 * is still due.
+	 */
 	@GuardedBy("this")
 	private boolean isWoken;
 
@@ -107,6 +114,10 @@ public final class RecurringTask {
 		}
 	}
 
+	/**
+	 * Marks the task as idle and schedules its next run: after the pause, or at once if a
+	 * wake-up is pending.
+	 */
 	synchronized void wakeAfter(Duration pause) {
 		this.isRunning = false;
 		try {

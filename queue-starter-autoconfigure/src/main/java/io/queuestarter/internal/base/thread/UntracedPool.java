@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * <p>
  * Tracing agents carry the current trace into the {@code run} method of each submitted
  * task. A worker processes many records, which would all get the trace and baggage of the
- * record that happened to start it. So the submitted task only names the work, and the
- * work runs afterwards.
+ * record that happened to start it. So the submitted task only stores the real work in a
+ * thread-local. The work then runs in {@link #afterExecute}, outside that trace.
  */
 public final class UntracedPool extends ThreadPoolExecutor {
 
@@ -37,7 +37,8 @@ public final class UntracedPool extends ThreadPoolExecutor {
 	protected void afterExecute(Runnable task, @Nullable Throwable error) {
 		Runnable work = WORK.get();
 		WORK.remove();
-		// A second call follows if the work throws.
+		// If the work throws, the pool calls this method a second time, and there is no
+		// work then.
 		if (work != null) {
 			work.run();
 		}
