@@ -13,9 +13,12 @@ import io.queuestarter.internal.spring.listener.AdoptedListener;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * The settings with which an adopted listener gives the results that it gave before. They
- * take the place of an annotation's attributes, so only keys under the listener's id
- * override them.
+ * Derives the settings of an adopted listener, which is a {@code KafkaListener} method
+ * that {@code kafka-queue.adopt} runs as a queue. They preserve what the listener did
+ * before: its group, the order within a partition, its concurrency and its error handler.
+ * <p>
+ * These values have the precedence of an annotation's attributes, so only keys under
+ * {@code kafka-queue.listeners} override them.
  */
 final class AdoptedSettings {
 
@@ -25,10 +28,16 @@ final class AdoptedSettings {
 
 	private static final String DRAIN = "shutdown.drain-timeout";
 
-	/** The other defaults were set for queues, and would change what a listener does. */
+	/**
+	 * The keys of {@code kafka-queue.defaults} that apply. The other defaults are meant
+	 * for ordinary queues, and would change what the listener does.
+	 */
 	private static final Pattern COMMON = Pattern.compile("(buffer|dlq|ledger|reports|retry)\\..*");
 
-	/** Each start has another such group, and would leave a topic behind. */
+	/**
+	 * Finds a UUID in the name of a group. Such a group is new at each start and would
+	 * leave a report topic behind each time, so it gets none.
+	 */
 	private static final Pattern RANDOM_GROUP = Pattern.compile("\\p{XDigit}{8}(-?\\p{XDigit}{4}){4}\\p{XDigit}{8}");
 
 	private static final int MOST_SLOTS = QueueSettings.Adopted.MOST_SLOTS;
@@ -47,7 +56,9 @@ final class AdoptedSettings {
 		return COMMON.matcher(key).matches();
 	}
 
-	/** Returns null if the listener has no value for a key. */
+	/**
+	 * Returns the value that the listener implies for a key, or null if it implies none.
+	 */
 	@Nullable Object valueOf(String key) {
 		return switch (key) {
 			case "group" -> this.listener.group();
@@ -58,7 +69,8 @@ final class AdoptedSettings {
 			case "dispatch.mode" -> QueueProperties.Mode.PLATFORM;
 			case "dispatch.max-leaked" -> this.lookup.isUnderId(SLOTS) ? null : 0;
 			case "timeout" -> this.listener.maxPollInterval();
-			// A batch is retried within its attempt.
+			// Practically no limit, because all retries of a batch happen within one
+			// attempt.
 			case "max-timeout" -> Duration.ofDays(365);
 			case DRAIN ->
 				Collections.min(List.of(rebalanceTimeout(), this.lookup.shutdownPhase().multipliedBy(5).dividedBy(6)));
@@ -69,11 +81,15 @@ final class AdoptedSettings {
 		};
 	}
 
+	/** The maximum number of records in one call. Each of them takes a slot. */
 	private int recordsPerCall() {
 		return this.listener.takesBatch() ? Math.min(MOST_SLOTS, this.listener.maxPollRecords()) : 1;
 	}
 
-	/** The rest of the interval is for the commit. */
+	/**
+	 * How long a rebalance waits for running calls: 90% of {@code max.poll.interval.ms},
+	 * which leaves the rest for the commit.
+	 */
 	private Duration rebalanceTimeout() {
 		return this.listener.maxPollInterval().multipliedBy(9).dividedBy(10);
 	}
@@ -83,11 +99,15 @@ final class AdoptedSettings {
 				QueueProperties.RetryRule.ERROR_HANDLER) == QueueProperties.RetryRule.ERROR_HANDLER;
 	}
 
-	/** Derives the rule for failures, and refuses keys that it would ignore. */
+	/**
+	 * Returns the limits of the listener that no key expresses. If its error handler
+	 * decides about failures, the queue's own retry settings would have no effect, so
+	 * they are rejected.
+	 */
 	QueueSettings.Adopted resolve() {
 		if (this.listener.hasPattern()) {
-			// A pattern leaves out dead-letter topics, and must keep those of the
-			// application.
+			// A topic pattern skips the queue's dead-letter topics. With the usual name
+			// {topic}-dlq, it could skip topics of the application.
 			this.lookup.derive("dlq.topic", "{topic}-queue-dlq");
 		}
 		for (String key : List.of("retry.max-attempts", "retry.give-up-after", "retry.outage-for", "retry.dlq-for",

@@ -32,8 +32,9 @@ import io.queuestarter.internal.spring.listener.ApplicationBeans;
 import io.queuestarter.setting.Compatibility;
 
 /**
- * Looks up the beans of the application once a queue needs them. So an application
- * without queues may have any number of each, and a listener's class may define them.
+ * Finds the application's beans that queues use, such as its consumer factory and message
+ * converter. They are looked up only when a queue needs them. So an application without
+ * queues may have any number of each, and a listener's own class may define them.
  * <em>Thread-safe.</em>
  */
 final class ApplicationLookup implements ApplicationBeans.Source {
@@ -46,6 +47,7 @@ final class ApplicationLookup implements ApplicationBeans.Source {
 
 	private final SingletonSupplier<Optional<ProducerFactory<?, ?>>> producers;
 
+	/** The beans for queues that name no container factory of their own. */
 	private final SingletonSupplier<ApplicationBeans> common;
 
 	private final KafkaQueueProperties properties;
@@ -54,7 +56,10 @@ final class ApplicationLookup implements ApplicationBeans.Source {
 
 	private final ObjectProvider<RecordMessageConverter> messageConverters;
 
-	/** Only injected providers leave out a bean that is no default candidate. */
+	/**
+	 * Takes providers beside the bean factory, because only injected providers leave out
+	 * beans with {@code defaultCandidate = false}.
+	 */
 	ApplicationLookup(ListableBeanFactory beans, ObjectProvider<ConsumerFactory<?, ?>> consumers,
 			ObjectProvider<ProducerFactory<?, ?>> producers, ObjectProvider<RecordMessageConverter> messageConverters,
 			KafkaQueueProperties properties, Environment environment) {
@@ -87,7 +92,8 @@ final class ApplicationLookup implements ApplicationBeans.Source {
 
 	@Override
 	public ApplicationBeans with(ConsumerFactory<?, ?> factory, @Nullable RecordMessageConverter own) {
-		// Now, because background threads must not create beans.
+		// Look up the producer factory now, because background threads must not create
+		// beans.
 		this.producers.obtain();
 		boolean isCommon = this.consumerFactories.getIfUnique() != null && factory.equals(this.consumers.obtain());
 		Compatibility compatibility = this.properties.compatibility();
@@ -124,7 +130,11 @@ final class ApplicationLookup implements ApplicationBeans.Source {
 		return this.beans.getBeanProvider(type).getIfUnique();
 	}
 
-	/** The only or the primary bean. The need is the beginning of the error. */
+	/**
+	 * Returns the only or the primary bean, or else fails startup.
+	 * @param need beginning of the error message, such as "Queues need a ConsumerFactory
+	 * bean"
+	 */
 	static <T> T required(ObjectProvider<T> candidates, String need) {
 		T bean = candidates.getIfUnique();
 		if (bean == null) {

@@ -28,7 +28,10 @@ import io.queuestarter.internal.spring.compat.Deprecations;
 import io.queuestarter.internal.spring.listener.QueueSettingsSource;
 
 /**
- * Reads another version of the configuration, with the rules and checks of startup.
+ * Binds the {@code kafka-queue} properties of a new environment while the application
+ * runs, with the same rules and checks as at startup. It is used to replace push queues,
+ * which deliver to HTTP or gRPC endpoints, when the proxy's configuration files have
+ * changed.
  */
 final class ConfigurationReload {
 
@@ -80,8 +83,9 @@ final class ConfigurationReload {
 	}
 
 	/**
-	 * Returns the settings of queues.
-	 * @param ids all queues that there will be
+	 * Returns the source of the new queue settings, and rejects settings of queues that
+	 * do not exist.
+	 * @param ids ids of all queues after the change
 	 */
 	QueueSettingsSource settings(Collection<String> ids, @Nullable ClassLoader loader) {
 		new UnknownQueues(this.properties, this.variables, this.environment).refuse(ids);

@@ -1,7 +1,9 @@
 package io.queuestarter.autoconfigure;
 
 /**
- * Connections that handlers in a transaction share.
+ * Describes the application's pool of database connections. A handler in a transaction
+ * holds a connection, so the default {@code max-in-flight} of its queue is lowered to fit
+ * the pool.
  */
 @FunctionalInterface
 interface ConnectionPool {

@@ -18,8 +18,8 @@ import io.queuestarter.QueueLaneListener;
 import io.queuestarter.QueueListener;
 
 /**
- * Creates beans with queue methods at startup, even if they are lazy. Nobody asks for
- * such a bean, so its queues would never run.
+ * Creates beans with queue methods at startup, even if they are lazy. Usually no other
+ * bean depends on such a bean, so its queues would otherwise never run.
  */
 final class EagerQueueListeners implements BeanFactoryPostProcessor {
 

@@ -21,11 +21,13 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.base.names.Quotes;
 
 /**
- * The roles that may use our endpoints. {@link EndpointSecurityChain} checks them. Each
- * operation checks them again, because an application can exempt paths from all chains.
+ * The roles of {@code kafka-queue.security}, which may use the queues' actuator
+ * endpoints. {@link EndpointSecurityChain} checks them in a servlet filter. As an
+ * advisor, this record checks them again in each web operation, because an application
+ * can exempt paths from all filter chains. JMX calls are not checked.
  *
- * @param readers may read; the writers are among them
- * @param writers may also act
+ * @param readers roles that may read; the writers are among them
+ * @param writers roles that may also use write and delete operations
  */
 record EndpointRoles(Set<String> readers, Set<String> writers) implements OperationInvokerAdvisor {
 
@@ -40,13 +42,17 @@ record EndpointRoles(Set<String> readers, Set<String> writers) implements Operat
 		return new EndpointRoles(readers, names(settings.writeRoles().stream()));
 	}
 
-	/** Properties files keep trailing spaces and quotes. */
+	/**
+	 * Cleans the names of roles, because properties files keep trailing spaces and
+	 * quotes.
+	 */
 	private static Set<String> names(Stream<String> roles) {
 		return roles.map(Quotes::strip).filter(StringUtils::hasText).collect(Collectors.toSet());
 	}
 
 	/**
-	 * Reads roles as {@code kafka-queue.dlq.roles} and Spring Boot's health details do.
+	 * Whether a user may read or write. Roles are matched in the same way as for {@code
+	 * kafka-queue.dlq.roles} and Spring Boot's health details.
 	 */
 	boolean allow(SecurityContext user, boolean isRead) {
 		Set<String> roles = isRead ? this.readers : this.writers;

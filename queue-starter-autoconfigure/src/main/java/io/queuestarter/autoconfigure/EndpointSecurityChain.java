@@ -34,11 +34,14 @@ import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.filter.CompositeFilter;
 
 /**
- * Secures our endpoints with the application's own login. <em>Thread-safe.</em>
+ * Secures the queues' actuator endpoints with the application's own login.
+ * <em>Thread-safe.</em>
  * <p>
- * A request passes the filters of the chain that would have taken it otherwise, so a
- * form, OAuth2 or a token works as on any other path. Only that chain's access rules and
- * CSRF check are replaced. Without such a login, the request needs HTTP Basic.
+ * A request passes the filters of the application's chain that would otherwise have
+ * handled it, so a form, OAuth2 or a token works as on any other path. Only that chain's
+ * access rules and CSRF check are replaced, by a check of the roles in {@code
+ * kafka-queue.security} and a CSRF cookie. If that chain has no login, the request needs
+ * HTTP Basic.
  */
 final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdered {
 
@@ -66,7 +69,8 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 		this.chains = SingletonSupplier.of(chains)::obtain;
 		this.basicLogin = SingletonSupplier.of(basicLogin)::obtain;
 		CsrfTokenRequestAttributeHandler tokens = new CsrfTokenRequestAttributeHandler();
-		// The page gets its cookie with the first answer.
+		// Load the token eagerly, so that the web page gets its CSRF cookie with the
+		// first response.
 		tokens.setCsrfRequestAttributeName(null);
 		this.csrf.setRequestHandler(tokens);
 		this.csrf.setRequireCsrfProtectionMatcher((request) -> !isRead(request) && !isFromScript(request));
@@ -79,8 +83,10 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 	}
 
 	/**
-	 * A browser also adds a remembered password to the request of another site, but then
-	 * it names an origin.
+	 * Whether a request comes from a tool such as curl, which needs no CSRF token. An
+	 * {@code Authorization} header alone does not show that, because a browser also adds
+	 * a remembered password to the request of another site. But the browser then sends
+	 * {@code Origin}.
 	 */
 	private static boolean isFromScript(HttpServletRequest request) {
 		return request.getHeader(HttpHeaders.ORIGIN) == null && (request.getHeader(HttpHeaders.AUTHORIZATION) != null
@@ -114,9 +120,10 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 	}
 
 	/**
-	 * The {@code FilterSecurityInterceptor} has the rules of Spring Security 6's older
-	 * syntax. Without a session, session management would take each request for a new
-	 * login, and delete the CSRF token.
+	 * Whether a filter of the application's chain is left out. {@code
+	 * FilterSecurityInterceptor} holds the access rules in Spring Security 6's older
+	 * syntax. Session management is left out if there is no session, because it would
+	 * take each request for a new login and delete the CSRF token.
 	 */
 	private static boolean isReplaced(Filter filter, HttpServletRequest request) {
 		return filter instanceof CsrfFilter || filter instanceof AuthorizationFilter
@@ -134,8 +141,9 @@ final class EndpointSecurityChain implements SecurityFilterChain, PriorityOrdere
 	}
 
 	/**
-	 * A filter of the application may be a login. Passwords must then not become a way
-	 * around it.
+	 * Whether a filter suggests that its chain authenticates users. Any filter from
+	 * outside Spring counts, because it may be a custom login, and HTTP Basic must not
+	 * become a way around it.
 	 */
 	private static boolean mayLogIn(Filter filter) {
 		if (filter instanceof ExceptionTranslationFilter errors) {

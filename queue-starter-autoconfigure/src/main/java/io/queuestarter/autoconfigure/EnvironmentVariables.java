@@ -32,12 +32,15 @@ import io.queuestarter.autoconfigure.VariableNames.Entry;
 import io.queuestarter.autoconfigure.VariableNames.Match;
 
 /**
- * Binds environment variables such as
- * {@code KAFKA_QUEUE_LISTENERS_TRIP_BILLING_DISPATCH_MAX_IN_FLIGHT}. Their keys go into a
- * property source with the same precedence. <em>Immutable after its creation.</em>
+ * Makes environment variables such as {@code
+ * KAFKA_QUEUE_LISTENERS_TRIP_BILLING_DISPATCH_MAX_IN_FLIGHT} work, in which Spring Boot
+ * cannot tell where the queue's id ends. Each variable is translated to its key, here
+ * {@code kafka-queue.listeners.trip-billing.dispatch.max-in-flight}. The keys go into a
+ * property source with the precedence of the variables. <em>Immutable after its
+ * creation.</em>
  * <p>
- * A variable that binds nothing is only logged: Kubernetes sets such names for a service
- * called {@code kafka-queue}.
+ * A variable that matches no setting is only logged, because Kubernetes sets such names
+ * for a service called {@code kafka-queue}.
  */
 final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAdvisor {
 
@@ -45,7 +48,7 @@ final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAd
 
 	private static final String SOURCE = "kafka-queue keys of ";
 
-	/** By variable. */
+	/** The key of each variable, by the variable's name. */
 	private final Map<String, Match> matches = new TreeMap<>();
 
 	EnvironmentVariables(ConfigurableEnvironment environment) {
@@ -62,6 +65,10 @@ final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAd
 		}
 	}
 
+	/**
+	 * Returns the {@code kafka-queue} keys of all sources other than environment
+	 * variables.
+	 */
 	private static List<ConfigurationPropertyName> written(ConfigurableEnvironment environment) {
 		ConfigurationPropertyName prefix = ConfigurationPropertyName.of(VariableNames.PREFIX);
 		List<ConfigurationPropertyName> written = new ArrayList<>();
@@ -82,7 +89,8 @@ final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAd
 			if (words == null || words.isEmpty() || value == null) {
 				continue;
 			}
-			// With Spring Boot's own form of the prefix, '_' is a dot.
+			// After Spring Boot's own form of the prefix, KAFKAQUEUE, a '_' in the name
+			// of a topic means a dot. Otherwise it means a dash.
 			Match match = names.match(words, variable.toUpperCase(Locale.ROOT).startsWith("KAFKAQUEUE") ? "." : "-");
 			if (match != null) {
 				this.matches.put(variable, match);
@@ -99,7 +107,10 @@ final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAd
 		return keys;
 	}
 
-	/** The variables that name a queue, if nothing else does. */
+	/**
+	 * Returns the variables that configure a queue; none if another source also has keys
+	 * for that queue.
+	 */
 	List<String> onlySourcesOf(String id) {
 		return this.matches.entrySet()
 			.stream()
@@ -108,6 +119,10 @@ final class EnvironmentVariables implements ConfigurationPropertiesBindHandlerAd
 			.toList();
 	}
 
+	/**
+	 * Keeps Spring Boot from binding a translated variable a second time, under its own
+	 * spelling of the queue, lane or topic.
+	 */
 	@Override
 	public BindHandler apply(BindHandler handler) {
 		List<Entry> entries = this.matches.values().stream().flatMap((match) -> match.entries().stream()).toList();

@@ -32,7 +32,10 @@ final class ExceptionResolver {
 		return names.stream().map((name) -> binaryName(key, name)).toList();
 	}
 
-	/** A nested class may be written with a dot. */
+	/**
+	 * Returns the name as {@code Class.getName()} has it, because users may write a
+	 * nested class with a dot instead of '$'.
+	 */
 	private String binaryName(String key, String name) {
 		Class<?> type;
 		try {

@@ -28,8 +28,10 @@ import io.queuestarter.internal.spring.listener.ApplicationFactory;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 
 /**
- * Warns of what a container factory does for plain listeners, but not for a queue: of the
- * factory that the queue names, or else of the application's default one.
+ * Warns at startup of settings of a listener container factory that a queue ignores, such
+ * as its error handler. They apply to plain {@code KafkaListener} methods, so users may
+ * expect them to apply to queues, too. It checks the factory that the queue names, or
+ * else the application's default factory.
  *
  * @param beans the beans of the application
  */
@@ -39,7 +41,7 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 
 	private static final String DEFAULT = KafkaListenerAnnotationBeanPostProcessor.DEFAULT_KAFKA_LISTENER_CONTAINER_FACTORY_BEAN_NAME;
 
-	/** One line for all queues that ignore the same. */
+	/** Logs each distinct warning once, with the ids of all queues that it concerns. */
 	void warn(List<QueueDefinition> queues) {
 		Map<String, Set<String>> ids = new TreeMap<>();
 		try {
@@ -80,6 +82,10 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 		return problems;
 	}
 
+	/**
+	 * Returns the settings of the default factory that would apply if the queue named it
+	 * as its {@code containerFactory}.
+	 */
 	private List<String> takeable(QueueDefinition queue, ApplicationFactory factory) {
 		ApplicationLookup application = this.beans.getBean(ApplicationLookup.class);
 		QueueListener annotation = queue.annotation();
@@ -101,6 +107,7 @@ record IgnoredFactorySettings(ListableBeanFactory beans) {
 			.startsByItself();
 	}
 
+	/** Returns the settings that a queue ignores even if it names the factory. */
 	private static List<String> others(QueueDefinition queue, AbstractKafkaListenerContainerFactory<?, ?, ?> factory) {
 		ContainerProperties container = factory.getContainerProperties();
 		Map<String, Boolean> ignored = new LinkedHashMap<>();

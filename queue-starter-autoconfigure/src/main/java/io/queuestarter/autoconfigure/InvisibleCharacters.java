@@ -9,17 +9,18 @@ import org.springframework.boot.env.OriginTrackedMapPropertySource;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
- * Finds no-break spaces and the like in keys. Text from a web page has them, and YAML
- * does not take them for indentation.
+ * Finds no-break spaces and other invisible characters in configuration keys. Text that
+ * is copied from a web page often has them. YAML does not take them for indentation, so
+ * they become part of a key, and the setting is silently ignored.
  *
  * @since 0.1.0
  */
 public final class InvisibleCharacters {
 
-	/** What to do about them. */
+	/** The advice to add to a message about such characters. */
 	public static final String FIX = "Replace all such characters in the file with plain spaces.";
 
-	/** At either end of a part of a key. */
+	/** Matches such a character at the start or end of a segment of a key. */
 	private static final Pattern INVISIBLE = Pattern
 		.compile(String.format(Locale.ROOT, "(?<=^|[.:])%1$s|%1$s(?=$|\\.)", "[\\p{Z}\\p{Cf}&&[^ ]]"));
 
@@ -27,10 +28,10 @@ public final class InvisibleCharacters {
 	}
 
 	/**
-	 * Searches the configuration files.
-	 * @param environment has read the files
-	 * @return a sentence with the first character and its place. It has no part of the
-	 * line, which may hold a password
+	 * Searches the keys of the configuration files.
+	 * @param environment the environment that has read the files
+	 * @return a sentence that names the first such character, its file and its line; it
+	 * does not quote the line, which may hold a password
 	 */
 	public static Optional<String> inKeys(ConfigurableEnvironment environment) {
 		return environment.getPropertySources()

@@ -6,7 +6,8 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
 /**
- * Finds what the application has chosen for Jackson, in either version.
+ * Finds the application's mapper and feature settings, for both Jackson 2 (Spring Boot 3)
+ * and Jackson 3 (Spring Boot 4).
  *
  * @since 0.1.0
  */
@@ -26,8 +27,8 @@ public final class JacksonSettings {
 	}
 
 	/**
-	 * Whether the application sets a feature itself. A mapper does not tell that from its
-	 * default.
+	 * Whether the application sets a feature explicitly. It reads the properties, because
+	 * a mapper does not show whether a value is its default.
 	 * @param feature a {@code DeserializationFeature}
 	 * @param environment properties of the application
 	 * @return {@code true} if {@code spring.jackson.deserialization} has the feature

@@ -64,7 +64,7 @@ import io.queuestarter.internal.view.report.Reports;
 
 /**
  * Auto-configuration of queues, which are methods annotated with {@link QueueListener}.
- * Bean names begin with {@code queueStarter}, so that they replace none of an
+ * Bean names begin with {@code queueStarter}, so that they do not clash with those of an
  * application.
  *
  * @since 0.1.0
@@ -173,7 +173,10 @@ public final class KafkaQueueAutoConfiguration {
 				circuitKeys::getIfUnique);
 	}
 
-	/** An application that asks for one container factory means its own. */
+	/**
+	 * This bean is a fallback, because an application that injects a container factory by
+	 * type means its own.
+	 */
 	@Bean(QueueListener.CONTAINER_FACTORY)
 	@Fallback
 	@Lazy
@@ -238,7 +241,10 @@ public final class KafkaQueueAutoConfiguration {
 		return new CommitRenewal(ManagementFactory.getRuntimeMXBean().getName());
 	}
 
-	/** The tasks end before the beans that they use. */
+	/**
+	 * Depends on the beans that the tasks use, so that Spring stops the tasks before it
+	 * closes those beans.
+	 */
 	@Bean
 	@Lazy(false)
 	@ConditionalOnMissingBean
@@ -250,7 +256,10 @@ public final class KafkaQueueAutoConfiguration {
 		return tasks;
 	}
 
-	/** Comes before the check of the properties, which must know its queues. */
+	/**
+	 * Must be declared before the {@link QueuePropertiesCheck}, which needs to know the
+	 * queues of dead-letter listeners.
+	 */
 	@Bean
 	DeadLetterListeners queueStarterDeadLetterListeners(ConfigurableApplicationContext context,
 			QueueDefinitions definitions, Expressions expressions) {

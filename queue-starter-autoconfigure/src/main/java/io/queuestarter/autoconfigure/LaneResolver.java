@@ -20,7 +20,10 @@ import io.queuestarter.setting.QueueProperties.Lane;
 import io.queuestarter.setting.QueueProperties.Lanes;
 
 /**
- * Resolves the lanes and zones of a queue from its settings.
+ * Checks the {@code lanes} and {@code zone} settings of a queue, and builds the rules
+ * that read a record's lane and zone from its headers. A lane is "served" if this
+ * instance processes it. Records of all other lanes are "foreign", and {@code
+ * lanes.on-foreign} says what happens to them.
  */
 final class LaneResolver {
 
@@ -35,7 +38,11 @@ final class LaneResolver {
 		this.queue = queue;
 	}
 
-	/** If the queue serves all lanes, no other consumer group processes unknown ones. */
+	/**
+	 * Returns the default of {@code lanes.on-foreign}. Foreign records are skipped only
+	 * if {@code lanes.serve} is set. Otherwise the queue serves all lanes, so no other
+	 * consumer group would process them.
+	 */
 	static Foreign defaultForForeign(SettingLookup lookup) {
 		if (lookup.find("lanes.serve") != null) {
 			return Foreign.SKIP;
@@ -108,7 +115,10 @@ final class LaneResolver {
 		return new HeaderNames(header, Map.of(), null);
 	}
 
-	/** With a blank name, all records would silently belong to the default lane. */
+	/**
+	 * Rejects a blank header name, with which all records would silently belong to the
+	 * default lane.
+	 */
 	private void checkHeader(String key, @Nullable String header) {
 		this.lookup.require(header == null || !header.isBlank(), key, "the name of a header, or unset");
 	}

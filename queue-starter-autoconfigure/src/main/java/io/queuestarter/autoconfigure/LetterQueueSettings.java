@@ -16,13 +16,19 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * The settings of the queue that runs dead-letter listeners.
+ * Derives the settings of the queue that runs the {@code QueueDeadLetterListener} methods
+ * of another queue, the "main queue". It reads the main queue's dead-letter topic in a
+ * consumer group of its own. It has no dead-letter or side topic itself, so a failed call
+ * is retried without end.
  *
- * @param first the queue whose letters it reads
+ * @param first the queue whose dead letters are read
  */
 record LetterQueueSettings(Queue first) {
 
-	/** The other defaults would delay, reorder or limit the letters. */
+	/**
+	 * The keys of {@code kafka-queue.defaults} that apply. The other defaults would
+	 * delay, reorder or limit the letters.
+	 */
 	private static final Pattern COMMON = Pattern.compile(
 			"(buffer|ledger|shutdown)\\..*|(max-)?timeout|dispatch.(mode|grace)|retry.(.*-interval|multiplier|outage-for|crash-search)");
 
@@ -33,12 +39,18 @@ record LetterQueueSettings(Queue first) {
 		return COMMON.matcher(key).matches();
 	}
 
-	/** A flood of letters must leave the connections to the first queue. */
+	/**
+	 * Returns the default number of slots: a quarter of the database connections, from 1
+	 * to 16. So a flood of letters leaves most connections to the main queue.
+	 */
 	static int slots(int connections) {
 		return Math.max(1, Math.min(MOST_SLOTS, connections / 4));
 	}
 
-	/** Returns null if a key has its usual default. */
+	/**
+	 * Returns the value that a dead-letter listener implies for a key, or null if the
+	 * usual default applies.
+	 */
 	@Nullable Object valueOf(String key) {
 		QueueProperties values = this.first.settings().properties();
 		return switch (key) {
@@ -65,7 +77,10 @@ record LetterQueueSettings(Queue first) {
 		}
 	}
 
-	/** The lanes of the first queue, without their limits. */
+	/**
+	 * Adds the lanes of the main queue, without their limits. Each lane gets its own
+	 * circuit breaker.
+	 */
 	QueueSettings withLanes(QueueSettings own) {
 		LaneSettings lanes = this.first.settings().lanes();
 		Map<String, QueueSettings> served = new LinkedHashMap<>();

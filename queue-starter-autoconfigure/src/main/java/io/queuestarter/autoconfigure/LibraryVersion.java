@@ -9,9 +9,10 @@ import java.util.regex.Pattern;
 import io.queuestarter.QueueConfigurationException;
 
 /**
- * The libraries that the starter calls, each with the oldest line that the BOMs of a
- * supported Spring Boot bring. With an older one, a missing method might only show when
- * the first record fails.
+ * Checks at startup that the libraries which the starter calls are new enough. Each
+ * constant has the oldest minor version that the BOMs of a supported Spring Boot bring,
+ * and a class by which its jar is found. With an older version, a missing method might
+ * only show when the first record fails.
  */
 enum LibraryVersion {
 
@@ -40,10 +41,10 @@ enum LibraryVersion {
 	/** Only called on Spring Boot 3. */
 	JACKSON_2("jackson-databind", 2, 18, "com.fasterxml.jackson.databind.ObjectMapper"),
 
-	/** Only called by push queues with such a URL. */
+	/** Only called by push queues with a gRPC URL. */
 	GRPC("grpc-netty-shaded", 1, 69, "io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder"),
 
-	/** Only called by push queues with a registration. */
+	/** Only called by push queues with an OAuth2 client registration. */
 	OAUTH2("spring-security-oauth2-client", 6, 4,
 			"org.springframework.security.oauth2.client.OAuth2AuthorizedClientManager");
 
@@ -65,7 +66,7 @@ enum LibraryVersion {
 		this.className = className;
 	}
 
-	/** Checks those that any queue may call. */
+	/** Checks the libraries that any queue may call. */
 	static void checkCommon(ClassLoader loader, boolean isBoot3) {
 		EnumSet.complementOf(EnumSet.of(JACKSON_2, GRPC, OAUTH2)).forEach((library) -> library.check(loader));
 		if (isBoot3) {
@@ -82,8 +83,9 @@ enum LibraryVersion {
 	}
 
 	/**
-	 * Refuses an older version. It is read from the jar's name, because some manifests
-	 * have none, and that of a merged jar has the application's.
+	 * Fails if the library is too old. The version is read from the jar's name, because
+	 * some manifests have no version, and the manifest of a merged jar has the
+	 * application's. Without such a name, the check passes.
 	 */
 	void check(ClassLoader loader) {
 		URL place = loader.getResource(this.className.replace('.', '/') + ".class");

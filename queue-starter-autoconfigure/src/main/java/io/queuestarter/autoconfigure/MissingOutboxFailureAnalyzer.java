@@ -8,7 +8,10 @@ import org.springframework.core.annotation.Order;
 
 import io.queuestarter.QueueOutbox;
 
-/** Names the setting, where Spring Boot would advise to define the bean. */
+/**
+ * Explains that a missing {@link QueueOutbox} bean needs {@code
+ * kafka-queue.outbox.enabled}. Spring Boot's own analyzer would advise defining the bean.
+ */
 @Order(0)
 final class MissingOutboxFailureAnalyzer extends AbstractFailureAnalyzer<NoSuchBeanDefinitionException> {
 

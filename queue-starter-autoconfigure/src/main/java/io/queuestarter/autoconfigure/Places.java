@@ -8,7 +8,8 @@ import org.springframework.boot.context.properties.source.IterableConfigurationP
 import org.springframework.core.env.Environment;
 
 /**
- * Finds where a key is set.
+ * Finds the file and line in which a configuration key is set, so that an error message
+ * can point there.
  *
  * @since 0.1.0
  */

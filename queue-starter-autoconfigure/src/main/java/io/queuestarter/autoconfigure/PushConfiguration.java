@@ -22,10 +22,12 @@ import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Push;
 
 /**
- * The queues without a method in one version of the configuration.
+ * Reads the push queues from one version of the configuration. A push queue has no
+ * listener method. It is defined only by its {@code push} properties, and delivers its
+ * records to an HTTP or gRPC endpoint.
  *
- * @param properties all keys of the starter
- * @param environment their source
+ * @param properties the bound {@code kafka-queue} properties
+ * @param environment the environment from which they were bound
  */
 record PushConfiguration(KafkaQueueProperties properties, Environment environment) {
 
@@ -34,7 +36,10 @@ record PushConfiguration(KafkaQueueProperties properties, Environment environmen
 	private static final Method METHOD = Objects.requireNonNull(
 			ReflectionUtils.findMethod(PushHandler.class, "push", ConsumerRecord.class, QueueContext.class));
 
-	/** The queues by id. */
+	/**
+	 * Returns the push queues by id. Each gets a synthetic annotation and {@code
+	 * PushHandler.push} as its method, so that it can be built like any other queue.
+	 */
 	Map<String, QueueDefinition> definitions() {
 		if (this.properties.defaults() != null && this.properties.defaults().push() != null) {
 			throw new QueueConfigurationException(place("kafka-queue.defaults.push") + " is set.",
@@ -72,7 +77,7 @@ record PushConfiguration(KafkaQueueProperties properties, Environment environmen
 		return Objects.requireNonNull(queue(id).push());
 	}
 
-	/** The addresses of single lanes. */
+	/** Returns the URLs of the lanes that have their own, by lane. */
 	Map<String, URI> laneUrls(String id) {
 		Map<String, URI> urls = new TreeMap<>();
 		QueueProperties.Lanes lanes = queue(id).lanes();
@@ -87,19 +92,23 @@ record PushConfiguration(KafkaQueueProperties properties, Environment environmen
 	}
 
 	/**
-	 * Equal for two versions if a queue runs the same in both, wherever its values are
-	 * set.
+	 * Returns a text that shows whether a reload must restart a queue. It is equal for
+	 * two versions of the configuration if the queue behaves the same in both, even if a
+	 * value has moved to another file or line.
 	 */
 	String fingerprint(QueueSettings queue) {
 		Map<String, String> values = new TreeMap<>();
 		queue.origins()
 			.forEach((key, origin) -> values.put(key,
 					origin.value() + origin.source().equals(QueueSettings.Origin.BUILT_IN)));
-		// As text, because patterns are never equal.
+		// Compared as text, because two Pattern objects are never equal.
 		return List.of(queue.properties(), values, push(queue.id()), laneUrls(queue.id())).toString();
 	}
 
-	/** A key of a queue with its file and line; all keys if it is empty. */
+	/**
+	 * Describes a key of a queue with its file and line, for error messages. An empty key
+	 * stands for the whole queue.
+	 */
 	String place(String id, String key) {
 		return place((id.matches("[\\w-]+") ? LISTENERS + id : "kafka-queue.listeners[" + id + "]")
 				+ (key.isEmpty() ? "" : "." + key));

@@ -28,7 +28,8 @@ import io.queuestarter.internal.spring.push.RequestAddition;
 import io.queuestarter.setting.QueueProperties.Push;
 
 /**
- * Checks the endpoint of a queue, and creates its handler. <em>Not thread-safe.</em>
+ * Checks the settings of a push queue, and creates the handler that delivers its records
+ * to an HTTP or gRPC endpoint. <em>Not thread-safe.</em>
  */
 final class PushHandlers {
 
@@ -38,6 +39,7 @@ final class PushHandlers {
 
 	private static final ClassLoader LOADER = PushHandlers.class.getClassLoader();
 
+	/** The SSL bundles for which an update handler is registered. */
 	private final Set<String> followed = new HashSet<>();
 
 	private final BeanFactory beans;
@@ -46,7 +48,10 @@ final class PushHandlers {
 		this.beans = beans;
 	}
 
-	/** Checks all but the credentials. */
+	/**
+	 * Checks the URLs, the content type and the required libraries. The SSL bundle and
+	 * the OAuth2 registration are looked up only when the handler is created.
+	 */
 	static void check(String id, PushConfiguration configuration) {
 		Push push = configuration.push(id);
 		check(id, "push.url", push.url(), configuration);
@@ -123,8 +128,8 @@ final class PushHandlers {
 		}
 		SslBundles bundles = this.beans.getBean(SslBundles.class);
 		if (!this.followed.contains(name)) {
-			// Fails for an unknown name. Without a handler, Spring Boot warns of each
-			// update.
+			// This call fails early for an unknown bundle. Also, Spring Boot warns of
+			// each update of a bundle that has no handler.
 			bundles.addBundleUpdateHandler(name,
 					(bundle) -> LOGGER.info("SSL bundle '{}' was reloaded; further requests use it", name));
 			this.followed.add(name);

@@ -16,7 +16,9 @@ import io.queuestarter.internal.spring.listener.QueueDefinition;
 import io.queuestarter.internal.spring.push.PushHandler;
 
 /**
- * One version of a queue that delivers to an endpoint. <em>Not thread-safe.</em>
+ * One push queue, which delivers its records to an HTTP or gRPC service, with its
+ * handler. If its configuration changes, it is stopped and replaced by a new instance of
+ * this class. <em>Not thread-safe.</em>
  */
 final class PushQueue {
 
@@ -24,8 +26,12 @@ final class PushQueue {
 
 	private final QueueDefinition definition;
 
+	/**
+	 * The Spring Kafka listener endpoint, from which the queue's container is created.
+	 */
 	private final DraftEndpoint endpoint;
 
+	/** The effective settings as text, by which a reload detects a change. */
 	private final String fingerprint;
 
 	private @Nullable PushHandler handler;
@@ -62,7 +68,10 @@ final class PushQueue {
 		this.endpoint.setBean(created);
 	}
 
-	/** Completes when the queue has drained and committed, or took too long for it. */
+	/**
+	 * Stops the queue. The future completes when it has drained and committed, or when
+	 * the shutdown timeout has passed.
+	 */
 	CompletableFuture<Void> stop(KafkaListenerEndpointRegistry registry) {
 		MessageListenerContainer container = registry.getListenerContainer(id());
 		CompletableFuture<Void> stopped = new CompletableFuture<>();

@@ -34,8 +34,10 @@ import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
 import io.queuestarter.internal.spring.listener.QueueSettingsSource;
 
 /**
- * Runs the queues that deliver to an endpoint, and replaces them when the configuration
- * changes. <em>Thread-safe.</em>
+ * Runs the push queues, which have no listener method and deliver their records to an
+ * HTTP or gRPC endpoint. When the configuration changes, it builds and checks all new and
+ * changed queues before it stops any old one. So an invalid configuration changes
+ * nothing. <em>Thread-safe.</em>
  *
  * @since 0.1.0
  */
@@ -77,8 +79,8 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 	}
 
 	/**
-	 * Adds, replaces and removes queues. The others are not touched. Waits until the old
-	 * ones have drained.
+	 * Adds, replaces and removes queues to match a new configuration. Unchanged queues
+	 * keep running. Waits until the old queues have drained.
 	 * @param environment the new configuration; only its queues and their defaults are
 	 * used
 	 * @param checked runs when the queues are known to be valid, before anything changes
@@ -100,7 +102,8 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 		List<Queue> others = new ArrayList<>(this.beans.getBean(Queues.class).all());
 		leaving.forEach((queue) -> others.remove(queue.queue()));
 		List<PushQueue> coming = new ArrayList<>();
-		// A queue learns from its share that it has an endpoint.
+		// Register the new ids first, because a queue that is being built finds out
+		// there whether it is a push queue.
 		runtime().shares().pushQueues(Stream.concat(this.running.keySet().stream(), wanted.keySet().stream()).toList());
 		try {
 			for (QueueSettings settings : changed.values()) {
@@ -122,7 +125,10 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 		return changes;
 	}
 
-	/** Settings of the queues that are new or differ. */
+	/**
+	 * Returns the settings of the queues that are new or changed. It throws if a push
+	 * queue has the id of a queue with a listener method.
+	 */
 	@GuardedBy("this")
 	private Map<String, QueueSettings> changed(ConfigurationReload reading, Map<String, QueueDefinition> wanted) {
 		Set<String> ids = new HashSet<>(this.definitions.ids());
@@ -143,6 +149,10 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 		return changed;
 	}
 
+	/**
+	 * Builds and checks a queue, but does not start it.
+	 * @param others the queues that would run beside it
+	 */
 	private PushQueue draft(QueueDefinition definition, QueueSettings settings, PushConfiguration configuration,
 			List<Queue> others) {
 		String id = definition.id();
@@ -152,7 +162,8 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 			return new PushQueue(definition, factory().draft(definition, settings, others), fingerprint);
 		}
 		catch (QueueConfigurationException ex) {
-			// These checks speak of annotations, and know no line.
+			// These messages are written for annotated methods. Remove those parts, and
+			// add the file and line.
 			throw new QueueConfigurationException(
 					configuration.place(id, "") + ": "
 							+ ex.getDescription().replace(" (method " + definition.methodName() + ")", ""),
@@ -160,6 +171,10 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 		}
 	}
 
+	/**
+	 * Passes the ids of the push queues to the parts that divide this process's resources
+	 * and balance queues between instances.
+	 */
 	@GuardedBy("this")
 	private void announce(Set<String> ids) {
 		QueueRuntime runtime = runtime();
@@ -167,7 +182,7 @@ public final class PushQueues implements KafkaListenerConfigurer, DisposableBean
 		runtime.spread().queues(ids);
 	}
 
-	/** All drain at the same time. */
+	/** Stops all queues before it waits for any, so that they drain in parallel. */
 	@GuardedBy("this")
 	private void stop(List<PushQueue> leaving) {
 		leaving.stream().map((queue) -> queue.stop(registry())).toList().forEach(CompletableFuture::join);

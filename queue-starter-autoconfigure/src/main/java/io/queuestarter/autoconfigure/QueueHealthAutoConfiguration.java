@@ -41,7 +41,10 @@ public final class QueueHealthAutoConfiguration {
 		return new Components(queues);
 	}
 
-	/** Queues are added after this bean is created. */
+	/**
+	 * Looks up the queues on each call, because queues are added after this bean is
+	 * created.
+	 */
 	private record Components(QueuesHealth queues) implements CompositeHealthContributor {
 
 		@Override

@@ -44,7 +44,9 @@ import io.queuestarter.internal.spring.letters.DeadLetterListeners;
 import io.queuestarter.internal.spring.listener.Expressions;
 
 /**
- * Auto-configuration of the inbox. Its beans are created when a queue needs them.
+ * Auto-configuration of the inbox, which stores the ids of processed records in the
+ * handler's transaction, so that duplicates are skipped. Its beans are created when a
+ * queue needs them.
  *
  * @since 0.1.0
  */
@@ -80,8 +82,10 @@ public final class QueueInboxAutoConfiguration {
 	}
 
 	/**
-	 * The manager of the database. Any other one would commit the inbox without the
-	 * handler's work.
+	 * Finds the transaction manager of the inbox's database. With any other manager, the
+	 * inbox would commit separately from the handler's work.
+	 * @param database the database, or {@code null} for a custom inbox, for which any
+	 * manager qualifies
 	 */
 	private static PlatformTransactionManager managerOf(@Nullable DataSource database,
 			ObjectProvider<PlatformTransactionManager> managers) {
@@ -104,8 +108,9 @@ public final class QueueInboxAutoConfiguration {
 	}
 
 	/**
-	 * Managers for JTA work with every database. Others unwrap a
-	 * {@code TransactionAwareDataSourceProxy}.
+	 * Whether a manager runs the transactions of a database. A JTA manager works with
+	 * every database. Other managers unwrap a {@code TransactionAwareDataSourceProxy}, so
+	 * its target is compared, too.
 	 */
 	static boolean isFor(DataSource database, PlatformTransactionManager manager) {
 		if (!PropertyAccessorFactory.forBeanPropertyAccess(manager).isReadableProperty("dataSource")) {

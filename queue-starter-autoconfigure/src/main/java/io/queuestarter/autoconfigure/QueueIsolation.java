@@ -11,8 +11,9 @@ import org.springframework.core.env.Environment;
 
 /**
  * Chooses the {@code isolation.level} of queues: {@code read_committed}, unless the
- * application sets one. Spring Boot always gives the consumer factory a level, so its
- * presence there does not show that.
+ * application sets a level. Spring Boot always gives the consumer factory a level, by
+ * default {@code read_uncommitted}. So this class must find out whether the factory's
+ * level is that default or the application's choice.
  */
 final class QueueIsolation {
 
@@ -37,8 +38,10 @@ final class QueueIsolation {
 	}
 
 	/**
-	 * Spring Boot computes its default, so that is never the same object as a literal.
-	 * Code that computes {@code read_uncommitted} as well gets the safer level.
+	 * Whether a level is something other than Spring Boot's default. The strings are
+	 * compared by reference on purpose: Spring Boot computes its "read_uncommitted", so
+	 * that is never the same object as a literal or Kafka's constant. If the application
+	 * computes that text as well, it gets the safer {@code read_committed}.
 	 */
 	@SuppressWarnings("ReferenceEquality")
 	private static boolean isSetInCode(Object level) {

@@ -52,7 +52,9 @@ import io.queuestarter.internal.spring.send.RecordSerializers;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Auto-configuration of the {@link QueueOutbox}.
+ * Auto-configuration of the {@link QueueOutbox}, which stores records in a table within
+ * the caller's transaction. A relay sends the committed rows to Kafka, and a watch counts
+ * the rows that wait.
  *
  * @since 0.1.0
  */
@@ -67,6 +69,10 @@ public final class QueueOutboxAutoConfiguration {
 	QueueOutboxAutoConfiguration() {
 	}
 
+	/**
+	 * Fails startup if the outbox is enabled, but Spring JDBC is missing and the
+	 * application has no outbox of its own.
+	 */
 	@Bean
 	@Lazy(false)
 	@ConditionalOnMissingBean(QueueOutbox.class)
@@ -105,7 +111,10 @@ public final class QueueOutboxAutoConfiguration {
 			return new SharedConnection(this.database, table::check);
 		}
 
-		/** Runs after the application's migrations. */
+		/**
+		 * Creates or checks the table once all singletons exist, so that the
+		 * application's migrations have run.
+		 */
 		@Bean
 		SmartInitializingSingleton queueStarterOutboxSchema(OutboxTable table, SharedConnection connection,
 				ApplicationContext context) {

@@ -59,7 +59,8 @@ public final class QueueProducerAutoConfiguration {
 	}
 
 	/**
-	 * The setting may be a class, a list of names or classes, or comma-separated text.
+	 * Adds the {@link ContextInterceptor} to the value of {@code interceptor.classes},
+	 * which may be a class, a list of names or classes, or comma-separated text.
 	 */
 	private static List<Object> withOurs(@Nullable Object configured) {
 		List<Object> interceptors = new ArrayList<>();

@@ -49,7 +49,7 @@ public final class QueueSecurityAutoConfiguration {
 
 	private static final String CHAIN = "queueStarterSecurityFilterChain";
 
-	/** Its names in Spring Boot 4 and 3. */
+	/** The names of the class {@code EndpointRequest} in Spring Boot 4 and 3. */
 	private static final List<String> ENDPOINT_REQUEST = List.of(
 			"org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest",
 			"org.springframework.boot.actuate.autoconfigure.security.servlet.EndpointRequest");
@@ -72,8 +72,8 @@ public final class QueueSecurityAutoConfiguration {
 	}
 
 	/**
-	 * It needs another chain. If ours were the only one, Spring Security would drop its
-	 * own default, and open all other paths.
+	 * Adds our filter chain, but only if another chain exists. If ours were the only one,
+	 * Spring Security would drop its default chain, and all other paths would be open.
 	 */
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass({ HttpSecurity.class, SecurityFilterChain.class })
@@ -101,8 +101,9 @@ public final class QueueSecurityAutoConfiguration {
 		}
 
 		/**
-		 * It sets the status itself, because another chain may guard the error page with
-		 * a form.
+		 * Builds the fallback chain with HTTP Basic. It sets the status instead of
+		 * forwarding to the error page, because another chain may guard that page with a
+		 * login form.
 		 */
 		private static SecurityFilterChain basicLogin(HttpSecurity http) throws Exception {
 			return http.httpBasic((basic) -> basic.authenticationEntryPoint((request, response, error) -> {
@@ -117,7 +118,8 @@ public final class QueueSecurityAutoConfiguration {
 	}
 
 	/**
-	 * An empty value matches, too. A missing variable must not leave the endpoints open.
+	 * Matches if a key for roles is present. An empty value matches, too, and then fails
+	 * startup, because an unset environment variable must not leave the endpoints open.
 	 */
 	static class OnRoles implements Condition {
 

@@ -39,8 +39,13 @@ import io.queuestarter.setting.QueueProperties.Mode;
 import io.queuestarter.setting.QueueProperties.Retry;
 
 /**
- * Derives the defaults of a queue that follow from other settings, and rejects settings
- * that do not fit together.
+ * Computes the effective settings of a queue and its lanes. A {@link SettingLookup} finds
+ * each single value. This class derives the defaults that follow from other settings, and
+ * rejects settings that do not fit together.
+ * <p>
+ * The lookup keeps the first value that it finds for a key. So all defaults are derived,
+ * and all texts normalized, before the whole {@code QueueProperties} is resolved. An
+ * "adopted" listener is a {@code KafkaListener} method that runs as a queue.
  */
 final class QueueSettingsResolver implements QueueSettingsSource {
 
@@ -109,7 +114,11 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		return resolved;
 	}
 
-	/** A default may be meant for other queues, and a queue's value for its lanes. */
+	/**
+	 * Rejects a limit for tenants if no header names the tenant. A header in any lane is
+	 * enough, because lanes inherit the queue's limit. A limit from the defaults only
+	 * causes a warning, because it may be meant for other queues.
+	 */
 	private static void checkTenantLimit(SettingLookup lookup, QueueSettings settings) {
 		boolean hasTenants = settings.properties().sharingHeader() != null || settings.lanes()
 			.served()
@@ -129,7 +138,10 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 				settings.id(), TENANT_LIMIT, TENANT_HEADER);
 	}
 
-	/** Settings of a queue, or of a lane, which has a circuit breaker of its own. */
+	/**
+	 * Resolves the settings of a queue, or of one of its lanes.
+	 * @param breaker name of the circuit breaker; each lane has its own
+	 */
 	private QueueSettings settings(SettingLookup lookup, QueueDefinition definition, String breaker,
 			Map<String, Origin> origins) {
 		QueueSettings.Adopted adopted = readRule(lookup);
@@ -153,6 +165,10 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 				definition.lettersOf() != null);
 	}
 
+	/**
+	 * Resolves {@code retry.rule}, which only an adopted listener can choose.
+	 * @return the limits of an adopted listener, or null for any other queue
+	 */
 	private static QueueSettings.@Nullable Adopted readRule(SettingLookup lookup) {
 		AdoptedSettings adopted = lookup.adopted();
 		if (adopted != null) {
@@ -165,7 +181,10 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		return null;
 	}
 
-	/** The text is part of each stored id, so all its spellings must become one. */
+	/**
+	 * Normalizes the value of {@code inbox}. It goes into each stored id, so all its
+	 * spellings must give the same text.
+	 */
 	private static void readInbox(SettingLookup lookup) {
 		String text = lookup.get("inbox", String.class);
 		Matcher header = INBOX_HEADER.matcher(text);
@@ -184,6 +203,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		lookup.use(key, SettingLookup.isNone(topic) ? "none" : topic);
 	}
 
+	/** Returns the keys and groups of keys that stay null in the effective settings. */
 	private static Set<String> omitted(SettingLookup lookup, QueueDefinition definition) {
 		Set<String> omitted = new HashSet<>(definition.takesBatch() ? Set.of("push") : Set.of("push", "batch"));
 		if ("".equals(lookup.find(TENANT_HEADER))) {
@@ -218,6 +238,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 						+ "); otherwise the application stops before the queue has drained, and records run again");
 	}
 
+	/** Rejects keys of a lane that can only be set for the whole queue. */
 	private static void refuseSettingsOfQueue(SettingLookup ofLane) {
 		for (String key : List.of(SIDE_TOPIC, RULE, "dlq.create", "dlq.on-too-large")) {
 			ofLane.find(key);
@@ -241,6 +262,11 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 				"Change the parameter to a List of payloads, Messages or ConsumerRecords, or remove the setting.");
 	}
 
+	/**
+	 * Derives {@code max-in-flight} and the defaults that depend on it. If each record
+	 * holds a database connection, the default must fit the pool. With 10 connections,
+	 * the queue gets 9 slots, or 7 if its dead-letter listener takes 2.
+	 */
 	private void deriveSlots(SettingLookup lookup, QueueDefinition definition) {
 		boolean holdsConnection = !lookup.get("inbox", String.class).equals("none") || definition.isTransactional();
 		int connections = (holdsConnection && !definition.takesBatch()) ? this.pool.size() : Integer.MAX_VALUE;
@@ -250,7 +276,7 @@ final class QueueSettingsResolver implements QueueSettingsSource {
 		}
 		int forLetters = (connections < Integer.MAX_VALUE && this.pool.isSharedWithLettersOf(definition.id()))
 				? LetterQueueSettings.slots(connections) : 0;
-		// One is left for handlers that need a second connection.
+		// One connection is left for handlers that need a second one.
 		int fitting = Math.max(1, connections - forLetters - 1);
 		lookup.lowerDefault(key, fitting, "size of the connection pool");
 		int slots = lookup.get(key, Integer.class);

@@ -23,16 +23,26 @@ import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.Setting;
 
 /**
- * One setting of a queue, as {@link QueueProperties} defines it.
+ * Describes one setting: its key, type, default and limits. All of that is read by
+ * reflection from a record component, usually of {@link QueueProperties}, and its
+ * {@link Setting} annotation. A component that is itself a record is a group of settings,
+ * such as {@code dispatch}.
  *
  * @param name its key below the prefix of a queue, such as {@code dispatch.grace}
- * @param path the components that lead to it, from the outermost
+ * @param path the record components that lead to it, the outermost first
  */
 record SettingKey(String name, List<RecordComponent> path) {
 
+	/**
+	 * Stands in for the annotation of a component that has none: no default and no
+	 * limits.
+	 */
 	private static final Setting PLAIN = AnnotationUtils.synthesizeAnnotation(Setting.class);
 
-	/** Defaults and limits by type and text. Each queue needs all of them. */
+	/**
+	 * Caches the parsed defaults and limits by type and text, because each queue needs
+	 * all of them.
+	 */
 	private static final Map<List<Object>, Object> PARSED_DEFINITIONS = new ConcurrentHashMap<>();
 
 	/** All settings of a record type, in the order of their definition. */
@@ -73,7 +83,10 @@ record SettingKey(String name, List<RecordComponent> path) {
 		return this.path.get(this.path.size() - 1);
 	}
 
-	/** Its value in the properties of a queue or lane; null if it is not set there. */
+	/**
+	 * Returns the value of this setting in the properties of a queue or lane; null if it
+	 * is not set there.
+	 */
 	@Nullable Object valueIn(@Nullable Record properties) {
 		Object value = properties;
 		for (RecordComponent step : this.path) {
@@ -83,7 +96,10 @@ record SettingKey(String name, List<RecordComponent> path) {
 		return value;
 	}
 
-	/** Its built-in default. That of a required list or map is empty. */
+	/**
+	 * Returns the built-in default, or null if there is none. A required list or map
+	 * defaults to an empty one.
+	 */
 	@Nullable Object builtIn() {
 		if (!definition().builtIn().isEmpty()) {
 			return parseDefinition(definition().builtIn());
@@ -133,7 +149,7 @@ record SettingKey(String name, List<RecordComponent> path) {
 	/** A value as the endpoint shows it. */
 	static String text(Object value) {
 		if (value instanceof DataSize size) {
-			// Its own text has the digits of the default locale.
+			// DataSize.toString() would use the digits of the default locale.
 			return size.toBytes() + "B";
 		}
 		return (value instanceof Enum<?> constant) ? constant.name().toLowerCase(Locale.ROOT) : value.toString();

@@ -35,9 +35,15 @@ import io.queuestarter.setting.QueueProperties;
 import io.queuestarter.setting.QueueProperties.Lane;
 
 /**
- * Looks up the settings of one queue and records the source of each. The first value
- * found applies: lane property, queue property, annotation, default property, built-in
- * default.
+ * Looks up the settings of one queue or lane by key, and checks their limits. The first
+ * value found applies: lane property, queue property, annotation, default property,
+ * built-in default. The value is then cached, and its origin is recorded for error
+ * messages and the endpoint.
+ * <p>
+ * Two kinds of queue have no {@code QueueListener} annotation: an adopted listener, which
+ * is a {@code KafkaListener} method that runs as a queue, and the queue of a dead-letter
+ * listener. For them, derived values replace the annotation, and only some default
+ * properties apply.
  */
 final class SettingLookup {
 
@@ -64,6 +70,7 @@ final class SettingLookup {
 
 	private final Environment environment;
 
+	/** Resolves placeholders and SpEL in the attributes of the annotation. */
 	private final UnaryOperator<String> resolver;
 
 	private final Map<String, Origin> origins = new LinkedHashMap<>();
@@ -98,7 +105,10 @@ final class SettingLookup {
 				ofLane);
 	}
 
-	/** Copies the sources of the settings made for a lane. */
+	/**
+	 * Copies the origins of the values that a lane sets itself into this lookup of its
+	 * queue.
+	 */
 	void note(SettingLookup ofLane) {
 		ofLane.origins.forEach((key, origin) -> {
 			if (key.startsWith(LANES)) {
@@ -112,7 +122,10 @@ final class SettingLookup {
 		this.origins.computeIfPresent(key, (same, origin) -> new Origin(text, origin.source()));
 	}
 
-	/** Lowers the built-in default of a number to a limit, if that is lower. */
+	/**
+	 * Lowers a number to a limit, unless the application has set the number.
+	 * @param source the origin to display for the lowered value
+	 */
 	void lowerDefault(String key, int limit, String source) {
 		if (get(key, Integer.class) > limit
 				&& Origin.BUILT_IN.equals(Objects.requireNonNull(this.origins.get(key)).source())) {
@@ -125,8 +138,8 @@ final class SettingLookup {
 	}
 
 	/**
-	 * The values in effect. Defaults that follow from other settings must be derived
-	 * first.
+	 * Builds the effective properties. Defaults that follow from other settings must be
+	 * derived first.
 	 * @param omitted keys and groups that do not apply, and stay null
 	 */
 	QueueProperties resolve(Set<String> omitted) {
@@ -149,7 +162,10 @@ final class SettingLookup {
 		return find(key, keyOf(key).builtIn());
 	}
 
-	/** The value of a setting whose default follows from other settings. */
+	/**
+	 * Returns the value of a setting. If it is not set, the given default applies from
+	 * now on.
+	 */
 	@SuppressWarnings("unchecked")
 	<T> T derive(String key, T builtIn) {
 		return (T) Objects.requireNonNull(find(key, builtIn));
@@ -170,9 +186,10 @@ final class SettingLookup {
 			return this.values.get(key);
 		}
 		Object found = first(keyOf(key), builtIn);
-		// Properties files keep trailing spaces and quotes. Without them, a group would
-		// lose its offsets.
+		// Properties files keep trailing spaces and quotes, so they are removed. The
+		// group keeps them, because under another name it would lose its offsets.
 		Object value = (found instanceof String text && !key.equals("group")) ? Quotes.strip(text) : found;
+		// A value that comes from an adopted listener is exempt from the limits.
 		boolean isKept = adopted() != null && !isUnderId(key) && !AdoptedSettings.inherits(key);
 		String limits = (value != null && !isKept) ? keyOf(key).brokenLimits(value) : null;
 		if (limits != null) {
@@ -205,8 +222,9 @@ final class SettingLookup {
 	}
 
 	/**
-	 * The topic {@code none} stands for {@code dlq.enabled: false} in the same place. As
-	 * a default, any other topic overrides it.
+	 * Whether a level switches dead letters off with {@code dlq.topic: none}, which
+	 * stands for {@code dlq.enabled: false} at that level. In the defaults, it counts
+	 * only if no higher level sets a topic.
 	 */
 	private boolean hasNoDeadLetterTopic(Level level) {
 		SettingKey topic = keyOf(DLQ_TOPIC);
@@ -215,7 +233,10 @@ final class SettingLookup {
 			.allMatch((higher) -> set(higher, topic) == null));
 	}
 
-	/** YAML reads {@code off} and {@code no} as {@code false}. */
+	/**
+	 * Whether a value means "none". That includes {@code false}, because YAML reads
+	 * {@code off} and {@code no} as {@code false}.
+	 */
 	static boolean isNone(@Nullable Object value) {
 		return value instanceof String text && text.strip().matches("(?i)none|false|off");
 	}
@@ -229,7 +250,10 @@ final class SettingLookup {
 		return (this.definition.lettersOf() != null) ? new LetterQueueSettings(this.definition.lettersOf()) : null;
 	}
 
-	/** Whether a key is set in {@code kafka-queue.listeners}. */
+	/**
+	 * Whether a key is set for this lane, or under the queue's id in {@code
+	 * kafka-queue.listeners}.
+	 */
 	boolean isUnderId(String key) {
 		return keyOf(key).valueIn(this.laneProperties) != null || keyOf(key).valueIn(own()) != null;
 	}
@@ -303,7 +327,10 @@ final class SettingLookup {
 		return value;
 	}
 
-	/** Lanes are configured for the queue or in the defaults. */
+	/**
+	 * Returns the full name of a key of this lane. The lanes may be configured under the
+	 * queue or in the defaults.
+	 */
 	private ConfigurationPropertyName laneName(String key) {
 		String name = "lanes.named"
 				+ (ConfigurationPropertyName.isValid(this.lane) ? "." + this.lane : "[" + this.lane + "]") + "." + key;
@@ -327,8 +354,8 @@ final class SettingLookup {
 		for (ConfigurationPropertySource source : ConfigurationPropertySources.get(this.environment)) {
 			ConfigurationProperty property = source.getConfigurationProperty(name);
 			if (property == null && source instanceof IterableConfigurationPropertySource names) {
-				// Only the elements of lists and maps have origins. Ids may be spelled
-				// differently.
+				// A list or map has no origin itself, so take that of an element. Also
+				// accept other spellings of the queue's id.
 				property = names.stream()
 					.filter((other) -> name.isAncestorOf(other) || (PREFIX.isAncestorOf(other)
 							&& Names.fold(other.toString()).equals(Names.fold(name.toString()))))
@@ -343,7 +370,10 @@ final class SettingLookup {
 		return name.toString();
 	}
 
-	/** The lane if it sets one of the keys found with a prefix, otherwise "". */
+	/**
+	 * Returns the name of this lane if it sets a key with a prefix itself, otherwise "".
+	 * Only keys that were already looked up count.
+	 */
 	String laneThatSets(String prefix) {
 		return (this.lane != null
 				&& this.origins.keySet().stream().anyMatch((key) -> key.startsWith(LANES + this.lane + "." + prefix)))

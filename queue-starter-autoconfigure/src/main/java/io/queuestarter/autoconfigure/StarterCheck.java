@@ -13,6 +13,7 @@ import io.queuestarter.QueueConfigurationException;
  */
 final class StarterCheck implements ApplicationContextInitializer<ConfigurableApplicationContext> {
 
+	/** A class that only the starter for Spring Boot 3 has. */
 	private static final String OF_BOOT_3 = "io.queuestarter.boot3.QueueHealthAutoConfiguration";
 
 	@Override

@@ -20,10 +20,12 @@ import io.queuestarter.internal.spring.push.PushHandler;
 import io.queuestarter.setting.Compatibility;
 
 /**
- * Logs what the application has set, but its queues treat differently than it may expect.
+ * Warns at startup of configuration that queues ignore, or treat differently than users
+ * may expect, such as {@code spring.kafka.listener.auto-startup}.
  *
- * @param definitions methods of the queues
- * @param compatibility choices that the application has made already
+ * @param definitions the queues of the application
+ * @param compatibility explicit choices of the application, which silence the warnings
+ * about them
  * @param environment its properties
  * @param beans its beans
  */

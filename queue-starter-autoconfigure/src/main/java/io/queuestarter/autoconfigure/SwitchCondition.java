@@ -11,7 +11,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * Evaluates {@link ConditionalOnSwitch}.
+ * Evaluates {@link ConditionalOnSwitch}: it matches if a property has any value that
+ * Spring Boot's binder reads as true.
  */
 final class SwitchCondition extends SpringBootCondition {
 
@@ -26,7 +27,10 @@ final class SwitchCondition extends SpringBootCondition {
 		return new ConditionOutcome(isOn, name + " is " + isOn);
 	}
 
-	/** An empty or unknown value is off, because released programs may rely on that. */
+	/**
+	 * Whether a property is true. An empty or unknown value counts as false, because
+	 * existing applications may rely on that.
+	 */
 	static boolean isOn(Environment environment, String name, boolean ifMissing) {
 		String value = environment.getProperty(name);
 		return (value != null) ? TRUE.contains(value.trim().toLowerCase(Locale.ROOT)) : ifMissing;

@@ -21,11 +21,13 @@ import io.queuestarter.internal.base.names.ValueParser;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Reads the values of settings as people type them.
+ * Hooks into Spring Boot's binding of the {@code kafka-queue} properties, to handle
+ * values as people write them.
  * <ul>
  * <li>It warns of durations and sizes without a unit. Spring Boot reads them as
  * milliseconds and bytes, which is rarely what was meant.</li>
  * <li>It accepts units such as {@code 5 min} and {@code 10mb}.</li>
+ * <li>It accepts {@code dlq: name} for {@code dlq.topic: name}.</li>
  * <li>It takes an empty value, such as that of <code>${TIMEOUT:}</code>, for an unset
  * one.</li>
  * </ul>
@@ -36,10 +38,10 @@ final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 
 	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("kafka-queue");
 
-	/** The value of a text that Spring Boot has refused, or null. */
+	/** Parses a text that Spring Boot has refused. Returns null if that fails, too. */
 	private static @Nullable Object reread(String text, Class<?> type) {
 		if (type == QueueProperties.Dlq.class) {
-			// As in the annotation.
+			// As in the annotation, a plain value for 'dlq' is the name of the topic.
 			return text.isEmpty() ? null
 					: new Binder(new MapConfigurationPropertySource(Map.of("dlq.topic", text))).bind("dlq", type)
 						.orElse(null);
@@ -92,7 +94,8 @@ final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 				ConfigurationProperty property = context.getConfigurationProperty();
 				if (result == null && PREFIX.isAncestorOf(name) && property != null
 						&& property.getName().equals(name)) {
-					// Otherwise Spring Boot reports the key as unknown.
+					// Mark a key with an empty value as bound, or Spring Boot would
+					// report it as unknown.
 					super.onSuccess(name, target, context, "");
 				}
 				super.onFinish(name, target, context, result);
@@ -101,7 +104,9 @@ final class TypedValues implements ConfigurationPropertiesBindHandlerAdvisor {
 		};
 	}
 
-	/** Binding the key as text resolves its placeholders. */
+	/**
+	 * Returns the text of a key. It uses the binder, because that resolves placeholders.
+	 */
 	private static String text(ConfigurationPropertyName name, BindContext context) {
 		return context.getBinder().bind(name, Bindable.of(String.class), BindHandler.DEFAULT).orElse("").strip();
 	}

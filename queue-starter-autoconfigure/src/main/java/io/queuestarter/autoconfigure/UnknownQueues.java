@@ -14,11 +14,13 @@ import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.base.names.Spelling;
 
 /**
- * Finds settings of queues that do not exist.
+ * Rejects keys under {@code kafka-queue.listeners} that match no queue, or several, so
+ * that a misspelled id is noticed. An unknown id that only environment variables name
+ * causes just a warning.
  *
- * @param properties all keys of the starter
- * @param variables knows which come from environment variables
- * @param environment their source
+ * @param properties the bound {@code kafka-queue} properties
+ * @param variables knows which keys come from environment variables
+ * @param environment provides the file and line of a key
  */
 record UnknownQueues(KafkaQueueProperties properties, EnvironmentVariables variables, Environment environment) {
 
@@ -37,7 +39,11 @@ record UnknownQueues(KafkaQueueProperties properties, EnvironmentVariables varia
 		}
 	}
 
-	/** Spring Boot merges the spellings of a key, except those in brackets. */
+	/**
+	 * Whether a key configures a queue. Spring Boot merges spellings such as {@code
+	 * trip-billing} and {@code tripBilling}, except those in brackets. So another
+	 * spelling of the key in use counts, too.
+	 */
 	private boolean configures(String key, String id, Set<String> known) {
 		return Names.keyOf(id, this.properties.listenerKeys(), known)
 			.filter((used) -> used.equals(key)

@@ -16,11 +16,19 @@ import io.queuestarter.internal.spring.compat.DeprecatedKeys;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Finds the key that the name of an environment variable stands for. There, '_' may be a
- * dot or a dash, so only the list of keys can tell where a queue's id ends.
+ * Finds the configuration key that the name of an environment variable stands for. In
+ * such a name, '_' may be a dot or a dash, so only the known settings can tell where a
+ * queue's id ends.
+ * <p>
+ * The name is split into words, and ever longer ids are tried until the remaining words
+ * form a setting. For {@code KAFKA_QUEUE_LISTENERS_TRIP_BILLING_TIMEOUT}, the id {@code
+ * trip} leaves "billing timeout", which is no setting. The id {@code trip-billing} leaves
+ * {@code timeout}, which is one. The names of lanes are found in the same way.
  *
- * @param written the keys that are set elsewhere, whose ids and lane names are kept
- * @param chosen the first spelling of each name that only variables have
+ * @param written the keys from other sources, such as files; their spelling of an id or
+ * lane is reused, so that a variable configures the same map entry
+ * @param chosen the first spelling of each name among the variables, which later
+ * variables reuse
  */
 record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, String> chosen) {
 
@@ -31,7 +39,10 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 		return after(PREFIX, List.of(variable.toLowerCase(Locale.ROOT).split("_+", -1)));
 	}
 
-	/** The words after a name, or null if they do not begin with it. */
+	/**
+	 * Returns the words that follow a name, or null if the words do not begin with that
+	 * name.
+	 */
 	private static @Nullable List<String> after(String name, List<String> words) {
 		for (int count = 1; count <= words.size(); count++) {
 			if (Names.fold(String.join("", words.subList(0, count))).equals(Names.fold(name))) {
@@ -42,13 +53,17 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 	}
 
 	/**
-	 * The key for some words, or null if there is none.
-	 * @param separator what joins the words of a topic that is not written elsewhere
+	 * Returns the key for the words after the prefix, or null if there is none.
+	 * @param separator joins the words of a topic that no other source names
 	 */
 	@Nullable Match match(List<String> words, String separator) {
 		return below(new Match(PREFIX, List.of()), KafkaQueueProperties.class, words, separator);
 	}
 
+	/**
+	 * Matches words against the settings of a record type, and then against deprecated
+	 * keys.
+	 */
 	private @Nullable Match below(Match parent, Class<?> type, List<String> words, String separator) {
 		for (SettingKey key : SettingKey.allOf(type)) {
 			List<String> rest = after(key.name(), words);
@@ -73,6 +88,10 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 		return null;
 	}
 
+	/**
+	 * Matches the words that follow the name of a setting: none for a plain value, an
+	 * index for a list, or an entry for a map.
+	 */
 	private @Nullable Match within(Match setting, SettingKey key, List<String> rest, String separator) {
 		// Spring Boot documents a trailing '_' for the elements of lists.
 		List<String> words = rest.stream().filter((word) -> !word.isEmpty()).toList();
@@ -99,6 +118,10 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 		return word.matches("\\d{1,4}");
 	}
 
+	/**
+	 * Appends the name of a queue, lane or topic to the key of its map, preferably as
+	 * another source spells it.
+	 */
 	private Match entry(Match map, Class<?> values, String typed) {
 		String name = this.chosen.computeIfAbsent(Names.fold(map.key()) + "." + Names.fold(typed), (same) -> typed);
 		ConfigurationPropertyName root = ConfigurationPropertyName.adapt(map.key(), '.');
@@ -118,10 +141,10 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 	}
 
 	/**
-	 * A key.
+	 * The key that was found for a variable, or for its first words.
 	 *
-	 * @param key the key with our prefix
-	 * @param entries the queue, lane or topic that it belongs to
+	 * @param key the key, starting with {@code kafka-queue}
+	 * @param entries the map entries on the way to it: a queue, lane or topic
 	 */
 	record Match(String key, List<Entry> entries) {
 
@@ -132,16 +155,19 @@ record VariableNames(Collection<ConfigurationPropertyName> written, Map<String, 
 	}
 
 	/**
-	 * An entry of a map.
+	 * A queue, lane or topic in a map of the configuration.
 	 *
-	 * @param key its key with our prefix
+	 * @param key its key, starting with {@code kafka-queue}
 	 * @param type the type of its value
-	 * @param spellings its names, of which the first is in the key
-	 * @param isWritten whether it is also set elsewhere
+	 * @param spellings the spellings of its name, of which the first is used in the key
+	 * @param isWritten whether a source other than environment variables also sets it
 	 */
 	record Entry(String key, Class<?> type, List<String> spellings, boolean isWritten) {
 
-		/** Whether Spring Boot's own reading of a variable would repeat this entry. */
+		/**
+		 * Whether Spring Boot, which also reads the variable itself, is about to bind
+		 * this entry again under another spelling.
+		 */
 		boolean isRepeatedBy(ConfigurationPropertyName name, @Nullable Class<?> target) {
 			return target == this.type && Names.fold(name.toString()).equals(Names.fold(this.key))
 					&& !this.spellings.contains(name.getLastElement(Form.ORIGINAL));
