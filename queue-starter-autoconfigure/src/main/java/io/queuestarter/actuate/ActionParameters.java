@@ -19,8 +19,8 @@ import io.queuestarter.internal.control.jobs.model.Edit;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Request parameters of an action on dead letters. Unclear values are rejected, never
- * guessed.
+ * Parses and checks the request parameters of an action on dead letters, or of a search.
+ * Unclear values are rejected, never guessed.
  */
 final class ActionParameters {
 
@@ -85,6 +85,10 @@ final class ActionParameters {
 		return number;
 	}
 
+	/**
+	 * Rejects the request if it has any of these parameters.
+	 * @param why advice for the error response
+	 */
 	void refuse(String why, String... names) {
 		for (String name : names) {
 			String text = text(name);
@@ -98,7 +102,11 @@ final class ActionParameters {
 		refuse(why, LetterFilter.PARAMETERS.stream().map(ActionParameters::parameter).toArray(String[]::new));
 	}
 
-	/** In actions, {@code reason} is for the audit trail. */
+	/**
+	 * Returns the parameter for a filter condition. The condition {@code reason} is
+	 * called {@code deadLetterReason} in actions, because there {@code reason} is the
+	 * text for the audit trail.
+	 */
 	private static String parameter(String condition) {
 		return condition.equals("reason") ? "deadLetterReason" : condition;
 	}
@@ -122,8 +130,8 @@ final class ActionParameters {
 	}
 
 	/**
-	 * Without a topic, partition and offset are ambiguous if the queue has several
-	 * topics.
+	 * Requires that {@code offsets} names exactly one dead letter. If the queue has
+	 * several dead-letter topics, the topic must be named, too.
 	 */
 	void requireOneLetter(Queue queue) {
 		String offsets = text("offsets", "").trim();
@@ -136,7 +144,10 @@ final class ActionParameters {
 		}
 	}
 
-	/** An empty {@code value} sets an empty payload. */
+	/**
+	 * Returns the changes that a replay makes to its record. An empty {@code value} sets
+	 * an empty payload.
+	 */
 	Edit edit() {
 		String value = this.given.get("value");
 		Map<String, @Nullable String> headers = new LinkedHashMap<>();

@@ -1,10 +1,10 @@
 package io.queuestarter.actuate;
 
 /**
- * What came of a command.
+ * The result of an operator's command, such as a pause, as an endpoint returns it.
  *
  * @param carriedOut whether each instance that it concerns has confirmed it
- * @param detail the same in words
+ * @param detail a sentence for the operator that explains the result
  */
 public record CommandResult(boolean carriedOut, String detail) {
 }

@@ -13,7 +13,10 @@ import io.queuestarter.internal.control.browse.ContentReader;
 import io.queuestarter.internal.control.browse.ContentSearch;
 
 /**
- * Hides, masks and truncates the content of records for one user.
+ * Decides what one user sees of the keys, payloads and headers of records. Without the
+ * permission, they are hidden. Otherwise the application's masks are applied, and the
+ * result is truncated. A "part" names the content for the masks: {@code key}, {@code
+ * payload}, {@code exception}, or {@code header:} and a name.
  *
  * @param queue id of the queue
  * @param shown whether the user may see payloads, keys and headers
@@ -25,7 +28,7 @@ record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int w
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(Contents.class);
 
-	/** The same without truncation. */
+	/** Returns a view that hides and masks, but does not truncate. */
 	Contents whole() {
 		return new Contents(this.queue, this.shown, this.masks, Integer.MAX_VALUE, this.reader);
 	}
@@ -41,7 +44,7 @@ record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int w
 		if (text != null) {
 			return of(part, text);
 		}
-		// Masks apply to text only.
+		// Masks apply to text only, so binary content is hidden if any mask exists.
 		return this.masks.isEmpty() ? Excerpt.ofBytes(content, this.window) : Excerpt.HIDDEN;
 	}
 
@@ -53,14 +56,17 @@ record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int w
 		return (masked != null) ? Excerpt.ofText(masked, this.window) : Excerpt.HIDDEN;
 	}
 
-	/** Compares texts with what this user is shown. */
+	/**
+	 * Creates a search that compares masked payloads, so that its matches do not reveal
+	 * what a mask hides.
+	 */
 	ContentSearch newSearch() {
 		return new ContentSearch(this.reader, this.masks.isEmpty() ? null : (text) -> masked("payload", text));
 	}
 
 	/**
-	 * Returns null if a mask fails. That is no warning, because a search masks each
-	 * record.
+	 * Applies the masks, and returns null if one fails. The failure is only logged at
+	 * DEBUG, because a search masks every record that it reads.
 	 */
 	@Nullable String masked(String part, String text) {
 		return masked(part, text, Level.DEBUG);
@@ -75,7 +81,7 @@ record Contents(String queue, boolean shown, List<QueuePayloadMask> masks, int w
 			return current;
 		}
 		catch (RuntimeException ex) {
-			// The exception itself may quote the payload.
+			// Log only the class, because the exception's message may quote the payload.
 			LOGGER.atLevel(failure)
 				.log("QueuePayloadMask failed for queue '{}' with {}; its {} is hidden", this.queue,
 						ex.getClass().getName(), part);

@@ -35,8 +35,16 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.view.report.Reports;
 
 /**
- * Turns action requests into plans and jobs. All parameters are checked before anything
- * starts. <em>Thread-safe.</em>
+ * Handles the write requests of the endpoint {@code queuedlq}. All parameters are checked
+ * before anything starts. <em>Thread-safe.</em>
+ * <p>
+ * A merge, purge or replay is a dry run by default. It returns a plan: the expected
+ * counts, and an id that encodes the parameters and the end offsets. A request with that
+ * id starts the job, which stops at those offsets, so it takes no letter that came later.
+ * With {@code dryRun=false} and no id, the job starts without a plan.
+ * <p>
+ * The action {@code give-up} is no job. It dead-letters the records that wait in an
+ * outage pause.
  */
 public final class DeadLetterActions {
 
@@ -48,7 +56,11 @@ public final class DeadLetterActions {
 
 	private static final List<String> ACTIONS = List.of("merge", "purge", "replay", GIVE_UP);
 
-	/** In a plan id, the places of the letters that the plan could not decode. */
+	/**
+	 * The parameter in a plan id that lists the letters which the plan could not decode.
+	 * The job does not decode them either, or it could take more letters than the plan
+	 * has counted.
+	 */
 	private static final String UNDECODED = "undecoded";
 
 	private final DeadLetterJobs jobs;
@@ -63,7 +75,10 @@ public final class DeadLetterActions {
 
 	private final Reports reports;
 
-	/** By plan id, so that a repeated request does not start a second job. */
+	/**
+	 * The plans that this instance has executed, by plan id, so that a repeated request
+	 * does not start a second job.
+	 */
 	private final Map<String, CarriedOut> carriedOut = new ConcurrentHashMap<>();
 
 	/**
@@ -217,9 +232,10 @@ public final class DeadLetterActions {
 	}
 
 	/**
-	 * Text to confirm with: the topic, or the queue if it has several. If records would
-	 * be deleted, it starts with {@code delete}. So a script written to mark dead letters
-	 * as resolved never deletes them.
+	 * Returns the text that a request must send as {@code confirm}: the dead-letter
+	 * topic, or the queue's id if several topics are affected. If records would be
+	 * deleted, it starts with {@code delete}. So a script written to mark dead letters as
+	 * resolved never deletes them.
 	 */
 	private static String confirmation(Queue queue, JobRequest request) {
 		String topic = request.filter().topic();
@@ -276,8 +292,8 @@ public final class DeadLetterActions {
 	}
 
 	/**
-	 * A plan that is executed once. Starting a job calls the broker and listeners, so the
-	 * lock covers this plan only.
+	 * Starts the job of a plan once, and answers repeated requests with that job. Each
+	 * plan has its own lock, because starting a job calls the broker and listeners.
 	 */
 	private final class CarriedOut {
 

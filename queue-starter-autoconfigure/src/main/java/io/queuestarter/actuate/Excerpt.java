@@ -40,7 +40,7 @@ record Excerpt(@Nullable String text, @Nullable String encoding, boolean truncat
 		return new Excerpt(Base64.getEncoder().encodeToString(begin), "base64", content.length > window);
 	}
 
-	/** Null if the content is not printable text. */
+	/** Decodes content as UTF-8. Returns null if it is not printable text. */
 	static @Nullable String textOf(byte[] content) {
 		try {
 			String text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString();

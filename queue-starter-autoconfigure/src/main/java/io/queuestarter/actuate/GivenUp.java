@@ -13,7 +13,8 @@ import io.queuestarter.internal.view.report.Group;
 import io.queuestarter.internal.view.report.Reports;
 
 /**
- * Result of action {@code give-up}.
+ * Runs the action {@code give-up}, and is its response. With this action, an operator
+ * dead-letters the records that wait in an outage pause, on all instances.
  *
  * @param dryRun whether the records were only counted
  * @param records number of paused records that are dead-lettered, or would be
@@ -23,6 +24,7 @@ record GivenUp(boolean dryRun, int records, boolean complete) {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(GivenUp.class);
 
+	/** Counts the records for a dry run, from the recent reports of the instances. */
 	static GivenUp count(Queue queue, Reports reports) {
 		Group group = reports.of(queue);
 		return new GivenUp(true,
@@ -30,6 +32,10 @@ record GivenUp(boolean dryRun, int records, boolean complete) {
 				group.isComplete());
 	}
 
+	/**
+	 * Sends the command to all instances and adds up their results. If it cannot be
+	 * stored in Kafka, only this instance dead-letters its records.
+	 */
 	static GivenUp give(Queue queue, Reports reports, String by, String reason) {
 		Instant now = queue.time().brokerNow();
 		Command command = new Command(Command.Action.GIVE_UP, "/outage", now, now.plus(GroupCommands.BRIEF), by,

@@ -17,8 +17,9 @@ import io.queuestarter.internal.control.jobs.model.JobView;
 
 /**
  * Hides and masks the keys, payloads and headers that operators have typed into the
- * filters of jobs. It advises the endpoint, because a parameter for the user would change
- * the signatures of its JMX operations.
+ * filters of jobs, because other users can list those jobs. It wraps the operations of
+ * the endpoint {@code queuejobs}. The endpoint cannot do this itself, because a parameter
+ * for the user would change the signatures of its JMX operations.
  *
  * @param queues the queues
  * @param access who may see content

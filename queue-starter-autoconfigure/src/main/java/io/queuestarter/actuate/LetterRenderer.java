@@ -30,19 +30,30 @@ import io.queuestarter.internal.view.search.RecordOutcome;
  */
 final class LetterRenderer implements LetterView<LetterDetail> {
 
-	/** Headers about the record's history, which are always shown. */
+	/**
+	 * The headers in which this library and Spring record a letter's origin and failure.
+	 * They are shown to every user, unless they may quote the payload.
+	 */
 	private static final Pattern STORY = Pattern
 		.compile("(kafka_queue-|kafka_dlt-|kafka_original-|kafka_(key-)?exception-|retry_topic-).*");
 
-	/** Headers that may quote the payload. */
+	/**
+	 * The history headers with an exception's message or stack trace, which may quote the
+	 * payload.
+	 */
 	private static final Pattern QUOTING = Pattern.compile(".*-(message|stacktrace)");
 
+	/** The history headers that hold a binary int or long. */
 	private static final Pattern NUMBER = Pattern
 		.compile("kafka_(dlt-)?original-(partition|offset|timestamp)|retry_topic-attempts");
 
-	/** Room for the headers of a dead letter, as a multiple of the window. */
+	/**
+	 * All headers of a letter together may be this many times as long as a single shown
+	 * value. Further headers are omitted.
+	 */
 	private static final int HEADERS = 16;
 
+	/** Finds the trace id in a W3C {@code traceparent} header. */
 	private static final Pattern TRACE = Pattern.compile("[0-9a-f]{2}-([0-9a-f]{32})-.*");
 
 	private final Contents contents;
@@ -102,7 +113,10 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 		return shown.text() != null && Arrays.equals(shown.text().getBytes(StandardCharsets.UTF_8), value);
 	}
 
-	/** Its message is masked both as a part of the trace and as a message. */
+	/**
+	 * Reads the root cause from the stored stack trace. Its message passes the masks for
+	 * stack traces and those for exception messages.
+	 */
 	private @Nullable Thrown rootCause(DeadLetter letter) {
 		String trace = letter.stackTrace();
 		StackTraceText.Root root = (trace != null) ? StackTraceText.rootOf(trace) : null;
@@ -114,7 +128,10 @@ final class LetterRenderer implements LetterView<LetterDetail> {
 	}
 
 	/**
-	 * A message can quote what looks like a cause, so an unknown class counts as content.
+	 * Whether the class name of a root cause may be shown. It is parsed from text, in
+	 * which a message can quote a payload that looks like a cause. So the name must
+	 * either be a class on the class path, or be visible to the user and unchanged by the
+	 * masks.
 	 */
 	private boolean mayShow(String type) {
 		return (type.equals(message(type).text()) && type.equals(inTrace(type)))

@@ -23,11 +23,16 @@ import io.queuestarter.internal.base.cluster.UnreadableException;
 import io.queuestarter.internal.control.browse.InvalidParameterException;
 
 /**
- * Rejects unknown parameters of the queue endpoints. Spring Boot would ignore them, so a
- * misspelt filter would select everything. It also rejects parameters that replace a part
- * of the path, which access rules would not notice.
- * <p>
- * It turns exceptions into {@link Problem} responses, and unwraps web responses for JMX.
+ * Wraps each operation of the queue endpoints, to check its parameters and to shape its
+ * result.
+ * <ul>
+ * <li>It rejects unknown parameters. Spring Boot would ignore them, so a misspelt filter
+ * would select everything.</li>
+ * <li>It rejects a body or query that overrides a part of the path, such as the queue's
+ * id, because access rules see only the path.</li>
+ * <li>It turns exceptions into {@link Problem} responses, and unwraps web responses for
+ * JMX.</li>
+ * </ul>
  */
 public final class OperationGuard implements OperationInvokerAdvisor {
 
@@ -39,7 +44,10 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 	 */
 	private static final String CHECK = "check";
 
-	/** An empty variable in a script must not mean the whole queue, or no end. */
+	/**
+	 * Parameters that may be omitted, but not be blank. An empty variable in a script
+	 * must not make a command apply to the whole queue, or for ever.
+	 */
 	private static final Set<String> NARROWING = Set.of("target", "duration");
 
 	@Override
@@ -51,8 +59,10 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 
 	private static final class Guarded implements OperationInvoker {
 
+		/** All parameters that a request may have. */
 		private final List<String> known;
 
+		/** The parameters that belong in the body or query. */
 		private final List<String> allowed;
 
 		/** Parameters that the path sets, in its order. */
@@ -122,8 +132,9 @@ public final class OperationGuard implements OperationInvokerAdvisor {
 		}
 
 		/**
-		 * JMX passes all parameters of an operation, with null or no text for missing
-		 * ones.
+		 * Finds an unknown, repeated or blank parameter. Blank text is rejected only in
+		 * web requests, because JMX passes all parameters of an operation, with null or
+		 * empty text for missing ones.
 		 */
 		private @Nullable Problem examine(Map<String, ? extends @Nullable Object> arguments, boolean web) {
 			for (Map.Entry<String, ? extends @Nullable Object> argument : arguments.entrySet()) {

@@ -15,7 +15,9 @@ import io.queuestarter.internal.view.report.RecordDetail;
 import io.queuestarter.internal.view.search.DecodedContent;
 
 /**
- * Records of a partition, from the last commit on.
+ * The records of a partition from the last commit on, as the endpoint {@code queues}
+ * returns them. The web page draws these offsets as a row of cells. If another instance
+ * owns the partition, the data comes from its last report.
  *
  * @param partition name of the partition
  * @param committed committed offset, where the row of cells begins
@@ -48,6 +50,8 @@ public record PartitionRecords(String partition, long committed, long next, long
 		if (open == null || view == null) {
 			return reported(group, group.partitions().get(partition));
 		}
+		// Decode nothing while a record of the partition is suspected of killing the
+		// process.
 		contents.reader().leaveOut((record) -> open.hasSuspects());
 		long from = (view.committed() >= 0) ? view.committed() : view.watermark();
 		return new PartitionRecords(partition, from, view.next(), view.end(), open.cells(from, view.next()),

@@ -14,13 +14,15 @@ import io.queuestarter.internal.control.browse.ContentReader;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Who may see payloads, keys and headers of dead letters, and how they are masked.
+ * Who may see the payloads, keys and headers of records in the endpoints, and how they
+ * are masked.
  *
  * @param show when they are shown
  * @param roles roles of which an authorized user needs one; any user if empty
  * @param masks masks in the order they apply
- * @param keyLookup when users who do not see them may search for a whole key
- * @param keyLookupRoles roles for that
+ * @param keyLookup when users who may not see keys may still search for a whole key
+ * @param keyLookupRoles roles of which a user needs one for that search; any user if
+ * empty
  */
 public record PayloadAccess(Show show, Set<String> roles, List<QueuePayloadMask> masks, Show keyLookup,
 		Set<String> keyLookupRoles) {
@@ -39,8 +41,8 @@ public record PayloadAccess(Show show, Set<String> roles, List<QueuePayloadMask>
 	}
 
 	/**
-	 * Refuses conditions on what the user may not see, because the matches would reveal
-	 * it. Returns null if all are allowed.
+	 * Refuses search conditions on content that the user may not see, because the matches
+	 * would reveal it. Returns null if all conditions are allowed.
 	 */
 	@Nullable Problem refusal(@Nullable SecurityContext user, Map<String, String> conditions) {
 		boolean revealing = (StringUtils.hasText(conditions.get("key")) && !findsKeys(user))

@@ -23,16 +23,20 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
 
 /**
- * A plan as text. It contains all that is needed to execute the plan, so that any
- * instance can do that.
+ * The id that a dry run of a merge, purge or replay returns, and with which an operator
+ * starts the job. Its text is the whole plan, deflated and in base64. So nothing is
+ * stored, and any instance can execute the plan.
  *
  * @param queue id of the queue
  * @param expires when the plan expires
- * @param parameters parameters of the request
- * @param ends where the job stops
+ * @param parameters parameters of the dry run
+ * @param ends the offsets at which the job stops, and the ids of their topics
  */
 record PlanId(String queue, Instant expires, Map<String, String> parameters, PlanEnds ends) {
 
+	/**
+	 * Maximum number of bytes that are inflated, because the text comes from a request.
+	 */
 	private static final int MAX_LENGTH = 16 * 1024 * 1024;
 
 	String text() {
@@ -90,7 +94,8 @@ record PlanId(String queue, Instant expires, Map<String, String> parameters, Pla
 			for (int left = in.readInt(); left > 0; left--) {
 				offsets.put(new TopicPartition(read(in), in.readInt()), in.readLong());
 			}
-			// Further fields would be conditions of a later version.
+			// Reject further bytes, because they may be conditions of a later version
+			// that this version would ignore.
 			return (in.available() > 0) ? null : new PlanId(queue, expires, parameters, new PlanEnds(offsets, topics));
 		}
 		catch (IOException | IllegalArgumentException ex) {

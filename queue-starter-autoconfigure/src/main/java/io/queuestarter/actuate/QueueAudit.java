@@ -12,11 +12,17 @@ import io.queuestarter.internal.control.jobs.JobListener;
 import io.queuestarter.internal.control.jobs.model.JobView;
 
 /**
- * Publishes audit events for actions on dead letters: {@code QUEUE_JOB_STARTED},
- * {@code QUEUE_JOB_CANCELLED}, {@code QUEUE_JOB_ENDED}, and {@code QUEUE_GIVEN_UP} when
- * an operator dead-letters paused records. For commands to queues: {@code QUEUE_PAUSED},
- * {@code QUEUE_RESUMED}, {@code QUEUE_RETRIED}, {@code QUEUE_DEAD_LETTERED} and
- * {@code QUEUE_SKIPPED}. <em>Thread-safe.</em>
+ * Publishes Spring Boot audit events for the actions of operators. <em>Thread-safe.</em>
+ * <ul>
+ * <li>Jobs on dead letters: {@code QUEUE_JOB_STARTED}, {@code QUEUE_JOB_CANCELLED} and
+ * {@code QUEUE_JOB_ENDED}.</li>
+ * <li>Commands for a queue: {@code QUEUE_PAUSED}, {@code QUEUE_RESUMED}, {@code
+ * QUEUE_LIMIT_SET}, {@code QUEUE_LIMIT_RESET}, {@code QUEUE_ALL_RETRIED}, {@code
+ * QUEUE_SEARCH_ENDED}, and {@code QUEUE_GIVEN_UP} when paused records are
+ * dead-lettered.</li>
+ * <li>Commands for a record: {@code QUEUE_RETRIED}, {@code QUEUE_DEAD_LETTERED} and
+ * {@code QUEUE_SKIPPED}.</li>
+ * </ul>
  */
 public final class QueueAudit implements JobListener {
 
@@ -63,7 +69,10 @@ public final class QueueAudit implements JobListener {
 		this.publisher.publishEvent(new AuditApplicationEvent(new AuditEvent(by, type, data)));
 	}
 
-	/** A null value ends the change. */
+	/**
+	 * Publishes the change of a limit. A null value means that the configured limit
+	 * applies again.
+	 */
 	void limited(String queue, String setting, @Nullable String value, QueueCommands.Request request) {
 		Map<String, @Nullable Object> data = new LinkedHashMap<>();
 		data.put("queue", queue);

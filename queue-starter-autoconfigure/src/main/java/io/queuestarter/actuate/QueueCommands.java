@@ -33,10 +33,17 @@ import io.queuestarter.internal.engine.queue.QueueLane;
 import io.queuestarter.internal.view.report.Group;
 
 /**
- * Checks commands of operators and gives them to a queue.
+ * Handles the write requests of the endpoint {@code queues}: pausing and resuming,
+ * changing a limit, retrying, skipping or dead-lettering a record, retrying all waiting
+ * records, and ending the search for a record that kills the process.
+ * <p>
+ * A request may reach any instance. So it is checked, and then stored in Kafka as a
+ * command that all instances read. The response waits some seconds for their reports to
+ * confirm it. Each command is audited.
  *
- * @param audit audit trail
- * @param group reaches all instances
+ * @param audit publishes the audit events
+ * @param group sends commands to the instances of the consumer group, and waits for their
+ * confirmations
  */
 record QueueCommands(QueueAudit audit, GroupCommands group) {
 
@@ -45,7 +52,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	private static final String MOVED = " If it has moved to another topic, it may still run; endpoint queuesearch finds it."
 			+ " If a job is merging its dead letter, cancel that job at endpoint queuejobs, and then purge or merge the letter.";
 
-	/** The value that ends the change of a limit. */
+	/** The value that resets a limit to its configured value. */
 	private static final String CONFIGURED = "configured";
 
 	private static final List<Action> OFFERED = List.of(Action.PAUSE, Action.RETRY, Action.DEAD_LETTER, Action.SKIP,
@@ -55,14 +62,18 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		.sorted()
 		.toList();
 
-	/** The broker limits the size of what all instances share. */
+	/**
+	 * Maximum length of a reason. Commands are stored as commit metadata, whose size the
+	 * broker limits.
+	 */
 	static final int LONGEST_REASON = 300;
 
 	/** Time in which the instance that has the record must carry out the command. */
 	private static final Duration RECORD_LIFE = Duration.ofMinutes(1);
 
 	/**
-	 * Gives a command.
+	 * Checks and executes an action other than the change of a limit.
+	 * @param name name of the action, such as {@code pause}
 	 * @param answer makes the body of the response
 	 */
 	WebEndpointResponse<?> give(Queue queue, @Nullable String name, Request request,
@@ -107,7 +118,10 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		return new WebEndpointResponse<>(answer.apply(this.group.confirmed(queue, place, pause)));
 	}
 
-	/** Gives a command that each instance carries out once. */
+	/**
+	 * Sends a command that each instance carries out once.
+	 * @param summary format of the response, with {@code %d} for the sum of their results
+	 */
 	private CommandResult onAll(Queue queue, Command command, String eventType, String summary) {
 		Runnable event = () -> this.audit.commanded(eventType, queue.id(), "", command.by(), command.reason(), null);
 		Group asked = auditedIfUnconfirmed(() -> this.group.askAll(queue, command), event);
@@ -119,6 +133,10 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 						+ (isComplete ? "" : " " + GroupCommands.missing(asked)));
 	}
 
+	/**
+	 * Sends a command for one record, and waits for the owner of its partition. The owner
+	 * reports the number of affected records, so 1 means success.
+	 */
 	private WebEndpointResponse<?> onRecord(Queue queue, Command command, Function<CommandResult, Object> answer) {
 		Problem problem = examine(queue, command);
 		if (problem != null) {
@@ -129,7 +147,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		Group asked = auditedIfUnconfirmed(() -> this.group.askOne(queue, command), event);
 		List<Integer> results = GroupCommands.results(asked, command);
 		if (!results.isEmpty() && !results.contains(1)) {
-			// Otherwise the next owner of the partition would try it again.
+			// Remove the command, or the next owner of the partition would try it again.
 			QueueControl.of(queue).commands().resume(command.target());
 			return noSuchRecord(command, "It is finished or has left this partition." + MOVED).response();
 		}
@@ -151,7 +169,11 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		event.run();
 	}
 
-	/** A command may take effect although its request fails. */
+	/**
+	 * Runs a command. If it was stored but could not be confirmed, the audit event is
+	 * published before the exception is rethrown, because the command may still take
+	 * effect. After a success, the caller publishes the event.
+	 */
 	static <T> T auditedIfUnconfirmed(Supplier<T> command, Runnable event) {
 		try {
 			return command.get();
@@ -162,7 +184,10 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		}
 	}
 
-	/** Returns null unless the queue's configuration excludes a setting. */
+	/**
+	 * Returns a problem if the setting is {@code fresh-first} and the queue's ordering or
+	 * delay rules it out; otherwise null.
+	 */
 	static @Nullable Problem conflict(Queue queue, String setting) {
 		boolean isExcluded = setting.equals(LiveSetting.FRESH_FIRST.id())
 				&& !queue.settings().properties().allowsFreshFirst();
@@ -198,11 +223,15 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		return this.group.confirmed(queue, target, change);
 	}
 
-	/** A command can be ended even if the settings no longer have its lane or topic. */
+	/**
+	 * Whether a command exists for a target. Such a command may be ended even if the
+	 * settings no longer have its lane or topic.
+	 */
 	private static boolean isInForce(List<Command> commands, String target) {
 		return commands.stream().anyMatch((command) -> command.target().equals(target));
 	}
 
+	/** Whether a lane uses the rate limit of its queue, instead of having its own. */
 	private static boolean sharesRate(Queue queue, String lane) {
 		return queue.engines()
 			.stream()
@@ -212,6 +241,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 					&& (limits.rate().records() != null || limits.rate().size() != null));
 	}
 
+	/** Checks the typed value of a limit, and returns the form in which it is stored. */
 	private static String stored(Queue queue, LiveSetting setting, String text) {
 		if (setting == LiveSetting.FRESH_FIRST && text.matches("(?i)on|true")) {
 			return queue.settings().properties().freshFirst().age().toString();
@@ -230,7 +260,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 					List.of(setting.allowed(), "'" + CONFIGURED + "' to end a change")));
 	}
 
-	/** What {@link #limit} would store for a value. */
+	/** Returns what {@link #limit} would store for a value, and changes nothing. */
 	static String understood(Queue queue, String name, @Nullable String value) {
 		LiveSetting setting = settingOf(name);
 		String text = (value != null) ? value.trim() : "";
@@ -251,6 +281,8 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 		TopicPartition partition = Command.partitionOf(place);
 		boolean isOwn = partition != null && partition.toString().equals(place) && place.matches("[\\w.-]+")
 				&& reads(queue, partition);
+		// Ask the cluster only about a partition beyond the known ones, which may be
+		// new.
 		boolean isMissing = isOwn && partition != null
 				&& partition.partition() >= queue.sourcePartitions()
 					.getOrDefault(partition.topic(), queue.topics().hasPattern() ? 0 : Integer.MAX_VALUE)
@@ -278,8 +310,8 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	}
 
 	/**
-	 * Refuses what no instance could carry out now. A command must never wait for a
-	 * record that is still to come.
+	 * Returns a problem if a command's record is known not to be waiting or running;
+	 * otherwise null. A command must never wait for a record that is still to come.
 	 */
 	private @Nullable Problem examine(Queue queue, Command command) {
 		TopicPartition partition = Command.partitionOf(command.target());
@@ -296,6 +328,8 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 						"It is finished, has left this partition, or was not read yet." + MOVED);
 			}
 		}
+		// This instance does not have the partition, so use the end offset, the owner's
+		// report and the commit.
 		TopicAdmin topics = queue.cluster().topics();
 		if (!topics.state(partition.topic()).partitions().contains(partition)) {
 			return noSuchRecord(command, "There is no partition " + partition + ".");
@@ -337,12 +371,12 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 	}
 
 	/**
-	 * What all commands may have.
+	 * The parameters that all commands have in common.
 	 *
 	 * @param target a lane, partition or record, or {@code null} for the whole queue
-	 * @param duration after this time it ends by itself, or {@code null}
-	 * @param reason why, or {@code null}
-	 * @param by who gives it
+	 * @param duration time after which the command ends by itself, or {@code null}
+	 * @param reason text for the audit trail, or {@code null}
+	 * @param by name of the user
 	 */
 	record Request(@Nullable String target, @Nullable String duration, @Nullable String reason, String by) {
 
@@ -350,7 +384,7 @@ record QueueCommands(QueueAudit audit, GroupCommands group) {
 			return (this.target != null) ? this.target.trim() : "";
 		}
 
-		/** A command for the whole queue that instances must find soon. */
+		/** Creates a command for the whole queue that expires after a few seconds. */
 		Command brief(Action action, String name, Instant now) {
 			requireWholeQueue();
 			return new Command(action, name, now, now.plus(GroupCommands.BRIEF), this.by, requiredReason());

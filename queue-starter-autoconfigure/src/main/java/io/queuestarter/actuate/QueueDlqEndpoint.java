@@ -44,8 +44,10 @@ import io.queuestarter.internal.view.search.RecordStatus;
 @Endpoint(id = "queuedlq", defaultAccess = Access.READ_ONLY)
 public class QueueDlqEndpoint {
 
+	/** Maximum length of a key, payload or header in the results of a search. */
 	private static final int SHORT = 1024;
 
+	/** Maximum length of a key, payload or header when a single letter is shown. */
 	private static final int LONG = 64 * 1024;
 
 	private final Queues queues;
@@ -236,6 +238,10 @@ public class QueueDlqEndpoint {
 		return named;
 	}
 
+	/**
+	 * Answers for a queue, or with a problem if it does not exist or writes no dead
+	 * letters.
+	 */
 	private WebEndpointResponse<?> withLetters(String id, Function<Queue, WebEndpointResponse<?>> answer) {
 		Optional<Queue> queue = this.queues.find(id);
 		if (queue.isEmpty()) {

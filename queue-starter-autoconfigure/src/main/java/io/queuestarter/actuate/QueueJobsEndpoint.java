@@ -35,7 +35,8 @@ import io.queuestarter.internal.view.report.Reports;
 public class QueueJobsEndpoint {
 
 	/**
-	 * Time in which the report on a job follows its start, or the answer to a command.
+	 * Time to wait for another instance to report a job that has just started, or has
+	 * just followed a command.
 	 */
 	private static final Duration REPORT = Duration.ofMillis(500);
 
@@ -118,6 +119,12 @@ public class QueueJobsEndpoint {
 						"Job '" + id + "' is " + job.status() + " and cannot be " + action + "d.", null));
 	}
 
+	/**
+	 * Carries out a command here if this instance has the job. Otherwise it sends the
+	 * command to the other instances, unless the job has ended. A result of 1 means done,
+	 * 0 means refused, and no result means no answer.
+	 * @param status HTTP status after a success
+	 */
 	private WebEndpointResponse<?> command(String id, Action action, @Nullable SecurityContext user, int status,
 			Function<JobView, Problem> refusal) {
 		JobView before = job(id).orElse(null);

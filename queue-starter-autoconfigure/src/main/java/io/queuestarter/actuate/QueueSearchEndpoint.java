@@ -32,7 +32,11 @@ import io.queuestarter.internal.view.search.RecordOutcomes;
 import io.queuestarter.internal.view.search.RecordSearch;
 import io.queuestarter.internal.view.search.RecordStatus;
 
-/** Endpoint {@code queuesearch}: where a record is, and which records are scheduled. */
+/**
+ * Endpoint {@code queuesearch}: finds records in the topics of a queue and shows their
+ * state. It also lists the records that are scheduled or wait for a retry. Each request
+ * runs one step, which reads a part of the topics and returns a cursor for the next step.
+ */
 @Endpoint(id = "queuesearch", defaultAccess = Access.READ_ONLY)
 public class QueueSearchEndpoint {
 
@@ -92,7 +96,8 @@ public class QueueSearchEndpoint {
 			throw new InvalidParameterException("key", "",
 					List.of("one of key, contains, header, record and scheduled"));
 		}
-		// Anybody can compute the id of a key or header.
+		// If ids are derived from a key or header, anybody can compute them. A search by
+		// id would then reveal content, so it needs the same permission as 'contains'.
 		boolean isIdSecret = queue.settings().inbox() != null && !IdentityRule.RECORD.equals(queue.settings().inbox());
 		Problem hidden = this.access.refusal(securityContext,
 				(isIdSecret && query.hasIdentity()) ? Map.of("contains", "id") : content);
@@ -161,7 +166,7 @@ public class QueueSearchEndpoint {
 	}
 
 	/**
-	 * A record and its fate.
+	 * A record that was found, and what has become of it.
 	 *
 	 * @param position where the queue first read it
 	 * @param place where it or its copy is now
@@ -187,7 +192,9 @@ public class QueueSearchEndpoint {
 		static FoundRecord of(Hit hit, Contents contents, RecordOutcome outcome, SearchProgress progress) {
 			RecordStatus fate = hit.fate();
 			Hit.Excerpts excerpts = hit.excerpts().get();
-			// A copy that could not be read may be this record's.
+			// The search could not read some records, and one of them may be a copy of
+			// this record. So it can only say that the record is settled, not that it
+			// was processed.
 			boolean isInDoubt = fate.state() == RecordStatus.State.PROCESSED && progress.hasUnreadable()
 					&& outcome.kind() == RecordOutcome.Kind.UNKNOWN;
 			return new FoundRecord(hit.position(), hit.place(), contents.shown() ? hit.id() : null, hit.timestamp(),

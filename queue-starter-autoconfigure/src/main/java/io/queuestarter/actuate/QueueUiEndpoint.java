@@ -19,8 +19,9 @@ import org.springframework.util.MimeType;
 import org.springframework.util.StringUtils;
 
 /**
- * Endpoint {@code queueui}: a page for people. It shows the other endpoints and acts
- * through them, so it needs no rights of its own.
+ * Endpoint {@code queueui}: serves the static files of the operators' web page. The page
+ * reads and acts through the other endpoints, so their access rules apply, and this
+ * endpoint needs no rights of its own.
  */
 @WebEndpoint(id = "queueui", defaultAccess = Access.READ_ONLY)
 public class QueueUiEndpoint {
@@ -38,7 +39,8 @@ public class QueueUiEndpoint {
 	private static final Map<String, String> CHARTS = Map.of("uplot.js", "uPlot.esm.js", "uplot.css", "uPlot.min.css");
 
 	/**
-	 * Leads to the page. Its links need an address that ends with a file name.
+	 * Redirects to {@code index.html}, because the page's relative links need an address
+	 * that ends with a file name.
 	 * @return a redirect
 	 */
 	@ReadOperation(produces = { HTML, CSS, SCRIPT })
@@ -70,7 +72,10 @@ public class QueueUiEndpoint {
 		return file.exists() ? answer(file, type) : null;
 	}
 
-	/** The application may have chosen another version. */
+	/**
+	 * Returns the folder of the uPlot WebJar. Its version is looked up, because the
+	 * application may have chosen another one.
+	 */
 	private static String chartFolder() {
 		try {
 			return "/META-INF/resources/webjars/uplot/" + PropertiesLoaderUtils

@@ -26,9 +26,9 @@ import io.queuestarter.internal.view.report.GroupDetail;
 import io.queuestarter.internal.view.report.Reports;
 
 /**
- * Endpoint {@code queues}: the queues, their partitions, and the record at each
- * watermark. Fields called {@code all} cover all instances; for them, a request waits up
- * to two seconds for the broker.
+ * Endpoint {@code queues}: shows the queues, their partitions and their unfinished
+ * records, and takes commands such as a pause or a new limit. Fields called {@code all}
+ * cover all instances; for them, a request waits up to two seconds for the broker.
  */
 @Endpoint(id = "queues", defaultAccess = Access.READ_ONLY)
 public class QueuesEndpoint {
@@ -102,14 +102,15 @@ public class QueuesEndpoint {
 	}
 
 	/**
-	 * Shows the polled and unsettled records of a partition, or the tenants or the last
-	 * hour of the queue.
+	 * Shows the polled and unsettled records of a partition. Three other names select
+	 * other views of the queue.
 	 * @param id id of the queue
-	 * @param partition name of the partition, such as {@code trips-0}; or
-	 * {@code tenants}, or {@code history}, or {@code access}
+	 * @param partition name of the partition, such as {@code trips-0}; or {@code tenants}
+	 * for the largest tenants, {@code history} for the last hour, or {@code access} for
+	 * what the user may see
 	 * @param securityContext the user
-	 * @return the {@link PartitionRecords} or the {@code LastHour}; {@code null} if no
-	 * instance reports on the partition
+	 * @return the {@link PartitionRecords} or the other view; {@code null} if the queue
+	 * does not exist, or no instance reports on the partition
 	 */
 	@ReadOperation
 	public @Nullable Object records(@Selector String id, @Selector String partition,
@@ -174,7 +175,8 @@ public class QueuesEndpoint {
 	/**
 	 * Changes a limit of a queue, on all instances of its consumer group.
 	 * @param id id of the queue
-	 * @param setting {@code max-in-flight}, {@code rate} or {@code timeout}
+	 * @param setting {@code max-in-flight}, {@code rate}, {@code timeout} or {@code
+	 * fresh-first}
 	 * @param value the new value, or {@code configured} to end the change
 	 * @param target a lane, if the change is not for the whole queue
 	 * @param duration after this time the change ends by itself, such as {@code 1h}

@@ -13,15 +13,17 @@ import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.context.request.ServletRequestAttributes;
 
 /**
- * The path of the current web request. Spring Boot passes an operation only one value for
- * a name, and lets the body replace that of the path. In some versions, so does the
- * query.
+ * Provides the path of the current web request, so that {@link OperationGuard} can
+ * compare it with an operation's arguments. Spring Boot passes an operation only one
+ * value for each name, and a value in the body replaces the value from the path. In some
+ * versions, a value in the query does, too. A request could thus act on another queue
+ * than the one that its path, and so the access rules, name.
  */
 final class RequestPath {
 
 	/**
-	 * Holds the path in a reactive application; see {@link RequestPathFilter}. Its name
-	 * is secret, so that no client can set it.
+	 * The query parameter in which {@link RequestPathFilter} passes the path in a
+	 * reactive application. Its name is random, so that no client can set it.
 	 */
 	static final String PARAMETER = UUID.randomUUID().toString();
 

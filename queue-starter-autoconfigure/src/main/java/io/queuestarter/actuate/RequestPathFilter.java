@@ -14,8 +14,9 @@ import org.springframework.web.server.WebFilterChain;
 import reactor.core.publisher.Mono;
 
 /**
- * Passes the path of a reactive request on to the {@link OperationGuard}, which runs on
- * another thread. <em>Thread-safe.</em>
+ * Adds the path of a reactive request to its query parameters, under a secret name.
+ * {@link OperationGuard} needs the path to check that the body does not override it, but
+ * runs on another thread and sees only the operation's arguments. <em>Thread-safe.</em>
  *
  * @param paths returns the path of an endpoint by its id, or {@code null} if it is not
  * exposed

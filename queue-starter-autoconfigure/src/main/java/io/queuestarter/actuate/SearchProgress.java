@@ -8,8 +8,10 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.control.browse.ContentSearch;
 
 /**
- * The end of one step of a search. If a step could not compare some records, its cursor
- * gets a mark, so that the last step does not call the search complete.
+ * The state of a search after one step, which is one request. If a step could not decode
+ * some records, and so could not compare them with the filter, a {@code *} is put before
+ * its cursor. Later steps keep this mark, so that the last step does not call the search
+ * complete.
  *
  * @param nextCursor continues the search, or {@code null} at its end
  * @param gaps why records were not compared

@@ -7,11 +7,12 @@ import io.queuestarter.internal.engine.handler.decode.DecodedText;
 import io.queuestarter.internal.view.search.DecodedContent;
 
 /**
- * What one user sees of a record's key and payload.
+ * What one user sees of a record's key and payload, after hiding, masking and truncation.
  *
- * @param key the stored key
- * @param payload the stored payload
- * @param decoded their decoded form, or {@code null} if it is hidden or adds nothing
+ * @param key the key as it is stored in Kafka
+ * @param payload the payload as it is stored in Kafka
+ * @param decoded both as the queue's deserializers read them, or {@code null} if that is
+ * hidden or adds nothing
  */
 record ShownRecord(Excerpt key, Excerpt payload, @Nullable DecodedContent decoded) {
 
@@ -23,8 +24,9 @@ record ShownRecord(Excerpt key, Excerpt payload, @Nullable DecodedContent decode
 	}
 
 	/**
-	 * A mask that hides a part of the decoded text may not recognize that part in the
-	 * stored form.
+	 * Returns the stored form of a key or payload. It is hidden if a mask changes the
+	 * decoded text, because the mask may not recognize the same secret in the stored
+	 * form. It is also hidden if masks exist and decoding was skipped.
 	 */
 	private static Excerpt stored(String part, byte @Nullable [] content, DecodedText decoded, Contents contents) {
 		if (decoded.isLeftOut() && !contents.masks().isEmpty()) {

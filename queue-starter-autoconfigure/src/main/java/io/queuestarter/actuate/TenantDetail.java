@@ -18,7 +18,9 @@ import io.queuestarter.internal.view.report.Report;
 import io.queuestarter.internal.view.report.TenantStatus;
 
 /**
- * A tenant on all instances.
+ * The load of one tenant, summed over all instances. Their reports contain only a hash of
+ * each tenant's name, so the name can be shown only if this instance knows the tenant,
+ * too.
  *
  * @param name value of its header, hidden and masked like any header; empty for records
  * without it, and {@code null} if only other instances know it
@@ -58,7 +60,8 @@ public record TenantDetail(@Nullable String name, String lane, int inFlight, Lis
 				names.put(new Key(lane.lane(), TenantStatus.idOf(queue, tenant.name())),
 						() -> contents.of(part, tenant.name()));
 			}
-			// A missing header is no secret, and may be a misspelt setting.
+			// Records without the header are always shown as such. That reveals nothing,
+			// and may point to a misspelt setting.
 			names.put(new Key(lane.lane(), TenantStatus.idOf(queue, "")), () -> new Excerpt("", null, false));
 		}
 		return names;
