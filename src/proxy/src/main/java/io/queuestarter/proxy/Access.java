@@ -29,8 +29,9 @@ import org.springframework.security.web.access.intercept.AuthorizationFilter;
 import org.springframework.util.StringUtils;
 
 /**
- * Who may use the endpoints. Without a user, everybody reads and nobody writes. With one,
- * only probes and Prometheus need no login.
+ * Secures the proxy's actuator endpoints. Without {@code spring.security.user.password},
+ * everybody may read and nobody may write. With it, everything except health probes and
+ * Prometheus needs a login with HTTP Basic.
  */
 @Configuration(proxyBeanMethods = false)
 class Access {
@@ -40,8 +41,8 @@ class Access {
 	private static final String PASSWORD = "spring.security.user.password";
 
 	/**
-	 * Switches the write operations on if there is a user. The page offers only those
-	 * that exist.
+	 * Switches the write operations on if there is a user. Otherwise they stay off, so
+	 * that the web page does not offer them.
 	 */
 	static void addDefaults(ConfigurableEnvironment environment) {
 		if (hasUser(environment)) {
@@ -58,8 +59,8 @@ class Access {
 	}
 
 	/**
-	 * Spring Boot's own would replace a plain password with a hash, whose check slows
-	 * each request of the page.
+	 * Provides the configured user. Spring Boot's own service would replace a plain
+	 * password with a hash, whose check slows each request of the web page.
 	 */
 	@Bean
 	UserDetailsService user(Environment environment) {
@@ -79,7 +80,10 @@ class Access {
 		};
 	}
 
-	/** Without sessions, because the next request may reach another instance. */
+	/**
+	 * Sets the access rules. There are no sessions, because the next request may reach
+	 * another instance.
+	 */
 	@Bean
 	SecurityFilterChain endpoints(HttpSecurity http, Environment environment) {
 		http.addFilterBefore(new BodyLimit(), AuthorizationFilter.class)
@@ -120,8 +124,9 @@ class Access {
 	}
 
 	/**
-	 * A browser adds the login to a form of another site, too. Such a site cannot send
-	 * JSON.
+	 * Whether a browser posts something other than JSON. Denying that protects against
+	 * CSRF: a browser also adds the login to a form of another site, but such a site
+	 * cannot send JSON.
 	 */
 	private static boolean isForm(HttpServletRequest request) {
 		return request.getMethod().equals("POST") && request.getHeader(HttpHeaders.ORIGIN) != null

@@ -14,21 +14,26 @@ import org.springframework.util.unit.DataSize;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Refuses a large request before anything keeps its body. Spring Boot parses the body of
- * each request to an endpoint, even to a probe. It runs after the login is checked.
+ * Answers a request whose body is too large with status 413, before the whole body is in
+ * memory. That is needed because Spring Boot parses the body of each request to an
+ * endpoint, even to a health probe. This filter runs after authentication, so that users
+ * with a login get a higher limit.
  */
 final class BodyLimit extends OncePerRequestFilter {
 
 	private static final DataSize ANONYMOUS = DataSize.ofKilobytes(16);
 
-	/** A replay may carry a payload. */
+	/**
+	 * The limit with a login is high, because the replay of a dead letter may carry a new
+	 * payload.
+	 */
 	private static final DataSize LOGGED_IN = DataSize.ofMegabytes(10);
 
 	@Override
 	protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
 			throws ServletException, IOException {
 		int limit = Math.toIntExact(((request.getUserPrincipal() != null) ? LOGGED_IN : ANONYMOUS).toBytes());
-		// A chunked body tells its length only when it is read.
+		// A chunked body declares no length, so read up to one byte more than the limit.
 		byte[] body = (request.getContentLengthLong() <= limit) ? request.getInputStream().readNBytes(limit + 1) : null;
 		if (body != null && body.length <= limit) {
 			chain.doFilter(new BufferedRequest(request, body), response);

@@ -22,13 +22,16 @@ import io.queuestarter.autoconfigure.InvisibleCharacters;
 import io.queuestarter.autoconfigure.Places;
 
 /**
- * The configuration at one moment, from the same locations as at startup.
+ * A snapshot of the proxy's configuration files. It can read the files again from the
+ * same locations, check them for common mistakes, and compare itself with an earlier
+ * snapshot.
  *
  * @param environment the files together with arguments and environment variables
  * @param values the keys and values of each file, by a description of that file
  */
 record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<String, String>> values) {
 
+	/** The property sources that are not files. A new snapshot reuses them. */
 	private static final Set<String> NO_FILES = Set.of("commandLineArgs", "spring.application.json", "systemProperties",
 			"systemEnvironment", "random", "defaultProperties");
 
@@ -36,12 +39,20 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 
 	private static final Pattern OURS = Pattern.compile("(?i)kafka-?queue\\..*");
 
+	/**
+	 * Matches a {@code push.url} that is neither below {@code kafka-queue} nor in an
+	 * {@code x-} template for YAML anchors.
+	 */
 	private static final Pattern STRAY = Pattern.compile("(?i)(?!kafka-?queue\\.|x-).*\\bpush\\.url");
 
+	/** Matches the keys whose changes apply without a restart. */
 	private static final Pattern FOLLOWED = Pattern.compile(
 			"(?i)(kafka-?queue\\.(listeners|defaults)|spring\\.(config|ssl\\.bundle|security\\.oauth2\\.client))\\b.*");
 
-	/** Other keys are only used in placeholders. */
+	/**
+	 * Matches the keys that configure something. Other keys are only used in
+	 * placeholders.
+	 */
 	private static final Pattern SETTINGS = Pattern
 		.compile("(?i)(kafka-?queue|logging|management|resilience4j|server|spring)\\..*");
 
@@ -70,8 +81,9 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 	}
 
 	/**
-	 * A file that is being replaced may be missing or empty for a while. It is gone on
-	 * purpose if the imports have changed, or if a wildcard had found it.
+	 * Throws if a file that defined queues is now missing or empty, because it may just
+	 * be being replaced, and its queues must not stop for that. A file counts as removed
+	 * on purpose if the imports have changed, or if a wildcard had found it.
 	 */
 	void refuseLoss(ConfigurationFiles before) {
 		List<String> present = this.values.keySet().stream().map(ConfigurationFiles::nameOf).toList();
@@ -88,8 +100,9 @@ record ConfigurationFiles(ConfigurableEnvironment environment, Map<String, Map<S
 	}
 
 	/**
-	 * Refuses slips that Spring Boot accepts: they would remove queues, or read a topic
-	 * again under another group.
+	 * Rejects mistakes that Spring Boot accepts: invisible characters in keys, a wrongly
+	 * indented queue, and unresolved placeholders. They would remove queues, or read a
+	 * topic again under another group.
 	 */
 	void refuseSlips() {
 		InvisibleCharacters.inKeys(this.environment).ifPresent((problem) -> {

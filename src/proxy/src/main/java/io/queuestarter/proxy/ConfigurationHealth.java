@@ -11,15 +11,19 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.stereotype.Component;
 
 /**
- * Shows whether the files are in force. The status stays up, because the queues keep
- * running.
+ * Shows, as health details and as a gauge, whether the proxy has applied its current
+ * configuration files or has refused them. The status stays up, because the queues keep
+ * running with the last good configuration.
  */
 @Component("configurationHealthIndicator")
 class ConfigurationHealth implements HealthIndicator, MeterBinder {
 
 	private final Supplier<ConfigurationWatch> watch;
 
-	/** Asks for the watch later, because its queues need the meter registry first. */
+	/**
+	 * The watch is looked up only on use, because its queues need the meter registry,
+	 * which needs this bean.
+	 */
 	ConfigurationHealth(ObjectProvider<ConfigurationWatch> watch) {
 		this.watch = watch::getObject;
 	}

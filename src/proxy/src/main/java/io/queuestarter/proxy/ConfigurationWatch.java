@@ -22,11 +22,10 @@ import io.queuestarter.QueueException;
 import io.queuestarter.autoconfigure.PushQueues;
 
 /**
- * Follows the configuration files. A bad version is reported, and the last good one stays
- * in force.
- */
-/*
- * It reads the files at intervals. Events of the file system miss the swapped links of a
+ * Reads the proxy's configuration files every second, and applies changes to its queues
+ * and credentials. An invalid version is reported, and the last good one stays in force.
+ * <p>
+ * It polls, because events of the file system miss the swapped links of a Kubernetes
  * ConfigMap, network drives, and imports that appear later.
  */
 @Component
@@ -37,8 +36,8 @@ class ConfigurationWatch implements SmartLifecycle {
 	private static final long INTERVAL_SECONDS = 1;
 
 	/**
-	 * A refused version is tried again after so many looks; it may have lacked a
-	 * certificate.
+	 * A refused version is tried again after this many reads, because the cause may lie
+	 * outside the files, such as a missing certificate.
 	 */
 	private static final int LOOKS_UNTIL_RETRY = 30;
 
@@ -51,16 +50,19 @@ class ConfigurationWatch implements SmartLifecycle {
 
 	private final Credentials credentials;
 
-	/** Own thread only; the version in force. */
+	/** The version in force. Used by the watch's thread only. */
 	private ConfigurationFiles good;
 
-	/** Own thread only; the values or the error of the last look. */
+	/** The values or the error of the last read. Used by the watch's thread only. */
 	private Object seen;
 
-	/** Own thread only; looks that have seen the same since. */
+	/**
+	 * How many reads in a row have repeated that result. It starts at 1, because the
+	 * first version is already applied. Used by the watch's thread only.
+	 */
 	private long sameLooks = 1;
 
-	/** Volatile; written by the own thread. */
+	/** Volatile; written by the watch's thread. */
 	private volatile State state = new State(null, List.of());
 
 	private volatile boolean isRunning;
@@ -91,7 +93,11 @@ class ConfigurationWatch implements SmartLifecycle {
 				TimeUnit.SECONDS);
 	}
 
-	/** An error, such as that of a YAML anchor within itself, must not end the watch. */
+	/**
+	 * Reads the files, and applies a new version. It catches even an {@code Error}, such
+	 * as that of a YAML anchor within itself, because the executor would not run this
+	 * method again.
+	 */
 	private void look() {
 		ConfigurationFiles next;
 		try {
@@ -113,7 +119,10 @@ class ConfigurationWatch implements SmartLifecycle {
 		}
 	}
 
-	/** A version must be seen twice, because the first look may find half a file. */
+	/**
+	 * Counts a read, and returns whether to act on its result now. A version must be read
+	 * twice in a row, because the first read may find a half-written file.
+	 */
 	private boolean isDue(Object version) {
 		this.sameLooks = version.equals(this.seen) ? this.sameLooks + 1 : 0;
 		this.seen = version;
@@ -167,7 +176,10 @@ class ConfigurationWatch implements SmartLifecycle {
 				? "The text is not valid UTF-8. Save it in that encoding." : cause.getMessage());
 	}
 
-	/** Lets a running change end first, or it could start a queue during the shutdown. */
+	/**
+	 * Waits for a change that is being applied, which could otherwise start a queue
+	 * during the shutdown.
+	 */
 	@Override
 	public void stop() {
 		this.isRunning = false;

@@ -18,7 +18,8 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.autoconfigure.Places;
 
 /**
- * Checks that the queues of a configuration have the credentials that they name.
+ * Checks that each SSL bundle and OAuth2 client registration that a queue names exists
+ * and is usable, before the proxy applies a configuration.
  *
  * @param environment the configuration
  */
@@ -66,6 +67,7 @@ record CredentialUse(Environment environment) {
 				+ NestedExceptionUtils.getMostSpecificCause(error) + ".", "Correct these credentials.");
 	}
 
+	/** The part of a queue's properties that names credentials. */
 	record Uses(@DefaultValue Push push) {
 	}
 

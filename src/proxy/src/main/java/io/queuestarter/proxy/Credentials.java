@@ -24,8 +24,12 @@ import org.springframework.security.oauth2.client.registration.ClientRegistratio
 import org.springframework.security.oauth2.client.registration.ClientRegistrationRepository;
 
 /**
- * The SSL bundles and OAuth2 clients of the configuration in force. A new queue may bring
- * its own, so Spring Boot's fixed ones do not suffice.
+ * Provides the proxy's SSL bundles and OAuth2 clients, and updates them when the
+ * configuration is reloaded. Spring Boot defines its own only at startup, but a queue
+ * that is added later may need new ones.
+ * <p>
+ * A reload has two steps, so that an invalid configuration changes nothing: {@link #read}
+ * loads and checks a {@link Version}, and {@code Version.apply()} puts it in force.
  */
 @Configuration(proxyBeanMethods = false)
 class Credentials implements DisposableBean {
@@ -39,10 +43,16 @@ class Credentials implements DisposableBean {
 	/** Volatile; replaced as a whole. */
 	private volatile Map<String, ClientRegistration> clients = Map.of();
 
-	/** Confined to the thread that applies a version, as is the next. */
+	/**
+	 * The SSL and OAuth2 properties in force. Confined to the thread that applies a
+	 * version.
+	 */
 	private Map<String, String> keys = Map.of();
 
-	/** Watches the files of the bundles. */
+	/**
+	 * A small application context in which Spring Boot loads the SSL bundles and watches
+	 * their files. Confined to the thread that applies a version.
+	 */
 	private @Nullable ConfigurableApplicationContext certificates;
 
 	Credentials(ConfigurableEnvironment environment) {
@@ -93,7 +103,10 @@ class Credentials implements DisposableBean {
 
 		private Map<String, ClientRegistration> clients = Credentials.this.clients;
 
-		/** Null if no bundle has changed. */
+		/**
+		 * The context with the new SSL bundles; null if no bundle has changed, or once
+		 * this version is applied.
+		 */
 		private @Nullable ConfigurableApplicationContext certificates;
 
 		private Version(ConfigurableEnvironment environment) {
@@ -159,6 +172,10 @@ class Credentials implements DisposableBean {
 			Credentials.this.keys = this.keys;
 		}
 
+		/**
+		 * Copies a new or changed bundle into the registry that the queues use, and
+		 * forwards its later reloads there.
+		 */
 		private void follow(String name, SslBundles next) {
 			DefaultSslBundleRegistry used = Credentials.this.bundles;
 			if (!used.getBundleNames().contains(name)) {

@@ -11,13 +11,17 @@ import org.springframework.core.Ordered;
 import io.queuestarter.QueueConfigurationException;
 
 /**
- * The arguments that are no options. They name configuration files.
+ * Treats each command-line argument without a leading {@code --} as a configuration file,
+ * and fails startup if there is no such file.
  *
  * @param args all arguments
  */
 record FileArguments(List<String> args) implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
 
-	/** The arguments for Spring Boot. */
+	/**
+	 * Returns the arguments for Spring Boot, with each file as an additional
+	 * configuration location.
+	 */
 	String[] asOptions() {
 		return this.args.stream()
 			.map((arg) -> arg.startsWith("--") ? arg : "--spring.config.additional-location=file:" + arg)
@@ -34,7 +38,7 @@ record FileArguments(List<String> args) implements ApplicationListener<Applicati
 		});
 	}
 
-	/** Before Spring Boot reads the files. */
+	/** Runs the check before Spring Boot reads the files. */
 	@Override
 	public int getOrder() {
 		return HIGHEST_PRECEDENCE;

@@ -31,7 +31,8 @@ public class QueueProxy {
 	 * @throws IOException if the jar is damaged
 	 */
 	public static void main(String[] args) throws IOException {
-		// With two cores, the JDK's HTTP client would start a thread for each response.
+		// With two cores, the common pool has only one thread, and the JDK's HTTP client
+		// would then start a thread for each response.
 		System.getProperties()
 			.putIfAbsent("java.util.concurrent.ForkJoinPool.common.parallelism",
 					Integer.toString(Math.max(2, Runtime.getRuntime().availableProcessors() - 1)));

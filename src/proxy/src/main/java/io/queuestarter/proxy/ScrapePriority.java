@@ -16,9 +16,9 @@ import org.springframework.stereotype.Component;
 import io.queuestarter.internal.engine.queue.runtime.QueueRuntime;
 
 /**
- * Gives a scrape the processors before the queues. Beside hundreds of backlogs, it would
- * otherwise exceed the timeout of Prometheus, and the alerts would take the proxy for
- * dead.
+ * Reserves processor time for a Prometheus scrape, by throttling the queues while it
+ * runs. When hundreds of queues work off backlogs, the scrape would otherwise time out,
+ * and alerts would report the proxy as down.
  */
 @Component
 @Order(Ordered.HIGHEST_PRECEDENCE)

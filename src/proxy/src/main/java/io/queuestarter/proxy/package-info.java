@@ -1,5 +1,6 @@
 /**
- * The executable proxy: it reads its queues from a file, and follows that file.
+ * The executable proxy, which delivers records to HTTP and gRPC services. It reads its
+ * queues from configuration files, and applies changes to them while it runs.
  */
 @NullMarked
 package io.queuestarter.proxy;
