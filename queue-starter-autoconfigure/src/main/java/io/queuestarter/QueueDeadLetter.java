@@ -72,8 +72,8 @@ public interface QueueDeadLetter {
 
 	/**
 	 * What {@link QueueContext#id()} returned to the handler.
-	 * @return the id, or {@code null} if it depends on a value that the letter has left
-	 * out
+	 * @return the id, or {@code null} if it depends on a value that the dead letter does
+	 * not contain
 	 */
 	@Nullable String id();
 

@@ -8,11 +8,12 @@ import java.lang.annotation.Target;
 
 /**
  * Marks a bean method that runs at least once for each dead letter of a queue, after the
- * broker has stored it. It takes a {@link QueueDeadLetter}, and optionally the payload.
- * That must be {@code @Nullable}, because it may be unreadable.
+ * broker has stored the letter. The method takes a {@link QueueDeadLetter}, and
+ * optionally the payload. The payload parameter must be {@code @Nullable}, because the
+ * payload may be unreadable.
  * <p>
  * The method runs in a queue of its own, {@code <id>-letters}, and is retried until it
- * succeeds. It resolves no letter.
+ * succeeds. The letter stays unresolved, so it can still be merged or purged.
  *
  * @since 0.1.0
  */
@@ -28,8 +29,8 @@ public @interface QueueDeadLetterListener {
 	String queue();
 
 	/**
-	 * The lane whose letters the method gets. By default, it gets those of each lane that
-	 * has neither such a method nor a {@link QueueLaneListener}.
+	 * The lane whose letters the method gets. By default, it gets the letters of every
+	 * lane that has neither its own dead-letter listener nor a {@link QueueLaneListener}.
 	 * @return name of the lane; may contain placeholders
 	 */
 	String lane() default "";

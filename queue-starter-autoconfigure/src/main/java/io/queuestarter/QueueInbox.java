@@ -17,13 +17,14 @@ import java.util.Set;
 public interface QueueInbox {
 
 	/**
-	 * Adds records in the transaction of the calling thread. If another transaction has
-	 * added one of them and is still open, waits for its end.
-	 * @param ids identities of the records, as in {@link QueueContext#id()}. A record of
-	 * an outbox has a second id if its queue has a dead-letter listener.
-	 * @return those that were added now; the others were processed before. If it is
-	 * empty, or has only one of a record's two ids, the caller rolls the transaction
-	 * back.
+	 * Adds the ids of records in the transaction of the calling thread. If another open
+	 * transaction has added one of them, waits until that transaction ends.
+	 * @param ids identities of the records, as in {@link QueueContext#id()}. A record
+	 * that was sent through an outbox has a second id if its queue has a dead-letter
+	 * listener.
+	 * @return the ids that were added now; the others were processed before. If the
+	 * result is empty, or has only one of a record's two ids, the caller rolls the
+	 * transaction back.
 	 */
 	Set<String> add(Set<String> ids);
 

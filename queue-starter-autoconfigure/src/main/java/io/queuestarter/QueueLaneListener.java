@@ -37,7 +37,8 @@ public @interface QueueLaneListener {
 	String lane();
 
 	/**
-	 * The same as {@link QueueListener#batch()}.
+	 * Whether a {@code List} parameter is a batch of records; see
+	 * {@link QueueListener#batch()}.
 	 * @return {@code true}, {@code false} or empty
 	 */
 	@AliasFor(annotation = KafkaListener.class, attribute = "batch")

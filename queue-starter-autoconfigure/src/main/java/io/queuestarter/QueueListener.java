@@ -46,8 +46,9 @@ import org.springframework.kafka.annotation.KafkaListener;
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ ElementType.METHOD, ElementType.TYPE })
-// The starter removes the post-processor. Without the starter, that bean is missing, so
-// the method cannot become a plain listener of its container factory.
+// The containerPostProcessor is a safeguard, and the starter removes it. Without the
+// starter, no bean has that name and startup fails. So the method cannot silently become
+// a plain listener of its container factory.
 @KafkaListener(containerFactory = QueueListener.CONTAINER_FACTORY,
 		containerPostProcessor = QueueListener.CONTAINER_FACTORY, idIsGroup = false)
 public @interface QueueListener {
@@ -159,7 +160,7 @@ public @interface QueueListener {
 	String ordering() default "";
 
 	/**
-	 * Skips records that were already processed, and what identifies them:
+	 * Skips records that were already processed. The value says what identifies a record:
 	 * {@code record}, {@code key} or <code>header:&lt;name&gt;</code>. The method then
 	 * runs in a transaction that also writes the record's {@link QueueContext#id()} to
 	 * the {@link QueueInbox}. Property: {@code inbox}.

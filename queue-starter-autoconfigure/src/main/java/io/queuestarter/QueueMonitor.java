@@ -12,13 +12,13 @@ import java.util.Optional;
 public interface QueueMonitor {
 
 	/**
-	 * Looks at all queues.
+	 * Takes a snapshot of each queue.
 	 * @return one snapshot each, by id
 	 */
 	List<QueueSnapshot> all();
 
 	/**
-	 * Looks at one queue.
+	 * Takes a snapshot of one queue.
 	 * @param id id of the queue
 	 * @return the snapshot, empty if there is no such queue
 	 */

@@ -27,8 +27,8 @@ public interface QueueOutbox {
 	}
 
 	/**
-	 * Sends a record. Those of one key keep their order within a transaction, and between
-	 * transactions that do not overlap.
+	 * Sends a record. Records with the same key keep their order within a transaction,
+	 * and between transactions that do not overlap.
 	 * @param topic its topic
 	 * @param key its key
 	 * @param payload its value
@@ -38,11 +38,12 @@ public interface QueueOutbox {
 	}
 
 	/**
-	 * Cancels a record. In a handler, that is the one in the handler's lane.
+	 * Cancels a named record. When a handler calls this, it cancels the record with that
+	 * name in the handler's lane.
 	 * @param topic its topic
 	 * @param name its {@linkplain Draft#name name}
-	 * @return {@code true} if it is never sent once this transaction commits;
-	 * {@code false} if it is unknown or already on its way
+	 * @return {@code true} if it is never sent once this transaction commits; {@code
+	 * false} if it is unknown or already on its way
 	 */
 	default boolean cancel(String topic, String name) {
 		return to(topic).name(name).cancel();
@@ -92,8 +93,8 @@ public interface QueueOutbox {
 		Draft after(Duration delay);
 
 		/**
-		 * Sets the lane. Without one, a record that a handler sends stays in the lane of
-		 * its record.
+		 * Sets the lane. By default, a record that a handler sends inherits the lane of
+		 * the record being processed.
 		 * @param lane name of the lane
 		 * @return the new draft
 		 */

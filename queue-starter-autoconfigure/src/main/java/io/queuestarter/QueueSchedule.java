@@ -9,15 +9,16 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Sends records that queues process later.
+ * Schedules a record for later, by adding a header before you send it. Queues do not
+ * process the record before that time.
  *
  * @since 0.1.0
  */
 public final class QueueSchedule {
 
 	/**
-	 * Header with the time at which a queue processes the record: ISO 8601 such as
-	 * {@code 2026-12-24T08:00:00Z}, or seconds or milliseconds since 1970; text.
+	 * Header with the time at which a queue processes the record. Its value is text: ISO
+	 * 8601 such as {@code 2026-12-24T08:00:00Z}, or seconds or milliseconds since 1970.
 	 */
 	public static final String HEADER = "kafka_queue-deliver-at";
 

@@ -77,8 +77,8 @@ public interface QueueTemplate {
 		Draft after(Duration delay);
 
 		/**
-		 * Sets the lane. Without one, a record that a handler sends stays in the lane of
-		 * its record.
+		 * Sets the lane. By default, a record that a handler sends inherits the lane of
+		 * the record being processed.
 		 * @param lane name of the lane
 		 * @return a new draft
 		 * @throws IllegalArgumentException if no {@code lanes.header} is configured, or
