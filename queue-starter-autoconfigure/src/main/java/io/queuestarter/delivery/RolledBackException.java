@@ -1,7 +1,8 @@
 package io.queuestarter.delivery;
 
 /**
- * The handler finished a record in a transaction that did not commit.
+ * Fails an attempt whose handler finished the record in a transaction that did not
+ * commit.
  */
 public final class RolledBackException extends RuntimeException {
 
@@ -13,7 +14,7 @@ public final class RolledBackException extends RuntimeException {
 	}
 
 	/**
-	 * The same with another message.
+	 * Creates an exception with another message, and without a stack trace.
 	 * @param message cause and fix
 	 */
 	public RolledBackException(String message) {

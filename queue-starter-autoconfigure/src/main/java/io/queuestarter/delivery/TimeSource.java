@@ -64,8 +64,9 @@ public interface TimeSource {
 	}
 
 	/**
-	 * Waits until a time has passed or the thread is interrupted; it stays interrupted. A
-	 * clock that a test moves returns at once.
+	 * Waits until a time has passed or the thread is interrupted, and keeps the interrupt
+	 * flag. The default implementation is for the manual clocks of tests, and returns at
+	 * once.
 	 * @param duration the time
 	 */
 	default void sleep(Duration duration) {

@@ -1,5 +1,5 @@
 /**
- * The clock, and an exception that dead letters name.
+ * The clock of the queues, and an exception whose class name is stored in dead letters.
  */
 @NullMarked
 package io.queuestarter.delivery;
