@@ -1,5 +1,5 @@
 /**
- * An exception that dead letters and settings name.
+ * An exception whose class name is stored in dead letters, and may be used in settings.
  */
 @NullMarked
 package io.queuestarter.handler;
