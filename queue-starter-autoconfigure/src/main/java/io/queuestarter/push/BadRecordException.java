@@ -3,7 +3,8 @@ package io.queuestarter.push;
 import io.queuestarter.QueueException;
 
 /**
- * An endpoint answered that the record is at fault, so another attempt is useless.
+ * The HTTP or gRPC endpoint of a push queue answered that the record is at fault, so
+ * another attempt is useless.
  */
 public final class BadRecordException extends QueueException {
 

@@ -5,8 +5,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An endpoint did not accept a record. This looks like an outage, as every
- * {@link IOException} does.
+ * The HTTP or gRPC endpoint of a push queue did not accept a record. The queue takes this
+ * as a sign of an outage, as it does every {@link IOException}.
  */
 public class EndpointException extends IOException {
 

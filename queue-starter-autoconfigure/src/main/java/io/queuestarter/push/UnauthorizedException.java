@@ -1,7 +1,8 @@
 package io.queuestarter.push;
 
 /**
- * An endpoint did not accept the access token, or requires one.
+ * The HTTP or gRPC endpoint of a push queue did not accept the access token, or requires
+ * one.
  */
 public final class UnauthorizedException extends EndpointException {
 

@@ -1,5 +1,6 @@
 /**
- * Exceptions of push delivery, which dead letters and settings name.
+ * Exceptions of the delivery to HTTP and gRPC endpoints. Their class names are stored in
+ * dead letters, and may be used in settings.
  */
 @NullMarked
 package io.queuestarter.push;
