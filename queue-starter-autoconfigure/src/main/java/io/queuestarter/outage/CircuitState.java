@@ -23,6 +23,11 @@ public record CircuitState(String name, boolean paused, @Nullable Instant since,
 		this(name, paused, since, reason, paused ? "OPEN" : "CLOSED", paused ? 0 : Integer.MAX_VALUE);
 	}
 
+	/**
+	 * Returns a copy with another {@code state}.
+	 * @param current state of the Resilience4j circuit breaker
+	 * @return the copy
+	 */
 	public CircuitState in(String current) {
 		return new CircuitState(this.name, this.paused, this.since, this.reason, current, this.budget);
 	}
