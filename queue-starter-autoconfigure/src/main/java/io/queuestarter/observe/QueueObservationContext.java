@@ -33,8 +33,9 @@ public final class QueueObservationContext extends ReceiverContext<ConsumerRecor
 	private volatile @Nullable AttemptOutcome outcome;
 
 	/**
-	 * Written under this object's lock. Micrometer's own map would be sorted again for
-	 * each meter of each record.
+	 * Key values of low cardinality. They are kept here, because Micrometer's own map
+	 * would be sorted again for each meter of each record. Written under this object's
+	 * lock.
 	 */
 	private volatile KeyValues tags = KeyValues.empty();
 

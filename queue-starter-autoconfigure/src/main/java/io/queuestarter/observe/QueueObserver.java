@@ -45,7 +45,8 @@ public final class QueueObserver implements AttemptObserver {
 	public void prepare(Object listener) {
 		Object target = Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(listener), listener);
 		if (target instanceof DelegatingMessageListener<?> delegating) {
-			// The filter of later versions does the same for a record that it drops.
+			// In later versions of Spring Kafka, the filtering adapter also stops the
+			// observation when it drops a record.
 			Method setter = ReflectionUtils.findMethod(target.getClass(), "setObservationRegistry",
 					ObservationRegistry.class);
 			if (setter != null) {
@@ -103,8 +104,9 @@ public final class QueueObserver implements AttemptObserver {
 	}
 
 	/**
-	 * Closes the scope even if an observation handler throws. With a scope left open, the
-	 * thread's next record would join this record's trace.
+	 * The started observation of one attempt. It closes the scope even if an observation
+	 * handler throws. With a scope left open, the thread's next record would join this
+	 * record's trace.
 	 */
 	private static final class Running implements Observed {
 
@@ -154,7 +156,8 @@ public final class QueueObserver implements AttemptObserver {
 		@Override
 		public void end(AttemptOutcome outcome, @Nullable Throwable error) {
 			this.context.concluded(outcome);
-			// The adapter of an adopted listener has added it already.
+			// For a KafkaListener that runs as a queue, Spring's adapter has already
+			// added the error.
 			if (error != null && !error.equals(this.context.getError())) {
 				this.observation.error(error);
 			}
