@@ -3,7 +3,8 @@ package io.queuestarter.setting;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Choices where releases behave differently.
+ * The properties under {@code kafka-queue.compatibility}. Where releases of this library
+ * behave differently, they let an application choose the behaviour.
  *
  * @param sendTransaction Whether all sends of a handler are one Kafka transaction, if the
  * application has a transaction manager for Kafka. If unset, they are, and startup warns.

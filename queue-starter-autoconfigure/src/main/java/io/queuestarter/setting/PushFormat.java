@@ -1,7 +1,7 @@
 package io.queuestarter.setting;
 
 /**
- * How a record is sent.
+ * How a push queue sends a record to its HTTP or gRPC endpoint.
  */
 public enum PushFormat {
 
@@ -10,9 +10,7 @@ public enum PushFormat {
 	 */
 	CLOUD_EVENT,
 
-	/**
-	 * Only the record.
-	 */
+	/** Only the record, without the attributes of a CloudEvent. */
 	RAW
 
 }
