@@ -27,9 +27,12 @@ import io.queuestarter.internal.spring.listener.Handler;
 import io.queuestarter.internal.spring.listener.QueueMessageListenerContainer;
 
 /**
- * The container of an adopted listener in the registry. It polls for the queue, but shows
- * and changes the settings of the plain container. As in Spring Kafka, a change applies
- * from the next start. <em>Thread-safe.</em>
+ * The container that Spring Kafka's registry holds for an adopted listener, a
+ * {@code @KafkaListener} that runs as a queue. It polls for the queue. But its getters
+ * and setters delegate to the <em>plain container</em>, which the listener's own factory
+ * has built and which never starts. So the application sees and changes its own settings,
+ * not those that the queue needs for polling. As in Spring Kafka, a change applies from
+ * the next start. <em>Thread-safe.</em>
  */
 @SuppressWarnings("unchecked")
 final class AdoptedContainer extends QueueMessageListenerContainer {
@@ -47,12 +50,12 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 	private final AtomicReference<@Nullable WorkerContext> workerContext = new AtomicReference<>();
 
 	/**
-	 * Volatile; the thread that builds or starts this container. It alone sees the
-	 * settings for polling.
+	 * Volatile; the thread that is building or starting this container. For that thread,
+	 * the getters return the settings for polling, because the superclass reads them.
 	 */
 	private volatile @Nullable Thread builder = Thread.currentThread();
 
-	/** Volatile; set once before the first start. */
+	/** Volatile; replaces the queue's handler. Set once before the first start. */
 	private volatile @Nullable Consumer<Handler> binder;
 
 	AdoptedContainer(Parts parts, AdoptedHandler handler, List<String> withoutRecoverer, ApplicationContext context) {
@@ -78,7 +81,8 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 	}
 
 	/**
-	 * Call it once nothing can prevent the adoption.
+	 * Finishes the adoption. It changes the plain container, so call it only when nothing
+	 * can prevent the adoption any more.
 	 * @param handlers replaces the queue's handler
 	 */
 	void complete(Consumer<Handler> handlers) {
@@ -136,7 +140,9 @@ final class AdoptedContainer extends QueueMessageListenerContainer {
 	}
 
 	/**
-	 * With more than one call at a time, the application's code is thread-safe already.
+	 * Whether the rebalance listener may rely on never running during a call of the
+	 * listener. With more than one call at a time, the application's code is thread-safe
+	 * already.
 	 */
 	private boolean expectsOneThread(ConsumerRebalanceListener listener) {
 		boolean onlyLogs = listener.getClass().getNestHost() == AbstractMessageListenerContainer.class;

@@ -23,21 +23,24 @@ import io.queuestarter.internal.spring.listener.Handler;
 import io.queuestarter.internal.spring.observe.ListenerObservers;
 
 /**
- * The handler of an adopted listener: Spring Kafka's adapter, with what its container did
- * around each call.
+ * The handler of an adopted listener, a {@code @KafkaListener} that runs as a queue. It
+ * calls Spring Kafka's adapter, and does what the listener's container would do around
+ * each call, such as interceptors and error handling.
  *
- * @param plain the listener
- * @param adapter its adapter
- * @param watched the same with wrappers
- * @param rule follows its error handler; {@code null} for the queue's rule
- * @param ownObserver observes its calls, or {@code null}
- * @param decorators those of its executor
- * @param calls its running calls
+ * @param plain the listener with its original container
+ * @param adapter Spring Kafka's adapter, which calls the method
+ * @param watched that adapter with wrappers that report filtered records and swallowed
+ * failures
+ * @param rule applies the listener's error handler; {@code null} if the queue's retry
+ * settings apply instead
+ * @param ownObserver observes the calls, or {@code null}
+ * @param decorators the task decorators of the listener's executor
+ * @param calls tracks the running calls
  */
 record AdoptedHandler(PlainListener plain, Object adapter, WatchedAdapter watched, @Nullable ErrorHandlerRule rule,
 		@Nullable AttemptObserver ownObserver, ExecutorDecorators decorators, RunningCalls calls) implements Handler {
 
-	/** For the settings that the listener's container has now. */
+	/** Creates a handler for the settings that the listener's container has now. */
 	static AdoptedHandler of(PlainListener plain, boolean followsErrorHandler, BeanFactory beans) {
 		WatchedAdapter watched = WatchedAdapter.of(plain.adapter());
 		AttemptObserver observer = new ListenerObservers(beans).of(plain.properties());
@@ -87,8 +90,8 @@ record AdoptedHandler(PlainListener plain, Object adapter, WatchedAdapter watche
 	}
 
 	/**
-	 * As in a poll. An index then means the same in a list and in
-	 * {@code ConsumerRecords}.
+	 * Groups the records by partition, as a poll does. An index then means the same
+	 * record in a list and in {@code ConsumerRecords}.
 	 */
 	@Override
 	public List<TaskInSlot<Delivery>> arrange(List<TaskInSlot<Delivery>> batch) {

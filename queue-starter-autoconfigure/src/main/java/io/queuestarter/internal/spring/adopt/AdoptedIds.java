@@ -12,19 +12,20 @@ import io.queuestarter.internal.base.names.Names;
 import io.queuestarter.internal.base.names.Spelling;
 
 /**
- * The value of {@code kafka-queue.adopt}.
+ * The value of {@code kafka-queue.adopt}, which selects the {@code @KafkaListener}s that
+ * run as queues.
  *
- * @param ids the ids, or {@code *}
- * @param place where the key is set
- * @param configured the keys of {@code kafka-queue.listeners}
+ * @param ids the ids of listeners, or {@code *} for all
+ * @param place where the property is set, for messages
+ * @param configured the ids that have settings under {@code kafka-queue.listeners}
  */
 public record AdoptedIds(List<String> ids, String place, Set<String> configured) {
 
 	private static final String ALL = "*";
 
 	/**
-	 * Properties files keep quotes and brackets, and YAML reads {@code off} as
-	 * {@code false}.
+	 * Removes quotes and brackets, which properties files keep, and the words that mean
+	 * no listener. These include {@code false}, because YAML reads {@code off} as that.
 	 */
 	public AdoptedIds {
 		ids = ids.stream()
@@ -37,6 +38,10 @@ public record AdoptedIds(List<String> ids, String place, Set<String> configured)
 		return includesAll() || names(id, all);
 	}
 
+	/**
+	 * Whether the value lists a listener by its id, and not only by {@code *}.
+	 * @param all the ids of all listeners and queues
+	 */
 	boolean names(String id, Collection<String> all) {
 		return Names.keyOf(id, this.ids, all).isPresent();
 	}
@@ -45,7 +50,10 @@ public record AdoptedIds(List<String> ids, String place, Set<String> configured)
 		return this.ids.contains(ALL);
 	}
 
-	/** Whether the application relies on a listener to be a queue. */
+	/**
+	 * Whether the application relies on a listener being a queue, because it lists the id
+	 * or has settings for it.
+	 */
 	boolean requires(String id, Collection<String> all) {
 		return Names.keyOf(id, this.ids, all).or(() -> Names.keyOf(id, this.configured, all)).isPresent();
 	}

@@ -25,7 +25,9 @@ import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Finds the reasons why a listener would not keep its results as a queue.
+ * Finds the obstacles to adopting a {@code @KafkaListener}: the reasons why it would give
+ * other results if it ran as a queue. Each obstacle is a sentence for the user. A
+ * listener with an obstacle stays plain, which means that Spring Kafka runs it.
  */
 final class AdoptionObstacles {
 
@@ -46,7 +48,7 @@ final class AdoptionObstacles {
 		return this;
 	}
 
-	/** Those that are known without a container. */
+	/** The obstacles that are known before the listener has a container. */
 	static List<String> ofMethod(Registration listener, boolean hasOwnId) {
 		Object errorHandler = PrivateField.LISTENER_ERROR_HANDLER.of(listener.endpoint());
 		return new AdoptionObstacles()
@@ -67,7 +69,10 @@ final class AdoptionObstacles {
 			.add(!hasOwnId, "Another listener would get the same id; give it an 'id'.").found;
 	}
 
-	/** A release has promised that {@code "*"} leaves these listeners plain. */
+	/**
+	 * The obstacles for a listener that only {@code "*"} selects, because a release has
+	 * promised that {@code "*"} leaves such listeners plain.
+	 */
 	static List<String> unlessNamed(String id, Registration listener) {
 		String how = " To adopt it, name its id: kafka-queue.adopt: \"*, " + id + "\".";
 		return new AdoptionObstacles()
@@ -83,6 +88,7 @@ final class AdoptionObstacles {
 		}
 	}
 
+	/** The reason to show for an exception that has ended an adoption. */
 	static String ofFailure(Throwable error) {
 		if (error instanceof Refusal) {
 			return String.valueOf(error.getMessage());
@@ -91,7 +97,9 @@ final class AdoptionObstacles {
 				? known.getDescription() + " " + known.getAction() : "Its set-up could not be read: " + error + ".";
 	}
 
-	/** Those that the application can also cause after the adoption. */
+	/**
+	 * The obstacles in settings that the application can also change after the adoption.
+	 */
 	static List<String> ofSettings(PlainListener plain, ConcurrentMessageListenerContainer<?, ?> container) {
 		return new AdoptionObstacles().addAll(ContainerSettings.texts(ContainerSettings.Treatment.OBSTACLE, plain))
 			.addAll(UnknownSettings.OF_TABLE.obstacles(plain, container))
@@ -103,6 +111,10 @@ final class AdoptionObstacles {
 					"It acknowledges by hand, and may return a future under another type; declare void, CompletableFuture or Mono.").found;
 	}
 
+	/**
+	 * All obstacles that are known once the listener has its container.
+	 * @param all the listeners that are being adopted
+	 */
 	static List<String> ofContainer(PlainListener plain, boolean followsErrorHandler, List<PlainListener> all) {
 
 		String errorHandler = followsErrorHandler ? ErrorHandlerSettings.obstacleOf(plain.errorHandler()) : null;
@@ -124,7 +136,8 @@ final class AdoptionObstacles {
 	}
 
 	/**
-	 * A listener of the application must not get dead letters that nobody has asked for.
+	 * Finds a default dead-letter topic that the application already consumes, because
+	 * that listener would unexpectedly get the dead letters.
 	 */
 	static List<String> ofDeadLetters(PlainListener plain, QueueSettings settings, List<Registration> all) {
 		QueueProperties.Dlq dlq = settings.properties().dlq();

@@ -16,12 +16,13 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Tells at start-up what a queue has taken over from its listener, what differs, and the
- * next step.
+ * The startup log message for a {@code @KafkaListener} that now runs as a queue. It lists
+ * what the queue has taken over, what differs, and the next setting to try.
  *
  * @param plain the listener
  * @param queue its queue
- * @param rule follows its error handler; {@code null} for the queue's rule
+ * @param rule applies the listener's error handler; {@code null} if the queue's retry
+ * settings apply instead
  */
 record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRule rule) {
 
@@ -46,6 +47,9 @@ record AdoptionReport(PlainListener plain, Queue queue, @Nullable ErrorHandlerRu
 		return this.queue.settings().properties();
 	}
 
+	/**
+	 * Whether a {@code kafka-queue} property overrides the value taken from the listener.
+	 */
 	private boolean isChanged(String key) {
 		return Objects.requireNonNull(this.queue.settings().origins().get(key)).source().startsWith("kafka-queue");
 	}

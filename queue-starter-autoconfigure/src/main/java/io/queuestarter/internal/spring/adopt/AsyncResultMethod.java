@@ -9,8 +9,11 @@ import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 import reactor.core.publisher.Mono;
 
 /**
- * Hands the future or {@code Mono} of a method to its call. Spring Kafka's adapter only
- * learns of a success, to send the reply. It would also acknowledge a failure.
+ * Wraps a {@code @KafkaListener} method that runs as a queue and may return a future or
+ * {@code Mono}. The real result goes to the call's acknowledgement, which lets the queue
+ * settle or retry the record. Spring Kafka's adapter gets a future that completes only on
+ * success, so that it can send the reply. The adapter must not see a failure, because it
+ * would acknowledge the record.
  */
 final class AsyncResultMethod extends InvocableHandlerMethod {
 

@@ -19,7 +19,10 @@ import io.queuestarter.internal.engine.handler.RecordFiltering;
 import io.queuestarter.internal.engine.settle.ListenerDecisions;
 
 /**
- * The records of a call that are not finished yet. <em>Worker thread only.</em>
+ * The unfinished records of a batch for a {@code @KafkaListener} that runs as a queue. It
+ * links the decoded records, which the listener sees, to the queue's attempts. The batch
+ * shrinks when its first records are finished and the rest is retried. <em>Worker thread
+ * only.</em>
  */
 final class Batch {
 
@@ -27,7 +30,10 @@ final class Batch {
 
 	private final Map<Attempt, ConsumerRecord<Object, Object>> records = new HashMap<>();
 
-	/** Volatile; created on first use. A merged record has the place of its original. */
+	/**
+	 * Volatile; the attempts by topic, partition and offset, created on first use. There
+	 * can be several, because a merged dead letter has the position of its original.
+	 */
 	private volatile @Nullable Map<List<Object>, List<Attempt>> byPlace;
 
 	Batch(List<ConsumerRecord<Object, Object>> all, @Nullable Acknowledgment acknowledgment) {
@@ -41,7 +47,7 @@ final class Batch {
 		return this.call;
 	}
 
-	/** A new list, which filters may change. */
+	/** The unfinished records in a new list, which filters may change. */
 	List<ConsumerRecord<Object, Object>> list() {
 		return this.call.attempts().stream().map(this.records::get).collect(Collectors.toCollection(ArrayList::new));
 	}
@@ -74,8 +80,8 @@ final class Batch {
 	}
 
 	/**
-	 * Notes that an interceptor or filter has dropped all other records. It may have
-	 * replaced these.
+	 * Marks all records as filtered that an interceptor or filter has not kept. They are
+	 * compared by position, because it may have replaced the record objects.
 	 */
 	void kept(List<ConsumerRecord<Object, Object>> kept) {
 		List<Attempt> attempts = this.call.attempts();
@@ -85,7 +91,10 @@ final class Batch {
 			.filtered(!areAll && !places.contains(placeOf(Objects.requireNonNull(this.records.get(attempt))))));
 	}
 
-	/** The same for the records that reach the listener. */
+	/**
+	 * Like {@link #kept}, and also notes that the given records have reached the
+	 * listener.
+	 */
 	void passed(List<ConsumerRecord<Object, Object>> passed) {
 		kept(passed);
 		for (Attempt attempt : this.call.attempts()) {
@@ -102,7 +111,10 @@ final class Batch {
 		}
 	}
 
-	/** If the listener has got several records, it may have processed any of them. */
+	/**
+	 * Notes in the journal that the failure may be that of another record, because a
+	 * listener that got several records may have processed any of them.
+	 */
 	void failedAsWhole(ListenerDecisions decisions) {
 		List<Attempt> reached = this.call.attempts()
 			.stream()
@@ -123,7 +135,10 @@ final class Batch {
 				&& attempts.subList(0, index).stream().anyMatch((attempt) -> attempt.notes().isFiltered());
 	}
 
-	/** The attempts with the place of a record. Any thread may ask. */
+	/**
+	 * The attempts with the topic, partition and offset of a record. Any thread may call
+	 * it.
+	 */
 	List<Attempt> attemptsOf(ConsumerRecord<?, ?> record) {
 		Map<List<Object>, List<Attempt>> known = this.byPlace;
 		if (known == null) {

@@ -21,7 +21,10 @@ import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.spring.listener.TracingAgent;
 
 /**
- * Calls an adopted listener for batches, as its container would. <em>Thread-safe.</em>
+ * Calls a batch {@code @KafkaListener} that runs as a queue, as Spring Kafka's container
+ * would: with its interceptor, observation and manual acknowledgement. After a {@code
+ * nack}, it waits on the worker thread and repeats the call with the remaining records.
+ * <em>Thread-safe.</em>
  */
 @SuppressWarnings("unchecked")
 final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener<Object, Object> {
@@ -66,7 +69,11 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 		this.isManual = plain.isManual();
 	}
 
-	/** The interceptor's thread state lasts through the error handler. */
+	/**
+	 * Wraps work in the interceptor's {@code setupThreadState} and {@code
+	 * clearThreadState}. The work includes the error handling, which must still see that
+	 * state.
+	 */
 	BatchAcknowledgingConsumerAwareMessageListener<Object, Object> withThreadState(
 			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> work) {
 		return (records, acknowledgment, consumer) -> {
@@ -99,6 +106,7 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 		});
 	}
 
+	/** Makes one call, and returns the listener's {@code nack}, or null. */
 	private ManualAcknowledgment.@Nullable Nack call(Batch batch, Consumer<Object, Object> consumer) {
 		batch.forgetLastCall();
 		ConsumerRecords<Object, Object> kept = this.interceptor.intercept(batch.polled(), consumer);
@@ -130,7 +138,8 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 			manual.returned();
 			return null;
 		}
-		// An interceptor may have removed or reordered records.
+		// Finish the records before the nack. Its index must be translated, because an
+		// interceptor may have removed or reordered records.
 		List<ConsumerRecord<Object, Object>> again = seen.subList(Math.min(nack.index(), seen.size()), seen.size());
 		int done = Math.max(0, again.stream().mapToInt(batch::indexOf).min().orElse(0));
 		if (done > 0) {
@@ -140,7 +149,9 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 		return nack;
 	}
 
-	/** Spring Kafka observes either the call, or each record before it. */
+	/**
+	 * Observes either the call, or each record before the call, as Spring Kafka does.
+	 */
 	private void observe(List<Attempt> attempts, Runnable call) {
 		if (this.observesRecords || attempts.isEmpty()) {
 			attempts.forEach((attempt) -> this.environment.observeCall(attempt, () -> {
@@ -163,7 +174,8 @@ final class BatchCalls implements BatchAcknowledgingConsumerAwareMessageListener
 			}
 		}
 		catch (Exception ex) {
-			// For ConsumerRecords, the container leaves the exception as it is.
+			// Spring Kafka's container does not wrap the exception of a listener that
+			// takes ConsumerRecords.
 			RuntimeException error = (this.adapter.wantsPollResult() && ex instanceof RuntimeException same) ? same
 					: this.plain.decorate(ex);
 			RecordInterception.tell(() -> this.interceptor.failure(records, error, consumer));

@@ -24,8 +24,13 @@ import io.queuestarter.internal.engine.handler.TransactionGuard;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 
 /**
- * Follows the error handler of a batch listener. The engine would retry each record
- * alone, so the batch is retried here, within its attempt. <em>Thread-safe.</em>
+ * Applies the error handler of a batch {@code @KafkaListener} that runs as a queue. The
+ * queue would retry each record alone, which changes the calls. So the batch is retried
+ * here, on the worker thread and within one attempt.
+ * <p>
+ * If a {@code BatchListenerFailedException} names index 3 of ten records, records 0 to 2
+ * are finished, unless their work was rolled back, and the rest is retried. Any other
+ * exception retries the whole batch. <em>Thread-safe.</em>
  *
  * @param listener makes one call
  * @param rule the error handler
@@ -69,11 +74,14 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 		while (delay != null && !batch.call().attempts().isEmpty() && wait.sleep(delay));
 	}
 
+	/** Whether the queue has ended the call, for example after a timeout. */
 	private static boolean isCutOff(Batch batch) {
 		return batch.call().attempts().stream().anyMatch(Attempt::isDecided);
 	}
 
-	/** The record that the listener has named, or -1. */
+	/**
+	 * The index of the record that a {@code BatchListenerFailedException} names, or -1.
+	 */
 	private int indexOf(RuntimeException error, Batch batch) {
 		for (Throwable cause : Failures.chain(error)) {
 			if (cause instanceof BatchListenerFailedException named
@@ -86,7 +94,10 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 		return -1;
 	}
 
-	/** Returns the delay before the rest runs. */
+	/**
+	 * Handles the failure of one record, and returns the delay before the remaining
+	 * records run.
+	 */
 	private Duration failedAt(int index, Batch batch, RuntimeException error, Consumer<?, ?> consumer) {
 		this.rule.listeners().forEach((each) -> each.failedDelivery(batch.polled(), error, 1));
 		Attempt attempt = batch.call().attempts().get(index);
@@ -105,8 +116,9 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 	}
 
 	/**
-	 * Here the error handler keeps no state, so it runs itself. Returns null if the batch
-	 * has ended.
+	 * Lets the real error handler retry the whole batch, which is possible because it
+	 * keeps no state for that. Returns the delay before the next call, or null if the
+	 * batch has ended.
 	 */
 	private @Nullable Duration failedAsWhole(Batch batch, RuntimeException first, Consumer<?, ?> consumer,
 			Runnable call) {
@@ -130,8 +142,8 @@ record BatchErrorHandling(BatchAcknowledgingConsumerAwareMessageListener<Object,
 							}
 							catch (RuntimeException ex) {
 								last.set(ex);
-								// No recoverer may get a call that the queue has
-								// interrupted.
+								// Hide the failure of a call that the queue has
+								// interrupted, so that no recoverer gets its records.
 								if (!isCutOff(batch)) {
 									throw ex;
 								}

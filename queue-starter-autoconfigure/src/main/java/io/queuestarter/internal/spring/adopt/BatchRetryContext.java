@@ -10,11 +10,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The consumer and the container that an error handler sees while it retries a batch. It
- * pauses and polls only to stay in its group, which the queue's own consumer does.
+ * Stands in for the consumer and the container while Spring Kafka's error handler retries
+ * a batch on a queue's worker thread. The error handler pauses and polls only to stay in
+ * its group. These calls do nothing here, because the queue's own consumer keeps polling.
  *
- * @param waiting tells whether the retries may go on
- * @param consumer answers the recoverer
+ * @param waiting decides whether the retries may continue
+ * @param consumer gets all other calls, such as those of the recoverer
  */
 record BatchRetryContext(WorkerWait waiting, Consumer<?, ?> consumer) implements InvocationHandler {
 
@@ -29,7 +30,8 @@ record BatchRetryContext(WorkerWait waiting, Consumer<?, ?> consumer) implements
 			case "isPauseRequested", "isPartitionPauseRequested" -> false;
 			case "getContainerFor" -> proxy;
 			case "poll" -> ConsumerRecords.empty();
-			// An exception follows a seek, and the batch then runs again.
+			// After a seek, the error handler throws, and the caller then runs the batch
+			// again.
 			case "pause", "resume", "seek" -> null;
 			default -> ReflectionUtils.invokeMethod(method, this.consumer, args);
 		};

@@ -9,7 +9,9 @@ import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.spring.listener.ConsumerUseException;
 
 /**
- * What holds for each call of an adopted listener, whether it takes a record or a batch.
+ * The checks around each call of a {@code @KafkaListener} that runs as a queue, for
+ * records and batches alike. A call waits while the listener's original container is
+ * paused, and a fatal failure stops the queue.
  *
  * @param plain the listener
  * @param lane its lane
@@ -17,8 +19,8 @@ import io.queuestarter.internal.spring.listener.ConsumerUseException;
 record CallGuard(PlainListener plain, LaneEngine lane) {
 
 	/**
-	 * Waits while the application has paused the container that its customizer got.
-	 * Returns false if the records were given back.
+	 * Waits while the application has paused the original container, which its customizer
+	 * got. Returns false if the records were postponed instead.
 	 */
 	boolean mayStart(HandlerCall call) {
 		return !isPaused() || new WorkerWait(call, this.lane).until(() -> !isPaused());
@@ -29,18 +31,20 @@ record CallGuard(PlainListener plain, LaneEngine lane) {
 	}
 
 	/**
-	 * Runs code of the application. If that can never work in a queue, the queue stops
-	 * before any record is given up.
+	 * Runs application code. If that code uses the Kafka consumer, which can never work
+	 * on a worker thread, the queue stops before any record is dead-lettered for it.
 	 */
 	void run(HandlerCall call, Runnable code) {
 		try {
 			code.run();
 		}
 		catch (RuntimeException ex) {
-			// A listener may set the flag for any failure. A cancelled attempt knows that
-			// it is.
+			// Clear the interrupt flag, which a listener may set after any failure. A
+			// cancelled attempt does not need the flag to know that it is cancelled.
 			Thread.interrupted();
 			Throwable cause = Failures.unwrap(ex);
+			// Spring Kafka's fatal exceptions, such as a failed conversion, count as
+			// failures before the method was called.
 			if (ExceptionClassifier.defaultFatalExceptionsList().stream().noneMatch((type) -> type.isInstance(cause))) {
 				call.called();
 			}
@@ -53,7 +57,7 @@ record CallGuard(PlainListener plain, LaneEngine lane) {
 			throw ex;
 		}
 		catch (Error ex) {
-			// As Spring Kafka's container does.
+			// An Error also stops Spring Kafka's container.
 			if (this.lane.decisions().decidesFailures()) {
 				stop(call, ex);
 			}

@@ -18,8 +18,10 @@ import org.springframework.kafka.listener.ContainerProperties;
 import io.queuestarter.internal.spring.listener.SuppliedContainerFactory;
 
 /**
- * Stands in for the application's registry while Spring Kafka registers the endpoints of
- * start-up. So all of them are known, with their factories, before any gets a container.
+ * Stands in for the application's registry while Spring Kafka registers the listener
+ * endpoints at startup. It collects all of them with their factories before any gets a
+ * container. Then it lets a function replace those that are to run as queues, and passes
+ * the result to the real registry.
  */
 final class CollectingRegistry extends KafkaListenerEndpointRegistry {
 
@@ -27,7 +29,10 @@ final class CollectingRegistry extends KafkaListenerEndpointRegistry {
 
 	private final List<Registration> registrations = new ArrayList<>();
 
-	/** Follows all annotated endpoints. */
+	/**
+	 * A dummy that is registered after all annotated endpoints, and so signals that the
+	 * list is complete.
+	 */
 	private final MethodKafkaListenerEndpoint<?, ?> last = new MethodKafkaListenerEndpoint<>();
 
 	private final KafkaListenerEndpointRegistrar registrar;
@@ -52,7 +57,8 @@ final class CollectingRegistry extends KafkaListenerEndpointRegistry {
 	}
 
 	/**
-	 * Call it after the registration.
+	 * Removes the dummy endpoint if it has reached another registry. Call it after the
+	 * registration.
 	 * @return whether a later configurer has replaced this registry, which has then seen
 	 * no endpoint
 	 */

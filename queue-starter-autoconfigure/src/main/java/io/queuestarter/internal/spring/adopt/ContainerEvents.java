@@ -14,8 +14,9 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 
 /**
- * Corrects the events of the container that polls for an adopted listener. That container
- * knows nothing of the calls.
+ * Corrects the container events of a {@code @KafkaListener} that runs as a queue. The
+ * container keeps polling while the calls run on worker threads. So it would report being
+ * idle while records are processed, and would miss a hanging call.
  *
  * @param application gets the events
  * @param queue the queue
@@ -27,8 +28,8 @@ record ContainerEvents(ApplicationEventPublisher application, Queue queue, Runni
 		long silenceMillis) implements ApplicationEventPublisher {
 
 	/**
-	 * As {@code noPollThreshold}, it makes Spring Kafka's monitor report each of its
-	 * checks.
+	 * A {@code noPollThreshold} with which Spring Kafka's monitor publishes an event at
+	 * each check, so that this class can decide whether to pass it on.
 	 */
 	static final float EACH_CHECK = -1;
 
@@ -44,7 +45,10 @@ record ContainerEvents(ApplicationEventPublisher application, Queue queue, Runni
 		}
 	}
 
-	/** Polls also come back empty while records wait or run. */
+	/**
+	 * Whether the queue is paused or has no work. An empty poll does not prove that,
+	 * because records may still wait or run.
+	 */
 	private boolean isIdle() {
 		return this.queue.state() == QueueState.PAUSED
 				|| this.queue.partitions().stream().allMatch((view) -> view.outstanding() == 0 || view.held());

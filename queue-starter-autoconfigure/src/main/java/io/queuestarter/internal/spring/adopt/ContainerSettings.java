@@ -11,9 +11,10 @@ import org.springframework.kafka.listener.ContainerProperties.AckMode;
 import org.springframework.kafka.listener.ContainerProperties.AssignmentCommitOption;
 
 /**
- * What an adopted listener makes of each setter of Spring Kafka's container factory,
- * container and container properties. {@link UnknownSettings} deals with those that this
- * table lacks. <em>Thread-safe.</em>
+ * A table of all setters of Spring Kafka's container factory, container and container
+ * properties. It says how each is treated when a {@code @KafkaListener} is adopted, which
+ * means run as a queue. Harmless setters are listed too, so that {@link UnknownSettings}
+ * can detect those that a newer Spring Kafka adds. <em>Thread-safe.</em>
  */
 @SuppressWarnings({ "deprecation", "removal" })
 final class ContainerSettings {
@@ -25,21 +26,22 @@ final class ContainerSettings {
 					"missingTopicsFatal", "monitorInterval", "pollTimeout", "pollTimeoutWhilePaused", "scheduler",
 					"shutdownTimeout"),
 
-			// By Spring Kafka's factory and adapter.
+			// Applied by Spring Kafka's factory and adapter.
 			row(Treatment.FOLLOWED, "ackDiscarded", "adviceChain", "batchListener", "batchMessageConverter",
 					"batchToRecordAdapter", "containerCustomizer", "correlationHeaderName", "recordFilterStrategy",
 					"recordMessageConverter", "replyHeadersConfigurer", "replyTemplate"),
 
-			// By AdoptedContainer.
+			// Applied by AdoptedContainer.
 			row(Treatment.FOLLOWED, "alwaysClientIdSuffix", "applicationContext", "applicationEventPublisher",
 					"autoStartup", "beanName", "changeConsumerThreadName", "concurrency", "kafkaConsumerProperties",
 					"mainListenerId", "noPollThreshold", "phase", "threadNameSupplier", "topicCheckTimeout"),
 
-			// By AdoptedHandler.
+			// Applied by AdoptedHandler.
 			row(Treatment.FOLLOWED, "ackMode", "batchInterceptor", "deliveryAttemptHeader", "listenerInfo",
 					"observationEnabled", "observationRegistry", "recordInterceptor", "recordObservationsInBatch"),
 
-			// But for values that AdoptionObstacles or SettingChanges names.
+			// Applied, except for the values that AdoptionObstacles or SettingChanges
+			// reports.
 			row(Treatment.FOLLOWED, "asyncAcks", "commonErrorHandler", "consumerFactory", "consumerRebalanceListener",
 					"listenerTaskExecutor", "messageListener"),
 
@@ -51,14 +53,15 @@ final class ContainerSettings {
 			row(Treatment.HARMLESS, "checkDeserExWhenKeyNull", "checkDeserExWhenValueNull", "pauseImmediate",
 					"stopImmediate"),
 
-			// Only for spring.kafka.listener, which the queue's timer replaces.
+			// These matter only for the timer spring.kafka.listener, which the queue's
+			// timer replaces.
 			row(Treatment.HARMLESS, "kafkaAdmin", "micrometerEnabled"),
 
-			// Only with a transaction manager, which is an obstacle.
+			// These matter only with a transaction manager, which is an obstacle.
 			row(Treatment.HARMLESS, "afterRollbackProcessor", "batchRecoverAfterRollback", "eosMode",
 					"interceptBeforeTx", "stopContainerWhenFenced", "transactionDefinition"),
 
-			// Only for the containers of share groups.
+			// These matter only for the containers of share groups.
 			row(Treatment.HARMLESS, "acknowledgementCommitCallback", "explicitShareAcknowledgment", "shareAckMode",
 					"shareAcknowledgmentTimeout", "shareAutoRenewLocks", "syncShareCommits"),
 
@@ -138,24 +141,22 @@ final class ContainerSettings {
 
 	enum Treatment {
 
-		/**
-		 * Followed, because the container that polls for the queue gets the same value.
-		 */
+		/** The value is copied to the container that polls for the queue. */
 		COPIED,
 
-		/** Followed in another way. */
+		/** The setting is applied in another way. */
 		FOLLOWED,
 
-		/** Not followed, which changes no result. */
+		/** The setting is ignored, which changes no result. */
 		HARMLESS,
 
 		/**
-		 * Not followed. The listener is adopted with a warning, because a release has
-		 * adopted it.
+		 * The setting is ignored with a warning. It is no obstacle, because a released
+		 * version adopts such listeners.
 		 */
 		WARNING,
 
-		/** The listener stays plain. */
+		/** The listener is not adopted. */
 		OBSTACLE
 
 	}

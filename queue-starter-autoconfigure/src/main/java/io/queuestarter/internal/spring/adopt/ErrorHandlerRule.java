@@ -36,20 +36,30 @@ import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.settle.ListenerDecisions;
 
 /**
- * Decides about a failed record as a {@link DefaultErrorHandler} does, with its back-off,
- * fatal exceptions, retry listeners and recoverer. The handler itself counts by thread
- * and sleeps, but a retry runs on any worker and waits without one. <em>Thread-safe.</em>
+ * Emulates the {@link DefaultErrorHandler} of a {@code @KafkaListener} that runs as a
+ * queue, with its back-off, fatal exceptions, retry listeners and recoverer. A record
+ * that Spring Kafka would log and skip is dead-lettered.
+ * <p>
+ * The error handler itself cannot be called, because it counts failures by thread and
+ * sleeps. In a queue, a retry runs on any worker thread, and occupies none while it
+ * waits. <em>Thread-safe.</em>
  */
 final class ErrorHandlerRule {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(ErrorHandlerRule.class);
 
-	/** Without it, a broken recoverer or a nack would keep a processor busy. */
+	/**
+	 * The shortest delay after a failed recoverer or a nack, which would otherwise keep a
+	 * processor busy.
+	 */
 	static final Duration LEAST_DELAY = Duration.ofMillis(100);
 
 	private final String id;
 
-	/** Perhaps a proxy whose target changes. */
+	/**
+	 * The container's error handler. It may be a {@code @RefreshScope} proxy, whose
+	 * target changes.
+	 */
 	private final CommonErrorHandler given;
 
 	@GuardedBy("this")
@@ -63,8 +73,8 @@ final class ErrorHandlerRule {
 	private final int pollRecords;
 
 	/**
-	 * Whether the container leaves a record that it has given up to a later
-	 * acknowledgement.
+	 * Whether Spring Kafka would leave a record uncommitted after its last failure, until
+	 * the listener acknowledges a later record.
 	 */
 	private final boolean leavesUnacknowledged;
 
@@ -89,7 +99,8 @@ final class ErrorHandlerRule {
 	}
 
 	/**
-	 * A refresh changes them, so ask the same result whether it has recovered a record.
+	 * The settings of the current error handler. A refresh replaces them, so use one
+	 * result both to recover a record and to ask whether there is a recoverer.
 	 */
 	ErrorHandlerSettings settings() {
 		return settingsOf(ErrorHandlerSettings.current(this.given));
@@ -129,7 +140,10 @@ final class ErrorHandlerRule {
 		return 1 + ((failed != null) ? failed.attempts : delivery.history().attempts());
 	}
 
-	/** Returns the delay before the next call, or null if the record has ended. */
+	/**
+	 * Handles a failure. Returns the delay before the next call, or null if the record
+	 * was recovered or dead-lettered.
+	 */
 	@Nullable Duration handle(Attempt attempt, ConsumerRecord<?, ?> record, Exception error, Consumer<?, ?> consumer,
 			ListenerDecisions decisions) {
 		FailedRecord failed = this.records.computeIfAbsent(attempt.delivery(),
@@ -157,7 +171,8 @@ final class ErrorHandlerRule {
 	}
 
 	/**
-	 * Settles a record that the error handler is done with, or keeps it as a dead letter.
+	 * Ends a record after its last failure: settles it if the recoverer has taken it, and
+	 * otherwise dead-letters it.
 	 */
 	void end(Attempt attempt, Exception error, boolean isRecovered, int calls, ListenerDecisions decisions) {
 		Throwable cause = Failures.unwrap(error);
@@ -182,12 +197,19 @@ final class ErrorHandlerRule {
 		}
 	}
 
-	/** Where Spring Kafka logs an error, because applications alert on it. */
+	/**
+	 * Logs an error in the case in which Spring Kafka does, because applications alert on
+	 * it.
+	 */
 	static void logGivenUp(Attempt attempt, Exception error) {
 		LOGGER.error("The listener has failed for {}, and its error handler has given up",
 				attempt.delivery().toString(), error);
 	}
 
+	/**
+	 * Counts a failure, and returns the back-off in milliseconds, or {@code STOP}. If the
+	 * error handler is set up so, another type of exception restarts the back-off.
+	 */
 	private long nextDelay(FailedRecord failed, ConsumerRecord<?, ?> record, Exception error) {
 		Exception cause = Objects.requireNonNull(ErrorHandlingUtils.findRootCause(error));
 		BackOffExecution execution = failed.execution;
@@ -201,7 +223,8 @@ final class ErrorHandlerRule {
 			}
 			failed.attempts = (execution != null) ? 0 : failed.attempts;
 			execution = backOff.start();
-			// Those before a move to the side topic.
+			// Skip the delays that the record has used before it moved to the side
+			// topic.
 			for (int used = 0; used < failed.attempts; used++) {
 				execution.nextBackOff();
 			}
@@ -213,7 +236,10 @@ final class ErrorHandlerRule {
 		return execution.nextBackOff();
 	}
 
-	/** Returns false where Spring Kafka would skip the record. */
+	/**
+	 * Calls the recoverer. Returns false if Spring Kafka would skip the record, because
+	 * there is no recoverer or it has failed too often.
+	 */
 	private boolean recover(FailedRecord failed, ConsumerRecord<?, ?> record, Exception error,
 			Consumer<?, ?> consumer) {
 		ErrorHandlerSettings used = settings();
@@ -235,7 +261,10 @@ final class ErrorHandlerRule {
 		}
 	}
 
-	/** Used by one attempt at a time. It must not refer to its key in the weak map. */
+	/**
+	 * The retry state of one record, used by one attempt at a time. It must not refer to
+	 * the delivery, which is its key in the weak map.
+	 */
 	private static final class FailedRecord {
 
 		private final RefetchDelay refetch;

@@ -28,10 +28,14 @@ import org.springframework.util.backoff.FixedBackOff;
 import io.queuestarter.internal.base.reflect.PrivateField;
 
 /**
- * Reads how a {@link DefaultErrorHandler} is set up. <em>Thread-safe.</em>
+ * Reads the back-off, recoverer and retry listeners of a {@link DefaultErrorHandler}, so
+ * that a queue can emulate it for a {@code @KafkaListener}. They have no getters, so they
+ * come from the private fields of its {@code FailedRecordTracker}. A handler that only
+ * logs counts as one without retries. <em>Thread-safe.</em>
  */
 final class ErrorHandlerSettings {
 
+	/** A subclass that overrides one of these methods cannot be emulated. */
 	private static final Set<String> DECIDING_METHODS = Set.of("handleOne", "handleRemaining", "handleBatch",
 			"handleBatchAndReturnRemaining", "handleOtherException", "handle", "doHandle");
 
@@ -39,7 +43,9 @@ final class ErrorHandlerSettings {
 
 	private final Object tracker;
 
-	/** Null if Spring Kafka would log and skip. */
+	/**
+	 * The application's recoverer; null if Spring Kafka would log and skip the record.
+	 */
 	private final @Nullable Object recoverer;
 
 	ErrorHandlerSettings(CommonErrorHandler handler) {
@@ -55,8 +61,8 @@ final class ErrorHandlerSettings {
 	}
 
 	/**
-	 * The tracker wraps a simple recoverer in a lambda. Its default is a lambda that
-	 * captures the tracker.
+	 * Finds the application's recoverer. The tracker wraps a simple recoverer in a
+	 * lambda. Without a recoverer, it has a lambda that captures the tracker itself.
 	 */
 	private static @Nullable Object recovererOf(Object tracker) {
 		Object recoverer = PrivateField.RECOVERER.required(tracker);
@@ -83,7 +89,7 @@ final class ErrorHandlerSettings {
 		return this.handler;
 	}
 
-	/** Why a handler cannot be followed, or null. */
+	/** Why a queue cannot emulate an error handler, or null if it can. */
 	static @Nullable String obstacleOf(CommonErrorHandler given) {
 		CommonErrorHandler handler = current(given);
 		Class<?> type = ClassUtils.getUserClass(handler);
@@ -131,12 +137,19 @@ final class ErrorHandlerSettings {
 		return (List<RetryListener>) PrivateField.RETRY_LISTENERS.required(this.tracker);
 	}
 
-	/** The versions of Spring Kafka that ask the function then have this method. */
+	/**
+	 * Whether this version of Spring Kafka ignores the back-off function if the default
+	 * back-off has no retries. The versions that do call it have the method {@code
+	 * isRetrying}.
+	 */
 	boolean ignoresFunctionWithoutRetries() {
 		return !ClassUtils.hasAtLeastOneMethodWithName(this.tracker.getClass(), "isRetrying");
 	}
 
-	/** The function also knows the fatal exceptions. */
+	/**
+	 * The back-off for a failure. The tracker's function also covers the fatal
+	 * exceptions, which get no retries.
+	 */
 	@SuppressWarnings("unchecked")
 	BackOff backOffOf(ConsumerRecord<?, ?> record, Exception cause) {
 		var function = (BiFunction<ConsumerRecord<?, ?>, Exception, @Nullable BackOff>) PrivateField.BACK_OFF_FUNCTION

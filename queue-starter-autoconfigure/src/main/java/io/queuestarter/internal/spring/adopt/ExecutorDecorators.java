@@ -17,11 +17,14 @@ import org.springframework.util.ReflectionUtils;
 import io.queuestarter.internal.base.reflect.PrivateField;
 
 /**
- * What a {@code listenerTaskExecutor} puts around its tasks. The executor itself cannot
- * run a queue's workers, because it is often sized for one thread per consumer.
+ * The task decorators of a container's {@code listenerTaskExecutor}, which set a security
+ * context, for example. When a {@code @KafkaListener} runs as a queue, they are applied
+ * to the queue's threads. The executor itself cannot run the workers, because it is often
+ * sized for one thread per consumer.
  *
  * @param decorators the innermost comes first
- * @param areAll whether the executor can set up a thread in no other way
+ * @param areAll {@code false} if the executor may also set up threads in a way that
+ * cannot be copied, such as with a thread factory
  */
 record ExecutorDecorators(List<TaskDecorator> decorators, boolean areAll) {
 

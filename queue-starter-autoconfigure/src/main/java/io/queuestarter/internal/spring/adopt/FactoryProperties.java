@@ -16,11 +16,13 @@ import org.springframework.beans.BeanUtils;
 import io.queuestarter.internal.spring.listener.CustomConsumerFactory;
 
 /**
- * What the code of a listener's consumer factory adds to the properties that it reports.
+ * The consumer properties that a custom consumer factory sets in its code, and so does
+ * not report. They are found with a test consumer, before a {@code @KafkaListener} with
+ * that factory runs as a queue.
  *
- * @param added the properties that the queue must know, such as credentials or
- * {@code auto.offset.reset}
- * @param warnings what the queue cannot follow
+ * @param added the properties that the queue must know, such as credentials or {@code
+ * auto.offset.reset}
+ * @param warnings what the queue cannot apply
  * @param obstacles why a queue cannot use the factory
  */
 record FactoryProperties(Map<String, String> added, List<String> warnings, List<String> obstacles) {
@@ -50,7 +52,9 @@ record FactoryProperties(Map<String, String> added, List<String> warnings, List<
 	}
 
 	/**
-	 * The queue replaces a factory that reports its deserializers, and warns of that
+	 * For a factory that ignores the deserializers in the properties. That is no obstacle
+	 * if it reads bytes anyway. Nor is it if the factory reports its deserializer
+	 * instances, because the queue then uses a copy of the factory, and warns of that
 	 * itself.
 	 */
 	private static FactoryProperties ofFixedDeserializers(CustomConsumerFactory factory, PlainListener plain) {

@@ -32,9 +32,14 @@ import io.queuestarter.internal.spring.listener.SuppliedContainerFactory;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Turns the listeners of {@code kafka-queue.adopt} into queues. The listener's own
- * factory builds its container as always. A queue then takes that container's place,
- * adapter and settings. <em>Start-up thread only.</em>
+ * Adopts the {@code @KafkaListener}s that {@code kafka-queue.adopt} selects: turns them
+ * into queues without a change to their code. A listener's own factory builds its
+ * container as always. A queue then takes over that container's adapter and settings, and
+ * replaces it in the registry.
+ * <p>
+ * A listener that would give other results as a queue stays plain, with its own
+ * container. If the application has named its id, startup fails instead. <em>Start-up
+ * thread only.</em>
  */
 public final class ListenerAdoption implements KafkaListenerConfigurer {
 
@@ -46,7 +51,7 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 
 	private final ApplicationContext context;
 
-	/** Of all queues and plain listeners. */
+	/** The ids of all queues and plain listeners. */
 	private final List<String> ids = new ArrayList<>();
 
 	private final List<PlainListener> candidates = new ArrayList<>();
@@ -73,7 +78,10 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		}
 	}
 
-	/** Call it once all listeners are registered. */
+	/**
+	 * Fails startup if {@code kafka-queue.adopt} names an id that no listener has. Call
+	 * it once all listeners are registered.
+	 */
 	public void refuseUnknownIds() {
 		if (this.collector != null && this.collector.cleanUpIfReplaced()) {
 			this.notAdopted.all(
@@ -86,7 +94,11 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		}
 	}
 
-	/** Annotated queues come first, so that a conflict with one is the listener's. */
+	/**
+	 * Replaces the registrations of the selected listeners. Annotated queues are
+	 * registered first, so that a conflict fails the adoption of the listener, and not
+	 * the queue.
+	 */
 	private List<Registration> adoptAmong(List<Registration> all) {
 		if (this.wanted.includesAll()) {
 			this.notAdopted.watchLateOnes(this.definitions);
@@ -131,7 +143,11 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		return new Registration(listener.endpoint(), new SuppliedContainerFactory(() -> adoptOrLeave(plain, all)));
 	}
 
-	/** The wrappers change nothing for a listener that stays plain. */
+	/**
+	 * Wraps the listener's method and {@code errorHandler}, so that the queue sees
+	 * asynchronous results and swallowed failures. The wrappers change nothing for a
+	 * listener that stays plain.
+	 */
 	private void watch(Registration listener) {
 		if (listener.isAsync()) {
 			MessageHandlerMethodFactory methods = this.context.getBean(KafkaListenerAnnotationBeanPostProcessor.class)
@@ -183,8 +199,9 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 	}
 
 	/**
-	 * A wrong value under {@code kafka-queue} fails startup, unlike one that follows from
-	 * the listener.
+	 * Resolves the queue's settings. An invalid value under {@code kafka-queue} fails
+	 * startup. An invalid value that is derived from the listener only prevents the
+	 * adoption.
 	 */
 	private QueueSettings settingsOf(QueueDefinition definition, QueueBuilder builder) {
 		try {
@@ -197,7 +214,9 @@ public final class ListenerAdoption implements KafkaListenerConfigurer {
 		}
 	}
 
-	/** Ends startup, also under {@code "*"}. */
+	/**
+	 * Carries an error that fails startup even if only {@code "*"} selects the listener.
+	 */
 	private static final class MistakeInSettings extends RuntimeException {
 
 		private final QueueConfigurationException mistake;

@@ -16,8 +16,14 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.range.UnacknowledgedOffsets;
 
 /**
- * The acknowledgement of one call. It settles no record before the call has returned
- * normally. <em>Thread-safe.</em>
+ * The {@code Acknowledgment} of one call of a {@code @KafkaListener} that runs as a
+ * queue. It settles no record before the call has returned normally.
+ * <p>
+ * As in Spring Kafka, an acknowledgement also covers the earlier records of its
+ * partition. If the calls for offsets 5 and 6 return without one, their records are
+ * settled, but the commit stays at 5 until offset 7, say, is acknowledged. With {@code
+ * asyncAcks} or an asynchronous result, each record instead waits for its own
+ * acknowledgement or result. <em>Thread-safe.</em>
  */
 final class ManualAcknowledgment implements Acknowledgment {
 
@@ -27,22 +33,22 @@ final class ManualAcknowledgment implements Acknowledgment {
 
 	private final PendingResults results;
 
-	/** Whether it leaves earlier calls alone. */
+	/** Whether an acknowledgement covers only its own record, and no earlier calls. */
 	private final boolean isIndividual;
 
 	private final CompletableFuture<Boolean> complete = new CompletableFuture<>();
 
-	/** Caller only. */
+	/** Calling thread only; what a waiting record waits for. */
 	private CompletableFuture<?> result = this.complete;
 
-	/** Number of records from the beginning. */
+	/** How many records are acknowledged, from the first on. */
 	@GuardedBy("this")
 	private int acknowledged;
 
 	@GuardedBy("this")
 	private boolean hasReturned;
 
-	/** Caller only. */
+	/** Calling thread only. */
 	private @Nullable Nack nack;
 
 	ManualAcknowledgment(List<Attempt> attempts, PendingResults results, boolean isIndividual) {
@@ -93,7 +99,10 @@ final class ManualAcknowledgment implements Acknowledgment {
 		return this.isIndividual;
 	}
 
-	/** The result of the method settles the record instead. */
+	/**
+	 * Lets the method's asynchronous result settle the record, instead of an
+	 * acknowledgement.
+	 */
 	void follow(CompletableFuture<?> future) {
 		this.result = future;
 	}
@@ -103,8 +112,9 @@ final class ManualAcknowledgment implements Acknowledgment {
 	}
 
 	/**
-	 * The call has returned normally and without a nack. Records that stay undecided are
-	 * settled.
+	 * Called when the listener has returned normally and without a nack. Each
+	 * unacknowledged record then either waits, or is kept out of the commit while the
+	 * queue settles it.
 	 */
 	void returned() {
 		List<Attempt> awaited = new ArrayList<>();
@@ -115,7 +125,8 @@ final class ManualAcknowledgment implements Acknowledgment {
 				if (!this.isIndividual) {
 					attempt.notes().unacknowledged();
 				}
-				// No commit of its source partition holds a merged or moved record back.
+				// A merged or moved record must wait, because holding back the commit of
+				// its source partition would not deliver it again.
 				if (this.isIndividual || !attempt.delivery().range().partition().equals(attempt.delivery().source())) {
 					awaited.add(attempt);
 				}

@@ -16,11 +16,12 @@ import io.queuestarter.QueueConfigurationException;
 import io.queuestarter.internal.spring.listener.QueueDefinitions;
 
 /**
- * Says why listeners stay plain. That is a warning under {@code "*"}, and fails startup
- * for a listener that the application has named.
+ * Reports why a {@code @KafkaListener} that {@code kafka-queue.adopt} selects cannot run
+ * as a queue. That is a warning if only {@code "*"} selects the listener, and fails
+ * startup if the application has named it.
  *
  * @param wanted the value of {@code kafka-queue.adopt}
- * @param ids those of all queues and listeners
+ * @param ids the ids of all queues and listeners
  */
 record NotAdopted(AdoptedIds wanted, Collection<String> ids) {
 
@@ -47,7 +48,10 @@ record NotAdopted(AdoptedIds wanted, Collection<String> ids) {
 		LOGGER.warn("All listeners stay plain, although {} is set. {}", this.wanted.place(), why);
 	}
 
-	/** Warns of each listener that Spring Kafka finds from now on. */
+	/**
+	 * Warns of each listener that Spring Kafka finds from now on, which is too late to
+	 * adopt it.
+	 */
 	void watchLateOnes(QueueDefinitions definitions) {
 		Set<AnnotatedElement> warned = ConcurrentHashMap.newKeySet();
 		definitions.onPlainListener((element) -> {

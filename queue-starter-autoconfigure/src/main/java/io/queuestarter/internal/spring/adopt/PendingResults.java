@@ -19,14 +19,19 @@ import io.queuestarter.internal.engine.handler.Failures;
 import io.queuestarter.internal.engine.settle.ListenerDecisions;
 
 /**
- * The records of a lane whose listener has returned, and that each wait for a result or
- * an acknowledgement. <em>Thread-safe.</em>
+ * The records of a lane whose {@code @KafkaListener} method has returned, but that still
+ * wait for its asynchronous result or an acknowledgement. They hold no slot. A success
+ * settles the record. A failure is stored and the record is dispatched again, so that a
+ * worker thread takes the failure and applies the error handler. <em>Thread-safe.</em>
  */
 final class PendingResults {
 
 	private final ListenerDecisions decisions;
 
-	/** As many as the polls of the plain listener held. */
+	/**
+	 * The most pending records: one poll for each consumer, as with Spring Kafka's
+	 * container.
+	 */
 	private final long limit;
 
 	@GuardedBy("this")
@@ -81,9 +86,9 @@ final class PendingResults {
 	}
 
 	/**
-	 * An acknowledgement covers the moved records of its partition that started before.
-	 * It covers merged dead letters of all partitions, because their own may be on
-	 * another instance.
+	 * Settles the pending records that started before an acknowledged record and have the
+	 * same source partition. Merged dead letters of all partitions are settled too,
+	 * because their own partition may be on another instance.
 	 */
 	void coverEarlier(Attempt later) {
 		earlierThan(later).forEach((attempt) -> completed(attempt, null));
@@ -98,7 +103,7 @@ final class PendingResults {
 					.toList();
 	}
 
-	/** The failure of the record's last result, once. */
+	/** Removes and returns the failure of the record's last result, or null. */
 	@Nullable RuntimeException takeFailure(Delivery delivery) {
 		Throwable error = this.failures.remove(delivery);
 		return (error != null)

@@ -37,13 +37,14 @@ import io.queuestarter.internal.spring.listener.AdoptedListener;
 import io.queuestarter.internal.spring.listener.QueueDefinition;
 
 /**
- * A {@code @KafkaListener} with the container that its factory has built and customized.
- * That container only starts if the listener is not adopted.
+ * Reads the settings of a {@code @KafkaListener} that is to run as a queue, from the
+ * container that its own factory has built and customized. That container starts only if
+ * the listener turns out to be unable to run as a queue.
  *
  * @param id id of its queue
  * @param registration its endpoint
  * @param container its container
- * @param ofFactory what the code of its consumer factory adds
+ * @param ofFactory the properties that the code of its consumer factory adds
  */
 record PlainListener(String id, Registration registration, ConcurrentMessageListenerContainer<?, ?> container,
 		FactoryProperties ofFactory) {
@@ -52,7 +53,7 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 		return new PlainListener(this.id, this.registration, this.container, FactoryProperties.of(this));
 	}
 
-	/** Empty if it has none. */
+	/** The consumer group; empty if the listener has none. */
 	String group() {
 		return Objects.toString(this.container.getGroupId(), "");
 	}
@@ -75,7 +76,8 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 	}
 
 	/**
-	 * Differs after the factory was refreshed, or has got other deserializer instances.
+	 * A value to compare with a later result. It changes when the consumer factory is
+	 * refreshed, or gets other deserializer instances.
 	 */
 	List<Object> deserializerSources() {
 		Object factory = PrivateField.targetOf(consumers());
@@ -127,8 +129,9 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 	}
 
 	/**
-	 * The consumer properties of the container. Spring Kafka ignores a group among them,
-	 * and servers if its factory supplies them.
+	 * The consumer properties of the container, without auto-commit and without those
+	 * that Spring Kafka ignores: the group, and the servers if the consumer factory
+	 * supplies them.
 	 */
 	Properties overrides() {
 		Properties given = properties().getKafkaConsumerProperties();
@@ -152,7 +155,7 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 		return all;
 	}
 
-	/** The value in effect. */
+	/** The effective value of a consumer property. */
 	String property(String name) {
 		return allOverrides()
 			.getProperty(name,
@@ -189,7 +192,7 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 		return subscription;
 	}
 
-	/** Adds the header that the container would. */
+	/** Adds the {@code listenerInfo} header, as Spring Kafka's container would. */
 	void addInfo(ConsumerRecord<?, ?> record) {
 		byte[] info = this.container.getListenerInfo();
 		if (info != null) {
@@ -197,7 +200,7 @@ record PlainListener(String id, Registration registration, ConcurrentMessageList
 		}
 	}
 
-	/** The exception as an error handler gets it from the container. */
+	/** Wraps an exception as Spring Kafka's container does for its error handler. */
 	RuntimeException decorate(Exception error) {
 		boolean isWrapped = error instanceof ListenerExecutionFailedException;
 		return new ListenerExecutionFailedException(isWrapped ? String.valueOf(error.getMessage()) : "Listener failed",

@@ -27,8 +27,12 @@ import io.queuestarter.internal.engine.queue.LaneEngine;
 import io.queuestarter.internal.spring.listener.TracingAgent;
 
 /**
- * Calls an adopted listener for single records, as its container would.
- * <em>Thread-safe.</em>
+ * Calls a single-record {@code @KafkaListener} that runs as a queue, as Spring Kafka's
+ * container would: with its headers, interceptor, manual acknowledgement and error
+ * handler.
+ * <p>
+ * If an asynchronous result fails, the record comes here again. The listener is not
+ * called then; only the stored failure is handled. <em>Thread-safe.</em>
  */
 final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Object, Object> {
 
@@ -36,6 +40,10 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 
 	private final PlainListener plain;
 
+	/**
+	 * Emulates the listener's error handler; null if the queue's retry settings apply
+	 * instead.
+	 */
 	private final @Nullable ErrorHandlerRule rule;
 
 	private final LaneEngine lane;
@@ -60,7 +68,11 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 
 	private final boolean acknowledgesEach;
 
-	/** Whether a call that returns no future is finished, although others do. */
+	/**
+	 * Whether the queue acknowledges for a method that takes no {@code Acknowledgment}.
+	 * So a call that returns no future is finished at once, although other calls may
+	 * return one.
+	 */
 	private final boolean needsNoAcknowledgment;
 
 	@SuppressWarnings("unchecked")
@@ -98,6 +110,8 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		Consumer<Object, Object> consumer = (Consumer<Object, Object>) Objects.requireNonNull(untyped);
 		addHeaders(record, attempt);
 		RuntimeException failure = this.results.takeFailure(attempt.delivery());
+		// Older versions of Spring Kafka do not pass a failed result to the error
+		// handler.
 		if (failure != null && this.rule != null && !ErrorHandlerSettings.seesFailedResults()
 				&& !this.plain.registration().hasRetryTopics()) {
 			ErrorHandlerRule.logGivenUp(attempt, failure);
@@ -188,7 +202,11 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		manual.returned();
 	}
 
-	/** Spring Kafka only reads a header that its own deserializer has just added. */
+	/**
+	 * Throws if the key or value could not be deserialized. The queue may pass the
+	 * exception instead of that part, because Spring Kafka only reads an exception header
+	 * that its own deserializer has just added.
+	 */
 	private void requireDecoded(ConsumerRecord<?, ?> record, @Nullable Object part, String header) {
 		if (part instanceof DeserializationException error) {
 			throw error;
@@ -200,10 +218,14 @@ final class RecordCalls implements AcknowledgingConsumerAwareMessageListener<Obj
 		}
 	}
 
-	/** A call that the queue has interrupted has not failed, so no recoverer gets it. */
+	/**
+	 * Applies the error handler, or rethrows the failure for the queue to handle. A call
+	 * that the queue has interrupted has not failed, so no recoverer gets its record.
+	 */
 	private void failed(Attempt attempt, ConsumerRecord<?, ?> record, RuntimeException error, Consumer<?, ?> consumer) {
 		if (Failures.unwrap(error) instanceof KafkaBackoffException early) {
-			// The adapter for retry topics has found a header with a later time.
+			// Spring Kafka's adapter for retry topics has found that the record is not
+			// due yet.
 			attempt.retryAfter(
 					Duration.ofMillis(Math.max(1, early.getDueTimestamp() - TimeSource.SYSTEM.now().toEpochMilli())));
 			return;

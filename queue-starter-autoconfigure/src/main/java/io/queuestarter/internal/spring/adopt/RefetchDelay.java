@@ -1,11 +1,15 @@
 package io.queuestarter.internal.spring.adopt;
 
 /**
- * The time that a plain listener needs to get a failed record again. It seeks, and then
- * waits for the fetch that is under way. That ends with the next new record, or after
- * {@code fetch.max.wait.ms}. So ten attempts "without delay" outlast an outage of four
- * seconds on a quiet topic, and applications rely on that. <em>For one record, and one
- * thread at a time.</em>
+ * Estimates how long Spring Kafka's container needs to get a failed record again, so that
+ * a {@code @KafkaListener} retries no faster when it runs as a queue. The container
+ * seeks, and then waits for the fetch that is under way. That fetch ends with the next
+ * new record, or after {@code fetch.max.wait.ms}. So ten attempts "without delay" outlast
+ * an outage of four seconds on a quiet topic, and applications rely on that.
+ * <p>
+ * The estimate is the average time between new records: 100 ms if the lag has grown by 10
+ * in the second since the first failure. <em>For one record, and one thread at a
+ * time.</em>
  */
 final class RefetchDelay {
 
@@ -13,7 +17,7 @@ final class RefetchDelay {
 
 	private final int pollRecords;
 
-	/** 0 until it is known. */
+	/** The partition's lag at the first failure; 0 until it is known. */
 	private long firstLag;
 
 	private long firstMillis;
@@ -28,7 +32,7 @@ final class RefetchDelay {
 			this.firstLag = lag;
 			this.firstMillis = nowMillis;
 		}
-		// Behind a backlog, no fetch waits at the end of the partition.
+		// With a backlog, a fetch returns at once.
 		if (lag > this.pollRecords) {
 			return 0;
 		}

@@ -30,7 +30,8 @@ import io.queuestarter.internal.base.reflect.PrivateField;
 import io.queuestarter.internal.spring.listener.QueueListenerContainerFactory;
 
 /**
- * An endpoint as Spring Kafka is about to register it.
+ * A listener endpoint that Spring Kafka is about to register. Its methods inspect the
+ * listener, to decide whether and under which id it can run as a queue.
  *
  * @param endpoint the endpoint, with all attributes resolved
  * @param factory the factory of its container
@@ -39,7 +40,10 @@ record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactor
 
 	private static final String GENERATED_ID = "org.springframework.kafka.KafkaListenerEndpointContainer#";
 
-	/** Whether it is a {@code @KafkaListener}, and not one of its retry topics. */
+	/**
+	 * Whether this is a {@code @KafkaListener}, and neither a queue nor the listener of a
+	 * retry topic.
+	 */
 	boolean isPlainListener() {
 		return !(this.factory instanceof QueueListenerContainerFactory)
 				&& this.endpoint instanceof MethodKafkaListenerEndpoint && this.endpoint.getMainListenerId() == null
@@ -103,7 +107,10 @@ record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactor
 					|| type.getName().matches("org.reactivestreams.Publisher|reactor.core.CorePublisher"));
 	}
 
-	/** Whether Spring Kafka acknowledges a record by its result. */
+	/**
+	 * Whether a method is declared as asynchronous, so that Spring Kafka acknowledges a
+	 * record when its result completes.
+	 */
 	boolean declaresAsync() {
 		return methods().stream()
 			.anyMatch((method) -> AdapterUtils.isAsyncReply(method.getReturnType())
@@ -115,8 +122,10 @@ record Registration(KafkaListenerEndpoint endpoint, KafkaListenerContainerFactor
 	}
 
 	/**
-	 * The shortest id that no other listener may get. It does not depend on their order,
-	 * unlike the number that Spring Kafka gives.
+	 * The id of the listener's queue: its own id, or else a name such as {@code
+	 * billing-charge} for {@code Billing.charge}. If another listener could get that
+	 * name, the topic or group is appended. Unlike Spring Kafka's generated id, the
+	 * result does not depend on the order of the listeners.
 	 */
 	String idAmong(List<Registration> listeners, Collection<String> queues) {
 		Set<String> taken = new HashSet<>(queues);

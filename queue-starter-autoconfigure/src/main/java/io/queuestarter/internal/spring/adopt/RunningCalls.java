@@ -17,8 +17,10 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 
 /**
- * The calls of an adopted listener that run now. With a plain listener, they would occupy
- * the consumer's thread. <em>Thread-safe.</em>
+ * Tracks the running calls of a {@code @KafkaListener} that runs as a queue. In Spring
+ * Kafka, a call occupies the consumer's thread. This class restores two effects of that:
+ * a hanging call can be reported as a non-responsive consumer, and a rebalance listener
+ * does not run during a call. <em>Thread-safe.</em>
  */
 final class RunningCalls {
 
@@ -27,7 +29,7 @@ final class RunningCalls {
 
 	private final Map<Thread, Call> calls = new ConcurrentHashMap<>();
 
-	/** Calls share it, and a rebalance listener takes it alone. */
+	/** Calls take the read lock, and a rebalance listener takes the write lock. */
 	private final ReadWriteLock lock = new ReentrantReadWriteLock();
 
 	void run(HandlerCall call, Runnable code) {
@@ -54,9 +56,9 @@ final class RunningCalls {
 	}
 
 	/**
-	 * Keeps a rebalance listener from running beside a call. A cooperative rebalance
-	 * drains only the revoked partitions, but the application may flush a buffer that the
-	 * others fill.
+	 * Wraps a rebalance listener, so that it waits for the running calls. A cooperative
+	 * rebalance drains only the revoked partitions, but the listener may flush a buffer
+	 * that calls for other partitions fill.
 	 */
 	ConsumerRebalanceListener betweenCalls(ConsumerRebalanceListener listener, Duration limit) {
 		return new ConsumerRebalanceListener() {
@@ -92,8 +94,8 @@ final class RunningCalls {
 	}
 
 	/**
-	 * Returns false after the limit, or if a call that was cancelled or has timed out
-	 * does not return.
+	 * Takes the write lock. Returns false without it after the limit, or if a call that
+	 * was cancelled or has timed out does not return.
 	 */
 	private boolean awaitCalls(Duration limit) {
 		long start = TimeSource.SYSTEM.nanoTime();

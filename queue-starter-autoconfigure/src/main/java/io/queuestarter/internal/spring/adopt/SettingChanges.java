@@ -15,9 +15,11 @@ import org.springframework.kafka.listener.CommonErrorHandler;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Reads the settings of an adopted listener anew at each start. It is too late then to
- * leave the listener plain, so an obstacle is a warning. Each text is logged once.
- * <em>Not thread-safe</em>: a container starts under its lock.
+ * Rereads the container settings of a {@code @KafkaListener} that runs as a queue, at
+ * each start, because the application may have changed them. It is too late then to
+ * return the listener to Spring Kafka. So an obstacle, a setting that would have
+ * prevented the adoption, causes only a warning. Each text is logged once. <em>Not
+ * thread-safe</em>: a container starts under its lock.
  */
 final class SettingChanges {
 
@@ -33,7 +35,7 @@ final class SettingChanges {
 
 	private final List<Object> firstDeserializers;
 
-	/** The obstacles if it loses its recoverer. */
+	/** The obstacles that apply only if the error handler has no recoverer. */
 	private final List<String> withoutRecoverer;
 
 	private final Set<String> logged = new HashSet<>();
@@ -77,6 +79,10 @@ final class SettingChanges {
 		return this.handler;
 	}
 
+	/**
+	 * Restores the previous message listener or error handler if the queue cannot use the
+	 * new one.
+	 */
 	private void undoUnusable() {
 		if (!this.plain.hasUsableAdapter()
 				|| this.plain.takesBatch() != this.handler.adapter() instanceof BatchMessageListener) {
@@ -92,7 +98,9 @@ final class SettingChanges {
 		}
 	}
 
-	/** Logs the report, and what the queue does not follow. */
+	/**
+	 * Logs the adoption report, and warns of the settings that the queue does not apply.
+	 */
 	void log() {
 		if (this.logged.add(this.report)) {
 			LOGGER.info("{}", this.report);

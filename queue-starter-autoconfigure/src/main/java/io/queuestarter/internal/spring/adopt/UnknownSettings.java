@@ -22,7 +22,9 @@ import org.springframework.util.StringUtils;
 import io.queuestarter.internal.base.reflect.PrivateField;
 
 /**
- * Finds the settings that only a newer Spring Kafka has, and that a listener has changed.
+ * Finds container settings that a newer Spring Kafka has added, by comparing its setters
+ * with a list of known names. A {@code @KafkaListener} that has changed such a setting
+ * must not run as a queue, because the queue might silently ignore it.
  *
  * @param known the names that {@link ContainerSettings} has
  */
@@ -33,7 +35,7 @@ record UnknownSettings(Collection<String> known) {
 
 	private static final Pattern SETTER = Pattern.compile("set[A-Z].*");
 
-	/** The names of the setters that a class has, and the table lacks. */
+	/** The unknown settings for which a class has a setter. */
 	List<String> of(Class<?> type) {
 		return Stream.of(type.getMethods())
 			.map(Method::getName)
@@ -46,8 +48,8 @@ record UnknownSettings(Collection<String> known) {
 	}
 
 	/**
-	 * Names those that have neither a getter nor a field, so that a change cannot be
-	 * seen.
+	 * Warnings for the unknown settings that have neither a getter nor a field, so that a
+	 * change cannot be detected.
 	 */
 	List<String> warnings() {
 		return Stream
@@ -90,7 +92,7 @@ record UnknownSettings(Collection<String> known) {
 				|| Objects.deepEquals(standard, accessorOf(name, defaults.get()).getPropertyValue(name))) {
 			return !Objects.deepEquals(value, standard);
 		}
-		// The default is a new object each time.
+		// The default is a new object each time, so only the classes can be compared.
 		return value.getClass() != standard.getClass();
 	}
 

@@ -30,22 +30,31 @@ import org.springframework.messaging.Message;
 import io.queuestarter.internal.base.reflect.PrivateField;
 
 /**
- * Spring Kafka's adapter, with a wrapper around each part that can drop a record or
- * swallow a failure. The wrappers report to the {@link WatchedCall}, and change nothing.
+ * Spring Kafka's adapter of a {@code @KafkaListener} that runs as a queue, with a wrapper
+ * around each part that can drop a record or swallow a failure: filter, advice chain,
+ * {@code errorHandler} and {@code BatchToRecordAdapter}. Otherwise the queue would report
+ * such records as processed. The wrappers only report to the thread's
+ * {@link WatchedCall}, and change no behaviour.
  *
  * @param listener the adapter to call
  * @param hasFilter whether a filter reports the records that pass
  */
 record WatchedAdapter(Object listener, boolean hasFilter) {
 
-	/** Call it before the endpoint creates its adapter. */
+	/**
+	 * Wraps the annotation's {@code errorHandler}. Call it before the endpoint creates
+	 * its adapter.
+	 */
 	static void watchErrorHandler(MethodKafkaListenerEndpoint<?, ?> endpoint) {
 		if (PrivateField.LISTENER_ERROR_HANDLER.of(endpoint) instanceof KafkaListenerErrorHandler handler) {
 			endpoint.setErrorHandler(new WatchedErrorHandler(handler));
 		}
 	}
 
-	/** The adapter itself keeps working as before. */
+	/**
+	 * Rebuilds the layers of an adapter with wrappers. The original adapter keeps working
+	 * as before.
+	 */
 	static WatchedAdapter of(Object adapter) {
 		Object target = AopProxyUtils.getSingletonTarget(adapter);
 		if (target != null && adapter instanceof Advised advised && !advised.isFrozen()) {
@@ -71,7 +80,10 @@ record WatchedAdapter(Object listener, boolean hasFilter) {
 				(Clock) PrivateField.BACK_OFF_CLOCK.required(adapter)), inner.hasFilter);
 	}
 
-	/** Runs inside the container's advice chain, which may retry or recover. */
+	/**
+	 * Notes the listener's failure before the container's advice chain can retry or
+	 * recover it.
+	 */
 	private static @Nullable Object proceed(MethodInvocation invocation) throws Throwable {
 		Optional<WatchedCall> current = WatchedCall.current();
 		current.ifPresent((call) -> call.failed(null));
@@ -124,7 +136,7 @@ record WatchedAdapter(Object listener, boolean hasFilter) {
 			return this.delegate.handleError(message, error);
 		}
 
-		/** The adapter calls only this one. */
+		/** Only this overload reports, because the adapter calls no other. */
 		@Override
 		public @Nullable Object handleError(Message<?> message, ListenerExecutionFailedException error,
 				@Nullable Consumer<?, ?> consumer, @Nullable Acknowledgment acknowledgment) {

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 
 /**
- * One call of Spring Kafka's adapter, which does not tell what it has dropped or caught.
- * The wrappers in a {@link WatchedAdapter} report that here. <em>Calling thread
- * only.</em>
+ * Collects what happens inside one call of Spring Kafka's listener adapter, which does
+ * not reveal the records that it has filtered or the failures that it has caught. The
+ * wrappers in a {@link WatchedAdapter} report these through a thread-local, so that the
+ * queue knows each record's real outcome. <em>Calling thread only.</em>
  */
 final class WatchedCall {
 
@@ -36,13 +37,14 @@ final class WatchedCall {
 		this.attempts = attempts;
 	}
 
-	/** Empty if the listener has stayed plain. */
+	/** The call of this thread; empty if the listener does not run as a queue. */
 	static Optional<WatchedCall> current() {
 		return Optional.ofNullable(CURRENT.get());
 	}
 
 	/**
-	 * Returns the failure of the listener that the application has swallowed, or null.
+	 * Runs the adapter, and returns the listener's failure if the application has
+	 * swallowed one.
 	 */
 	@Nullable Throwable run(Runnable code) {
 		WatchedCall outer = CURRENT.get();
@@ -57,7 +59,8 @@ final class WatchedCall {
 	}
 
 	/**
-	 * Runs the listener for one record of the batch, on any thread. Its last run counts.
+	 * Runs the listener for one record of a batch, on any thread, and notes its failure
+	 * for that record. If the record runs several times, the last run counts.
 	 */
 	void runFor(ConsumerRecord<?, ?> record, Runnable code) {
 		WatchedCall part = new WatchedCall(this.passed, this.attempts);
@@ -79,7 +82,7 @@ final class WatchedCall {
 		this.passed.accept(records);
 	}
 
-	/** Notes the failure of the listener, or with null that it runs again. */
+	/** Notes the listener's failure. Null clears it, because the listener runs again. */
 	void failed(@Nullable Throwable error) {
 		this.failure = error;
 	}

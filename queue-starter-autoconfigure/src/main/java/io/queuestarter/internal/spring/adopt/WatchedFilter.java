@@ -13,14 +13,18 @@ import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import io.queuestarter.internal.base.reflect.PrivateField;
 
 /**
- * The filter of an adopted listener. It runs inside Spring Kafka's adapter, which does
- * not tell what it has dropped.
+ * Wraps the filter of a {@code @KafkaListener} that runs as a queue, and reports the
+ * records that pass to the current call. The queue could not see that otherwise, because
+ * the filter runs inside Spring Kafka's adapter.
  *
  * @param delegate the application's filter
  */
 record WatchedFilter(RecordFilterStrategy<Object, Object> delegate) implements RecordFilterStrategy<Object, Object> {
 
-	/** The same adapter with its filter wrapped, if it has one. */
+	/**
+	 * Returns a copy of the adapter with its filter wrapped, or the adapter itself if it
+	 * has no filter.
+	 */
 	@SuppressWarnings("unchecked")
 	static Object in(Object adapter) {
 		if (!(adapter instanceof AbstractFilteringMessageListener<?, ?, ?> filtering)) {

@@ -15,12 +15,14 @@ import org.springframework.util.Assert;
 import io.queuestarter.QueueException;
 
 /**
- * Runs workers within the decorators of a listener's executor, on the calling thread.
+ * Applies the {@code TaskDecorator}s of a {@code @KafkaListener}'s executor to the
+ * workers of its queue. Each worker still runs on the thread that calls {@link #execute}.
  * <em>Thread-safe.</em>
  * <p>
- * Many decorators copy a context from the thread that calls them. For a plain listener,
- * that thread starts the container. So one long task is decorated there, and it decorates
- * each worker.
+ * Many decorators copy a context, such as the current user, from the thread that calls
+ * {@code decorate}. In Spring Kafka, that is the thread that starts the container, but
+ * workers are created later. So a helper thread is decorated at the start and keeps the
+ * context, and each worker is decorated on that helper thread.
  */
 final class WorkerContext implements Executor, AutoCloseable {
 
@@ -30,7 +32,7 @@ final class WorkerContext implements Executor, AutoCloseable {
 
 	private final Consumer<Throwable> fatal;
 
-	/** Its only thread runs the long task. Without decorators, it has none. */
+	/** Has the helper thread, unless there are no decorators. */
 	private final ThreadPoolExecutor decorating;
 
 	/**
@@ -68,7 +70,8 @@ final class WorkerContext implements Executor, AutoCloseable {
 			}
 			this.fatal.accept(new QueueException(
 					"The decorator of the listenerTaskExecutor failed. Correct it, and restart the listener.", ex));
-			// It takes no record of a stopped queue, but the dispatcher waits for it.
+			// Run the worker anyway, because the dispatcher waits for it. It takes no
+			// record of a stopped queue.
 			worker.run();
 		}
 	}

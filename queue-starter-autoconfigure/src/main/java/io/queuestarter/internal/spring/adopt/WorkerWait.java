@@ -12,8 +12,10 @@ import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.queue.LaneEngine;
 
 /**
- * Lets a call wait on its worker, as a plain listener waits on its consumer's thread.
- * That time does not count towards the timeout. A pause, a rebalance or a stop ends it.
+ * Lets the call of a {@code @KafkaListener} that runs as a queue wait on its worker
+ * thread, where Spring Kafka would wait on the consumer's thread, for example in a
+ * back-off. The wait does not count towards the timeout. A pause, a rebalance or a stop
+ * ends the wait, and the records are postponed to a later call.
  *
  * @param call the call
  * @param lane its lane
@@ -22,7 +24,7 @@ record WorkerWait(HandlerCall call, LaneEngine lane) {
 
 	private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-	/** Whether the call may go on. It then has its whole timeout again. */
+	/** Returns whether the call may continue, and if so restarts its timeout. */
 	boolean renew() {
 		return !Thread.currentThread().isInterrupted() && !this.lane.dispatcher().isPaused()
 				&& this.call.attempts()
@@ -32,13 +34,13 @@ record WorkerWait(HandlerCall call, LaneEngine lane) {
 							&& attempt.extend(this.lane.limits().timeout()));
 	}
 
-	/** Returns false if the records were given back instead. */
+	/** Waits for a time. Returns false if the records were postponed instead. */
 	boolean sleep(Duration delay) {
 		long end = TimeSource.SYSTEM.nanoTime() + TimeUnit.NANOSECONDS.convert(delay);
 		return until(() -> TimeSource.SYSTEM.nanoTime() - end >= 0);
 	}
 
-	/** Returns false if the records were given back instead. */
+	/** Waits for a condition. Returns false if the records were postponed instead. */
 	boolean until(BooleanSupplier isOver) {
 		while (renew()) {
 			if (isOver.getAsBoolean()) {
@@ -50,7 +52,7 @@ record WorkerWait(HandlerCall call, LaneEngine lane) {
 		return false;
 	}
 
-	/** The records run in a later call. */
+	/** Takes all records out of this call, so that they run in a later call. */
 	void giveBack() {
 		for (Attempt attempt : this.call.attempts()) {
 			this.call.omit(attempt);
