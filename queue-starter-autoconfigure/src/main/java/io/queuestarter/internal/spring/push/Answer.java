@@ -10,7 +10,8 @@ import io.queuestarter.push.EndpointException;
 import io.queuestarter.push.UnauthorizedException;
 
 /**
- * What the answer of an endpoint means for the record.
+ * The response of an HTTP or gRPC service to which a queue has pushed a record, reduced
+ * to what it means for that record.
  *
  * @param verdict the meaning
  * @param text the answer, for logs and dead letters
@@ -18,14 +19,15 @@ import io.queuestarter.push.UnauthorizedException;
  */
 record Answer(Verdict verdict, String text, @Nullable Duration delay) {
 
-	/** Name of the header or trailer with an action. */
+	/** Name of the header or trailer with which a service chooses the verdict itself. */
 	static final String ACTION = "kafka-action";
 
-	/** Delay of an endpoint that is busy, but does not say for how long. */
+	/** The delay if a service is busy, but does not say for how long. */
 	private static final Duration SHORT = Duration.ofSeconds(1);
 
 	/**
-	 * Replaces the verdict if the endpoint names an action, as uForwarder's consumers do.
+	 * Replaces the verdict if the service names an action, as services written for
+	 * uForwarder, Uber's Kafka consumer proxy, do.
 	 * @param action value of the header or trailer {@value #ACTION}, or {@code null}
 	 * @param unknown the verdict for any other text
 	 */
@@ -62,7 +64,7 @@ record Answer(Verdict verdict, String text, @Nullable Duration delay) {
 		/** The record is processed. */
 		DONE,
 
-		/** The endpoint has no time now. */
+		/** The service is overloaded, and wants the record later. */
 		BUSY,
 
 		/** The endpoint will never accept the record. */

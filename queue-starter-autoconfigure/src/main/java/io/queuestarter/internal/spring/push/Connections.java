@@ -17,15 +17,16 @@ import io.queuestarter.QueueContext;
 import io.queuestarter.internal.base.thread.QueueThreads;
 
 /**
- * The client of an endpoint, created on first use. A new one replaces it when its
- * certificates change or its connections are in doubt. <em>Thread-safe.</em>
+ * Holds the HTTP client or gRPC channel with which a queue pushes records to a service.
+ * The client is created on first use. It is replaced when its certificates change, or
+ * when its connections may be dead. <em>Thread-safe.</em>
  *
  * @param <C> type of the client
  */
 final class Connections<C> {
 
 	/**
-	 * For work that may block, such as a DNS lookup. Its threads end when they are idle.
+	 * Threads for work that may block, such as a DNS lookup. They end when they are idle.
 	 */
 	static final Executor THREADS = Executors.newCachedThreadPool(Connections::newThread);
 
@@ -75,7 +76,10 @@ final class Connections<C> {
 		return current;
 	}
 
-	/** Lets further requests use new connections, unless that has happened already. */
+	/**
+	 * Retires a client, so that the next request creates a new client. Does nothing if it
+	 * has been replaced already.
+	 */
 	synchronized void drop(@Nullable C doubted) {
 		if (doubted != null && doubted.equals(this.client)) {
 			this.client = null;
@@ -84,8 +88,9 @@ final class Connections<C> {
 	}
 
 	/**
-	 * Ends a request that is cancelled. After a timeout the client is dropped: a firewall
-	 * may have forgotten its connections, and the next attempts would time out as well.
+	 * Ends a request when its answer is cancelled. After a timeout the client is also
+	 * dropped, because a firewall may have forgotten its connections, and the next
+	 * attempts would time out as well.
 	 */
 	void onCancel(CompletableFuture<?> answer, C used, QueueContext attempt, Runnable end) {
 		Future<?> unused = answer.whenComplete((done, error) -> {

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import io.queuestarter.QueueContext;
 
 /**
- * Receives records. <em>Thread-safe.</em>
+ * An HTTP or gRPC service to which a queue pushes its records. <em>Thread-safe.</em>
  */
 interface Endpoint extends AutoCloseable {
 
@@ -14,7 +14,6 @@ interface Endpoint extends AutoCloseable {
 
 	/**
 	 * Sends a record. Does not block.
-	 * @param request the record
 	 * @return the answer; cancelling it ends the request
 	 */
 	CompletableFuture<Answer> send(Request request);
@@ -23,12 +22,13 @@ interface Endpoint extends AutoCloseable {
 	void close();
 
 	/**
-	 * A record on its way.
+	 * The request for one record.
 	 *
-	 * @param headers its headers
-	 * @param body its value
-	 * @param attempt knows the deadline
-	 * @param sent to be run when the request has a connection
+	 * @param headers the request's headers
+	 * @param body the record's value
+	 * @param attempt has the deadline
+	 * @param sent must be run when the request has a connection, because an earlier
+	 * timeout says nothing about the record
 	 */
 	@SuppressWarnings("ArrayRecordComponent") // Never compared
 	record Request(Map<String, String> headers, byte[] body, QueueContext attempt, Runnable sent) {

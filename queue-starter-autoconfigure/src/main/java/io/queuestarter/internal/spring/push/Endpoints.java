@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
 
 /**
- * Creates the endpoints of a queue.
+ * Creates the handler of a push queue, which sends each record to an HTTP or gRPC
+ * service. The scheme of the URL chooses the protocol.
  */
 public final class Endpoints {
 
@@ -20,16 +21,14 @@ public final class Endpoints {
 	}
 
 	/**
-	 * Creates the handler of a queue. It connects when it has a record.
-	 * @param outgoing headers of the requests
-	 * @param url address of the endpoint, with scheme {@code http}, {@code https},
-	 * {@code grpc} or {@code grpcs}
+	 * Creates the handler, which connects with its first record.
+	 * @param url address of the service, with scheme {@code http}, {@code https}, {@code
+	 * grpc} or {@code grpcs}
 	 * @param lanes addresses for single lanes
 	 * @param certificates returns the current SSL bundle, or {@code null} for the
 	 * certificates of the JVM
 	 * @param timeout longest timeout of the queue and its lanes
 	 * @param additions add further headers
-	 * @return the handler
 	 */
 	public static PushHandler handler(Outgoing outgoing, URI url, Map<String, URI> lanes,
 			Supplier<@Nullable SslBundle> certificates, Duration timeout, List<RequestAddition> additions) {

@@ -17,8 +17,10 @@ import io.queuestarter.internal.engine.delivery.attempt.RequestState;
 import io.queuestarter.push.EndpointException;
 
 /**
- * One attempt to deliver a record: it waits for the additions, sends the request and
- * reads the answer. <em>Thread-safe.</em>
+ * One attempt to push a record to an HTTP or gRPC service. It waits for additional
+ * headers such as an access token, sends the request, and turns the answer into the
+ * attempt's result. It also notes how far the request has come, because a timeout before
+ * it is sent says nothing about the record. <em>Thread-safe.</em>
  */
 final class Exchange {
 
@@ -42,11 +44,11 @@ final class Exchange {
 	}
 
 	/**
-	 * Completes when the endpoint has processed the record; cancelling ends the request.
-	 * @param additions add headers
-	 * @param later sends the request if it had to wait. A DNS lookup must not hold up the
-	 * other queues that wait for the token
-	 * @return the result
+	 * Starts the exchange.
+	 * @param later sends the request if it had to wait for a token, so that its DNS
+	 * lookup does not delay other queues that wait for the same token
+	 * @return completes when the service has processed the record; cancelling it ends the
+	 * request
 	 */
 	CompletableFuture<Void> begin(List<RequestAddition> additions, Executor later) {
 		this.state.waitsFor("an access token");

@@ -11,7 +11,8 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception.HeaderLi
 import io.queuestarter.internal.spring.push.Answer.Verdict;
 
 /**
- * Reads the status of a call as uForwarder does.
+ * Maps the status of a gRPC call to what it means for the pushed record. The mapping
+ * follows uForwarder, Uber's Kafka consumer proxy.
  */
 final class GrpcAnswers {
 
@@ -20,7 +21,10 @@ final class GrpcAnswers {
 
 	private static final Metadata.Key<String> ACTION = Metadata.Key.of(Answer.ACTION, Metadata.ASCII_STRING_MARSHALLER);
 
-	/** No status means "too large", so these are the words of gRPC's libraries. */
+	/**
+	 * No status code means "too large", so this matches the error texts of gRPC's
+	 * libraries.
+	 */
 	private static final Pattern TOO_LARGE = Pattern.compile(
 			"(?i)message (after decompression )?larger than max|message exceeds (the )?maximum|header size exceeded|metadata size exceeds|HTTP status code 4(13|31)");
 
@@ -30,11 +34,8 @@ final class GrpcAnswers {
 	/**
 	 * Returns the meaning of a status.
 	 * @param call method and host, for the text
-	 * @param status its status
-	 * @param trailers its trailers
-	 * @param hasResponse whether the service has begun a response, so that only that can
-	 * be too large
-	 * @return the answer
+	 * @param hasResponse whether the service has begun a response; "too large" then
+	 * refers to the response, not to the record
 	 */
 	static Answer of(String call, Status status, Metadata trailers, boolean hasResponse) {
 		String wait = trailers.get(PUSHBACK);

@@ -27,25 +27,28 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.ssl.SslBundle;
 
 /**
- * Opens the channels to one gRPC service, and keeps them up to date.
- * <em>Thread-safe.</em>
+ * Opens the channel to a gRPC service to which a queue pushes records, and replaces it
+ * when the host's addresses change. <em>Thread-safe.</em>
  */
 final class GrpcChannels {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(GrpcChannels.class);
 
-	/** The JVM remembers addresses for 30 seconds, so a new one is used within 40. */
+	/**
+	 * Runs the next DNS check. The JVM caches addresses for 30 seconds, so a new address
+	 * is used within 40.
+	 */
 	private static final Executor LATER = CompletableFuture.delayedExecutor(10, TimeUnit.SECONDS, Connections.THREADS);
 
-	/** The least that the client allows. */
+	/** The shortest ping interval that gRPC's client allows. */
 	private static final long LEAST_PING_SECONDS = 10;
 
 	private static final long PING_TIMEOUT_SECONDS = 5;
 
-	/** Services put stack traces into their trailers. */
+	/** Large, because services put stack traces into their trailers. */
 	private static final int MOST_TRAILER_BYTES = 256 * 1024;
 
-	/** The response is ignored, but the status follows it. */
+	/** The response is ignored, but must be accepted, because the status follows it. */
 	private static final int MOST_RESPONSE_BYTES = 32 * 1024 * 1024;
 
 	private final URI url;
@@ -69,9 +72,10 @@ final class GrpcChannels {
 	}
 
 	/**
-	 * Calls go to all addresses of the host in turn. A ping finds a dead connection
-	 * before its calls time out. By default, servers close a connection after three pings
-	 * without an answered call, so at most two fit into a call.
+	 * Opens a channel whose calls go to all addresses of the host in turn. A ping finds a
+	 * dead connection before its calls time out. By default, servers close a connection
+	 * after three pings without an answered call, so the interval allows at most two
+	 * pings during a call.
 	 */
 	private ManagedChannel open(@Nullable SslBundle ssl) {
 		NettyChannelBuilder builder = NettyChannelBuilder.forTarget("dns:///" + this.url.getAuthority())
@@ -102,8 +106,9 @@ final class GrpcChannels {
 	}
 
 	/**
-	 * A channel looks up its host again only after a connection has failed, and waits up
-	 * to two minutes before it connects again.
+	 * Checks the host's addresses and resets the connect back-off, every ten seconds. By
+	 * itself, a channel looks up its host again only after a connection has failed, and
+	 * waits up to two minutes before it reconnects.
 	 */
 	private void watch(ManagedChannel channel, Set<InetAddress> known) {
 		if (channel.isShutdown()) {

@@ -24,12 +24,16 @@ import org.springframework.boot.ssl.SslBundle;
 import io.queuestarter.internal.spring.push.Answer.Verdict;
 
 /**
- * Calls the method {@code kafka.consumerproxy.<group>/<topic>} with each record, as
- * uForwarder does. The response is empty.
+ * Pushes each record to a gRPC service, by calling the method {@code
+ * kafka.consumerproxy.<group>/<topic>}. That is the protocol of uForwarder, Uber's Kafka
+ * consumer proxy. Only the status and trailers count; the response message is ignored.
  */
 final class GrpcEndpoint implements Endpoint {
 
-	/** A server may round the deadline down. */
+	/**
+	 * A failure this close to the deadline counts as a timeout, because a server may
+	 * round the deadline down.
+	 */
 	private static final Duration ROUNDING = Duration.ofMillis(20);
 
 	private static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
@@ -85,7 +89,8 @@ final class GrpcEndpoint implements Endpoint {
 				Answer given = GrpcAnswers.of(name + " on " + channel.authority(), status, trailers, this.hasResponse);
 				boolean isLate = request.attempt().remaining().compareTo(ROUNDING) < 0;
 				if (isLate && (given.verdict() == Verdict.RETRY || given.verdict() == Verdict.FAILED)) {
-					// The attempt's own timeout decides. Proxies report a deadline as
+					// Give no answer, so that the attempt times out by itself. The
+					// status cannot be trusted, because proxies report a deadline as
 					// UNAVAILABLE.
 					GrpcEndpoint.this.connections.drop(channel);
 				}

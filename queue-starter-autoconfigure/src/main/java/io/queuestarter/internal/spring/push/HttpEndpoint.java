@@ -28,13 +28,17 @@ import io.queuestarter.internal.spring.push.Answer.Verdict;
 import io.queuestarter.push.EndpointException;
 
 /**
- * Posts each record to a URL.
+ * Pushes each record of a queue to a URL with an HTTP POST, and maps the response's
+ * status to what it means for the record.
  */
 final class HttpEndpoint implements Endpoint {
 
 	private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
-	/** A request that has not failed by then has a connection. */
+	/**
+	 * Runs a task after the connect timeout. A request that has not failed by then has a
+	 * connection.
+	 */
 	private static final Executor WHEN_CONNECTED = CompletableFuture
 		.delayedExecutor(CONNECT_TIMEOUT.plusSeconds(1).toMillis(), TimeUnit.MILLISECONDS, Runnable::run);
 
@@ -42,7 +46,7 @@ final class HttpEndpoint implements Endpoint {
 
 	private final URI url;
 
-	/** Without a query, which may contain a secret. */
+	/** Names the request in messages. It omits the query, which may contain a secret. */
 	private final String text;
 
 	HttpEndpoint(URI url, Supplier<@Nullable SslBundle> certificates) {
@@ -52,9 +56,10 @@ final class HttpEndpoint implements Endpoint {
 	}
 
 	/**
-	 * HTTP/2 would send all records to one instance behind a load balancer. A redirect
-	 * could lead them elsewhere. Nothing blocks after an answer, so the client needs no
-	 * thread besides its selector.
+	 * Creates a client. It uses HTTP/1.1, because HTTP/2 would send all records to one
+	 * instance behind a load balancer. It follows no redirect, which could send them
+	 * elsewhere. Nothing blocks after an answer, so the client needs no thread besides
+	 * its selector.
 	 */
 	private static HttpClient open(@Nullable SslBundle ssl) {
 		HttpClient.Builder builder = HttpClient.newBuilder()
@@ -72,7 +77,10 @@ final class HttpEndpoint implements Endpoint {
 		return builder.build();
 	}
 
-	/** Before Java 21, a client ends only when nothing refers to it. */
+	/**
+	 * Shuts a client down. Before Java 21 that method is missing, and the client ends
+	 * only when nothing refers to it.
+	 */
 	private static void retire(HttpClient client) {
 		Method shutdown = ReflectionUtils.findMethod(HttpClient.class, "shutdown");
 		if (shutdown != null) {
@@ -102,15 +110,17 @@ final class HttpEndpoint implements Endpoint {
 						(error.getCause() != null) ? error.getCause() : error));
 			}
 		});
-		// The client would complete it in the common pool. With two processors or fewer,
-		// Java 17 then starts a thread for each request.
+		// Otherwise the client would complete the response in the common pool. With two
+		// processors or fewer, Java 17 then starts a thread for each request.
 		unused = answer.thenRun(() -> response.complete(null));
 		this.connections.onCancel(answer, client, request.attempt(), () -> response.cancel(true));
 		return answer;
 	}
 
 	/**
-	 * The client asks for the body when it has a connection, and never for an empty one.
+	 * A body that reports when the request has a connection, which is when the client
+	 * subscribes to it. The client never subscribes to an empty body, so that case uses a
+	 * timer.
 	 */
 	private static BodyPublisher bodyOf(Request request) {
 		BodyPublisher bytes = BodyPublishers.ofByteArray(request.body());
@@ -124,7 +134,10 @@ final class HttpEndpoint implements Endpoint {
 		}, request.body().length);
 	}
 
-	/** The body only explains a failure, so the answer does not wait long for it. */
+	/**
+	 * Completes the answer from the status. The body only explains a failure, so a
+	 * success does not wait for it, and a failure waits only briefly.
+	 */
 	private ResponsePrefix read(ResponseInfo head, QueueContext attempt, CompletableFuture<Answer> answer) {
 		ResponsePrefix body = new ResponsePrefix();
 		Answer known = answerOf(head, "");

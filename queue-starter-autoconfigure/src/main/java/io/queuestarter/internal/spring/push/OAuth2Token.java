@@ -29,8 +29,9 @@ import io.queuestarter.push.EndpointException;
 import io.queuestarter.push.UnauthorizedException;
 
 /**
- * Adds the access token of a client registration. All requests share one token, and one
- * request for the next. <em>Thread-safe.</em>
+ * Adds an OAuth 2 access token (client credentials) to the requests with which queues
+ * push records to a service. All requests share one token. It is renewed in the
+ * background before it expires, with one token request at a time. <em>Thread-safe.</em>
  */
 public final class OAuth2Token implements RequestAddition {
 
@@ -38,7 +39,10 @@ public final class OAuth2Token implements RequestAddition {
 
 	private static final long TIMEOUT_SECONDS = 10;
 
-	/** Spares the token server if it fails, or if an endpoint refuses each token. */
+	/**
+	 * The shortest time between two token requests. It protects the token server if that
+	 * fails, or if a service refuses each token.
+	 */
 	private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
 	/**
@@ -48,7 +52,8 @@ public final class OAuth2Token implements RequestAddition {
 	private static final Duration AHEAD = Duration.ofMinutes(1);
 
 	/**
-	 * For a token that does not say when it expires. An answer of 401 ends it earlier.
+	 * The assumed life of a token that does not say when it expires. An answer of 401
+	 * ends it earlier.
 	 */
 	private static final Duration UNKNOWN_LIFE = Duration.ofMinutes(5);
 
@@ -69,11 +74,6 @@ public final class OAuth2Token implements RequestAddition {
 	@GuardedBy("this")
 	private long endedNanos = TimeSource.SYSTEM.nanoTime() - PAUSE_NANOS;
 
-	/**
-	 * Creates an addition.
-	 * @param repository client registrations
-	 * @param registration id of the client registration
-	 */
 	public OAuth2Token(ClientRegistrationRepository repository, String registration) {
 		this.repository = repository;
 		this.registration = registration;
@@ -92,8 +92,8 @@ public final class OAuth2Token implements RequestAddition {
 	}
 
 	/**
-	 * A registration has no {@code equals}, and a repository may build a new one each
-	 * time.
+	 * The values by which a changed registration is detected. A registration has no
+	 * {@code equals}, and a repository may build a new instance each time.
 	 */
 	private static List<?> identityOf(@Nullable ClientRegistration client) {
 		return (client != null) ? Arrays.asList(client.getClientId(), client.getClientSecret(), client.getScopes(),
@@ -122,7 +122,8 @@ public final class OAuth2Token implements RequestAddition {
 	}
 
 	/**
-	 * The request has a thread of its own, because its client may wait without a limit.
+	 * Requests a token with a timeout. The request runs on another thread, because its
+	 * HTTP client may wait without a limit.
 	 */
 	private void obtain(CompletableFuture<Token> result) {
 		FutureTask<Token> request = new FutureTask<>(this::request);
@@ -157,7 +158,8 @@ public final class OAuth2Token implements RequestAddition {
 		long life = Math.min((stated.toSeconds() > 1) ? stated.toSeconds() : UNKNOWN_LIFE.toSeconds(),
 				Integer.MAX_VALUE) * TimeUnit.SECONDS.toNanos(1);
 		long ahead = Math.min(AHEAD.toNanos(), life / 4);
-		// The token must still be valid when it arrives.
+		// Stop using the token a little early, so that it is still valid when it reaches
+		// the service.
 		return new Token(issued.getTokenValue(), identityOf(client), now + life - ahead, now + life - ahead / 4);
 	}
 
@@ -167,13 +169,19 @@ public final class OAuth2Token implements RequestAddition {
 		this.endedNanos = TimeSource.SYSTEM.nanoTime();
 	}
 
-	/** Other requests may already use a new token. */
+	/**
+	 * Discards a token that a service has refused, unless it has been replaced already.
+	 */
 	private synchronized void forget(Token refused) {
 		if (refused.equals(this.token)) {
 			this.token = null;
 		}
 	}
 
+	/**
+	 * A token, which is renewed from {@code renewalNanos} on and used until {@code
+	 * endNanos}.
+	 */
 	private record Token(String value, List<?> client, long renewalNanos, long endNanos) {
 	}
 

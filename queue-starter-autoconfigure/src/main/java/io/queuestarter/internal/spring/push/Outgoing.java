@@ -19,13 +19,15 @@ import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
 import io.queuestarter.setting.PushFormat;
 
 /**
- * Turns the headers of a record into those of a request.
+ * Builds the headers of the request that pushes a record to an HTTP or gRPC service:
+ * content type, CloudEvents attributes, the record's origin and attempt, and the
+ * forwarded record headers.
  *
  * @param format how the record is sent
  * @param contentType type of values whose record does not name one
  * @param forwarded names of record headers that are sent
  * @param group the consumer group as configured
- * @param groupSuffix what an instance that serves only some lanes appends to it
+ * @param groupSuffix what an instance that serves only some lanes appends to the group
  */
 public record Outgoing(PushFormat format, String contentType, List<String> forwarded, String group,
 		String groupSuffix) {
@@ -42,7 +44,10 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 
 	private static final Pattern ATTRIBUTE = Pattern.compile("ce_[a-z0-9]+");
 
-	/** The HTTP client refuses characters beyond Latin-1. */
+	/**
+	 * The group, percent-encoded if it has characters beyond Latin-1, which the HTTP
+	 * client refuses.
+	 */
 	private String groupForHttp() {
 		String name = this.group + this.groupSuffix;
 		return name.chars().allMatch((character) -> character <= 0xFF) ? name
@@ -54,7 +59,8 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 		Map<String, String> headers = new ConcurrentSkipListMap<>(String.CASE_INSENSITIVE_ORDER);
 		String type = contentTypeOf(record);
 		headers.put(CONTENT_TYPE, type);
-		// In structured mode, the value is the whole event.
+		// In the structured mode of CloudEvents, the value is the whole event, so it
+		// needs no ce- headers.
 		boolean isBinaryEvent = this.format == PushFormat.CLOUD_EVENT
 				&& !StringUtils.startsWithIgnoreCase(type, "application/cloudevents");
 		if (isBinaryEvent) {
@@ -86,7 +92,7 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 		return own.isEmpty() ? (ofEvent.isEmpty() ? this.contentType : ofEvent) : own;
 	}
 
-	/** Without characters that could end the header. */
+	/** The header's value, without characters that could end a request header. */
 	private static String plain(Header header) {
 		return (header.value() != null)
 				? new String(header.value(), StandardCharsets.US_ASCII).replaceAll("[^ -~]", "").strip() : "";
@@ -109,6 +115,10 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 		}
 	}
 
+	/**
+	 * Adds position, key and counts. For gRPC, attempts count from 0, and only merges and
+	 * the retries that the service has caused count as retries.
+	 */
 	private void addOrigin(ConsumerRecord<byte[], byte[]> record, AttemptContext attempt, Protocol protocol,
 			Map<String, String> headers) {
 		boolean isGrpc = protocol == Protocol.GRPC;
@@ -129,7 +139,10 @@ public record Outgoing(PushFormat format, String contentType, List<String> forwa
 		}
 	}
 
-	/** Topic and group choose the gRPC method, so a record must not replace them. */
+	/**
+	 * Copies a record header, except for content type, topic and group. The last two
+	 * choose the gRPC method, so a record must not replace them.
+	 */
 	private static void forward(Header header, Protocol protocol, Map<String, String> headers) {
 		String name = header.key();
 		if (header.value() != null && protocol.allows(name)

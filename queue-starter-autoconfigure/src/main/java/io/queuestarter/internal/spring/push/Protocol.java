@@ -9,14 +9,15 @@ import java.util.regex.Pattern;
 import org.springframework.util.StringUtils;
 
 /**
- * The headers that a protocol allows.
+ * The protocols with which a queue pushes records to a service, and the header names and
+ * values that each allows.
  */
 public enum Protocol {
 
 	/** HTTP/1.1. */
 	HTTP("(?i)(?!(connection|content-length|expect|host|keep-alive|te|trailer|transfer-encoding|upgrade)$)[-a-z0-9!#$%&'*+.^_`|~]+"),
 
-	/** The calls of uForwarder. */
+	/** The gRPC calls of uForwarder, Uber's Kafka consumer proxy. */
 	GRPC("(?i)(?!(connection|content-length|host|keep-alive|proxy-connection|te|transfer-encoding|upgrade|grpc-.*)$)[-a-z0-9_.]+");
 
 	private final Pattern names;
@@ -25,19 +26,13 @@ public enum Protocol {
 		this.names = Pattern.compile(names);
 	}
 
-	/**
-	 * The protocol of an endpoint.
-	 * @param url its address
-	 * @return the protocol
-	 */
 	public static Protocol of(URI url) {
 		return url.getScheme().startsWith("grpc") ? GRPC : HTTP;
 	}
 
 	/**
-	 * Whether a record header can be sent.
-	 * @param name its name
-	 * @return {@code false} if the name is illegal, or belongs to the protocol itself
+	 * Whether a record header can be sent. Its name must be legal, and must not belong to
+	 * the protocol itself.
 	 */
 	public boolean allows(String name) {
 		return this.names.matcher(name).matches();
@@ -70,7 +65,8 @@ public enum Protocol {
 	}
 
 	/**
-	 * As CloudEvents do: UTF-8, with spaces, quotes and control characters in percent.
+	 * Percent-encodes as CloudEvents does: each byte that is not visible ASCII, the
+	 * double quote and the percent sign.
 	 */
 	static String encode(byte[] value) {
 		StringBuilder text = new StringBuilder(value.length);

@@ -3,16 +3,17 @@ package io.queuestarter.internal.spring.push;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds headers to the requests of queues.
+ * Supplies further headers, such as an access token or a trace, for the queues that push
+ * their records to an HTTP or gRPC service.
  */
 @FunctionalInterface
 public interface PushExtension {
 
 	/**
-	 * Extends the requests of a queue.
+	 * Returns what adds headers to each request of a queue, or {@code null} if there is
+	 * nothing to add.
 	 * @param queue id of the queue
 	 * @param oauth2Registration client registration of the queue, or {@code null}
-	 * @return adds headers, or {@code null} if there is nothing to add
 	 */
 	@Nullable RequestAddition extend(String queue, @Nullable String oauth2Registration);
 

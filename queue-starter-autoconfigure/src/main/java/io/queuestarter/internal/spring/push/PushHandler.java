@@ -14,7 +14,8 @@ import io.queuestarter.QueueContext;
 import io.queuestarter.internal.engine.delivery.attempt.AttemptContext;
 
 /**
- * Handler of a queue that delivers its records to an endpoint.
+ * The handler of a push queue, which sends each record to an HTTP or gRPC service instead
+ * of calling application code. A lane may have its own endpoint.
  */
 public final class PushHandler implements AutoCloseable {
 
@@ -28,7 +29,10 @@ public final class PushHandler implements AutoCloseable {
 
 	private final List<RequestAddition> additions;
 
-	/** At most one thread, which ends when it is idle. The slots bound its queue. */
+	/**
+	 * Sends the requests that had to wait for a token. It has at most one thread, which
+	 * ends when it is idle. The number of slots bounds its waiting tasks.
+	 */
 	private final Executor later = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(),
 			Connections::newThread);
 
@@ -39,12 +43,7 @@ public final class PushHandler implements AutoCloseable {
 		this.additions = additions;
 	}
 
-	/**
-	 * Sends a record.
-	 * @param record the record
-	 * @param context its context
-	 * @return completes when the endpoint has processed the record
-	 */
+	/** Sends a record. The result completes when the service has processed it. */
 	public CompletionStage<Void> push(ConsumerRecord<byte[], byte[]> record, QueueContext context) {
 		AttemptContext attempt = (AttemptContext) context;
 		Endpoint target = this.lanes.getOrDefault(context.lane(), this.endpoint);

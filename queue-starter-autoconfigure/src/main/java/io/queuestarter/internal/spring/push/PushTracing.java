@@ -11,7 +11,8 @@ import io.micrometer.observation.transport.SenderContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Observes requests, so that the endpoint joins the trace of the record.
+ * Observes each request that pushes a record to an HTTP or gRPC service, and adds the
+ * tracing headers, so that the service joins the record's trace.
  */
 public final class PushTracing implements RequestAddition {
 
@@ -19,11 +20,6 @@ public final class PushTracing implements RequestAddition {
 
 	private final ObservationRegistry registry;
 
-	/**
-	 * Creates an observer.
-	 * @param queue id of the queue
-	 * @param registry registry of the observation handlers
-	 */
 	public PushTracing(String queue, ObservationRegistry registry) {
 		this.queue = queue;
 		this.registry = registry;

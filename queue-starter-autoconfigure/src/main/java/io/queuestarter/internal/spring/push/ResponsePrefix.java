@@ -12,14 +12,18 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reads the first kilobyte of a response and drops the rest. The status has decided
- * already, so a body that is cut off, stalls or never ends is no failure.
+ * Reads the first kilobyte of an HTTP response for an error message, and drops the rest.
+ * The status has already decided the outcome of the pushed record, so a body that is cut
+ * off, stalls or never ends is no failure.
  */
 final class ResponsePrefix implements BodySubscriber<String> {
 
 	private static final int LIMIT = 1024;
 
-	/** After this time, a new connection costs less than reading on. */
+	/**
+	 * After this time the response is cancelled, because a new connection costs less than
+	 * reading on.
+	 */
 	static final long PATIENCE_MILLIS = 1000;
 
 	private final CompletableFuture<String> body = new CompletableFuture<>();

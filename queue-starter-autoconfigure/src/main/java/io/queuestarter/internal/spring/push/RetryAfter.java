@@ -20,6 +20,7 @@ final class RetryAfter {
 	/** Longer numbers could overflow, and mean more than any queue waits. */
 	private static final int MOST_DIGITS = 9;
 
+	/** A year with two digits is read as at most 49 years ago, or 50 years ahead. */
 	private static final int YEARS_BACK = 49;
 
 	private RetryAfter() {

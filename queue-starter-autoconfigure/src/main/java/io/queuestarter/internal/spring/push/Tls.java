@@ -16,14 +16,18 @@ import org.springframework.boot.ssl.SslStoreBundle;
 import io.queuestarter.QueueException;
 
 /**
- * Applies an SSL bundle to a client.
+ * Creates the {@code SSLContext} of an HTTP or gRPC client from an SSL bundle of Spring
+ * Boot.
  */
 final class Tls {
 
 	private Tls() {
 	}
 
-	/** Spring Boot applies the alias of the key to servers only. */
+	/**
+	 * If the bundle names a key alias, the context gets a key store with only that key,
+	 * because Spring Boot applies the alias to servers only.
+	 */
 	static SSLContext contextOf(SslBundle bundle) {
 		String alias = bundle.getKey().getAlias();
 		KeyStore all = bundle.getStores().getKeyStore();
