@@ -12,17 +12,17 @@ import io.queuestarter.QueueLaneListener;
 import io.queuestarter.QueueListener;
 
 /**
- * Reads the deprecated attributes of {@link QueueListener}.
+ * Reports the deprecated attributes of {@link QueueListener}, and translates {@code
+ * queue} and {@code lane} to the {@code @QueueLaneListener} that replaces them.
  *
- * @param deprecations receives those in use
+ * @param deprecations collects the attributes in use for a startup warning
  */
 @SuppressWarnings("deprecation")
 public record DeprecatedAttributes(Deprecations deprecations) {
 
 	/**
-	 * Reports the deprecated attributes of a method, and translates those for a lane.
-	 * @param method a listener method
-	 * @return the annotation that replaces them, if the method handles a lane
+	 * Reports the deprecated attributes of a method, and returns the replacing annotation
+	 * if the method handles a lane.
 	 */
 	public Optional<QueueLaneListener> laneOf(Method method) {
 		QueueListener annotation = AnnotatedElementUtils.findMergedAnnotation(method, QueueListener.class);

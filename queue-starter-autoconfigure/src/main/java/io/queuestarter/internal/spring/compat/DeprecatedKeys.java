@@ -35,11 +35,13 @@ import org.springframework.core.env.PropertySource;
 import io.queuestarter.internal.base.names.Names;
 
 /**
- * Finds deprecated keys in the environment, and lets binding accept them.
+ * Finds deprecated {@code kafka-queue} keys in the environment, and keeps binding from
+ * rejecting them as unknown. A <em>scope</em> is a prefix under which a key can be set:
+ * that of the defaults, a queue or a lane.
  * <p>
- * A renamed key gets its new name in a property source directly behind its own. So it
- * overrides what it did before, but not the new key in the same source. <em>Immutable
- * after its creation.</em>
+ * The value of a renamed key is added under the new name, in a property source directly
+ * behind its own. So it keeps its precedence over other sources, but the new key wins
+ * within the same source. <em>Immutable after its creation.</em>
  */
 public final class DeprecatedKeys implements ConfigurationPropertiesBindHandlerAdvisor {
 
@@ -55,18 +57,15 @@ public final class DeprecatedKeys implements ConfigurationPropertiesBindHandlerA
 	/** For each deprecated key in use, the property that applies. */
 	private final Map<ConfigurationPropertyName, ConfigurationProperty> used = new HashMap<>();
 
-	/**
-	 * Adds the new names to an environment.
-	 * @param environment the application's environment
-	 * @param deprecations receives the keys in use
-	 */
+	/** Adds the new names to an environment, and reports the deprecated keys in use. */
 	public DeprecatedKeys(ConfigurableEnvironment environment, Deprecations deprecations) {
 		this.environment = environment;
 		List<String> queues = Stream.concat(Stream.of(DEFAULTS), queues().values().stream()).toList();
 		List<String> lanes = queues.stream().flatMap((queue) -> lanes(queue).values().stream()).toList();
 		List<String> scopes = Stream.concat(queues.stream(), lanes.stream()).toList();
 		environment.getPropertySources().forEach((source) -> rename(source, scopes, deprecations));
-		// A lane exists only if one of its keys is bound.
+		// A lane exists only if one of its keys is bound. Add an empty key, so that a
+		// lane with only deprecated keys does not vanish.
 		Map<String, Object> kept = new LinkedHashMap<>();
 		lanes.stream()
 			.filter((lane) -> this.used.keySet().stream().anyMatch(name(lane)::isAncestorOf))
@@ -76,10 +75,7 @@ public final class DeprecatedKeys implements ConfigurationPropertiesBindHandlerA
 		}
 	}
 
-	/**
-	 * The deprecated keys.
-	 * @return their names below the prefix of a queue
-	 */
+	/** The names of all deprecated keys, without a scope. */
 	public static List<String> names() {
 		return DeprecatedKey.ALL.stream().map(DeprecatedKey::name).toList();
 	}
@@ -115,8 +111,8 @@ public final class DeprecatedKeys implements ConfigurationPropertiesBindHandlerA
 	}
 
 	/**
-	 * The keys that a source may have. Trying each key for hundreds of queues would take
-	 * seconds.
+	 * The deprecated keys that a source may contain. They are narrowed down first,
+	 * because trying each key for hundreds of queues would take seconds.
 	 */
 	private static List<DeprecatedKey> candidatesIn(ConfigurationPropertySource source) {
 		if (!(source instanceof IterableConfigurationPropertySource iterable)) {
@@ -142,7 +138,10 @@ public final class DeprecatedKeys implements ConfigurationPropertiesBindHandlerA
 		return entries(queue + ".lanes.named");
 	}
 
-	/** Keeps the case of each name, as binding a map does. */
+	/**
+	 * The prefix of each entry of a map property, by name. Keeps the case of each name,
+	 * as binding a map does.
+	 */
 	private Map<String, String> entries(String map) {
 		ConfigurationPropertyName root = name(map);
 		int depth = root.getNumberOfElements();
@@ -163,7 +162,7 @@ public final class DeprecatedKeys implements ConfigurationPropertiesBindHandlerA
 		return ConfigurationPropertyName.adapt(key, '.');
 	}
 
-	/** The first of some prefixes that has a key, with the key. */
+	/** The full name of a deprecated key in the first scope that sets it. */
 	Optional<String> find(List<String> scopes, String key) {
 		return scopes.stream()
 			.map((scope) -> scope + "." + key)
@@ -177,7 +176,7 @@ public final class DeprecatedKeys implements ConfigurationPropertiesBindHandlerA
 			.map(BindResult::get);
 	}
 
-	/** A key that {@link #find} returned, with the place where it is set. */
+	/** A key that {@link #find} returned, followed by its origin, for messages. */
 	String source(String full) {
 		return full + " (" + Objects.requireNonNull(this.used.get(name(full))).getOrigin() + ")";
 	}
@@ -194,6 +193,7 @@ public final class DeprecatedKeys implements ConfigurationPropertiesBindHandlerA
 		return this.used.isEmpty() ? handler : new Accepting(handler);
 	}
 
+	/** Fails for unbound properties only if they are not deprecated keys. */
 	private final class Accepting extends AbstractBindHandler {
 
 		Accepting(BindHandler parent) {

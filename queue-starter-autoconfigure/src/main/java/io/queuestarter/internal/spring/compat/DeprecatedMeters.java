@@ -20,7 +20,8 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.outage.CircuitState;
 
 /**
- * Registers deprecated meters. It must be bound after the current ones.
+ * Registers the meters of earlier releases, so that existing dashboards keep working. It
+ * must be bound after the current meters, because it copies some of them.
  *
  * @param queues the queues
  * @param legacyNames whether to add the names that end in a unit, and to count under the
@@ -32,7 +33,10 @@ public record DeprecatedMeters(Queues queues, boolean legacyNames) implements Me
 
 	private static final String RECORDS = PREFIX + "records";
 
-	/** Prometheus appended these units. The meters of lanes had the same. */
+	/**
+	 * The meters whose old names ended in a unit, which Prometheus appended, by that
+	 * unit. It also applies to the corresponding meters of lanes.
+	 */
 	private static final Map<String, List<String>> UNITS = Map.of(
 // @formatter:off
 			"records", List.of("in.flight", "limit", "buffered", "turn.waiting", "retry.waiting", "lag", "outstanding",
@@ -49,9 +53,8 @@ public record DeprecatedMeters(Queues queues, boolean legacyNames) implements Me
 			Tag.of("reason", "blocking"), Tag.of("reason", "hol_cancel"));
 
 	/**
-	 * Counts under the old tags. A record counts under one tag only, because dashboards
-	 * add them up.
-	 * @return the filter
+	 * A filter that replaces current tags with their old values. A record counts under
+	 * one tag only, because dashboards add them up.
 	 */
 	public static MeterFilter oldTags() {
 		return new MeterFilter() {
@@ -110,7 +113,10 @@ public record DeprecatedMeters(Queues queues, boolean legacyNames) implements Me
 		Gauge.builder(PREFIX + name, value).baseUnit(unit).tags(tags).register(registry);
 	}
 
-	/** An outcome that no record has. Queries that add it to others need the series. */
+	/**
+	 * Registers a counter that stays 0, for an outcome that no longer occurs. Queries
+	 * that add it to other outcomes need the series.
+	 */
 	private static void never(Queue queue, Tags tags, MeterRegistry registry) {
 		FunctionCounter.builder(RECORDS, queue, (same) -> 0).tags(tags).register(registry);
 	}

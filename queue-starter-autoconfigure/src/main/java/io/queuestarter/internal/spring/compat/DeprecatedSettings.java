@@ -25,7 +25,11 @@ import io.queuestarter.internal.spring.listener.QueueDefinition;
 import io.queuestarter.internal.spring.listener.QueueSettingsSource;
 
 /**
- * Applies the deprecated settings that no current key can express. <em>Thread-safe.</em>
+ * Applies the deprecated settings that no current key can express, on top of the resolved
+ * settings of a queue and its lanes. For example, each entry of {@code retry.topics} adds
+ * its attempts and delays to the back-off. A key is searched in a list of
+ * <em>scopes</em>: the property prefixes of the lane, the queue and the defaults, in that
+ * order. <em>Thread-safe.</em>
  */
 public final class DeprecatedSettings implements QueueSettingsSource {
 
@@ -50,7 +54,6 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 	/**
 	 * Creates a source.
 	 * @param current resolves all other settings
-	 * @param keys deprecated keys of the application
 	 * @param ids returns the ids of all queues
 	 */
 	public DeprecatedSettings(QueueSettingsSource current, DeprecatedKeys keys, Supplier<Collection<String>> ids) {
@@ -65,7 +68,7 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 		if (queue.readsLetters()) {
 			return queue;
 		}
-		// Finding the prefixes reads the keys of all queues.
+		// Skip this without deprecated keys, because it reads the keys of all queues.
 		Map<String, String> queues = this.keys.areUsed() ? this.keys.queues() : Map.of();
 		List<String> scopes = before(
 				Names.keyOf(queue.id(), queues.keySet(), this.ids.get()).map(queues::get).orElse(null),
@@ -133,7 +136,10 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 		return Collections.nCopies(attempts, delay).stream();
 	}
 
-	/** The attribute overrides only the defaults. */
+	/**
+	 * The only exceptions to retry. The annotation's {@code retryFor} overrides the
+	 * defaults, but not the key of a queue or lane.
+	 */
 	@SuppressWarnings("deprecation")
 	private List<String> retryFor(QueueDefinition definition, List<String> scopes) {
 		List<String> annotated = Stream.of(definition.annotation().retryFor()).map(Class::getName).toList();
@@ -153,7 +159,10 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 			.toList();
 	}
 
-	/** Keys that need the side topic win. */
+	/**
+	 * Whether {@code blocking.action: dlq} applies, which switches the side topic off. It
+	 * does not apply if another setting needs that topic.
+	 */
 	private boolean deadLettersBlocking(QueueSettings settings, List<String> scopes) {
 		return this.keys.value(scopes, ACTION, Bindable.of(Action.class)).orElse(Action.PARK) == Action.DLQ
 				&& isOn(scopes, "blocking.enabled") && this.keys.find(scopes, TIERS).isEmpty()
@@ -190,6 +199,7 @@ public final class DeprecatedSettings implements QueueSettingsSource {
 
 	}
 
+	/** An entry of {@code retry.topics}. */
 	record Tier(@Nullable String topic, @Nullable Duration delay, @Nullable Integer attempts) {
 	}
 

@@ -22,13 +22,14 @@ import org.springframework.util.ObjectUtils;
 import reactor.core.publisher.Mono;
 
 /**
- * Repeats the {@code components} of the health of queues as its {@code details}. Each of
- * the two is in a release, and Spring Boot offers only one at a time. Answers without
- * queues pass unchanged. <em>Thread-safe.</em>
+ * Changes the response of the health endpoint, so that the queues appear under both
+ * {@code components} and {@code details}. Each form has been released, so clients may
+ * read either, but Spring Boot offers only one at a time. Responses without queues pass
+ * unchanged. <em>Thread-safe.</em>
  */
 /*
- * Spring Boot 3 and 4 have different classes for an answer, with the same bean
- * properties.
+ * Responses are read as beans, because Spring Boot 3 and 4 have different classes for
+ * them, with the same properties.
  */
 public final class HealthDetails implements OperationInvokerAdvisor {
 
@@ -89,7 +90,9 @@ public final class HealthDetails implements OperationInvokerAdvisor {
 		return entries.containsKey(QUEUES) ? with(health, COMPONENTS, entries) : answer;
 	}
 
-	/** The same fields as Spring Boot writes, with one changed. */
+	/**
+	 * Copies the fields that Spring Boot would write into a map, and sets one of them.
+	 */
 	private static Object with(BeanWrapper health, String name, Object value) {
 		Map<String, Object> fields = new LinkedHashMap<>();
 		put(fields, "status", health.getPropertyValue("status.code"));
