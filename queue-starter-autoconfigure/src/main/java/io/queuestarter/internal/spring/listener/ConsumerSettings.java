@@ -38,10 +38,10 @@ record ConsumerSettings(Map<String, Object> application, Properties listener) {
 	}
 
 	/**
-	 * How long a consumer can be out of contact and still assume that it owns its
-	 * partitions. This is a little less than the session timeout: 36.6 s for a timeout of
-	 * 45 s and heartbeats every 3 s. With the {@code consumer} group protocol, the broker
-	 * sets the timeout, by default also to 45 s.
+	 * How long a consumer may be out of contact with its group before the queue stops
+	 * starting records. This is a little less than the session timeout: 36.6 s for a
+	 * timeout of 45 s and heartbeats every 3 s. With the {@code consumer} group protocol,
+	 * the broker sets the timeout, by default also to 45 s.
 	 */
 	Duration longestSilence() {
 		long session = millis(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);

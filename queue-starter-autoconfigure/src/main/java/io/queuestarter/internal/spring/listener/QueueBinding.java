@@ -82,8 +82,8 @@ final class QueueBinding implements AutoCloseable {
 	}
 
 	/**
-	 * Headers that the queue reads from the raw record, so that an interceptor cannot
-	 * change them.
+	 * The headers that interceptors must not set, because the queue reads them from the
+	 * raw record.
 	 */
 	private static List<String> readBefore(@Nullable String inbox) {
 		return (inbox != null && inbox.startsWith(IdentityRule.HEADER))

@@ -49,8 +49,8 @@ public final class QueueDefinitions implements AnnotationEnhancer {
 
 	/**
 	 * Creates an empty collection.
-	 * @param resolver resolves placeholders and expressions
-	 * @param otherLanes finds the lane of a method that names it in another way
+	 * @param otherLanes finds the lane of a method that names it with deprecated
+	 * attributes
 	 */
 	public QueueDefinitions(Expressions resolver, Function<Method, Optional<QueueLaneListener>> otherLanes) {
 		this.otherLanes = otherLanes;
