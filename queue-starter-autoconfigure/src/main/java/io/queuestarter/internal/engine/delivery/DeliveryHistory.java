@@ -8,29 +8,37 @@ import io.queuestarter.internal.base.context.RecordContext;
 import io.queuestarter.internal.engine.delivery.range.PartitionRange;
 
 /**
- * What has happened to a polled record: its failures and its last wait. None of it is a
- * state of {@link Delivery}. <em>Thread-safe.</em>
+ * The part of a {@link Delivery} (a polled record with its state) that remembers what has
+ * happened to the record on this instance: its failures, its last wait, and whether it
+ * has passed the application's filters. These values explain the state of the delivery,
+ * but take no part in its atomic changes.
+ * <p>
+ * An adopted listener is a plain {@code @KafkaListener} method that runs as a queue.
+ * <em>Thread-safe.</em>
  */
 public abstract class DeliveryHistory extends PolledRecord {
 
 	/** End of a wait that has no known end. */
 	public static final long NOT_KNOWN = Long.MAX_VALUE;
 
-	/** Volatile; whether filter and interceptors have let an attempt pass. */
+	/** Volatile; whether the filter and interceptors have accepted the record once. */
 	private volatile boolean isWanted;
 
 	/**
-	 * Volatile; the same for those of an adopted listener's container, which come later.
+	 * Volatile; whether the record has also passed the filter and interceptors of an
+	 * adopted listener's container, which run after those of the queue.
 	 */
 	private volatile boolean hasReachedListener;
 
 	/** Volatile; null while no attempt has failed. */
 	private volatile @Nullable FailedAttempts failures;
 
-	/** Volatile; set before the state that it explains. */
+	/**
+	 * Volatile; reason of the last wait. It is set before the state that it explains.
+	 */
 	private volatile @Nullable WaitReason reason;
 
-	/** Volatile; end of that wait. */
+	/** Volatile; end of the last wait. */
 	private volatile long untilNanos;
 
 	DeliveryHistory(PartitionRange range, ConsumerRecord<byte[], byte[]> record, RecordContext context, int size,
@@ -62,17 +70,16 @@ public abstract class DeliveryHistory extends PolledRecord {
 	}
 
 	/**
-	 * Whether an attempt failed.
-	 * @return {@code false} also if only attempts failed that do not count
+	 * Whether an attempt has failed on this instance. The failure of a whole batch is not
+	 * held against its records, unless a busy service or resource refused it.
 	 */
 	public boolean hasFailed() {
 		return lastError() != null;
 	}
 
 	/**
-	 * Failed attempts of the record, created on first use. Only the deciding thread may
-	 * call this.
-	 * @return the failed attempts
+	 * Returns the failed attempts of the record, and creates that object on first use.
+	 * Only the thread that decides the result of an attempt may call this.
 	 */
 	public FailedAttempts failed() {
 		FailedAttempts current = this.failures;
@@ -85,7 +92,6 @@ public abstract class DeliveryHistory extends PolledRecord {
 
 	/**
 	 * Notes what the record waits for. Call it before the state changes.
-	 * @param why the reason
 	 * @param until end of the wait in {@link TimeSource#nanoTime()}, or
 	 * {@link #NOT_KNOWN}
 	 */
@@ -94,25 +100,19 @@ public abstract class DeliveryHistory extends PolledRecord {
 		this.reason = why;
 	}
 
-	/**
-	 * Whether the last wait of the record had a reason.
-	 * @param why the reason
-	 * @return {@code true} also if that wait is over
-	 */
+	/** Whether the record's last wait had this reason, even if that wait is over. */
 	public boolean waitedFor(WaitReason why) {
 		return this.reason == why;
 	}
 
-	/**
-	 * Notes that filter and interceptors have let the record pass.
-	 */
+	/** Notes that the filter and interceptors have accepted the record. */
 	public void wanted() {
 		this.isWanted = true;
 	}
 
 	/**
-	 * Whether they have let it pass before.
-	 * @return {@code true} if they must not drop its retries
+	 * Whether the filter and interceptors have accepted the record in any attempt. They
+	 * must not drop its retries then.
 	 */
 	public boolean isWanted() {
 		return this.isWanted;

@@ -9,7 +9,10 @@ import io.queuestarter.Ordering;
 import io.queuestarter.internal.engine.dispatch.TaskOrder;
 
 /**
- * Keeps the order of records with the same key or of the same partition.
+ * Defines which deliveries (polled records) of an ordered queue must run one after the
+ * other: those with the same key, or those of the same source partition. Keys are
+ * compared within a source partition, and records without a key are not ordered by key.
+ * <em>Immutable.</em>
  */
 public final class DeliveryOrder implements TaskOrder<Delivery> {
 
@@ -21,7 +24,6 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 
 	/**
 	 * Creates the order for a queue's {@code ordering}.
-	 * @param ordering the ordering
 	 * @return the order, or {@code null} if the queue is unordered
 	 */
 	public static @Nullable DeliveryOrder of(Ordering ordering) {
@@ -37,30 +39,34 @@ public final class DeliveryOrder implements TaskOrder<Delivery> {
 		return this.byKey ? delivery.orderKey() : delivery.source();
 	}
 
+	/**
+	 * Whether the next record of the key may start. It need not wait for a record whose
+	 * listener has returned and finishes the work on another thread.
+	 */
 	@Override
 	public boolean isOver(Delivery delivery) {
 		return delivery.isEnded() || delivery.awaitsResult();
 	}
 
 	/**
-	 * Whether two records must run one after the other.
-	 * @param one a record
-	 * @param other another record of its lane
-	 * @return {@code true} if they have the same key or partition
+	 * Whether two records of a lane must run one after the other, because they have the
+	 * same key or partition.
 	 */
 	public boolean isSame(Delivery one, Delivery other) {
 		Object key = keyOf(one);
 		return key != null && key.equals(keyOf(other));
 	}
 
-	/** Null if the record has no key. */
+	/**
+	 * Creates the key by which a record is ordered, or returns null if it has no key.
+	 */
 	static @Nullable Object keyOf(TopicPartition source, byte @Nullable [] key) {
 		return (key != null) ? new RecordKey(source, Digests.ifLong(key)) : null;
 	}
 
 	/**
-	 * A key within its partition. Comparable, so that maps stay fast when many keys have
-	 * the same hash, even on purpose.
+	 * A key within its partition. It is comparable, so that hash maps stay fast even if a
+	 * producer sends many keys with the same hash.
 	 */
 	private static final class RecordKey implements Comparable<RecordKey> {
 

@@ -6,12 +6,13 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 
 /**
- * Replaces long values that are only compared. A record that waits in its log keeps its
- * key and tenant in memory.
+ * Replaces long keys and tenant names with their SHA-256 digest, which is enough to
+ * compare them. That bounds the memory of a waiting record, which keeps its key and
+ * tenant even after the queue has dropped its content.
  */
 public final class Digests {
 
-	/** In bytes or characters. */
+	/** Length up to which a value is kept as it is, in bytes or characters. */
 	private static final int LONGEST = 64;
 
 	private Digests() {
@@ -26,10 +27,6 @@ public final class Digests {
 				? Base64.getEncoder().encodeToString(sha256().digest(value.getBytes(StandardCharsets.UTF_8))) : value;
 	}
 
-	/**
-	 * Creates a digest.
-	 * @return one for SHA-256
-	 */
 	public static MessageDigest sha256() {
 		try {
 			return MessageDigest.getInstance("SHA-256");

@@ -8,9 +8,15 @@ import io.queuestarter.internal.base.log.Errors;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 
 /**
- * Failed attempts of one record. Written by the thread that ends an attempt, before the
- * delivery changes state; the thread that starts the next attempt sees all changes. Other
- * threads may read slightly older values.
+ * The failed attempts of one record, from which the queue decides whether to retry or
+ * dead-letter it. A failure that counts against the retry limits is either an outage (a
+ * dependency of the handler seems to be down) or a fault (any other failure). A refusal
+ * by a busy service is tracked separately. If the record was moved to a side or schedule
+ * topic, the counts continue from the headers of its copy.
+ * <p>
+ * The thread that ends an attempt writes the values before the delivery changes state, so
+ * the thread that starts the next attempt sees all changes. Other threads may read
+ * slightly older values.
  */
 public final class FailedAttempts {
 
@@ -50,7 +56,7 @@ public final class FailedAttempts {
 	}
 
 	/**
-	 * What a copy of the record must carry.
+	 * Creates the retry state that a copy of the record must carry in its headers.
 	 * @param nowMillis current time
 	 * @param workingNanos current time on the clock that {@link #add} was given
 	 * @param dueMillis time of the next attempt
@@ -67,8 +73,7 @@ public final class FailedAttempts {
 	 * Milliseconds for which the record has been failing, according to its copy. The
 	 * result is 0 if the record was moved without a counted failure, such as during a
 	 * slow call.
-	 * @param nowMillis current time
-	 * @param copiedMillis timestamp of the copy, which counts if it has no
+	 * @param copiedMillis timestamp of the copy, which is used if the copy has no
 	 * {@link RetryState}
 	 */
 	public long storedAgeMillis(long nowMillis, long copiedMillis) {
@@ -79,9 +84,8 @@ public final class FailedAttempts {
 	}
 
 	/**
-	 * Adds a failure.
-	 * @param error the failure
-	 * @param nowNanos the time on any monotonic clock, always the same one
+	 * Notes the error of a failed attempt, without counting it against the retry limits.
+	 * @param nowNanos the time on a monotonic clock, which must be the same in all calls
 	 */
 	public void add(Throwable error, long nowNanos) {
 		if (isEmpty()) {
@@ -116,17 +120,14 @@ public final class FailedAttempts {
 		return this.decision;
 	}
 
-	/**
-	 * Notes whether the last failure was a timeout.
-	 * @param isTimeout whether it was
-	 */
+	/** Notes whether the last failure was a timeout. */
 	public void timedOut(boolean isTimeout) {
 		this.hasTimedOut = isTimeout;
 	}
 
 	/**
-	 * Whether the last failure was a timeout.
-	 * @return {@code true} if the next attempt may hold its slot for as long
+	 * Whether the last failure was a timeout. The next attempt may then hold its slot for
+	 * a whole timeout, too.
 	 */
 	public boolean hasTimedOut() {
 		return this.hasTimedOut;
@@ -138,10 +139,9 @@ public final class FailedAttempts {
 	}
 
 	/**
-	 * Attempts for which a gRPC service has asked for a retry, or took too long. Other
-	 * failures are not included, so a service that gives up after some retries loses
-	 * nothing in an outage.
-	 * @return the number
+	 * Number of attempts for which the gRPC service of a push queue has asked for a
+	 * retry, or took too long. Other failures are not included, so that a service that
+	 * discards a record after some retries loses no records in an outage.
 	 */
 	public int retries() {
 		return this.retries;
@@ -160,17 +160,15 @@ public final class FailedAttempts {
 	}
 
 	/**
-	 * A busy service, or a bounded resource of the application, has refused the record.
+	 * Notes that a busy service, or a bounded resource of the application, has refused
+	 * the record.
 	 */
 	public void refused(long nowNanos) {
 		this.busyNanos = this.refused ? this.busyNanos : nowNanos;
 		this.refused = true;
 	}
 
-	/**
-	 * Whether nothing but refusals speaks against the record.
-	 * @return {@code false} once a failure was counted
-	 */
+	/** Whether the record was refused, and has no counted failure. */
 	public boolean isOnlyRefused() {
 		return this.refused && !isCounted();
 	}
@@ -182,34 +180,24 @@ public final class FailedAttempts {
 		return taken;
 	}
 
-	/**
-	 * Whether a failure was counted.
-	 * @return {@code false} also if the queue was paused during all failures
-	 */
+	/** Whether any failure was counted. Failures while the queue was paused are not. */
 	public boolean isCounted() {
 		return this.faults + this.outages > 0;
 	}
 
 	/**
-	 * Whether a failure was counted as an outage.
-	 * @return {@code true} also if that was before a move
+	 * Whether a failure was counted as an outage, here or before the record was moved.
 	 */
 	public boolean hasOutage() {
 		return this.outages > 0;
 	}
 
-	/**
-	 * Whether the record has no failure in this queue yet.
-	 * @return {@code true} before the first failure
-	 */
+	/** Whether the record has no failure in this queue yet. */
 	public boolean isEmpty() {
 		return this.lastError == null;
 	}
 
-	/**
-	 * Time of the first failure.
-	 * @return the nanoseconds, as passed to {@link #add}
-	 */
+	/** Time of the first failure, on the clock that {@link #add} was given. */
 	public long firstNanos() {
 		return this.firstNanos;
 	}

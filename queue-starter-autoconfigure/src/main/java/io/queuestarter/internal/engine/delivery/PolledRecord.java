@@ -17,13 +17,16 @@ import io.queuestarter.internal.engine.dispatch.TaskQueue;
 import io.queuestarter.internal.engine.outage.PartialOutage;
 
 /**
- * What is known of a record once it is polled: place, origin, lane and content. While the
- * record waits for its first attempt, the content can be dropped and fetched again.
+ * The part of a {@link Delivery} that describes the polled record: its partition and
+ * offset, origin, lane, tenant and content. The content is the {@code ConsumerRecord}. To
+ * save memory, it can be dropped while the record waits, and is fetched from Kafka again
+ * before the record runs. All other values stay available meanwhile.
  * <em>Thread-safe.</em>
  */
 /*
- * The byte budgets include the record exactly while its content is set. Whoever sets or
- * clears that field changes the budgets.
+ * The record counts against the byte limits of its partition and queue exactly while the
+ * field "record" is set. So the thread that sets or clears that field also updates the
+ * byte counts.
  */
 public abstract class PolledRecord {
 
@@ -61,7 +64,7 @@ public abstract class PolledRecord {
 	/** Set before the first attempt starts. */
 	private long startNumber;
 
-	/** Set at the same time. */
+	/** Set before the first attempt starts. */
 	private long tenantStartNumber;
 
 	/** Volatile; null once the record has ended, and while it is dropped. */
@@ -85,18 +88,15 @@ public abstract class PolledRecord {
 		this.record = record;
 	}
 
-	/**
-	 * Whether the record has reached a final state.
-	 * @return {@code true} if it is settled or released
-	 */
+	/** Whether the record is settled, or was released unsettled. */
 	public abstract boolean isEnded();
 
-	/** Whether the record waits, and has not had an attempt in this assignment. */
+	/** Whether the record waits, and keeps no attempt that refers to its content. */
 	abstract boolean isUntouched();
 
 	/**
-	 * Drops the content. Consumer thread only.
-	 * @return {@code false} if it is needed, or was dropped before
+	 * Drops the content of a waiting record. Consumer thread only.
+	 * @return {@code false} if the content is needed, or was dropped before
 	 */
 	public synchronized boolean drop() {
 		ConsumerRecord<byte[], byte[]> content = this.record;
@@ -112,16 +112,14 @@ public abstract class PolledRecord {
 		return false;
 	}
 
+	/** Removes the content in any state, and frees its bytes. */
 	public final void clear() {
 		if (RECORD.getAndSet(this, null) != null) {
 			this.range.memory().release(this.size);
 		}
 	}
 
-	/**
-	 * Sets the content again, unless the record has it or has ended.
-	 * @param content the record as it was polled
-	 */
+	/** Sets the content again, unless the record has it or has ended. */
 	public void restore(ConsumerRecord<byte[], byte[]> content) {
 		this.range.memory().take(this.size);
 		if (!RECORD.compareAndSet(this, null, content)) {
@@ -140,7 +138,10 @@ public abstract class PolledRecord {
 		}
 	}
 
-	/** Sets what happens when the content is back. Returns false if it is not dropped. */
+	/**
+	 * Sets the action that runs when the content is restored. Returns false, and sets
+	 * nothing, if the content is not dropped.
+	 */
 	final synchronized boolean onRestore(Runnable action) {
 		boolean isDropped = isDropped();
 		if (isDropped) {
@@ -149,10 +150,7 @@ public abstract class PolledRecord {
 		return isDropped;
 	}
 
-	/**
-	 * Whether an action waits for the content.
-	 * @return {@code true} if a further one would replace it
-	 */
+	/** Whether an action waits for the content. A second action would replace it. */
 	public synchronized boolean isAwaited() {
 		return this.onRestore != null;
 	}
@@ -174,46 +172,37 @@ public abstract class PolledRecord {
 	}
 
 	/**
-	 * The partition assignment that the record belongs to.
-	 * @return the assignment
+	 * The span of offsets that tracks the record, in the partition from which it was
+	 * polled.
 	 */
 	public PartitionRange range() {
 		return this.range;
 	}
 
 	/**
-	 * The partition whose order and pause apply, wherever the record waits.
-	 * @return the partition that the record was sent to
+	 * The source partition that the record was sent to. Its order and pause apply even if
+	 * the record waits in another topic.
 	 */
 	public TopicPartition source() {
 		return this.source;
 	}
 
-	/** Its place in the source topic, if it is a copy. */
+	/** The position of the original in the source topic, or null if this is no copy. */
 	public @Nullable Origin copiedFrom() {
 		return this.copiedFrom;
 	}
 
-	/**
-	 * Offset of the record.
-	 * @return the offset
-	 */
+	/** Offset in the partition from which the record was polled. */
 	public long offset() {
 		return this.offset;
 	}
 
-	/**
-	 * Timestamp of the record.
-	 * @return milliseconds since 1970
-	 */
+	/** Timestamp of the record, in milliseconds since 1970. */
 	public long timestamp() {
 		return this.timestamp;
 	}
 
-	/**
-	 * Size of the record.
-	 * @return the size in bytes
-	 */
+	/** Bytes of memory that the content takes. */
 	public int size() {
 		return this.size;
 	}
@@ -238,34 +227,25 @@ public abstract class PolledRecord {
 		return range().queues().of(this.context, this.history.attempts() > 0);
 	}
 
-	/**
-	 * Lane and zone of the record.
-	 * @return the context
-	 */
+	/** Lane and zone of the record. */
 	public RecordContext context() {
 		return this.context;
 	}
 
-	/**
-	 * Earlier attempts and merges of the record.
-	 * @return its history
-	 */
+	/** Earlier attempts and merges of the record. */
 	public HeaderHistory history() {
 		return this.history;
 	}
 
-	/**
-	 * When the record was polled, in {@link TimeSource#nanoTime()}.
-	 * @return the nanoseconds
-	 */
+	/** When the record was polled, in {@link TimeSource#nanoTime()}. */
 	public long admittedNanos() {
 		return this.admittedNanos;
 	}
 
 	/**
 	 * Sets the tenant. Must be called before the record is dispatched.
-	 * @param name its name
-	 * @param isApart whether the tenant also decides where the record waits
+	 * @param isApart whether the records of each tenant are dropped and fetched again
+	 * separately; otherwise tenants only share the slots
 	 */
 	public void tenant(String name, boolean isApart) {
 		this.isTenantApart = isApart;
@@ -280,10 +260,7 @@ public abstract class PolledRecord {
 		return Objects.requireNonNullElse(this.tenant, "");
 	}
 
-	/**
-	 * The same if its lane has tenants.
-	 * @return the tenant, or {@code null} if the lane has no such header
-	 */
+	/** Tenant of the record, or null if its lane has no header that names tenants. */
 	public @Nullable String tenantOrNull() {
 		return this.tenant;
 	}
@@ -296,22 +273,26 @@ public abstract class PolledRecord {
 		return this.isTenantApart ? tenant() : "";
 	}
 
+	/**
+	 * Numbers the first attempt. The numbers show which share of the recently started
+	 * records times out.
+	 */
 	final void numberStart(PartialOutage outage) {
 		this.startNumber = outage.ofAll().started();
 		this.tenantStartNumber = (this.tenant != null) ? outage.of(this.tenant).started() : 0;
 	}
 
 	/**
-	 * Place of the first attempt among those of its circuit breaker.
-	 * @return the number; valid once an attempt has started
+	 * Sequence number of the record among those that have started under its circuit
+	 * breaker. It is valid once an attempt has started.
 	 */
 	public long startNumber() {
 		return this.startNumber;
 	}
 
 	/**
-	 * The same among those of its tenant.
-	 * @return the number, or 0 without tenants
+	 * Sequence number of the record among the started records of its tenant, or 0 without
+	 * tenants.
 	 */
 	public long tenantStartNumber() {
 		return this.tenantStartNumber;

@@ -3,20 +3,23 @@ package io.queuestarter.internal.engine.delivery;
 import io.queuestarter.internal.engine.dispatch.Obstacle;
 
 /**
- * What a record waits for that is neither running nor settled.
+ * What a record waits for while it is neither running nor settled. Operators see the
+ * reason in endpoints and meters, and instances exchange it in their reports.
  */
 public enum WaitReason {
 
 	/** All slots are in use, or other records go first. */
 	SLOT("a free slot"),
 
-	/** The queue is ordered. */
+	/**
+	 * The queue is ordered, and an earlier record of the key or partition is unfinished.
+	 */
 	KEY("an earlier record of its key or partition"),
 
 	/** The limit per second is used up. */
 	RATE("the rate limit"),
 
-	/** Its tenant has as many slots as one may have. */
+	/** The record's tenant already uses the maximum number of slots. */
 	TENANT("the limit of its tenant"),
 
 	/** An attempt has failed. */
@@ -31,13 +34,17 @@ public enum WaitReason {
 	/** An operator or the application has paused its queue, lane or partition. */
 	PAUSE("the end of a pause by an operator or the application"),
 
-	/** The sender has set a time. */
+	/** The sender has scheduled the record for a later time. */
 	SCHEDULE("its scheduled time"),
 
-	/** It comes from another zone. */
+	/**
+	 * The record comes from another zone, whose instances get the first chance to run it.
+	 */
 	ZONE("its own zone to process it"),
 
-	/** Its content was dropped from memory. */
+	/**
+	 * The record's content was dropped from memory, and must be fetched from Kafka again.
+	 */
 	FETCH("being fetched again"),
 
 	/** It is being written to a side or schedule topic. */
@@ -52,16 +59,23 @@ public enum WaitReason {
 	/** The last owner of its partition has crashed, so records run one at a time. */
 	SUSPECT("its turn to run alone after a crash"),
 
-	/** An adopted listener has returned, and finishes the record on another thread. */
+	/**
+	 * An adopted listener (a plain {@code @KafkaListener} that runs as a queue) has
+	 * returned, and finishes the record on another thread.
+	 */
 	RESULT("the result or acknowledgement of its listener"),
 
-	/** Its partition has moved here while its call was running. */
+	/**
+	 * The partition has moved here while the former owner was still running the record.
+	 */
 	HANDOVER("the end of its call on the former owner of its partition"),
 
-	/** A later version has written it. */
+	/** A later version of Queue Starter has written the record in an unknown format. */
 	UNREADABLE("a version that can read it"),
 
-	/** An instance of a later version reports a reason that this one lacks. */
+	/**
+	 * An instance of a later version reports a reason that this version does not know.
+	 */
 	UNKNOWN("something that only a later version knows");
 
 	private final String text;

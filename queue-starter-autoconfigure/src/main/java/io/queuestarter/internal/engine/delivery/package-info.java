@@ -1,5 +1,6 @@
 /**
- * State of each record in the queue, its attempts, and which result counts.
+ * Deliveries: polled records with their state, their failures and the reason why they
+ * wait.
  */
 @NullMarked
 package io.queuestarter.internal.engine.delivery;
