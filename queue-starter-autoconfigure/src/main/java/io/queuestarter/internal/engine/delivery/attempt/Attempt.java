@@ -16,16 +16,22 @@ import io.queuestarter.internal.engine.delivery.transaction.OpenSends;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
- * One attempt to process a record. It takes the first result, and holds a slot.
- * <em>Thread-safe.</em>
+ * One attempt to process a record. It holds a slot, and is the handler's
+ * {@link Acknowledgment}. Success, failure, a timeout and a revocation may race, and only
+ * the first of them decides the result. An attempt is "open" until then. It is "cut off"
+ * if the queue has ended it without a result from its handler.
+ * <p>
+ * Results are passed to an {@link AttemptResultListener}, which settles, retries or
+ * dead-letters the record. <em>Thread-safe.</em>
  */
 /*
- * An open attempt is the state of its delivery. Whoever replaces it there decides the
- * result; all later results are ignored.
+ * While an attempt is open, its Delivery (the polled record with its state) holds the
+ * attempt in its state field. The thread that replaces it there decides the result; all
+ * later results are ignored.
  *
- * The slot is released once the attempt is decided and its handler has returned. Both
- * sides check for the other, and a compare-and-set ensures that only one of them releases
- * the slot.
+ * The slot is released once the attempt is decided and its handler has returned. The
+ * deciding thread and the worker both check for that, and a compare-and-set ensures that
+ * only one of them releases the slot.
  */
 public final class Attempt extends AttemptContext implements Acknowledgment {
 
@@ -66,7 +72,10 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	/** Volatile; set once the method and its result have ended. */
 	private volatile boolean unacknowledged;
 
-	/** Volatile; null unless the listener is adopted. */
+	/**
+	 * Volatile; null unless the handler is a plain {@code @KafkaListener} that runs as a
+	 * queue (an adopted listener).
+	 */
 	private volatile @Nullable CallNotes notes;
 
 	public Attempt(Delivery delivery, ConsumerRecord<byte[], byte[]> record, int number, AttemptResultListener answers,
@@ -98,10 +107,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 		return true;
 	}
 
-	/**
-	 * Whether the attempt's result is decided.
-	 * @return {@code false} while a result is awaited
-	 */
+	/** Whether the attempt's result is decided. */
 	public boolean isDecided() {
 		return !delivery().isOpen(this);
 	}
@@ -115,7 +121,8 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	}
 
 	/**
-	 * Claims the slot if the attempt is decided and its handler has returned.
+	 * Claims the right to release the slot, if the attempt is decided and its handler has
+	 * returned.
 	 * @return {@code true} if the caller must release the slot
 	 */
 	public boolean freeSlot() {
@@ -123,7 +130,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	}
 
 	/**
-	 * Claims the slot, also from a stuck handler.
+	 * Claims the right to release the slot, even if the handler is stuck.
 	 * @return {@code true} if the caller must release the slot
 	 */
 	public boolean takeSlot() {
@@ -143,15 +150,15 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 		return this.awaited;
 	}
 
-	/** The handler has ended, and only {@link #acknowledge()} settles the record. */
+	/**
+	 * Notes that the handler has ended, and that only {@link #acknowledge()} settles the
+	 * record.
+	 */
 	public void awaitAcknowledgment() {
 		this.unacknowledged = true;
 	}
 
-	/**
-	 * Whether the handler has ended and left the record to {@link #acknowledge()}.
-	 * @return {@code false} while it runs
-	 */
+	/** Whether the handler has ended and left the record to {@link #acknowledge()}. */
 	public boolean awaitsAcknowledgment() {
 		return this.unacknowledged;
 	}
@@ -210,7 +217,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 		return this.shared;
 	}
 
-	/** Cancels the attempt of a released delivery. */
+	/** Cancels the attempt, because its record was released unsettled. */
 	public void abandon() {
 		this.cutOff = true;
 		this.answers.abandoned(this);
@@ -236,18 +243,12 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 		return nanosLeft(nowNanos) <= 0 && isDecided() && !isCancelled() && !hasLeft();
 	}
 
-	/**
-	 * Circuit that counts the attempt's outcome.
-	 * @return the circuit
-	 */
+	/** Circuit that counts the attempt's outcome. */
 	public Circuit circuit() {
 		return this.circuit;
 	}
 
-	/**
-	 * The slot that the attempt occupies.
-	 * @return number of the slot
-	 */
+	/** Number of the slot that the attempt occupies. */
 	public int slot() {
 		return this.slot;
 	}
@@ -259,7 +260,7 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 
 	@Override
 	public void omit(Attempt attempt) {
-		// The only record of a call is answered instead.
+		// Nothing to remove: the caller reports a result for the only record instead.
 	}
 
 	@Override
@@ -272,17 +273,17 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 		// An exception follows, which fails the attempt.
 	}
 
-	/** The record had already been processed. */
+	/** Reports that the record had already been processed. */
 	public void duplicate() {
 		this.answers.duplicate(this);
 	}
 
-	/** A filter has dropped the record. */
+	/** Reports that a filter has dropped the record. */
 	public void filtered() {
 		this.answers.filtered(this);
 	}
 
-	/** The record must run in a later call. */
+	/** Reports that the record must run in a later call. This attempt is not counted. */
 	public void postpone() {
 		this.answers.notReached(this);
 	}
@@ -293,7 +294,9 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	}
 
 	/**
-	 * On the worker, the handler may still throw the exception that caused the rollback.
+	 * Handles the rollback of a transaction in which the record was acknowledged. On the
+	 * worker it is only noted, because the handler may still throw the exception that
+	 * caused the rollback.
 	 */
 	private void rolledBack() {
 		if (isRunByCaller()) {
@@ -350,7 +353,8 @@ public final class Attempt extends AttemptContext implements Acknowledgment {
 	}
 
 	/**
-	 * The notes of an adopted listener's call. The worker creates them by the first use.
+	 * What an adopted listener did with the record. The worker creates the notes on first
+	 * use.
 	 */
 	public CallNotes notes() {
 		CallNotes current = this.notes;

@@ -13,7 +13,10 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
- * What a handler, its log and its observation know of an attempt. <em>Thread-safe.</em>
+ * The part of an {@link Attempt} that the handler sees as its {@link QueueContext}: the
+ * record's id, lane and zone, the attempt number and the deadline. It also passes the
+ * outcome of the attempt to its {@link AttemptScope}, which holds the log context and the
+ * observation. <em>Thread-safe.</em>
  */
 public abstract class AttemptContext extends Interruptible implements HandlerCall, QueueContext {
 
@@ -65,9 +68,8 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 	}
 
 	/**
-	 * Records the outcome of the attempt. Called by the deciding thread; only the first
-	 * outcome counts.
-	 * @param attemptOutcome the outcome
+	 * Records the outcome of the attempt. Called by the thread that decides the result;
+	 * only the first outcome counts.
 	 * @param error the failure, or {@code null}
 	 */
 	public void concluded(AttemptOutcome attemptOutcome, @Nullable Throwable error) {
@@ -83,17 +85,14 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 		return decided != null && decided != AttemptOutcome.ACKED;
 	}
 
-	/**
-	 * The delivery that this attempt is for.
-	 * @return the delivery
-	 */
+	/** The polled record with its state. */
 	public Delivery delivery() {
 		return this.delivery;
 	}
 
 	/**
-	 * Notes that the handler sends the record to an endpoint. Worker thread only, once.
-	 * @return the state of that request
+	 * Notes that a push queue sends the record to its HTTP or gRPC endpoint. Worker
+	 * thread only, once.
 	 */
 	public RequestState beginRequest() {
 		RequestState begun = new RequestState();
@@ -101,18 +100,12 @@ public abstract class AttemptContext extends Interruptible implements HandlerCal
 		return begun;
 	}
 
-	/**
-	 * The request of this attempt.
-	 * @return its state, or {@code null} if the queue has a method
-	 */
+	/** The state of a push queue's request, or null if the handler is a method. */
 	public @Nullable RequestState request() {
 		return this.request;
 	}
 
-	/**
-	 * The record as polled.
-	 * @return the record
-	 */
+	/** The record as polled. */
 	public ConsumerRecord<byte[], byte[]> record() {
 		return this.record;
 	}

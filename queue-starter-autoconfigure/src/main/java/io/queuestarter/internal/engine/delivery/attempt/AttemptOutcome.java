@@ -1,7 +1,8 @@
 package io.queuestarter.internal.engine.delivery.attempt;
 
 /**
- * Outcome of an attempt.
+ * How an attempt (one call of the handler for a record) has ended, as meters and traces
+ * show it.
  */
 public enum AttemptOutcome {
 
@@ -29,18 +30,14 @@ public enum AttemptOutcome {
 		this.tag = tag;
 	}
 
-	/**
-	 * Tag value in meters and traces.
-	 * @return lower-case text
-	 */
+	/** Tag value in meters and traces. */
 	public String tag() {
 		return this.tag;
 	}
 
 	/**
-	 * Whether the attempt ended without its handler's result. The calling thread must
-	 * then not be blocked.
-	 * @return {@code false} if the handler returned a result
+	 * Whether the queue ended the attempt without its handler's result. A timer or
+	 * consumer thread reports such an outcome, and must not be blocked.
 	 */
 	public boolean isCutOff() {
 		return this == TIMED_OUT || this == CANCELLED;

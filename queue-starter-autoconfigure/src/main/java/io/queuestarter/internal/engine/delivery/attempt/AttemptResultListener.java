@@ -5,8 +5,9 @@ import java.time.Duration;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
- * Receives the results of attempts. Any thread may call it, any number of times. Only the
- * first result of an attempt counts.
+ * Receives the results of attempts, in order to settle, retry or dead-letter their
+ * records. Any thread may call it, any number of times. Only the first result of an
+ * attempt counts.
  */
 public interface AttemptResultListener {
 
@@ -24,62 +25,41 @@ public interface AttemptResultListener {
 	default void left(Attempt attempt) {
 	}
 
-	/**
-	 * The record was processed.
-	 * @param attempt the attempt
-	 */
+	/** The record was processed. */
 	void handled(Attempt attempt);
 
-	/**
-	 * The record had already been processed, so the handler was not called.
-	 * @param attempt the attempt
-	 */
+	/** The record had already been processed, so the handler was not called. */
 	default void duplicate(Attempt attempt) {
 		handled(attempt);
 	}
 
 	/**
-	 * A filter has dropped the record. That says nothing about the handler's service.
-	 * @param attempt the attempt
+	 * A filter has dropped the record. Unlike a success, that does not show that the
+	 * service behind the handler works.
 	 */
 	default void filtered(Attempt attempt) {
 		handled(attempt);
 	}
 
-	/**
-	 * The attempt failed.
-	 * @param attempt the attempt
-	 * @param error the cause
-	 */
+	/** The attempt failed. */
 	void failed(Attempt attempt, Throwable error);
 
 	/**
 	 * A batch failed as a whole. The record is retried alone, and this attempt is not
 	 * counted.
-	 * @param attempt the attempt
-	 * @param error the cause
 	 */
 	void failedTogether(Attempt attempt, Throwable error);
 
 	/**
 	 * A batch failed before the handler reached this record. The record runs again, and
 	 * this attempt is not counted.
-	 * @param attempt the attempt
 	 */
 	void notReached(Attempt attempt);
 
-	/**
-	 * The handler asked for a retry.
-	 * @param attempt the attempt
-	 * @param delay retry delay
-	 */
+	/** The handler asked for a retry. */
 	void retryAfter(Attempt attempt, Duration delay);
 
-	/**
-	 * The handler rejected the record, which is dead-lettered.
-	 * @param attempt the attempt
-	 * @param reason the handler's reason
-	 */
+	/** The handler rejected the record, which is dead-lettered. */
 	void rejected(Attempt attempt, String reason);
 
 	/**
@@ -92,15 +72,13 @@ public interface AttemptResultListener {
 
 	/**
 	 * Starting an attempt failed.
-	 * @param delivery a queued delivery, without an attempt
-	 * @param error the cause
+	 * @param delivery a queued record that has no attempt
 	 */
 	void notStarted(Delivery delivery, Throwable error);
 
 	/**
 	 * The record was released unsettled during the attempt, because its partition was
 	 * revoked or the queue stopped.
-	 * @param attempt the attempt
 	 */
 	void abandoned(Attempt attempt);
 

@@ -3,7 +3,9 @@ package io.queuestarter.internal.engine.delivery.attempt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Log context and observation of one attempt. <em>Thread-safe.</em>
+ * What surrounds one attempt: its log context (MDC), its observation, and the rule that
+ * gives its record an id. The attempt keeps the scope, because its result may arrive on
+ * another thread than the handler's. <em>Thread-safe.</em>
  */
 public interface AttemptScope {
 
@@ -28,21 +30,16 @@ public interface AttemptScope {
 
 	};
 
-	/**
-	 * How the queue identifies records.
-	 * @return the rule
-	 */
+	/** How the queue identifies records. */
 	IdentityRule identities();
 
 	/**
 	 * Runs a task with the attempt's log context. Calls no user code besides the task.
-	 * @param task the task
 	 */
 	void run(Runnable task);
 
 	/**
 	 * Records the outcome. Never blocks or throws; only the first outcome counts.
-	 * @param outcome the outcome
 	 * @param error the failure, or {@code null}
 	 */
 	void concluded(AttemptOutcome outcome, @Nullable Throwable error);

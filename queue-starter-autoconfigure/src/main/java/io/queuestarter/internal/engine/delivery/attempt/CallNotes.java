@@ -5,17 +5,20 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an adopted listener did with the record of an attempt. Only the journal depends on
- * it. <em>Thread-safe.</em>
+ * What an adopted listener (a plain {@code @KafkaListener} that runs as a queue) did with
+ * the record of an attempt. Its call can return normally although the record was
+ * filtered, failed or was not acknowledged. These notes let the journal, in which
+ * operators look up how records have ended, distinguish such cases from a success.
+ * <em>Thread-safe.</em>
  */
 public final class CallNotes {
 
 	private final AtomicReference<Acknowledgement> acknowledgement = new AtomicReference<>(Acknowledgement.NOT_MISSING);
 
-	/** Volatile; of the last call. */
+	/** Volatile; describes the last call of the listener. */
 	private volatile boolean isFiltered;
 
-	/** Volatile; of the last call. */
+	/** Volatile; describes the last call of the listener. */
 	private volatile @Nullable Throwable swallowed;
 
 	/** Notes whether a filter or interceptor keeps the record out of the call. */
@@ -28,8 +31,8 @@ public final class CallNotes {
 	}
 
 	/**
-	 * Notes a failure that the application has kept from the queue, or that there is
-	 * none.
+	 * Notes an exception that the application has handled without passing it to the
+	 * queue, or null if there is none.
 	 */
 	public void swallowed(@Nullable Throwable error) {
 		this.swallowed = error;
@@ -39,24 +42,31 @@ public final class CallNotes {
 		return this.swallowed;
 	}
 
-	/** The call has returned without the record's own acknowledgement. */
+	/** Notes that the listener has returned without acknowledging this record. */
 	public void unacknowledged() {
 		this.acknowledgement.set(Acknowledgement.MISSING);
 	}
 
 	/**
-	 * Call it once, when the record ends. Returns whether that acknowledgement is still
-	 * missing.
+	 * Notes that the record ends, and returns whether its acknowledgement is still
+	 * missing. Call it once.
 	 */
 	public boolean endUnacknowledged() {
 		return this.acknowledgement.compareAndSet(Acknowledgement.MISSING, Acknowledgement.MISSED);
 	}
 
-	/** That acknowledgement has come. Returns whether the record has ended without it. */
+	/**
+	 * Notes the record's acknowledgement. Returns whether it is late, because the record
+	 * has already ended.
+	 */
 	public boolean acknowledge() {
 		return this.acknowledgement.getAndSet(Acknowledgement.NOT_MISSING) == Acknowledgement.MISSED;
 	}
 
+	/**
+	 * An acknowledgement is MISSING from the listener's return on, and MISSED once the
+	 * record has ended without it.
+	 */
 	private enum Acknowledgement {
 
 		NOT_MISSING, MISSING, MISSED

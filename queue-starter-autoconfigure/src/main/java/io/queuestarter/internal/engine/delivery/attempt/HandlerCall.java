@@ -11,34 +11,30 @@ import io.queuestarter.internal.engine.delivery.transaction.OpenSends;
 public interface HandlerCall {
 
 	/**
-	 * Attempts whose records are passed to the handler.
-	 * @return the attempts, in the order of the records
+	 * The attempts whose records are passed to the handler, in the order of the records.
 	 */
 	List<Attempt> attempts();
 
 	/**
-	 * Leaves out a record, so the handler does not get it. Its attempt must be answered
-	 * separately. Worker thread only, before the handler is called.
-	 * @param attempt one of the attempts
+	 * Leaves out a record, so that the handler does not get it. The caller must report a
+	 * result for that attempt itself. Worker thread only, before the handler is called.
 	 */
 	void omit(Attempt attempt);
 
-	/**
-	 * The handler's work was rolled back as a whole. Worker thread only.
-	 */
+	/** Notes that the handler's work was rolled back as a whole. Worker thread only. */
 	void undone();
 
 	/**
-	 * Lets acknowledgements wait for the handler's sends. Worker thread only, before the
-	 * handler is called.
-	 * @param sends its sends
+	 * Makes acknowledgements wait until the handler's transactional sends are committed.
+	 * Worker thread only, before the handler is called.
 	 */
 	void awaitSends(OpenSends sends);
 
 	/**
-	 * Whether the handler asked for a retry or rejected the record, or was cut off.
-	 * Worker thread only.
-	 * @return {@code true} if its work must be undone
+	 * Whether the call already has a result other than success: the handler asked for a
+	 * retry or rejected the record, or the attempt timed out or was cancelled. Worker
+	 * thread only.
+	 * @return {@code true} if the handler's work must be rolled back
 	 */
 	boolean isRefused();
 
@@ -60,10 +56,7 @@ public interface HandlerCall {
 	 */
 	void onCancel(Runnable action);
 
-	/**
-	 * Runs a task with the log context of this call.
-	 * @param task the task
-	 */
+	/** Runs a task with the log context of this call. */
 	void run(Runnable task);
 
 	/**
@@ -71,10 +64,7 @@ public interface HandlerCall {
 	 */
 	void handled();
 
-	/**
-	 * The handler failed. Any thread.
-	 * @param error the cause
-	 */
+	/** The handler failed. Any thread. */
 	void failed(Throwable error);
 
 }

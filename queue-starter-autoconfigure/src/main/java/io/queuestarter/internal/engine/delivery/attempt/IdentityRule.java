@@ -17,17 +17,19 @@ import io.queuestarter.internal.engine.delivery.headers.Origin;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 
 /**
- * Derives the identity of a record. It stays the same in side topics, dead-letter topics
- * and merges.
+ * Derives the id of a record, a UUID by which handlers and the inbox recognize a repeat.
+ * The id stays the same in side topics, dead-letter topics and merges.
  * <p>
- * It depends on the origin, key and value of the record. So a producer gains nothing from
- * a forged origin: a record with the identity of another one has its content, too.
- * Alternatively, the application names a part that identifies the record.
+ * By default it is a hash of the record's origin (where it was first read), key and
+ * value. So a producer gains nothing from forged origin headers: two records with the
+ * same id also have the same content. Alternatively, the application names the key or a
+ * header as the identifying part. A record that lacks this part gets the default id.
  *
  * @param group consumer group that processes the record
- * @param part {@link #RECORD}, {@link #KEY}, or {@link #HEADER} and the name of a header
- * @param lane keeps named parts of a lane apart from the others; empty for the main lane
- * of the group
+ * @param part {@link #RECORD}, {@link #KEY}, {@link #LETTER}, or {@link #HEADER} followed
+ * by the name of a header
+ * @param lane gives equal keys or header values different ids in different lanes; empty
+ * for the main lane of the group
  */
 public record IdentityRule(String group, String part, String lane) {
 
@@ -47,39 +49,30 @@ public record IdentityRule(String group, String part, String lane) {
 	public static final String HEADER = "header:";
 
 	/**
-	 * A dead letter: its record, and how often that was merged. A crash can write the
-	 * same letter twice.
+	 * Identifies a dead letter by its original record and that record's merge count. The
+	 * letter's own offset is not used, because a crash can write the same letter twice.
 	 */
 	public static final String LETTER = "letter";
 
 	/**
-	 * Header with the UUID of an outbox's record, which takes the place of its origin.
-	 * The relay can send a record twice.
+	 * Header with the UUID of a record from the outbox. It replaces the partition, offset
+	 * and timestamp in the id, because the outbox can send a record twice.
 	 */
 	public static final String OUTBOX_ID = "kafka_queue-outbox-id";
 
-	/**
-	 * Creates the rule of a group's main lane.
-	 * @param group the consumer group
-	 * @param part what identifies a record
-	 */
+	/** Creates the rule of a group's main lane. */
 	public IdentityRule(String group, String part) {
 		this(group, part, "");
 	}
 
-	/**
-	 * Identity of a record.
-	 * @param attempt an attempt to process it
-	 * @return a UUID
-	 */
+	/** The id of an attempt's record. */
 	public String of(AttemptContext attempt) {
 		return of(attempt.record(), attempt.delivery().range().role());
 	}
 
 	/**
-	 * Whether a record lacks the part that should identify it.
-	 * @param attempt an attempt of the record
-	 * @return {@code true} if its identity is that of the whole record instead
+	 * Whether a record lacks the key or header that should identify it, and so gets the
+	 * default id.
 	 */
 	public boolean isMissingIn(AttemptContext attempt) {
 		return !this.part.equals(RECORD) && !this.part.equals(LETTER) && needsValue(attempt.record());
@@ -90,12 +83,7 @@ public record IdentityRule(String group, String part, String lane) {
 		return named(record) == null;
 	}
 
-	/**
-	 * Identity of a record.
-	 * @param record the record
-	 * @param role role of its topic
-	 * @return a UUID
-	 */
+	/** The id of a record from a topic with this role. */
 	public String of(ConsumerRecord<byte[], byte[]> record, TopicRole role) {
 		if (this.part.equals(LETTER)) {
 			return ofLetter(record, Origin.of(record, true), HeaderHistory.number(record, HeaderHistory.MERGES));
@@ -107,7 +95,8 @@ public record IdentityRule(String group, String part, String lane) {
 	}
 
 	/**
-	 * The identity of a record's first dead letter for a listener with the default group.
+	 * The id that a dead-letter listener with the default group sees for the first dead
+	 * letter of a record.
 	 */
 	public static String ofFirstLetter(String queueGroup, ConsumerRecord<byte[], byte[]> record, Origin origin) {
 		return new IdentityRule(queueGroup + ".letters", LETTER).ofLetter(record, origin, 0);
@@ -128,6 +117,10 @@ public record IdentityRule(String group, String part, String lane) {
 				: origin.text();
 	}
 
+	/**
+	 * The key or header value that identifies a record, or null if none is configured or
+	 * present.
+	 */
 	private byte @Nullable [] named(ConsumerRecord<byte[], byte[]> record) {
 		byte[] named = null;
 		if (this.part.equals(KEY)) {
@@ -146,7 +139,7 @@ public record IdentityRule(String group, String part, String lane) {
 		add(digest, first);
 		add(digest, second);
 		ByteBuffer hash = ByteBuffer.wrap(digest.digest());
-		// Version 8 of RFC 9562, and its variant.
+		// Sets the version (8) and variant bits of a UUID, as in RFC 9562.
 		return new UUID((hash.getLong() & 0xffffffffffff0fffL) | 0x8000L,
 				(hash.getLong() & 0x3fffffffffffffffL) | 0x8000000000000000L)
 			.toString();

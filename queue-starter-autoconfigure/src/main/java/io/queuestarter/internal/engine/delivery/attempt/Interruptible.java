@@ -11,8 +11,11 @@ import org.slf4j.LoggerFactory;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * A task with a deadline that other threads can cancel. Cancelling sets a flag,
- * interrupts the worker and runs an action. <em>Thread-safe.</em>
+ * The part of an {@link Attempt} that has a deadline and can be cancelled by other
+ * threads. The "task" is the call of the handler on a worker thread. Cancelling sets a
+ * flag, interrupts the worker and runs an action, which cancels an asynchronous result.
+ * The worker of a batch is not interrupted here, because it also runs other records.
+ * <em>Thread-safe.</em>
  */
 /*
  * The interrupt must not hit the next task of the same thread. So worker and canceller
@@ -46,7 +49,7 @@ public abstract class Interruptible {
 	/** Set by the worker while it runs the batch that contains this task. */
 	private volatile @Nullable Thread batchRunner;
 
-	/** Set by the worker. */
+	/** Set by the worker when the handler has returned. */
 	private volatile boolean left;
 
 	@SuppressWarnings("unused") // Read by its updater
@@ -57,10 +60,7 @@ public abstract class Interruptible {
 		this.deadlineNanos = startedNanos + timeoutNanos;
 	}
 
-	/**
-	 * Start time in {@link TimeSource#nanoTime()}.
-	 * @return the nanoseconds
-	 */
+	/** Start time in {@link TimeSource#nanoTime()}. */
 	public long startedNanos() {
 		return this.startedNanos;
 	}
@@ -71,8 +71,10 @@ public abstract class Interruptible {
 	}
 
 	/**
-	 * Moves the deadline, unless it has passed. Returns whether it is at least that far
-	 * away now.
+	 * Moves the deadline to {@code nanos} from now, but never backwards, and at most to
+	 * {@code maxTotalNanos} after the start. An overdue or cancelled task is not
+	 * extended.
+	 * @return whether the task now has at least the requested time
 	 */
 	synchronized boolean extend(long nowNanos, long nanos, long mostNanos) {
 		long left = nanosLeft(nowNanos);
@@ -84,11 +86,7 @@ public abstract class Interruptible {
 		return granted >= nanos;
 	}
 
-	/**
-	 * Whether half of its time has passed.
-	 * @param nowNanos current {@link TimeSource#nanoTime()}
-	 * @return {@code true} if at least half of the timeout has passed
-	 */
+	/** Whether at least half of the time from the start to the deadline has passed. */
 	public boolean isHalfOver(long nowNanos) {
 		return nowNanos - this.startedNanos >= (this.deadlineNanos - this.startedNanos) / 2;
 	}
@@ -128,10 +126,7 @@ public abstract class Interruptible {
 		this.left = true;
 	}
 
-	/**
-	 * Whether the handler has returned.
-	 * @return {@code true} if no thread runs the task any more
-	 */
+	/** Whether the handler has returned. */
 	public boolean hasLeft() {
 		return this.left;
 	}
@@ -200,10 +195,6 @@ public abstract class Interruptible {
 		return this.left ? List.of() : frames;
 	}
 
-	/**
-	 * Whether the task was cancelled.
-	 * @return {@code true} after the first call of {@link #cancel()}
-	 */
 	public boolean isCancelled() {
 		return this.cancelled;
 	}

@@ -7,8 +7,10 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.FailedAttempts;
 
 /**
- * How far the request of an attempt has come, in a queue that delivers to an endpoint.
- * <em>Thread-safe;</em> written before the attempt is answered.
+ * The progress of one attempt's request in a push queue, which sends its records to an
+ * HTTP or gRPC endpoint. If the attempt fails or times out, this shows whether the
+ * service got the record, and which retry delay it asked for. <em>Thread-safe;</em>
+ * written before the result of the attempt is reported.
  */
 public final class RequestState {
 
@@ -19,7 +21,7 @@ public final class RequestState {
 	private volatile @Nullable Duration delay;
 
 	/**
-	 * Notes that the request is not sent yet. A timeout then says nothing about the
+	 * Notes that the request is not sent yet. A timeout is then not the fault of the
 	 * record.
 	 * @param what what the request waits for, such as "a connection"
 	 */
@@ -37,9 +39,9 @@ public final class RequestState {
 	}
 
 	/**
-	 * Notes the answer.
+	 * Notes the service's response.
 	 * @param countsAsRetry whether it raises {@link FailedAttempts#retries()}
-	 * @param wanted time until the next attempt, or {@code null} for the usual one
+	 * @param wanted time until the next attempt, or {@code null} for the configured delay
 	 */
 	public void answered(boolean countsAsRetry, @Nullable Duration wanted) {
 		this.isRetry = countsAsRetry;
@@ -55,7 +57,8 @@ public final class RequestState {
 	}
 
 	/**
-	 * Whether a failure raises {@link FailedAttempts#retries()}.
+	 * Whether a failure raises {@link FailedAttempts#retries()}, the number of retries
+	 * that the service itself has caused.
 	 * @return {@code false} if the service did not get the record
 	 */
 	public boolean isRetry() {
