@@ -8,8 +8,12 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.range.HandoverNotice;
 
 /**
- * A log of notices that all instances of a queue share. Its methods may wait some seconds
- * for the broker.
+ * A log that all instances of a queue share during handovers. In a handover, a partition
+ * moves to a new owner while handler calls continue on the former owner. The former owner
+ * appends notices that list which records still run and which are settled. The new owner
+ * reads them, so that it does not run those records again.
+ * <p>
+ * The methods may wait some seconds for the broker.
  */
 public interface HandoverChannel {
 

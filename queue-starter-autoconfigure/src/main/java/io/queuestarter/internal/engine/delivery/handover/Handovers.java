@@ -21,9 +21,14 @@ import io.queuestarter.internal.engine.delivery.range.AwaitedCalls;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**
- * The handovers in which one queue of this instance takes part, on either side. A
- * background task exchanges their notices, so no consumer waits for a request.
- * <em>Thread-safe.</em>
+ * The handovers in which one queue of this instance takes part. In a handover, a
+ * partition moves to a new owner while slow handler calls continue on the former owner
+ * (ADR 15). As former owner, the queue writes notices that list which records still run
+ * and which are settled ({@link KeptCalls}). As new owner, it reads them
+ * ({@link AwaitedCalls}).
+ * <p>
+ * A background task writes and reads the notices, so that no consumer thread waits for a
+ * request. <em>Thread-safe.</em>
  */
 public final class Handovers {
 
@@ -31,13 +36,16 @@ public final class Handovers {
 
 	private static final Duration INTERVAL = Duration.ofMillis(250);
 
-	/** The task is woken for each handover. */
+	/**
+	 * Interval without handovers. It can be long, because each handover wakes the task.
+	 */
 	private static final Duration WHILE_IDLE = Duration.ofDays(1);
 
 	private final String queue;
 
 	private final TimeSource time;
 
+	/** Creates a unique id for each handover. */
 	private final Supplier<String> ids;
 
 	private final List<KeptCalls> kept = new CopyOnWriteArrayList<>();
@@ -94,13 +102,16 @@ public final class Handovers {
 		return this.kept.stream().anyMatch(KeptCalls::isAnnounced);
 	}
 
-	/** Cancels the kept calls, and returns their number. */
+	/**
+	 * Cancels the calls that still run for revoked partitions, and returns their number.
+	 */
 	public int cancel() {
 		int cancelled = this.kept.stream().mapToInt(KeptCalls::cancel).sum();
 		Optional.ofNullable(this.task).ifPresent(RecurringTask::wake);
 		return cancelled;
 	}
 
+	/** Writes and reads the notices once, and returns the time until the next run. */
 	private Duration exchange(HandoverChannel channel) {
 		List<AwaitedCalls> reading = List.copyOf(this.awaited);
 		try {
@@ -117,7 +128,7 @@ public final class Handovers {
 					.forEach((calls) -> calls.add(notices.byPosition(), notices.end(), this.time.nanoTime())));
 		}
 		finally {
-			// Whatever the channel throws, each wait has a limit.
+			// Runs even if the channel throws, so that no record waits forever.
 			endWaits(reading);
 		}
 		return (this.kept.isEmpty() && this.awaited.isEmpty()) ? WHILE_IDLE : INTERVAL;

@@ -21,8 +21,13 @@ import io.queuestarter.internal.engine.delivery.range.HandoverNotice;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**
- * The former owner's side of a handover: calls that it lets finish, and whose results it
- * reports. <em>Thread-safe</em>; one thread at a time calls {@link #report}.
+ * The former owner's side of a handover, in which partitions move to a new owner while
+ * their slow handler calls continue here (ADR 15). This class reports the calls in
+ * notices, which list the records that still run and those that are settled. It writes a
+ * notice after each change, and every two seconds. A record that fails is left out of
+ * both lists, so that the new owner retries it.
+ * <p>
+ * <em>Thread-safe</em>; one thread at a time calls {@link #report}.
  */
 public final class KeptCalls {
 
@@ -32,15 +37,19 @@ public final class KeptCalls {
 	 */
 	private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-	/** See {@link #onEndOrAfterAMinute}. */
+	/**
+	 * Time after which the actions of {@link #onEndOrAfterAMinute} run at the latest.
+	 */
 	private static final long LONG_NANOS = TimeUnit.MINUTES.toNanos(1);
 
 	private final long startNanos;
 
 	private final String id;
 
+	/** The unfinished records, by their names in the notices. */
 	private final Map<String, Delivery> records = new LinkedHashMap<>();
 
+	/** Whether the consumer leaves its group. */
 	private final boolean isLeaving;
 
 	private final CompletableFuture<@Nullable Void> end = new CompletableFuture<>();
@@ -51,6 +60,7 @@ public final class KeptCalls {
 	/** The last notice that was sent. */
 	private @Nullable HandoverNotice sent;
 
+	/** Position of the last notice once it is stored, or -1 if its write failed. */
 	private CompletableFuture<Long> answer = CompletableFuture.completedFuture(-1L);
 
 	private long sentNanos;
@@ -73,15 +83,16 @@ public final class KeptCalls {
 	}
 
 	/**
-	 * Whether a next owner can read of these calls, so that their partitions may move.
+	 * Whether a notice is stored at a position that fits into a {@link HandoverMark}. The
+	 * next owner can then find these calls, so their partitions may move.
 	 */
 	public boolean isAnnounced() {
 		return this.position >= 0 && this.position <= Integer.MAX_VALUE;
 	}
 
 	/**
-	 * Where the next owner of a partition finds these calls, or null if none is of that
-	 * partition.
+	 * The mark for the last commit of a partition, which leads the next owner to the
+	 * notices. It is null if the calls are not announced, or none is of that partition.
 	 */
 	public @Nullable HandoverMark markFor(TopicPartition partition) {
 		OptionalLong last = this.records.values()
@@ -118,8 +129,8 @@ public final class KeptCalls {
 		if (isOverdue) {
 			cancel();
 		}
-		// The running ones are read first, so that a record that is just being settled is
-		// not missing from both lists.
+		// The running records are read first, so that a record that is just being
+		// settled is not missing from both lists.
 		HandoverNotice current = new HandoverNotice(this.id,
 				names((state) -> !isSettled(state) && state != DeliveryState.LET_GO), names(KeptCalls::isSettled));
 		boolean isStored = current.equals(this.sent) && this.answer.getNow(-1L) >= 0;

@@ -1,6 +1,6 @@
 /**
- * Calls that go on after their partition has moved to another owner. ADR 15 has the
- * protocol.
+ * Handovers: handler calls that continue after their partition has moved to another
+ * owner. ADR 15 has the protocol.
  */
 @NullMarked
 package io.queuestarter.internal.engine.delivery.handover;
