@@ -9,8 +9,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 public final class CopyFormat {
 
 	/**
-	 * Header with the version; decimal text. Versions 1 and 2 have none, and neither has
-	 * the copy of a record that has not failed.
+	 * Header with the version, as decimal text. Copies of versions 1 and 2 lack the
+	 * header, and so does the copy of a record that has not failed.
 	 */
 	public static final String HEADER = "kafka_queue-format";
 
@@ -23,9 +23,8 @@ public final class CopyFormat {
 	}
 
 	/**
-	 * Whether this version understands a copy.
-	 * @param copy a record of a topic that the queue writes
-	 * @return {@code false} if its version is later, or no number
+	 * Whether this release understands a record of a topic that the queue writes.
+	 * @return {@code false} if the record's format version is later, or is not a number
 	 */
 	public static boolean isReadable(ConsumerRecord<?, ?> copy) {
 		int version = (copy.headers().lastHeader(HEADER) != null) ? HeaderHistory.number(copy, HEADER) : 1;

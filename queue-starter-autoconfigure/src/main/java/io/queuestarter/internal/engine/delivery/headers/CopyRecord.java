@@ -5,8 +5,10 @@ import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 
 /**
- * The copy of a record, whose headers nobody can change. A tracing agent would replace
- * their trace and baggage by those of the sending thread. <em>Thread-safe.</em>
+ * A copy that the queue sends to another topic, and whose headers cannot be changed:
+ * {@link #headers()} returns a new object each time. Otherwise a tracing agent would
+ * replace the original record's trace and baggage headers with those of the sending
+ * thread. <em>Thread-safe.</em>
  */
 public final class CopyRecord extends ProducerRecord<byte[], byte[]> {
 

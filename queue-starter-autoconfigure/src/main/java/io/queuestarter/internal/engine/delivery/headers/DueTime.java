@@ -22,8 +22,11 @@ import io.queuestarter.internal.base.context.TypedHeaders;
 import io.queuestarter.internal.base.log.Text;
 
 /**
- * Reads the header {@link QueueSchedule#HEADER} in the forms that common languages and
- * databases write. Fractions of a millisecond are rounded up, so no record is early.
+ * Parses the time for which a record is scheduled, from the header
+ * {@link QueueSchedule#HEADER}. It accepts the forms that common languages and databases
+ * write: a number since 1970, as text or as eight bytes, and a date and time with an
+ * offset or zone. Fractions of a millisecond are rounded up, so that no record runs
+ * early.
  */
 final class DueTime {
 
@@ -35,16 +38,24 @@ final class DueTime {
 
 	private static final Pattern NUMBER = Pattern.compile("[+-]?\\d+(\\.\\d+)?([eE]\\+?\\d{1,2})?");
 
+	/**
+	 * Its groups are the date, the time of day, and the rest with the offset or zone.
+	 */
 	private static final Pattern LOCAL = Pattern
 		.compile("(\\d{4}-\\d\\d-\\d\\d)[Tt ](\\d\\d:\\d\\d(?::\\d\\d(?:[.,]\\d{1,9})?)?) ?(.*)");
 
-	/** Java appends the region, Go an abbreviation and its monotonic clock. */
+	/**
+	 * An offset from UTC, with optional suffixes: Java appends the region, and Go appends
+	 * a zone abbreviation and its monotonic clock.
+	 */
 	private static final Pattern OFFSET = Pattern.compile(
 			"(?i)(?:(?:(?:UTC|GMT) ?)?([+-]\\d\\d?(?::?\\d\\d){0,2})(?: [A-Z]{3,5}| [+-]\\d{2,4})?|Z|UTC|GMT)(?:\\[[^]]+])?(?: m=[+-][\\d.]+)?");
 
 	private static final Pattern REGION = Pattern.compile("\\[?([A-Za-z]+/[\\w/+-]+)]?");
 
-	/** Since September 2001, the seconds have ten digits. */
+	/**
+	 * Digits of a time in seconds since 1970, which has had ten since September 2001.
+	 */
 	private static final int SECONDS_DIGITS = 10;
 
 	private static final int MILLIS_DIGITS = 13;
@@ -57,12 +68,13 @@ final class DueTime {
 	}
 
 	/**
-	 * Reads a value.
+	 * Parses the value of the header.
 	 * @return milliseconds since 1970
-	 * @throws ConversionException if it is no time
+	 * @throws ConversionException if the value is not a time
 	 */
 	static long read(byte @Nullable [] value) {
 		try {
+			// A binary long. Text never begins with a zero byte.
 			if (value != null && value.length == Long.BYTES && value[0] == 0) {
 				return ofNumber(BigDecimal.valueOf(ByteBuffer.wrap(value).getLong()), value);
 			}
@@ -77,7 +89,10 @@ final class DueTime {
 		}
 	}
 
-	/** The number of digits tells seconds, milli-, micro- and nanoseconds apart. */
+	/**
+	 * Converts a number to milliseconds. Its digits give the unit: 10 mean seconds, 13
+	 * milliseconds, 16 microseconds and 19 nanoseconds.
+	 */
 	private static long ofNumber(BigDecimal number, byte @Nullable [] value) {
 		if (number.signum() == 0) {
 			return 0;
@@ -88,7 +103,8 @@ final class DueTime {
 			throw invalid(value, "a time in seconds or milliseconds since 1970 and not a delay", null);
 		}
 		long millis = number.movePointRight(MILLIS_DIGITS - digits).setScale(0, RoundingMode.CEILING).longValueExact();
-		// A round number such as 10^15 means "never" rather than September 2001.
+		// A round number such as 10^15 means "never". As microseconds it would be
+		// September 2001, so it is read as milliseconds, far in the future.
 		return (digits > MILLIS_DIGITS && millis < YEAR_2020) ? number.toBigInteger().longValueExact() : millis;
 	}
 
@@ -111,7 +127,7 @@ final class DueTime {
 		return time.atZone(ZoneId.of(region.group(1))).withLaterOffsetAtOverlap().toInstant();
 	}
 
-	/** A longer value is cut, which leaves it invalid. */
+	/** The value as text. A value above the maximum length is cut, and stays invalid. */
 	private static String text(byte @Nullable [] value) {
 		return (value != null)
 				? TypedHeaders.plain(new String(value, 0, Math.min(value.length, MOST_BYTES), StandardCharsets.UTF_8))

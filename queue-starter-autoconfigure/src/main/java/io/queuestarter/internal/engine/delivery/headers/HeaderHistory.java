@@ -22,22 +22,20 @@ public record HeaderHistory(int attempts, int merges) {
 	 */
 	public static final String MERGES = "kafka_queue-merges";
 
+	/** The history of each record in a source topic. It is compared by identity. */
 	static final HeaderHistory NONE = new HeaderHistory(0, 0);
 
 	/**
-	 * How often a record was merged. Read on demand, because most handlers never ask.
-	 * @param record the record with this history
-	 * @return the count
+	 * How often the record with this history was merged. In a source topic the count is
+	 * read from the headers only now, because most handlers never ask for it.
 	 */
 	public int mergesOf(ConsumerRecord<?, ?> record) {
 		return (this == NONE) ? Provenance.of(record, false).merges() : this.merges;
 	}
 
 	/**
-	 * Reads a count from a header.
-	 * @param record the record
-	 * @param name name of the header
-	 * @return the count; 0 if the header is missing or not a number
+	 * Reads a count of up to nine decimal digits from a header.
+	 * @return the count; 0 if the header is missing or not such a number
 	 */
 	public static int number(ConsumerRecord<?, ?> record, String name) {
 		Header header = record.headers().lastHeader(name);

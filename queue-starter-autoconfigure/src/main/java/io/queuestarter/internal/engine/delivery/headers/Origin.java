@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.KafkaHeaders;
 
 /**
- * Where a record was first read. It stays the same in side topics, dead-letter topics and
- * merges.
+ * The position at which a record was first read. Copies carry it in their headers, so it
+ * stays the same in side topics, dead-letter topics and merges.
  *
  * @param topic source topic
  * @param partition partition of that topic
  * @param offset offset in the partition
- * @param timestamp timestamp of the record, which tells it from one of an earlier topic
- * with the same name
- * @param topicId short form of that topic's id, or empty if it is unknown
+ * @param timestamp timestamp of the record, which distinguishes it from a record at the
+ * same offset of a deleted topic with the same name
+ * @param topicId short form of the source topic's id, or empty if it is unknown
  */
 public record Origin(String topic, int partition, long offset, long timestamp, String topicId) {
 
@@ -35,7 +35,7 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 	 */
 	public static final String HEADER = "kafka_queue-origin";
 
-	/** All numbers with five digits of base 36. */
+	/** Number of different short ids, which have up to five digits of base 36. */
 	private static final int SHORT_IDS = 36 * 36 * 36 * 36 * 36;
 
 	private static final Pattern TEXT = Pattern
@@ -67,21 +67,21 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 	}
 
 	/**
-	 * Reads the origin of a record.
-	 * @param record the record
-	 * @param isOwn whether it is from a topic that the queue itself writes
-	 * @return its origin
+	 * Reads where a record was first read, before any move or merge.
+	 * @param isOwn whether the record is from a topic that the queue itself writes
 	 */
 	public static Origin of(ConsumerRecord<?, ?> record, boolean isOwn) {
 		return Provenance.of(record, isOwn).origin();
 	}
 
+	/** The record's own position, whatever its headers say. */
 	public static Origin at(ConsumerRecord<?, ?> record) {
 		return new Origin(record.topic(), record.partition(), record.offset(), record.timestamp());
 	}
 
 	/**
-	 * Origin in {@link #HEADER}, whoever wrote it.
+	 * The unverified origin in {@link #HEADER}, which any producer may have written; null
+	 * if there is none.
 	 */
 	static @Nullable Origin claimed(ConsumerRecord<?, ?> record) {
 		Matcher copied = TEXT.matcher(text(record, HEADER));
@@ -89,7 +89,10 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 				Long.parseLong(copied.group(3)), Long.parseLong(copied.group(4))) : null;
 	}
 
-	/** Origin in the headers that the queue wrote when it moved the record. */
+	/**
+	 * Reads the origin from the headers that the queue wrote when it copied the record.
+	 * Without valid headers, the result is the record's own position.
+	 */
 	public static Origin written(ConsumerRecord<?, ?> record) {
 		ByteBuffer partition = number(record, KafkaHeaders.DLT_ORIGINAL_PARTITION, Integer.BYTES);
 		ByteBuffer offset = number(record, KafkaHeaders.DLT_ORIGINAL_OFFSET, Long.BYTES);
@@ -103,11 +106,8 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 	}
 
 	/**
-	 * Undoes the move of a record to a topic of the queue.
-	 * @param <K> type of the key
-	 * @param <V> type of the value
-	 * @param record a record of such a topic
-	 * @return the record with topic, partition, offset and timestamp that it had before
+	 * Makes a copy look like its original: it gets the original topic, partition, offset
+	 * and timestamp, and loses the due time that the queue added for a retry.
 	 */
 	public static <K, V> ConsumerRecord<K, V> restore(ConsumerRecord<K, V> record) {
 		Origin origin = written(record);
@@ -131,10 +131,7 @@ public record Origin(String topic, int partition, long offset, long timestamp, S
 		return (header != null) ? header.value() : null;
 	}
 
-	/**
-	 * Value of the header {@link #HEADER}.
-	 * @return the origin as text
-	 */
+	/** Value of the header {@link #HEADER}. */
 	public String text() {
 		return this.topic + "/" + this.partition + "/" + this.offset + "/" + this.timestamp;
 	}

@@ -14,12 +14,14 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.support.KafkaHeaders;
 
 /**
- * Origin and merge count of a record in a source topic, to which a queue may have merged
- * or forwarded it.
+ * The origin and merge count of a record in a source topic. A queue may have written the
+ * record there, by merging a dead letter or forwarding it to another lane. Headers then
+ * name its first position, so that it keeps its id.
  * <p>
- * Applications send records on with all their headers, and the result is a new record. So
- * the headers count only together with a seal that names the topic and timestamp of the
- * copy.
+ * But applications also send records on with all their headers, and the result must count
+ * as a new record. So the headers are trusted only together with a "seal": a header that
+ * names the topic and timestamp with which the queue wrote the copy. If the broker sets
+ * the timestamps, only the topic is compared.
  *
  * @param origin where the record was first read
  * @param merges how often it was merged
@@ -33,16 +35,12 @@ public record Provenance(Origin origin, int merges) {
 
 	private static final Pattern TEXT = Pattern.compile("([^/]{1,249})/([0-9]{1,18})/([0-9]{1,9})");
 
-	/**
-	 * No count of format version 2 is believed above this.
-	 */
+	/** A higher merge count in a record without a seal (format version 2) is ignored. */
 	private static final int MOST_UNSEALED = 1000;
 
 	/**
-	 * Reads the provenance of a record.
-	 * @param record the record
-	 * @param isOwn whether it is from a topic that the queue itself writes
-	 * @return what it had in the source topic
+	 * Reads the provenance that a record has, or had, in its source topic.
+	 * @param isOwn whether the record is from a topic that the queue itself writes
 	 */
 	public static Provenance of(ConsumerRecord<?, ?> record, boolean isOwn) {
 		Origin place = isOwn ? Origin.written(record) : Origin.at(record);
@@ -63,8 +61,10 @@ public record Provenance(Origin origin, int merges) {
 	}
 
 	/**
-	 * Format version 2 wrote no seal. Its merges to the source and its forwarded records
-	 * keep their ids. Such a merge counts once, so that no producer can use the limit up.
+	 * Reads a record of format version 2, which had no seal. Records that this version
+	 * merged to their source topic or forwarded keep their origin, and so their ids. At
+	 * most one merge is counted, so that no producer can use up the limit of merges with
+	 * a header.
 	 */
 	private static Provenance unsealed(ConsumerRecord<?, ?> record, Origin place, Origin claimed) {
 		if (claimed.topic().equals(place.topic())) {
@@ -76,14 +76,10 @@ public record Provenance(Origin origin, int merges) {
 	}
 
 	/**
-	 * Creates a sealed copy. It gets a new timestamp, because Kafka deletes records by
-	 * age.
-	 * @param record has its key and value
-	 * @param topic its topic
-	 * @param partition its partition, or {@code null} for any
-	 * @param headers its other headers; they are changed
-	 * @param time its timestamp
-	 * @return the copy
+	 * Creates a copy of a record with this provenance and a seal. The copy gets a new
+	 * timestamp, because Kafka deletes records by age.
+	 * @param partition the target partition, or {@code null} for any
+	 * @param headers the other headers of the copy; this method changes them
 	 */
 	public ProducerRecord<byte[], byte[]> copy(ConsumerRecord<byte[], byte[]> record, String topic,
 			@Nullable Integer partition, Headers headers, Instant time) {

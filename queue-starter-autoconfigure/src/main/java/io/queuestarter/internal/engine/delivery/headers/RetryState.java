@@ -12,20 +12,21 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.QueueSchedule;
 
 /**
- * How a failed record is retried. Its copies in side and schedule topics carry this, so a
- * move neither shortens its delay nor gives it more attempts. Its times are those of the
- * brokers' clock.
+ * The failure counts and next attempt of a record that is being retried. Copies in side
+ * and schedule topics carry this state in headers, so that a move neither shortens the
+ * retry delay nor gives the record more attempts. All times are by the brokers' clock.
  *
  * @param faults counted failures that do not look like an outage
- * @param outages counted failures that do
- * @param retries retries that a gRPC service has caused
+ * @param outages counted failures that look like an outage
+ * @param retries retries that the gRPC service of a push queue has caused
  * @param sinceMillis time from which {@code give-up-after} counts, if a failure was
  * counted
  * @param dueMillis time of the next attempt
  */
 /*
- * The due time is stored as a further schedule header, because format version 2 follows
- * that one, too. The last schedule header is the queue's if the record has the other one.
+ * The due time is stored as an additional QueueSchedule.HEADER, because instances with
+ * format version 2 obey that header, too. The producer may also have set one. If a record
+ * has RetryState.HEADER, its last schedule header is the one that the queue added.
  */
 public record RetryState(int faults, int outages, int retries, long sinceMillis, long dueMillis) {
 
@@ -70,10 +71,7 @@ public record RetryState(int faults, int outages, int retries, long sinceMillis,
 		return headers;
 	}
 
-	/**
-	 * Value of the header {@link #HEADER}.
-	 * @return the text
-	 */
+	/** Value of the header {@link #HEADER}. */
 	public String text() {
 		return this.faults + "/" + this.outages + "/" + this.sinceMillis;
 	}

@@ -13,11 +13,15 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.internal.base.context.TypedHeaders;
 
 /**
- * When a record is due, and where it waits until then.
+ * Reads when a record is due, and chooses the partition of the schedule topic in which it
+ * waits.
  * <p>
- * A schedule topic holds any number of records, but only the first ones of each partition
- * are in memory: all records of a partition wait equally long. A record passes through
- * several partitions, each with a shorter wait, until it is nearly due.
+ * All records of a partition wait equally long: no time in partition 0, 10 s in partition
+ * 1, 40 s in partition 2, and so on. So they leave in offset order, and only the first
+ * records of each partition need to be in memory. A record always takes the longest wait
+ * that ends at least 2 s before it is due. For example, a record that is due in 60 s
+ * waits 40 s in partition 2, then 10 s in partition 1, and then goes to the side topic
+ * for the last 10 s.
  */
 public final class Schedule {
 
@@ -32,7 +36,7 @@ public final class Schedule {
 	/** Wait in partition 1; each further partition waits four times as long. */
 	private static final long STEP_MILLIS = 10_000;
 
-	/** A record leaves a partition this long before it is due. */
+	/** A record leaves a partition at least this long before it is due. */
 	private static final long SPARE_MILLIS = 2_000;
 
 	/** A record that is due within this time goes to the side topic. */
@@ -43,9 +47,7 @@ public final class Schedule {
 
 	/**
 	 * Time until a record is due.
-	 * @param record the record
-	 * @param time clock
-	 * @return the milliseconds; 0 or less if it is due, also if its schedule is not valid
+	 * @return the milliseconds; 0 or less if it is due, or has no valid schedule
 	 */
 	public static long millisUntilDue(ConsumerRecord<?, ?> record, TimeSource time) {
 		long due = dueMillis(record, time);
@@ -54,9 +56,7 @@ public final class Schedule {
 
 	/**
 	 * Time at which a record is due, by the clock of this host.
-	 * @param record the record
-	 * @param time clock
-	 * @return milliseconds since 1970; 0 if it has no schedule, or none that is valid
+	 * @return milliseconds since 1970; 0 if the record has no valid schedule
 	 */
 	public static long dueMillis(ConsumerRecord<?, ?> record, TimeSource time) {
 		return dueMillis(record.headers(), time);
@@ -71,37 +71,33 @@ public final class Schedule {
 		try {
 			long due = Math.max(0, DueTime.read(header.value()));
 			if (due > 0 && headers.lastHeader(RetryState.HEADER) != null) {
-				// A retry delay is a duration, so no host's clock may change it.
+				// The due time of a retry is stored by the brokers' clock, so that a
+				// wrong host clock does not change the delay. Convert it to this host's
+				// clock.
 				due += time.skew().toMillis();
 			}
 			return (due - time.now().toEpochMilli() <= MOST_MILLIS) ? due : 0;
 		}
 		catch (ConversionException ex) {
-			// The attempt reports it.
+			// The record runs at once, and check() then fails its attempt.
 			return 0;
 		}
 	}
 
 	/**
-	 * Checks the schedule of a record that is about to run.
-	 * @param header a header of the record
-	 * @param attempt the attempt
-	 * @throws ConversionException if the header is a schedule, but not valid
+	 * Checks a header of a record that is about to run.
+	 * @throws ConversionException if it is the schedule header, and is not valid
 	 */
 	public static void check(Header header, QueueContext attempt) {
-		// More than 30 days ahead, so it runs at once and is rejected here. The margin
-		// allows for clock differences.
+		// A record that is due in more than 30 days runs at once, in order to be
+		// rejected here. Comparing with half of that limit allows for clock differences.
 		if (TypedHeaders.isNamed(header.key(), QueueSchedule.HEADER)
 				&& DueTime.read(header.value()) > attempt.deadline().toEpochMilli() + MOST_MILLIS / 2) {
 			throw DueTime.invalid(header.value(), "at most 30 days ahead", null);
 		}
 	}
 
-	/**
-	 * Time that each record waits in a partition of a schedule topic.
-	 * @param partition number of the partition
-	 * @return the time, zero for partition 0, whose records pass on at once
-	 */
+	/** Time that each record waits in a partition of a schedule topic. */
 	public static Duration wait(int partition) {
 		int step = partition % PARTITIONS;
 		return (step == 0) ? Duration.ZERO : Duration.ofMillis(STEP_MILLIS << (2 * (step - 1)));
@@ -132,9 +128,9 @@ public final class Schedule {
 	}
 
 	/**
-	 * Whether a record has time for a wait in the schedule topic.
-	 * @param millis time until it is due
-	 * @return {@code false} if it should go to the side topic
+	 * Whether a record is due late enough to wait in the schedule topic. Otherwise it
+	 * goes to the side topic.
+	 * @param millis time until the record is due
 	 */
 	public static boolean isFar(long millis) {
 		return millis >= NEAR_MILLIS;

@@ -6,14 +6,16 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Role of a topic in a queue, and how its records are read. Admission and side topics
- * depend on the {@link Kind}, too; all other code asks for a behaviour.
+ * The role of a topic in a queue: source, side, schedule or dead-letter topic. All but
+ * source topics hold copies that the queue has written, so the role decides which headers
+ * are trusted and how the records are read. Only the code for admission and side topics
+ * checks the {@link Kind}; all other code calls a method for the behaviour that it needs.
  *
- * @param source source topic that its records originally come from
+ * @param source source topic that the records originally come from
  * @param kind type of the topic
- * @param delay minimum age at which its records run
- * @param rank priority of its records: 0 for the highest of the queue, less for lower
- * ones
+ * @param delay minimum age at which the records run
+ * @param rank priority of the records: 0 for the highest of the queue, negative for lower
+ * priorities
  */
 public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 
@@ -21,56 +23,42 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 		this(source, kind, Duration.ZERO, 0);
 	}
 
-	/**
-	 * Creates the stage of a source topic.
-	 * @param topic its name
-	 * @return the stage
-	 */
+	/** Creates the role of a source topic. */
 	public static TopicRole source(String topic) {
 		return new TopicRole(topic, Kind.SOURCE);
 	}
 
-	/**
-	 * Creates the stage of a side topic.
-	 * @param source its source topic
-	 * @return the stage
-	 */
+	/** Creates the role of a source topic's side topic. */
 	public static TopicRole side(String source) {
 		return new TopicRole(source, Kind.SIDE);
 	}
 
-	/**
-	 * Creates the stage of a schedule topic.
-	 * @param source its source topic
-	 * @return the stage
-	 */
+	/** Creates the role of a source topic's schedule topic. */
 	public static TopicRole schedule(String source) {
 		return new TopicRole(source, Kind.SCHEDULED);
 	}
 
 	/**
-	 * Creates the stage of dead letters that are merged.
-	 * @param source their source topic
-	 * @return the stage
+	 * Creates the role of a source topic's dead-letter topic, as it is read during a
+	 * merge.
 	 */
 	public static TopicRole merge(String source) {
 		return new TopicRole(source, Kind.DEAD_LETTER);
 	}
 
 	/**
-	 * Sets when the records of a source topic run.
-	 * @param minimumAge minimum age at which they run; copies have reached it
-	 * @param newRank their priority, also when they were moved
-	 * @return the new stage
+	 * Returns this role with the delay and priority of its source topic.
+	 * @param minimumAge age at which records run; ignored for copies, whose originals
+	 * have already reached it
+	 * @param newRank priority of the records, which also applies to copies
 	 */
 	public TopicRole with(Duration minimumAge, int newRank) {
 		return new TopicRole(this.source, this.kind, holdsCopies() ? this.delay : minimumAge, newRank);
 	}
 
 	/**
-	 * Sets how long the records of a partition wait.
-	 * @param partition number of the partition
-	 * @return the new stage, or this one unless it is a schedule topic
+	 * Returns the role of one partition. It differs from the topic's role only in a
+	 * schedule topic, where each partition has its own delay.
 	 */
 	public TopicRole at(int partition) {
 		return (this.kind == Kind.SCHEDULED)
@@ -86,20 +74,15 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	}
 
 	/**
-	 * Whether this version understands a record.
-	 * @param record a record of the topic
-	 * @return {@code false} for a copy that a later version has written
+	 * Whether this version understands a record. It cannot read copies in a later format.
 	 */
 	public boolean canRead(ConsumerRecord<?, ?> record) {
 		return !holdsCopies() || CopyFormat.isReadable(record);
 	}
 
 	/**
-	 * A record as it was polled from its source topic.
-	 * @param <K> type of the key
-	 * @param <V> type of the value
-	 * @param record a record of the topic
-	 * @return the same object, unless it is a copy
+	 * Returns a copy with the position and timestamp that it had in its source topic, and
+	 * any other record unchanged.
 	 */
 	public <K, V> ConsumerRecord<K, V> original(ConsumerRecord<K, V> record) {
 		return holdsCopies() ? Origin.restore(record) : record;
@@ -111,14 +94,17 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	}
 
 	/**
-	 * The place in the source topic from which a record was copied; null if it is still
-	 * there.
+	 * The position in the source topic from which a record was copied, or null if the
+	 * record is no copy.
 	 */
 	public @Nullable Origin copiedFrom(ConsumerRecord<?, ?> record) {
 		return holdsCopies() ? Origin.written(record) : null;
 	}
 
-	/** Merged dead letters restart with 0 attempts. */
+	/**
+	 * Reads the earlier attempts and merges of a record. A dead letter that is being
+	 * merged restarts with 0 attempts, and has one more merge.
+	 */
 	public HeaderHistory history(ConsumerRecord<?, ?> record) {
 		return switch (this.kind) {
 			case SOURCE -> HeaderHistory.NONE;
@@ -134,8 +120,8 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	}
 
 	/**
-	 * Which of the queue's headers the records have.
-	 * @return what a further copy can take over
+	 * Which headers the queue has added to the records, so that a further copy can reuse
+	 * them.
 	 */
 	public Marks marks() {
 		return switch (this.kind) {
@@ -145,10 +131,7 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 		};
 	}
 
-	/**
-	 * The memory in which the records wait.
-	 * @return the buffer
-	 */
+	/** The memory budget against which the polled records count. */
 	public Buffer buffer() {
 		return switch (this.kind) {
 			case SOURCE, DEAD_LETTER -> Buffer.COMMON;
@@ -159,17 +142,17 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 
 	/**
 	 * Whether the application chooses where reading starts, by {@code auto.offset.reset}
-	 * or a seek.
-	 * @return {@code false} if no record may be skipped, because it was polled before
+	 * or a seek. Copies must never be skipped, because their originals are already
+	 * settled.
 	 */
 	public boolean allowsSkipping() {
 		return !holdsCopies();
 	}
 
 	/**
-	 * Whether the records are in a dead-letter topic already. They neither wait for the
-	 * end of an outage nor pause the queue, and no stub may replace them.
-	 * @return {@code true} during a merge
+	 * Whether the records are dead letters that are being merged. They neither wait for
+	 * the end of an outage nor pause the queue. If they fail again, they are never
+	 * replaced by a stub (a dead letter without its value).
 	 */
 	public boolean isSecondChance() {
 		return this.kind == Kind.DEAD_LETTER;
@@ -180,13 +163,22 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	 */
 	public enum Marks {
 
-		/** None; headers with their names are the producer's. */
+		/**
+		 * The queue has added none. Headers with the queue's names come from the
+		 * producer.
+		 */
 		NONE,
 
-		/** Its origin, and a failure that is over. */
+		/**
+		 * The record's origin, and the failure that dead-lettered it, which no longer
+		 * applies in a merge.
+		 */
 		ORIGIN,
 
-		/** Its origin, and any failure after which it still waits. */
+		/**
+		 * The record's origin and, if it waits for a retry, its last failure and retry
+		 * state.
+		 */
 		CURRENT
 
 	}
@@ -196,13 +188,19 @@ public record TopicRole(String source, Kind kind, Duration delay, int rank) {
 	 */
 	public enum Buffer {
 
-		/** The queue's buffer, which limits their number and is filled by priority. */
+		/**
+		 * The queue's main buffer, which limits the number of records and is filled by
+		 * priority.
+		 */
 		COMMON,
 
-		/** Memory for moved records, so that they stop no source partition. */
+		/**
+		 * Separate memory for the records of side topics, so that they cannot stop the
+		 * fetching of a source partition.
+		 */
 		ASIDE,
 
-		/** Memory for records that only wait for their time. */
+		/** Memory for the records of schedule topics. */
 		NOT_DUE
 
 	}

@@ -1,5 +1,5 @@
 /**
- * Origin, history and schedule of a record, as its topic and headers tell them.
+ * Reads the origin, earlier attempts and schedule of a record from its topic and headers.
  */
 @NullMarked
 package io.queuestarter.internal.engine.delivery.headers;
