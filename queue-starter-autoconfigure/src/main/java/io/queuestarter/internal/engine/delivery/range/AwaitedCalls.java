@@ -23,9 +23,14 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.ledger.HandoverMark;
 
 /**
- * The new owner's side of a handover: records of one partition that wait for their call
- * on a former owner. A record runs here unless a notice says that it is settled, so a
- * lost notice costs a repeat, and never a record. <em>Thread-safe.</em>
+ * The new owner's side of a handover, in which a partition has moved here while slow
+ * handler calls continue on a former owner (ADR 15). The former owner writes notices that
+ * list its running and settled records. Its last commit has a {@link HandoverMark} with
+ * the position of the first notice and the highest offset concerned.
+ * <p>
+ * A record that is listed as running is parked: it waits in memory without a slot. A
+ * record that is listed as settled is settled here without a call. All other records run,
+ * so a lost notice can repeat a record, but never lose one. <em>Thread-safe.</em>
  */
 public final class AwaitedCalls {
 
@@ -42,7 +47,10 @@ public final class AwaitedCalls {
 	@GuardedBy("this")
 	private long position;
 
-	/** Until then, any record up to the mark's offset may be running. */
+	/**
+	 * Whether the notices were read, or reading them has timed out. Until then, any
+	 * record up to the mark's offset may be running.
+	 */
 	@GuardedBy("this")
 	private boolean areNoticesKnown;
 
@@ -50,13 +58,14 @@ public final class AwaitedCalls {
 	@GuardedBy("this")
 	private final Map<String, Running> running = new HashMap<>();
 
+	/** Names of the records that former owners have settled. */
 	@GuardedBy("this")
 	private final Set<String> settled = new HashSet<>();
 
 	@GuardedBy("this")
 	private final Map<Delivery, Parked> parked = new LinkedHashMap<>();
 
-	/** By offset. */
+	/** Actions that run before a record is repeated here, by offset. */
 	@GuardedBy("this")
 	private final Map<Long, Runnable> beforeRepeat = new HashMap<>();
 
@@ -76,8 +85,9 @@ public final class AwaitedCalls {
 	}
 
 	/**
-	 * Whether a record may have a call or a result on a former owner. Its copy in another
-	 * topic would not know that.
+	 * Whether a former owner may still run a record, or has settled it. Such a record
+	 * must not be moved, because its copy in another topic would not wait for that
+	 * result.
 	 */
 	public boolean covers(Delivery delivery) {
 		ConsumerRecord<byte[], byte[]> record = delivery.record();
@@ -101,8 +111,8 @@ public final class AwaitedCalls {
 	}
 
 	/**
-	 * Lets a queued record start, or else parks or settles it.
-	 * @param dispatch queues it again after its wait
+	 * Returns whether a queued record may start. If not, the record is parked or settled.
+	 * @param dispatch queues the record again after its wait
 	 */
 	public boolean lets(Delivery delivery, ConsumerRecord<?, ?> record, Consumer<Delivery> dispatch) {
 		if (delivery.offset() > this.mark.lastOffset()) {
@@ -129,7 +139,10 @@ public final class AwaitedCalls {
 		return this.position;
 	}
 
-	/** Takes all notices from {@link #position()} up to an end. */
+	/**
+	 * Applies the notices from {@link #position()} on. The next read starts at {@code
+	 * end}.
+	 */
 	public synchronized void add(NavigableMap<Long, HandoverNotice> notices, long end, long nowNanos) {
 		this.areNoticesKnown = true;
 		for (HandoverNotice notice : notices.tailMap(this.position).values()) {
@@ -145,8 +158,8 @@ public final class AwaitedCalls {
 	}
 
 	/**
-	 * Stops waiting for former owners that are silent, and returns whether there were
-	 * any.
+	 * Stops waiting for former owners of which no notice was read for ten seconds, and
+	 * returns whether there were any.
 	 */
 	public synchronized boolean giveUpSilent(long nowNanos) {
 		boolean isUnreadable = !this.areNoticesKnown && nowNanos - this.startNanos >= SILENCE_NANOS;

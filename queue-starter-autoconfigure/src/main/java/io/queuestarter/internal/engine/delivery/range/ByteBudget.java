@@ -9,12 +9,15 @@ import java.util.function.LongSupplier;
  */
 public final class ByteBudget {
 
-	/** For partitions without a record in memory, however many there are. */
+	/**
+	 * Bytes above the limit from which partitions without a record in memory may take one
+	 * record each. The reserve does not grow with the number of partitions.
+	 */
 	private static final long RESERVE = 32L * 1024 * 1024;
 
 	private final long limit;
 
-	/** A second limit, which may change. */
+	/** This budget's share of the heap: a second limit, which may change. */
 	private final LongSupplier share;
 
 	private final Runnable roomListener;
@@ -43,10 +46,7 @@ public final class ByteBudget {
 		this.roomListener = roomListener;
 	}
 
-	/**
-	 * Current limit.
-	 * @return the bytes
-	 */
+	/** The current limit in bytes. */
 	public long limit() {
 		return Math.min(this.limit, this.share.getAsLong());
 	}
@@ -59,23 +59,20 @@ public final class ByteBudget {
 		return isSpent(1);
 	}
 
-	/** Whether a part of the limit is reached. */
+	/** Whether a fraction of the limit, such as 0.9, is reached. */
 	boolean isSpent(double part) {
 		return this.held.get() >= limit() * part;
 	}
 
 	/**
-	 * Whether the limit is exceeded by so much that not even single records may be added.
-	 * @return {@code true} if 32 MB more are held, or half of the share
+	 * Whether the limit is exceeded by 32 MB, or by half of the heap share if that is
+	 * less. Not even single records may be added then.
 	 */
 	public boolean isReserveSpent() {
 		return this.held.get() - limit() >= Math.min(RESERVE, this.share.getAsLong() / 2);
 	}
 
-	/**
-	 * Bytes held.
-	 * @return the number of bytes
-	 */
+	/** The bytes that are held. */
 	public long held() {
 		return this.held.get();
 	}

@@ -5,12 +5,19 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Offsets of records whose content is dropped. They cannot be settled, so a run of them
- * takes as little commit metadata as one unsettled record. <em>Consumer thread only.</em>
+ * The offsets of a partition's waiting records whose content was dropped from memory,
+ * kept as runs of consecutive offsets.
+ * <p>
+ * The commit metadata has a limited size, and must be able to list the settled offsets in
+ * whatever order the records finish. So each unsettled record reserves an entry there.
+ * But dropped records cannot be settled until they are fetched again, so a whole run
+ * needs only one entry. For example, the offsets 100 to 1099 reserve the space of two
+ * records instead of 1,000, which lets the partition read further ahead. <em>Consumer
+ * thread only.</em>
  */
 public final class DroppedOffsets {
 
-	/** They take about a quarter of the commit metadata. */
+	/** This many runs take about a quarter of the commit metadata. */
 	private static final int MANY_RUNS = 100;
 
 	/** Last offset of each run, by its first. */
@@ -18,10 +25,7 @@ public final class DroppedOffsets {
 
 	private int count;
 
-	/**
-	 * Adds an offset, unless it is there.
-	 * @param offset the offset
-	 */
+	/** Adds an offset, unless it is there. */
 	public void add(long offset) {
 		Map.Entry<Long, Long> before = this.runs.floorEntry(offset);
 		if (before != null && before.getValue() >= offset) {
@@ -33,10 +37,7 @@ public final class DroppedOffsets {
 		this.count++;
 	}
 
-	/**
-	 * Removes an offset, if it is there.
-	 * @param offset the offset
-	 */
+	/** Removes an offset, if it is there. */
 	public void remove(long offset) {
 		Map.Entry<Long, Long> run = this.runs.floorEntry(offset);
 		if (run == null || run.getValue() < offset) {
@@ -53,8 +54,8 @@ public final class DroppedOffsets {
 	}
 
 	/**
-	 * Whether there are so many runs that they crowd the commit metadata.
-	 * @return {@code true} if moving the records together would free much of it
+	 * Whether there are so many runs that moving their records next to each other would
+	 * free much of the commit metadata.
 	 */
 	public boolean isScattered() {
 		return this.runs.size() >= MANY_RUNS;
@@ -66,9 +67,12 @@ public final class DroppedOffsets {
 		return run != null && run.getKey() < offset && run.getValue() > offset;
 	}
 
-	/** Number of unsettled records that need no range of their own. */
+	/**
+	 * Number of dropped records that need no entry of their own in the commit metadata.
+	 */
 	int saved() {
-		// The lengths of a long run take up to twice the bytes.
+		// A run counts as two entries, because the lengths of a long run take up to
+		// twice the bytes.
 		return Math.max(0, this.count - 2 * this.runs.size());
 	}
 

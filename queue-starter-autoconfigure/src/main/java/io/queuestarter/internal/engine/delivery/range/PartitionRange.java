@@ -17,10 +17,14 @@ import io.queuestarter.internal.engine.ledger.AckedSetCodec;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
 
 /**
- * A partition during one assignment to a consumer, or one of its {@link PartitionRanges}:
- * its ledger, waiting records and memory budget. Each assignment has its own object, so
- * late results of an earlier assignment cannot change the current one.
- * <em>Thread-safe</em>, except where a method says otherwise.
+ * A span of a partition's offsets with its own watermark. Usually one range covers the
+ * whole partition; with {@code fresh-first}, each gap is a further range. A range holds
+ * its ledger (which tracks the polled offsets, and which of them are settled), its
+ * records that wait for a slot, and its memory budget.
+ * <p>
+ * Each assignment of the partition has new ranges, so late results of an earlier
+ * assignment cannot change the current one. <em>Thread-safe</em>, except where a method
+ * says otherwise.
  */
 public final class PartitionRange {
 
@@ -41,7 +45,10 @@ public final class PartitionRange {
 
 	private final PartitionTasks queues;
 
-	/** Consumer thread only. */
+	/**
+	 * Consumer thread only; offset after the highest record that had started before this
+	 * assignment.
+	 */
 	private long begunBefore;
 
 	/** Consumer thread only; highest leader epoch of all records polled so far. */
@@ -68,15 +75,11 @@ public final class PartitionRange {
 	private final DroppedOffsets dropped = new DroppedOffsets();
 
 	/**
-	 * Creates an assignment.
-	 * @param partition the partition
-	 * @param role the role of its topic
+	 * Creates the only range of a partition.
 	 * @param progress saved progress of the partition
 	 * @param capacity maximum number of tracked records
-	 * @param codec encodes settled offsets for commits
-	 * @param queues its records that wait for a slot
-	 * @param common bytes held by the whole listener
-	 * @param own bytes held by this partition
+	 * @param common byte budget of the whole queue
+	 * @param own byte budget of this partition
 	 * @param headListener called when the record at the watermark is settled while the
 	 * ledger is full or a byte limit is reached; runs on the settling thread and must not
 	 * block
@@ -88,16 +91,12 @@ public final class PartitionRange {
 	}
 
 	/**
-	 * Creates a range, and adds it to those of its partition. Consumer thread only.
-	 * @param partition the partition
-	 * @param role the role of its topic
+	 * Creates a range, and adds it to the ranges of its partition. Consumer thread only.
 	 * @param part saved progress and end of the range
 	 * @param capacity maximum number of tracked records
-	 * @param ranges the other ranges
-	 * @param queues its records that wait for a slot
-	 * @param common bytes held by the whole listener, or by its backlog
-	 * @param own bytes held by this range
-	 * @param headListener as above
+	 * @param common byte budget of the whole queue, or of all its gaps
+	 * @param own byte budget of this range
+	 * @param headListener see the other constructor
 	 */
 	public PartitionRange(TopicPartition partition, TopicRole role, Progress.Part part, int capacity,
 			PartitionRanges ranges, PartitionTasks queues, ByteBudget common, ByteBudget own, Runnable headListener) {
@@ -119,13 +118,11 @@ public final class PartitionRange {
 	}
 
 	/**
-	 * Whether a polled record was settled before this assignment. Consumer thread only;
-	 * call it for every record, in offset order.
+	 * Whether a polled record was settled before this assignment, and so must not run
+	 * again. Consumer thread only; call it for every record, in offset order.
 	 * <p>
 	 * A higher leader epoch may mean that the log was truncated and the offset now holds
 	 * another record. Saved progress from that offset on is then discarded.
-	 * @param record the record
-	 * @return {@code true} if the record must not run again
 	 */
 	public boolean isSettledBefore(ConsumerRecord<?, ?> record) {
 		int epoch = record.leaderEpoch().orElse(-1);
@@ -140,11 +137,9 @@ public final class PartitionRange {
 	}
 
 	/**
-	 * Adds a record to the ledger. Consumer thread only.
-	 * @param record the record
-	 * @param context its lane and zone
+	 * Adds a record to the ledger and the byte budgets. Consumer thread only.
 	 * @param nowNanos current {@link TimeSource#nanoTime()}
-	 * @return its delivery, ready to be dispatched
+	 * @return the record with its state, ready to be dispatched
 	 */
 	public Delivery admit(ConsumerRecord<byte[], byte[]> record, RecordContext context, long nowNanos) {
 		int size = RangeMemory.sizeOf(record);
@@ -164,10 +159,7 @@ public final class PartitionRange {
 				this.leaderEpoch, suspects().mark());
 	}
 
-	/**
-	 * All ranges of the partition, which are committed together.
-	 * @return this one and the others
-	 */
+	/** All ranges of the partition, which are committed together. */
 	public PartitionRanges ranges() {
 		return this.ranges;
 	}
@@ -183,7 +175,7 @@ public final class PartitionRange {
 	/**
 	 * Whether the range is a gap whose first fetch may still reveal a truncated log.
 	 * Consumer thread only.
-	 * @return {@code false} once it has moved on, or without a leader epoch
+	 * @return {@code false} once reading has passed its start, or without a leader epoch
 	 */
 	public boolean isUnconfirmed() {
 		return this.isBacklog && this.leaderEpoch >= 0 && this.ledger.next() == this.start;
@@ -197,7 +189,7 @@ public final class PartitionRange {
 		return this.end;
 	}
 
-	/** No further record belongs to the range. Consumer thread only. */
+	/** Ends the range after the last offset that was read. Consumer thread only. */
 	public void endHere() {
 		this.end = this.ledger.next();
 	}
@@ -210,22 +202,17 @@ public final class PartitionRange {
 		return this.leaderEpoch;
 	}
 
-	/**
-	 * Dropped records that count as runs.
-	 * @return the offsets
-	 */
+	/** The offsets of waiting records whose content was dropped from memory. */
 	public DroppedOffsets dropped() {
 		return this.dropped;
 	}
 
-	/**
-	 * Records that may have crashed the last owner.
-	 * @return the suspects
-	 */
+	/** Records that may have crashed the last owner. */
 	public Suspects suspects() {
 		return this.ranges.suspects();
 	}
 
+	/** Marks a record as settled in the ledger, and frees its memory. */
 	public void settled(Delivery delivery) {
 		this.ledger.settle(delivery.sequence);
 		released(delivery);
@@ -235,8 +222,10 @@ public final class PartitionRange {
 	}
 
 	/**
-	 * Marks a released record as settled in a ledger that is never committed.
-	 * @param delivery its delivery; ignored unless it was released
+	 * Marks a released record as settled, so that it no longer holds this ledger's
+	 * watermark. That is safe only if the ledger is never committed, or another range
+	 * reads the record again.
+	 * @param delivery ignored unless it was released
 	 */
 	public void forget(Delivery delivery) {
 		if (delivery.state() == DeliveryState.LET_GO) {
@@ -244,63 +233,43 @@ public final class PartitionRange {
 		}
 	}
 
+	/** Stops counting a record, and frees its memory. The ledger does not change. */
 	public void released(Delivery delivery) {
 		this.outstanding.decrementAndGet(counterOf(delivery));
 		delivery.clear();
 	}
 
 	/**
-	 * Dropped records that are needed now.
+	 * Records whose dropped content must be fetched again now.
 	 * @return a queue that any thread fills and the consumer thread empties
 	 */
 	public java.util.Queue<Delivery> wanted() {
 		return this.wanted;
 	}
 
-	/**
-	 * Records that wait in memory for their scheduled time.
-	 * @return the counter
-	 */
+	/** Counts the records that wait in memory for their scheduled time. */
 	public AtomicInteger scheduled() {
 		return this.scheduled;
 	}
 
-	/**
-	 * Scheduled records that have left for the schedule topic.
-	 * @return what is known of them
-	 */
+	/** Tracks the scheduled records that have just moved to the schedule topic. */
 	public ScheduledMoves scheduledMoves() {
 		return this.scheduledMoves;
 	}
 
-	/**
-	 * The partition.
-	 * @return topic and number
-	 */
 	public TopicPartition partition() {
 		return this.partition;
 	}
 
-	/**
-	 * Role of the partition's topic.
-	 * @return the stage
-	 */
 	public TopicRole role() {
 		return this.role;
 	}
 
-	/**
-	 * The partition's ledger.
-	 * @return the ledger
-	 */
 	public PartitionLedger<Delivery> ledger() {
 		return this.ledger;
 	}
 
-	/**
-	 * Records of the partition that wait for a slot.
-	 * @return the queues
-	 */
+	/** Records of the partition that wait for a slot. */
 	public PartitionTasks queues() {
 		return this.queues;
 	}
@@ -316,7 +285,6 @@ public final class PartitionRange {
 	/**
 	 * Number of records that are neither settled nor released. The ledger is updated
 	 * before this number decreases.
-	 * @return the number
 	 */
 	public int outstanding() {
 		int sum = 0;
@@ -327,9 +295,8 @@ public final class PartitionRange {
 	}
 
 	/**
-	 * Number of records of one lane that are neither settled nor released.
-	 * @param lane index of the lane
-	 * @return the number
+	 * Number of records in the lane with this index that are neither settled nor
+	 * released.
 	 */
 	public int outstanding(int lane) {
 		return this.outstanding.get(lane);
@@ -341,10 +308,8 @@ public final class PartitionRange {
 	}
 
 	/**
-	 * Whether a handler may have been called with a record before this assignment.
-	 * Consumer thread only.
-	 * @param offset offset of the record
-	 * @return {@code true} if the record may run a second time
+	 * Whether a handler may have been called with the record at an offset before this
+	 * assignment. Consumer thread only.
 	 */
 	public boolean isBegunBefore(long offset) {
 		return offset < this.begunBefore;

@@ -22,17 +22,22 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
 
 /**
- * The parts of a partition that have a ledger of their own, and their common commit.
- * Usually there is one. A {@link RangeSplit} adds a gap and a new last range.
- * <em>Consumer thread only</em>, except {@link #all()} and {@link #suspects()}.
+ * All ranges of an assigned partition, and the one commit that describes them. A range is
+ * a span of offsets with its own watermark and its own ledger, which tracks what is
+ * settled. Usually there is one range. For {@code fresh-first}, a {@link RangeSplit} adds
+ * a gap and a new last range. This class also holds the state that concerns the whole
+ * partition. <em>Consumer thread only</em>, except where a method says otherwise.
  */
 /*
- * Each range answers for the offsets from its watermark to its end. An offset is settled
- * if no range has it unsettled. So ranges may overlap, and one that is finished is simply
- * removed.
+ * Each range covers the offsets from its watermark to its end. An offset is settled if no
+ * range has it unsettled. So ranges may overlap, and a finished range is simply removed.
+ * For example, a gap has the watermark 100 and ends at 5000, and the last range has the
+ * watermark 5020. The commit then has the offset 100, and lists 5000 to 5019 as settled.
  *
- * A bitmap cannot span a gap. The ranges then share the room for run lengths, and the
- * last one and the others each leave a quarter of it to the other side.
+ * The commit metadata has a limited size. It lists the settled offsets as a bitmap or as
+ * run lengths, and a bitmap cannot span a long gap. The ranges then share the space for
+ * run lengths: the last range may use three quarters of it at most, and so may all other
+ * ranges together.
  */
 public final class PartitionRanges {
 
@@ -44,14 +49,15 @@ public final class PartitionRanges {
 
 	private final UnacknowledgedOffsets unacknowledged = new UnacknowledgedOffsets();
 
-	/** Volatile; the copies that do not wait for their retry. */
+	/** Volatile; the copies whose retry delay an operator has ended. */
 	private volatile RetryCutOff retryCutOff = RetryCutOff.NONE;
 
 	/** Volatile; in the order of their ends. */
 	private volatile List<PartitionRange> all = List.of();
 
 	/**
-	 * Volatile; set before the first record; null unless a former owner has kept calls.
+	 * Volatile; set before the first record; null unless handler calls continue on a
+	 * former owner.
 	 */
 	private volatile @Nullable AwaitedCalls awaitedCalls;
 
@@ -70,9 +76,9 @@ public final class PartitionRanges {
 	private boolean awaitsCut;
 
 	/**
-	 * Begins a partition.
-	 * @param codec encodes settled offsets for commits
-	 * @param mark what the last owner was doing
+	 * Creates the state of a newly assigned partition, which has no range yet.
+	 * @param mark the crash mark in the last commit, which shows whether the last owner
+	 * may have crashed
 	 */
 	public PartitionRanges(AckedSetCodec codec, CrashMark mark) {
 		this.codec = codec;
@@ -91,32 +97,23 @@ public final class PartitionRanges {
 		return this.all;
 	}
 
-	/**
-	 * The range without an end.
-	 * @return the one that gets new records
-	 */
+	/** The range that has no end, and so gets the new records. */
 	public PartitionRange last() {
 		List<PartitionRange> current = this.all;
 		return current.get(current.size() - 1);
 	}
 
-	/**
-	 * Whether there are several ranges.
-	 * @return {@code false} for an ordinary partition
-	 */
+	/** Whether there are several ranges. */
 	public boolean isSplit() {
 		return this.all.size() > 1;
 	}
 
-	/**
-	 * Records that may have crashed the last owner. Thread-safe.
-	 * @return the suspects
-	 */
+	/** Records that may have crashed the last owner. Thread-safe. */
 	public Suspects suspects() {
 		return this.suspects;
 	}
 
-	/** The calls that former owners have kept, or null. Thread-safe. */
+	/** The handler calls that continue on former owners, or null. Thread-safe. */
 	public @Nullable AwaitedCalls awaitedCalls() {
 		return this.awaitedCalls;
 	}
@@ -125,7 +122,7 @@ public final class PartitionRanges {
 		this.awaitedCalls = calls;
 	}
 
-	/** From now on, no attempt of its records starts. */
+	/** Marks the partition as revoked. From now on, none of its records starts. */
 	public void revoke() {
 		this.isRevoked = true;
 	}
@@ -148,10 +145,7 @@ public final class PartitionRanges {
 		return range.ledger().watermark() >= range.end();
 	}
 
-	/**
-	 * The range that holds the committed offset.
-	 * @return the one with the lowest watermark
-	 */
+	/** The range with the lowest watermark, which determines the committed offset. */
 	public PartitionRange first() {
 		return isSplit() ? Collections.min(this.all, Comparator.comparingLong((range) -> range.ledger().watermark()))
 				: last();
@@ -165,19 +159,12 @@ public final class PartitionRanges {
 		return first().ledger().watermark();
 	}
 
-	/**
-	 * Whether a watermark has passed an offset.
-	 * @param offset the offset
-	 * @return {@code false} if the record may be unsettled
-	 */
+	/** Whether a watermark has passed an offset. If not, its record may be unsettled. */
 	public boolean isPassed(long offset) {
 		return this.all.stream().noneMatch((range) -> range.ledger().watermark() <= offset && offset < range.end());
 	}
 
-	/**
-	 * Ranges with an end that is not reached yet.
-	 * @return the gaps, the oldest first
-	 */
+	/** The gaps that are not read to their end yet, the oldest first. */
 	public List<PartitionRange> gaps() {
 		return this.all.stream().filter((range) -> range.isBacklog() && range.ledger().next() < range.end()).toList();
 	}
@@ -190,11 +177,7 @@ public final class PartitionRanges {
 		return OffsetRanges.union(gaps().stream().map((gap) -> gap.ledger().unread(gap.end())).toList());
 	}
 
-	/**
-	 * Adds up a number.
-	 * @param number of one range
-	 * @return the sum over all
-	 */
+	/** Adds up a value over all ranges. */
 	public long sum(ToLongFunction<PartitionRange> number) {
 		long sum = 0;
 		for (PartitionRange range : this.all) {
@@ -203,10 +186,7 @@ public final class PartitionRanges {
 		return sum;
 	}
 
-	/**
-	 * Visits the unsettled records of all ranges. Thread-safe.
-	 * @param visitor called for each
-	 */
+	/** Visits the unsettled records of all ranges. Thread-safe. */
 	public void forEachOutstanding(Consumer<Delivery> visitor) {
 		this.all.forEach((range) -> range.ledger().forEachOutstanding(visitor));
 	}
@@ -237,6 +217,10 @@ public final class PartitionRanges {
 		return this.retryCutOff.covers(copy.offset(), copy.timestamp());
 	}
 
+	/**
+	 * The combined progress of all ledgers, in which unacknowledged records count as
+	 * settled.
+	 */
 	private Progress ofLedgers() {
 		if (!isSplit()) {
 			return last().progress();
@@ -258,7 +242,10 @@ public final class PartitionRanges {
 				this.suspects.mark());
 	}
 
-	/** A later epoch would hide a truncation from the next owner. */
+	/**
+	 * The leader epoch to commit. While a gap has not been fetched yet, its older epoch
+	 * is used, because a later epoch would hide a truncation from the next owner.
+	 */
 	private int leaderEpoch() {
 		if (!isSplit()) {
 			return last().leaderEpoch();
@@ -284,7 +271,8 @@ public final class PartitionRanges {
 		AckedSetCodec.Encoded metadata = isSplit()
 				? this.codec.encode(watermark, ofLedgers().above(), this.stamp, this.suspects.mark())
 				: this.codec.encode(last().ledger(), last().begun(), this.stamp, this.suspects.mark());
-		// After the ledger was read: a record that it has as settled is known here.
+		// This check must follow the reading of the ledger. An offset is noted as
+		// unacknowledged before it is settled, so none can be missed.
 		if (this.unacknowledged.first() != UnacknowledgedOffsets.NONE) {
 			Progress acknowledged = progress();
 			watermark = acknowledged.watermark();
@@ -314,13 +302,14 @@ public final class PartitionRanges {
 		return this.isFreshFirst;
 	}
 
+	/** Whether reading is suspended until a split fits into the commit metadata. */
 	boolean awaitsCut() {
 		return this.awaitsCut;
 	}
 
 	/**
-	 * Sets the stamp of later commits.
-	 * @param current the stamp of the partition
+	 * Sets the stamp that later commits carry in their metadata, by which the next owner
+	 * can detect a recreated topic.
 	 */
 	public void stamp(PartitionStamp current) {
 		this.stamp = current;
@@ -344,24 +333,32 @@ public final class PartitionRanges {
 	}
 
 	/**
-	 * Whether the last commit had no room for all settled offsets.
-	 * @return {@code true} if so
+	 * Whether the metadata of the last commit was too small to list all settled offsets.
 	 */
 	public boolean isTruncated() {
 		return this.isTruncated;
 	}
 
-	/** Whether the commit metadata has room for a further record of a range. */
+	/**
+	 * Whether the commit metadata has space for a further record of a range.
+	 * @param open number of the range's unsettled records that may each need an entry
+	 */
 	boolean hasRoom(PartitionRange range, int open) {
 		if (!isSplit()) {
 			return this.codec.hasRoomFor(range.ledger(), open);
 		}
-		// Restored offsets take less room only after the records between them have run.
+		// A range without unsettled records may exceed its share if it holds the
+		// committed offset, or has settled offsets from an earlier commit ahead of it.
+		// Those offsets take less space only after the records between them have run.
 		return load(range, RangeWindow::open) <= 1
 				|| (open == 0 && (range.ledger().rangesAhead() > 0 || range == first()));
 	}
 
-	/** Used share of the room that a range has in the commit metadata. */
+	/**
+	 * The used fraction of the space that a range has in the commit metadata; above 1, it
+	 * is full.
+	 * @param open returns the number of entries that a range may need
+	 */
 	double load(PartitionRange range, ToIntFunction<PartitionRange> open) {
 		if (!isSplit()) {
 			return this.codec.load(range.ledger(), open.applyAsInt(range));

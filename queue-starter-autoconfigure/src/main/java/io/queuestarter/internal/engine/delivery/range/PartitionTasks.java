@@ -11,7 +11,8 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.dispatch.TaskQueue;
 
 /**
- * Records of one partition that wait for a slot, by lane index. <em>Immutable.</em>
+ * The dispatcher's queues in which the records of one partition wait for a slot. Each
+ * list has one queue for each lane, at the lane's index. <em>Immutable.</em>
  *
  * @param own records of this instance's zone, or without a zone
  * @param remote records of other zones; empty if zones are not separated
@@ -20,11 +21,7 @@ import io.queuestarter.internal.engine.dispatch.TaskQueue;
 public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Delivery>> remote,
 		List<TaskQueue<Delivery>> failed) {
 
-	/**
-	 * Creates the queues of a partition without lanes.
-	 * @param queue its queue
-	 * @return the queues
-	 */
+	/** Creates the queues of a partition without lanes. */
 	public static PartitionTasks of(TaskQueue<Delivery> queue) {
 		return new PartitionTasks(List.of(queue), List.of(), List.of());
 	}
@@ -38,8 +35,8 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 	}
 
 	/**
-	 * The same without the records of tenants at their limit.
-	 * @return the number that counts towards the buffer
+	 * Number of records that count towards the buffer limit, in the lane that has the
+	 * fewest. Records of other zones, and of tenants at their limit, do not count.
 	 */
 	public int buffered() {
 		return fewest(TaskQueue::buffered);
@@ -62,27 +59,22 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 		this.failed.forEach(TaskQueue::close);
 	}
 
-	/**
-	 * Pauses or continues the partition. Running attempts continue.
-	 * @param isPaused whether to start no attempt
-	 */
+	/** Pauses or continues the partition. Running attempts continue. */
 	public void pause(boolean isPaused) {
 		this.own.forEach((queue) -> queue.pause(isPaused));
 		this.remote.forEach((queue) -> queue.pause(isPaused));
 		this.failed.forEach((queue) -> queue.pause(isPaused));
 	}
 
-	/**
-	 * Whether an operator has paused the partition.
-	 * @return {@code true} after {@link #pause(boolean)} with {@code true}
-	 */
+	/** Whether an operator has paused the partition. */
 	public boolean isPaused() {
 		return this.own.get(0).isPaused();
 	}
 
 	/**
-	 * Sets whether the records of other queues go first.
-	 * @param isYielding {@code true} for a backlog beside new records
+	 * Sets whether the records of other task queues go first.
+	 * @param isYielding {@code true} for the old records of a gap, which yield to new
+	 * records
 	 */
 	public void yieldToOthers(boolean isYielding) {
 		this.own.forEach((queue) -> queue.yieldToOthers(isYielding));
@@ -90,8 +82,9 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 	}
 
 	/**
-	 * Finds the oldest record that is next in its lane.
-	 * @return the record, or {@code null} if none of the own zone waits for a slot
+	 * Finds the oldest among the first records of all lanes.
+	 * @return the record, or {@code null} if no record of this instance's zone waits for
+	 * a slot
 	 */
 	public @Nullable Delivery first() {
 		Delivery oldest = null;
@@ -103,8 +96,8 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 	}
 
 	/**
-	 * Whether records will start without anybody's help.
-	 * @return {@code true} if one waits only for a slot or the rate
+	 * Whether waiting records will start by themselves, because the first record of some
+	 * lane is not paused.
 	 */
 	public boolean isMoving() {
 		return this.own.stream()
@@ -118,10 +111,7 @@ public record PartitionTasks(List<TaskQueue<Delivery>> own, List<TaskQueue<Deliv
 		this.remote.forEach((queue) -> queue.drop(Delivery::isEnded));
 	}
 
-	/**
-	 * Number of lanes.
-	 * @return the number, at least 1
-	 */
+	/** Number of lanes, at least 1. */
 	public int lanes() {
 		return this.own.size();
 	}

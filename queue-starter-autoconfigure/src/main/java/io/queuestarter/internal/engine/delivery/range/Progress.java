@@ -11,13 +11,14 @@ import io.queuestarter.internal.engine.ledger.CrashMark;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * Saved progress of a partition.
+ * The progress of a partition as a commit stores it, from which an owner continues
+ * without repeating settled records.
  *
  * @param watermark lowest unsettled offset, or -1 to start at the first polled record
- * @param above settled offsets above the watermark, and the end of the records already
- * started
+ * @param above the settled offsets above the watermark, the offset after the highest
+ * started record, and the ends of the gaps
  * @param leaderEpoch highest known leader epoch (KIP-320), or -1 if unknown
- * @param mark what the last owner was doing
+ * @param mark shows whether the last owner may have crashed, and what it was running
  */
 public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMark mark) {
 
@@ -26,20 +27,15 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMar
 	 */
 	public static final Progress UNKNOWN = new Progress(-1, AckedSet.EMPTY, -1);
 
-	/**
-	 * Creates progress without a sign of a crash.
-	 * @param watermark lowest unsettled offset
-	 * @param above progress above the watermark
-	 * @param leaderEpoch leader epoch of the last polled record
-	 */
+	/** Creates progress without a sign of a crash. */
 	public Progress(long watermark, AckedSet above, int leaderEpoch) {
 		this(watermark, above, leaderEpoch, CrashMark.NONE);
 	}
 
 	/**
-	 * The same progress for a partition that is read again from an earlier offset.
-	 * @param offset an offset at or below the watermark
-	 * @return the progress, with all offsets below the old watermark marked as settled
+	 * Returns equivalent progress with a lower watermark. For example, moving the
+	 * watermark from 50 to 40 lists the offsets 40 to 49 as settled.
+	 * @param offset the new watermark; ignored unless it is below the current watermark
 	 */
 	public Progress from(long offset) {
 		if (offset >= this.watermark) {
@@ -63,9 +59,8 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMar
 	}
 
 	/**
-	 * The same progress with other gaps.
+	 * Returns this progress with other gaps.
 	 * @param ends offset after each gap, ascending
-	 * @return the progress
 	 */
 	public Progress withGaps(List<Long> ends) {
 		return new Progress(this.watermark, new AckedSet(this.above.settled(), this.above.begun(), ends),
@@ -73,9 +68,10 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMar
 	}
 
 	/**
-	 * Restores the gaps of a commit that an earlier version has written again. No other
-	 * unsettled range of an unordered queue is longer than a bitmap.
-	 * @return the progress with these gaps
+	 * Restores the gaps of a commit that an earlier version has rewritten without marking
+	 * them. A run of unsettled offsets counts as a gap if it is longer than a bitmap in
+	 * the commit metadata, which holds six offsets for each character. An unordered queue
+	 * has no other run of that length.
 	 */
 	public Progress withLongGaps() {
 		Set<Long> ends = new TreeSet<>(this.above.gapEnds());
@@ -110,7 +106,10 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMar
 		return parts;
 	}
 
-	/** A later part has no known leader epoch unless some of its records were polled. */
+	/**
+	 * The progress between two offsets. A part after the first has a known leader epoch
+	 * only if some of its records are settled.
+	 */
 	private Part part(long start, long end) {
 		OffsetRanges settled = this.above.settled().between(start, end);
 		if (start == this.watermark) {
@@ -131,10 +130,7 @@ public record Progress(long watermark, AckedSet above, int leaderEpoch, CrashMar
 	 */
 	public record Part(Progress progress, long end) {
 
-		/**
-		 * Whether later records are read beside it.
-		 * @return {@code false} for the last part
-		 */
+		/** Whether the part is a gap, as all parts but the last are. */
 		public boolean isGap() {
 			return this.end != Long.MAX_VALUE;
 		}

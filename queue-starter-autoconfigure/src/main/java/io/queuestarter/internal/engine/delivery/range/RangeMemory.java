@@ -4,7 +4,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 
 /**
- * Counts the bytes of a range against the limits of its partition and its queue.
+ * Counts the bytes of the records that a range (a span of a partition's offsets, usually
+ * the whole partition) holds in memory. They count against two budgets, that of the range
+ * and that of the whole queue. While either is spent, further polled records must wait.
  * <em>Thread-safe.</em>
  */
 public final class RangeMemory {
@@ -39,16 +41,14 @@ public final class RangeMemory {
 		this.common.release(bytes);
 	}
 
-	/**
-	 * Bytes held by this partition.
-	 */
+	/** The budget of this range alone. */
 	public ByteBudget bytes() {
 		return this.own;
 	}
 
 	/**
-	 * Whether the byte limit of this partition or of the listener is reached. A partition
-	 * without unsettled records always returns {@code false}, so it can process a record
+	 * Whether the byte limit of this range or of the queue is reached. A range without
+	 * unsettled records always returns {@code false}, so that it can process a record
 	 * larger than the limit.
 	 */
 	public boolean isOverBytes() {
@@ -56,8 +56,9 @@ public final class RangeMemory {
 	}
 
 	/**
-	 * Whether a record has to wait although its partition may hold none. Beyond the
-	 * listener's limit, large records of all running partitions share one reserve.
+	 * Whether a record must wait even if its range holds no other record. Once the
+	 * queue's limit is reached, large records must fit into a reserve that all partitions
+	 * share. Paused partitions may not use the reserve.
 	 */
 	public boolean isOverReserve(ConsumerRecord<byte[], byte[]> record) {
 		return this.common.isSpent() && (this.common.isReserveSpent() || this.range.queues().isPaused())

@@ -9,13 +9,22 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionLedger;
 
 /**
- * Ends the last range of a partition. Records that have started stay in it. The others
- * are released, so that they hold no memory that new records need, and are read again
- * with the gap. <em>Consumer thread only.</em>
+ * Splits a partition for {@code fresh-first}, so that reading can jump ahead to the new
+ * records. It ends the partition's last range, the span of offsets that is being read.
+ * Records that have started, or that wait for a certain time, stay in that range. The
+ * others are "returnable": they are released, so that they hold no memory that new
+ * records need, and are read again with the gap.
+ * <p>
+ * For example, the offsets 100 to 109 run, 110 to 199 wait for a slot, and the new
+ * records begin at 5000. The range keeps 100 to 109, and the gap is 110 to 4999.
+ * <em>Consumer thread only.</em>
  */
 public final class RangeSplit {
 
-	/** Each run of released records takes commit metadata until the gap is read. */
+	/**
+	 * Maximum number of runs of consecutive released records. Each run takes space in the
+	 * commit metadata until the gap is read.
+	 */
 	private static final int MOST_RUNS = 256;
 
 	private final PartitionRange range;
@@ -44,8 +53,8 @@ public final class RangeSplit {
 	}
 
 	/**
-	 * Whether the commit metadata has room for the split.
-	 * @return {@code false} if waiting and other records alternate too often
+	 * Whether the commit metadata has enough space for the split.
+	 * @return {@code false} if returnable and other records alternate too often
 	 */
 	public boolean fits() {
 		int runs = this.range.ledger().rangesAhead();
@@ -60,7 +69,7 @@ public final class RangeSplit {
 	/**
 	 * Carries out the split.
 	 * @param gapEnd offset at which the new last range begins
-	 * @return what is left to read
+	 * @return the progress from which the gap and the new last range start
 	 */
 	public Progress make(long gapEnd) {
 		PartitionLedger<Delivery> ledger = this.range.ledger();
@@ -68,7 +77,8 @@ public final class RangeSplit {
 		Delivery before = null;
 		for (Delivery delivery : this.returnable) {
 			if (delivery.letGoIfReturnable()) {
-				// Offsets without records between two of them would split the range.
+				// Includes the offsets without records between two neighbouring records,
+				// because they would otherwise split the run.
 				boolean isNext = before != null && before.sequence + 1 == delivery.sequence;
 				released.add((before != null && isNext) ? before.offset() + 1 : delivery.offset(), delivery.offset());
 				this.range.forget(delivery);

@@ -1,8 +1,16 @@
 package io.queuestarter.internal.engine.delivery.range;
 
 /**
- * How many more records a range of a partition can track, in its ledger and in the commit
- * metadata. <em>Consumer thread only.</em>
+ * Decides how far a range (a span of a partition's offsets, usually the whole partition)
+ * may read ahead of its watermark. There are two limits. The ledger, which tracks the
+ * polled offsets, has a fixed capacity. And the commit metadata must be able to list all
+ * settled offsets, in whatever order the records finish.
+ * <p>
+ * The metadata is either a bitmap of up to about 24,000 offsets, or a list in which each
+ * unsettled record may need an entry. Its "load" is the used fraction in the smaller
+ * form. So ten slow records among 100,000 settled ones have a low load. Waiting records
+ * whose content was dropped from memory cannot finish, so a run of consecutive dropped
+ * records shares an entry. <em>Consumer thread only.</em>
  *
  * @param range the range
  */
@@ -12,14 +20,16 @@ public record RangeWindow(PartitionRange range) {
 
 	private static final double TIGHT = 0.75;
 
-	/** Unsettled records that may each need an entry in the commit metadata. */
+	/**
+	 * Number of unsettled records that may each need an entry in the commit metadata.
+	 */
 	static int open(PartitionRange range) {
 		return Math.max(0, range.outstanding() - range.dropped().saved());
 	}
 
 	/**
-	 * Whether to stop adding records. This is the case when the ledger is full, or when
-	 * the commit metadata might not have room for more settled offsets.
+	 * Whether to stop adding records, because the ledger is full, or the commit metadata
+	 * might have no space for more settled offsets.
 	 */
 	public boolean isFull() {
 		return this.range.ledger().isFull() || !this.range.ranges().hasRoom(this.range, open(this.range));
@@ -66,7 +76,8 @@ public record RangeWindow(PartitionRange range) {
 	}
 
 	/**
-	 * Whether window or memory will soon be full.
+	 * Whether the window or the memory will soon be full, or waiting records keep {@code
+	 * fresh-first} from splitting the range.
 	 */
 	public boolean isTight() {
 		return this.range.memory().isSpent(TIGHT) || isCrowded() || this.range.ranges().awaitsCut()
@@ -74,14 +85,15 @@ public record RangeWindow(PartitionRange range) {
 	}
 
 	/**
-	 * Whether the commit metadata has room for a dropped record to run.
-	 * @param offset its offset
+	 * Whether a dropped record may be fetched again in order to run. It may if the commit
+	 * metadata has space for a third more unsettled records than there are. Otherwise it
+	 * must be the first or last of its run of dropped records, so that it adds no run,
+	 * and few others may be about to run. That exception ensures that the partition
+	 * always makes progress.
 	 * @param isAlone whether hardly any other fetched record is about to run
-	 * @return {@code true} also if it is at the edge of a run and alone, so that the
-	 * partition always moves on
 	 */
 	public boolean mayFetch(long offset, boolean isAlone) {
-		// Until the span outgrows a bitmap, any order fits.
+		// While the range's offsets fit into a bitmap, there is space for any order.
 		return this.range.ranges().hasRoom(this.range, open(this.range) / 3 * 4)
 				|| (isAlone && !this.range.dropped().splits(offset));
 	}

@@ -1,11 +1,13 @@
 package io.queuestarter.internal.engine.delivery.range;
 
 /**
- * The copies of one partition whose retry delays an operator has ended.
+ * Selects the copies in one partition of a side or schedule topic whose retry delays an
+ * operator has ended. The command applies only to the copies that existed when it was
+ * given, so later failures wait as usual.
  *
  * @param end end offset of the partition at the time of the command
- * @param latestMillis bound of their timestamps, because a topic that is created again
- * reuses offsets
+ * @param latestMillis highest timestamp of those copies; it is needed because a recreated
+ * topic reuses offsets
  */
 public record RetryCutOff(long end, long latestMillis) {
 

@@ -1,8 +1,14 @@
 package io.queuestarter.internal.engine.delivery.range;
 
 /**
- * Remembers whether scheduled records of a partition may still be on their way when they
- * are due. <em>Consumer thread only.</em>
+ * Keeps the scheduled records of a partition in order, in an ordered queue. A record that
+ * is not due moves to the schedule topic, and needs about two seconds to come back
+ * through the side topic. A later record that is already due when it is polled would
+ * overtake it, and so must take the same route.
+ * <p>
+ * For example, a record that is due in 100 ms moves. For the next two seconds, all
+ * scheduled records follow it, even those that are due. A record also follows if it has
+ * the same due time as the last record that was not due. <em>Consumer thread only.</em>
  */
 public final class ScheduledMoves {
 
@@ -15,9 +21,8 @@ public final class ScheduledMoves {
 
 	/**
 	 * Notes a scheduled record.
-	 * @param dueMillis its due time
-	 * @param nowMillis current time
-	 * @return whether it must leave: it is not due, or would pass one that has left
+	 * @return whether it must move to the schedule topic, because it is not due or would
+	 * overtake a record that has moved
 	 */
 	public boolean add(long dueMillis, long nowMillis) {
 		if (dueMillis <= nowMillis && dueMillis != this.lastDue) {

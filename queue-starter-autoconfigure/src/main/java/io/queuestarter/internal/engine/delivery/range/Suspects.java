@@ -16,8 +16,14 @@ import io.queuestarter.internal.engine.delivery.WaitReason;
 import io.queuestarter.internal.engine.ledger.CrashMark;
 
 /**
- * The records of a partition that may have crashed its last owner. They start only when
- * they are chosen. Workers call {@link #lets}; all else is <em>consumer thread only</em>.
+ * Holds back the records of a partition that may have crashed its last owner. Such a
+ * suspect is parked (it waits in memory without a slot) until the crash search chooses
+ * it, so that the next crash can be traced to a record. This class also keeps the
+ * {@link CrashMark}, by which the commits show the next owner how far that search has
+ * come.
+ * <p>
+ * Workers call {@link #lets}. All else is <em>consumer thread only</em>, except where a
+ * method says otherwise.
  */
 public final class Suspects {
 
@@ -38,10 +44,10 @@ public final class Suspects {
 	}
 
 	/**
-	 * Lets a queued record start, or parks it. Thread-safe.
-	 * @param delivery a record that has a slot
-	 * @param dispatch queues it again after its wait; a retry must not join a batch
-	 * @return whether it may start
+	 * Returns whether a queued record that has a slot may start, and parks it otherwise.
+	 * Thread-safe.
+	 * @param dispatch queues the record again after its wait; it must not let a retry
+	 * join a batch
 	 */
 	public boolean lets(Delivery delivery, Consumer<Delivery> dispatch) {
 		if (!isSuspect(delivery) || this.chosen.compareAndSet(delivery, null)) {
@@ -53,7 +59,7 @@ public final class Suspects {
 		if (delivery.park(DeliveryState.QUEUED, WaitReason.SUSPECT, Delivery.NOT_KNOWN)) {
 			Parked suspect = new Parked(delivery, dispatch);
 			this.parked.add(suspect);
-			// The consumer thread may have just cleared it.
+			// The consumer thread may have just removed the record from the suspects.
 			if (!isSuspect(delivery)) {
 				wake(suspect);
 			}
@@ -93,10 +99,7 @@ public final class Suspects {
 		return null;
 	}
 
-	/**
-	 * Wakes a suspect, and lets it start once.
-	 * @param delivery the record
-	 */
+	/** Wakes a suspect, and lets it start once. */
 	public void choose(Delivery delivery) {
 		allow(delivery);
 		this.parked.stream().filter((suspect) -> suspect.delivery() == delivery).findFirst().ifPresent(this::wake);
@@ -110,19 +113,12 @@ public final class Suspects {
 		this.chosen.set(delivery);
 	}
 
-	/**
-	 * Finds the suspects that have waited longest.
-	 * @param most their highest number
-	 * @return the suspects
-	 */
+	/** The parked suspects that have waited longest, up to a maximum number. */
 	public List<Delivery> oldest(int most) {
 		return this.parked.stream().map(Parked::delivery).filter(Suspects::isParked).limit(Math.max(0, most)).toList();
 	}
 
-	/**
-	 * Counts the suspects that wait.
-	 * @return the number
-	 */
+	/** Counts the suspects that wait. */
 	public long waiting() {
 		return this.parked.stream().map(Parked::delivery).filter(Suspects::isParked).count();
 	}
@@ -137,34 +133,22 @@ public final class Suspects {
 		}
 	}
 
-	/**
-	 * Whether any record of the partition was let start.
-	 * @return {@code true} from the first on
-	 */
+	/** Whether any record of the partition has been allowed to start. */
 	public boolean hasStarted() {
 		return this.hasStarted;
 	}
 
-	/**
-	 * Whether there are suspects. Thread-safe.
-	 * @return {@code true} while some records may not start as usual
-	 */
+	/** Whether there are suspects. Thread-safe. */
 	public boolean exist() {
 		return this.offsets != null;
 	}
 
-	/**
-	 * The mark of the next commits.
-	 * @return at first that of the last owner
-	 */
+	/** The crash mark for the next commits. At first it is the last owner's mark. */
 	public CrashMark mark() {
 		return this.mark;
 	}
 
-	/**
-	 * Sets the mark of the next commits.
-	 * @param next what this owner is doing
-	 */
+	/** Sets the crash mark for the next commits. */
 	public void mark(CrashMark next) {
 		this.mark = next;
 	}

@@ -12,24 +12,33 @@ import io.queuestarter.internal.engine.ledger.AckedSet;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * Keeps calls that have returned without an acknowledgement out of the commits of a
- * partition. The ledger counts their records as settled, so any number of them costs no
- * memory. <em>Thread-safe.</em>
+ * The offsets of a partition whose listener has returned without acknowledging them. With
+ * manual acknowledgement, a plain {@code @KafkaListener} may acknowledge a later record
+ * instead, which covers the earlier ones. Until then, this class keeps the offsets out of
+ * the commits. For example, if 10 to 19 have returned and 14 is acknowledged, the
+ * committed offset is 15.
+ * <p>
+ * The rest of the queue treats these records as settled, and only runs of consecutive
+ * offsets are kept here. So memory does not grow with their number. <em>Thread-safe.</em>
  */
 public final class UnacknowledgedOffsets {
 
 	static final long NONE = Long.MAX_VALUE;
 
 	/**
-	 * Beyond that, the last runs are joined. The records between them may then run again.
+	 * With more runs than this, the last two are joined. The settled records between them
+	 * may then run again.
 	 */
 	private static final int MOST_RUNS = 500;
 
-	/** Last offset by first. */
+	/** The last offset of each run, by its first offset. */
 	@GuardedBy("this")
 	private final NavigableMap<Long, Long> runs = new TreeMap<>();
 
-	/** Call it before the record is settled. */
+	/**
+	 * Adds an offset. Call it before the record is settled, so that no commit includes
+	 * it.
+	 */
 	public synchronized void add(long offset) {
 		Map.Entry<Long, Long> before = this.runs.floorEntry(offset);
 		long first = (before != null && before.getValue() >= offset - 1) ? before.getKey() : offset;
@@ -40,7 +49,7 @@ public final class UnacknowledgedOffsets {
 		}
 	}
 
-	/** Covers the offsets up to this one that were added so far. */
+	/** Removes all offsets up to and including this offset. */
 	public synchronized void acknowledge(long offset) {
 		while (first() <= offset) {
 			long last = this.runs.pollFirstEntry().getValue();
@@ -55,7 +64,10 @@ public final class UnacknowledgedOffsets {
 		return this.runs.isEmpty() ? NONE : this.runs.firstKey();
 	}
 
-	/** Takes the offsets out of progress that was read before this call. */
+	/**
+	 * Returns the progress with the unacknowledged offsets marked as unsettled. The
+	 * progress must have been read before this call.
+	 */
 	synchronized Progress limit(Progress progress) {
 		if (this.runs.isEmpty()) {
 			return progress;

@@ -1,5 +1,6 @@
 /**
- * A range of one partition during one assignment: its ledger, window and memory.
+ * The state of an assigned partition. It consists of ranges: spans of offsets, each with
+ * its own watermark, window and memory budget.
  */
 @NullMarked
 package io.queuestarter.internal.engine.delivery.range;
