@@ -15,12 +15,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * rollback would undo the handler's work although the offset is committed.
  */
 /*
- * Transactions of a KafkaTransactionManager are not synchronized, so their begin and end
- * are told by a listener. Transactions of a manager that has no listener are
- * synchronized.
+ * Two mechanisms report the end of a transaction. TransactionGuard, a listener of the
+ * transaction managers, calls begun() and ended(). That covers a KafkaTransactionManager,
+ * whose transactions have no synchronization. A TransactionSynchronization covers the
+ * managers that have no listener.
  *
- * Nested transactions share the synchronization of their outer one, which does not tell
- * whether they were rolled back. The listener does.
+ * A nested transaction relies on the listener. It shares the synchronization of its outer
+ * transaction, which does not report a rollback of the nested one.
  */
 public final class AfterCommit {
 
@@ -60,18 +61,15 @@ public final class AfterCommit {
 		});
 	}
 
-	/**
-	 * A transaction has begun on this thread.
-	 * @param transaction the transaction
-	 */
+	/** Notes that a transaction has begun on this thread. */
 	public static void begun(TransactionExecution transaction) {
 		OPEN.get().push(new Open(transaction, new ArrayList<>(), new AtomicBoolean()));
 	}
 
 	/**
-	 * A transaction of this thread has ended.
-	 * @param transaction the transaction
-	 * @param committed whether it is known to have committed
+	 * Notes that a transaction of this thread has ended. After a commit, its
+	 * acknowledgements run, or wait for the next outer transaction.
+	 * @param committed whether the transaction is known to have committed
 	 */
 	public static void ended(TransactionExecution transaction, boolean committed) {
 		ArrayDeque<Open> open = OPEN.get();
@@ -94,9 +92,10 @@ public final class AfterCommit {
 	}
 
 	/**
-	 * The innermost open transaction. Removes those whose end was not told, as when a
-	 * callback before the commit fails with a {@code TransactionException}. They would
-	 * hold back all later records of this thread.
+	 * Returns the innermost open transaction. Completed transactions whose end was never
+	 * reported are removed and count as rolled back, because they would hold back all
+	 * later records of this thread. That happens if a callback before the commit fails
+	 * with a {@code TransactionException}.
 	 */
 	private static @Nullable Open innermost() {
 		ArrayDeque<Open> open = OPEN.get();
@@ -112,7 +111,7 @@ public final class AfterCommit {
 		return innermost;
 	}
 
-	/** A transaction of this thread begins its commit. */
+	/** Notes that a transaction of this thread begins its commit. */
 	public static void committing(TransactionExecution transaction) {
 		Open innermost = innermost();
 		if (innermost != null && innermost.transaction == transaction) {
@@ -122,8 +121,8 @@ public final class AfterCommit {
 
 	/**
 	 * Whether the caller is an {@code afterCommit} callback of this thread's transaction,
-	 * which Spring still shows as active. Only the stack tells that from the last flush
-	 * of JPA.
+	 * which Spring still shows as active. Only the call stack distinguishes such a
+	 * callback from JPA's last flush during the commit.
 	 */
 	public static boolean isOver() {
 		Open innermost = innermost();
@@ -140,7 +139,10 @@ public final class AfterCommit {
 
 	private record Consequence(Runnable acknowledgement, Runnable rolledBack) {
 
-		/** Waits for the innermost transaction that is still open. */
+		/**
+		 * Attaches the acknowledgement to the innermost open transaction, or runs it if
+		 * there is none.
+		 */
 		void afterOpen() {
 			Open open = innermost();
 			if (open != null) {

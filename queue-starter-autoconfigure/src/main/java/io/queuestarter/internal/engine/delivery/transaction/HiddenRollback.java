@@ -14,16 +14,18 @@ import io.queuestarter.QueueException;
 import io.queuestarter.delivery.RolledBackException;
 
 /**
- * Finds transactions that PostgreSQL has aborted. After any failed statement it answers a
- * commit with a rollback, and its driver reports success.
+ * Detects transactions that PostgreSQL has silently aborted. After any failed statement,
+ * PostgreSQL answers a commit with a rollback, and its driver reports success. If the
+ * handler has caught the statement's exception, its record would count as processed
+ * although its work is lost.
  */
 public final class HiddenRollback {
 
 	private static final String DRIVER = "org.postgresql.core.BaseConnection";
 
 	/**
-	 * The driver knows the state without a request. Null without that driver or Spring
-	 * JDBC.
+	 * The driver's method that returns the transaction state without a request. It is
+	 * null without the driver or Spring JDBC.
 	 */
 	private static final @Nullable Method STATE = findState(HiddenRollback.class.getClassLoader());
 
@@ -40,7 +42,7 @@ public final class HiddenRollback {
 
 	/**
 	 * Checks the connections of this thread's transaction.
-	 * @throws RolledBackException if one cannot commit
+	 * @throws RolledBackException if a connection cannot commit
 	 */
 	public static void checkCurrent() {
 		if (STATE != null) {
@@ -53,10 +55,9 @@ public final class HiddenRollback {
 	}
 
 	/**
-	 * Checks a connection.
-	 * @param connection the connection
-	 * @return {@code false} if its driver cannot tell
-	 * @throws RolledBackException if it cannot commit
+	 * Checks that the transaction of a connection can still commit.
+	 * @return {@code false} if that is unknown, because the driver is not PostgreSQL's
+	 * @throws RolledBackException if the transaction cannot commit
 	 */
 	public static boolean check(Connection connection) {
 		try {
@@ -74,10 +75,7 @@ public final class HiddenRollback {
 		}
 	}
 
-	/**
-	 * The failure of an attempt whose transaction the database has rolled back.
-	 * @return an exception that names the fix
-	 */
+	/** The failure of an attempt whose transaction the database has rolled back. */
 	public static RolledBackException failure() {
 		return new RolledBackException("The database rolled the transaction back, because a statement failed whose "
 				+ "exception the handler caught. Let the exception through, or avoid it, as with ON CONFLICT DO NOTHING");

@@ -7,8 +7,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back the acknowledgements of a handler call until its transactional sends are
- * committed. They may come before the first send, or from the producer's thread.
+ * Holds back the acknowledgements of a handler call until the Kafka transaction with its
+ * sends is committed. Otherwise a record could be settled although its sends are aborted.
+ * An acknowledgement may come before the first send, or from the producer's thread.
  * <em>Thread-safe.</em>
  */
 public final class OpenSends {
@@ -25,8 +26,7 @@ public final class OpenSends {
 	/**
 	 * Runs an acknowledgement once the sends are committed, and never if they are
 	 * aborted.
-	 * @param sends those of the call, or {@code null} without Kafka transactions
-	 * @param acknowledgement settles the record
+	 * @param sends the sends of the call, or {@code null} without Kafka transactions
 	 */
 	public static void after(@Nullable OpenSends sends, Runnable acknowledgement) {
 		if (sends == null || !sends.holds(acknowledgement)) {
@@ -34,6 +34,9 @@ public final class OpenSends {
 		}
 	}
 
+	/**
+	 * Keeps the acknowledgement while the call runs. Returns false if it may run now.
+	 */
 	private synchronized boolean holds(Runnable acknowledgement) {
 		if (!this.isEnded) {
 			this.waiting.add(acknowledgement);
@@ -42,7 +45,7 @@ public final class OpenSends {
 	}
 
 	/**
-	 * The call has ended.
+	 * Ends the call, and runs the waiting acknowledgements unless the sends were aborted.
 	 * @param aborted whether sends may be missing; the caller must then fail the call
 	 */
 	public void ended(boolean aborted) {
