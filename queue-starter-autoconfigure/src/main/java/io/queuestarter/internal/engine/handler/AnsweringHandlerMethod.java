@@ -17,9 +17,12 @@ import io.queuestarter.internal.engine.delivery.attempt.HandlerCall;
 import io.queuestarter.internal.engine.handler.decode.TypedRecords;
 
 /**
- * Calls a handler method and settles the record when its result is complete, for example
- * a {@code CompletionStage}. Always returns {@code null}, so that Spring Kafka sends no
- * reply.
+ * Calls a handler method, and reports an asynchronous result such as a {@code
+ * CompletionStage} to the {@link HandlerCall} once it is complete. So a record is settled
+ * when its work is done, which may be after the method has returned. If the application
+ * uses Kafka transactions, the call runs in one.
+ * <p>
+ * The invocation always returns {@code null}, so that Spring Kafka sends no reply.
  */
 final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 
@@ -56,7 +59,8 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		ResultKind given = this.kind.given(result);
 		switch (given) {
 			case RETURN -> {
-				// Otherwise the caller settles the record.
+				// Without a rollback, the caller settles the record when this method
+				// returns.
 				if (isRolledBack) {
 					throw rolledBack();
 				}
@@ -137,7 +141,10 @@ final class AnsweringHandlerMethod extends InvocableHandlerMethod {
 		}));
 	}
 
-	/** The value may be unfinished work again, as with {@code suspend fun … = launch}. */
+	/**
+	 * Settles the record, unless the value is itself unfinished work, as with {@code
+	 * suspend fun … = launch}. That work is awaited, too.
+	 */
 	private void completed(HandlerCall call, @Nullable Object value, QueueThreads threads) {
 		try {
 			ResultKind inner = ResultKind.ofValue(value);

@@ -12,7 +12,10 @@ import io.queuestarter.internal.engine.handler.decode.NullablePayloads;
 import io.queuestarter.internal.engine.handler.decode.TypedRecords;
 
 /**
- * Creates handler methods that support asynchronous results.
+ * Wraps Spring's handler methods for use in a queue. The wrapped methods await
+ * asynchronous results before their record is settled, and pass tombstones to nullable
+ * parameters. An {@code @Async} method without such a result runs directly on the queue's
+ * worker.
  */
 public final class AnsweringHandlerMethodFactory implements MessageHandlerMethodFactory {
 
@@ -26,7 +29,8 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 	 * Creates a factory.
 	 * @param delegate creates the methods that resolve arguments
 	 * @param transactions the application's Kafka transactions, or {@code null}
-	 * @param records converts the records that a method takes
+	 * @param records returns the converter for a method's {@code ConsumerRecord}
+	 * parameters, or {@code null} if it needs none
 	 */
 	public AnsweringHandlerMethodFactory(MessageHandlerMethodFactory delegate, @Nullable SendTransactions transactions,
 			Function<Method, @Nullable TypedRecords> records) {
@@ -47,7 +51,6 @@ public final class AnsweringHandlerMethodFactory implements MessageHandlerMethod
 
 	/**
 	 * Checks that the queue can await a method's result.
-	 * @param method the handler method
 	 * @throws IllegalArgumentException if it cannot; the message continues a sentence
 	 * about the method
 	 */

@@ -22,7 +22,10 @@ final class AsyncBypass {
 	private AsyncBypass() {
 	}
 
-	/** A proxy with all other advice, or the bean itself if the method is not async. */
+	/**
+	 * Returns a proxy that has all advice of the bean except {@code @Async}, or the bean
+	 * itself if the method is not asynchronous.
+	 */
 	static Object of(Object bean, Method method) {
 		if (!(bean instanceof Advised proxy)) {
 			return bean;

@@ -22,8 +22,6 @@ public interface AttemptObserver {
 	/**
 	 * Starts the observation of an attempt.
 	 * @param queue id of the queue
-	 * @param group its consumer group
-	 * @param attempt the attempt
 	 * @return the observation, or {@code null} if the attempt is not observed
 	 */
 	@Nullable Observed begin(String queue, String group, Attempt attempt);
@@ -42,7 +40,6 @@ public interface AttemptObserver {
 
 		/**
 		 * The attempt has ended. Implementations may block.
-		 * @param outcome the outcome
 		 * @param error the failure, or {@code null}
 		 */
 		void end(AttemptOutcome outcome, @Nullable Throwable error);

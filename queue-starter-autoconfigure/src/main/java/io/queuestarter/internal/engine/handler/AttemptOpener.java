@@ -12,31 +12,28 @@ import io.queuestarter.internal.engine.delivery.attempt.AttemptResultListener;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
- * Starts the attempts of records that pass the gate. <em>Thread-safe.</em>
+ * Starts the attempt of a record that has got a slot, unless the record must still wait,
+ * for example because of a pause. <em>Thread-safe.</em>
  *
- * @param answers receives the results
+ * @param answers receives the results of the attempts
  * @param time the clock
- * @param timeout maximum duration of an attempt
- * @param maxTimeout the same if its handler asks for more time
+ * @param timeout returns the current timeout of an attempt
+ * @param maxTimeout maximum duration of an attempt whose handler asks for more time
  * @param gate decides whether a record starts
  */
 public record AttemptOpener(AttemptResultListener answers, TimeSource time, Supplier<Duration> timeout,
 		Duration maxTimeout, Gate gate) {
 
-	/**
-	 * Creates an opener whose attempts cannot be extended.
-	 * @param answers receives their results
-	 * @param time the clock
-	 * @param timeout maximum duration of an attempt
-	 * @param gate decides whether a record starts
-	 */
+	/** Creates an opener whose attempts cannot be extended. */
 	public AttemptOpener(AttemptResultListener answers, TimeSource time, Duration timeout, Gate gate) {
 		this(answers, time, () -> timeout, timeout, gate);
 	}
 
 	/**
-	 * Starts an attempt. Circuit breakers and circuit keys are user code and may throw.
-	 * @return the attempt, or {@code null} if the record waits or has ended
+	 * Starts an attempt. Circuit breakers and circuit keys are user code and may throw,
+	 * so an exception is reported to the result listener.
+	 * @return the attempt, or {@code null} if the record waits, has ended or failed to
+	 * start
 	 */
 	@Nullable Attempt open(Delivery delivery, int slot) {
 		try {

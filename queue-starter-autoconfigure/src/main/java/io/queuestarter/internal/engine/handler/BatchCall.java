@@ -20,7 +20,11 @@ import io.queuestarter.internal.engine.delivery.transaction.OpenSends;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 
 /**
- * One call of a batch handler, and its {@link Acknowledgment}. <em>Thread-safe</em>,
+ * One call of a batch handler, and its {@link Acknowledgment}. Each record has its own
+ * attempt, and this class turns the result of the call into a result for each attempt.
+ * For example, if a {@code BatchListenerFailedException} names the third of five records,
+ * the first two are processed, the third has failed, and the last two run again. If a
+ * transaction was rolled back, the first two run again as well. <em>Thread-safe</em>,
  * except where a method says otherwise.
  */
 /*
@@ -100,8 +104,9 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	}
 
 	/**
-	 * Decodes the records; those that cannot be deserialized fail alone, and their key
-	 * waits. Worker thread only.
+	 * Decodes the records. A record that cannot be deserialized fails alone. In an
+	 * ordered queue, later records of its key are left out too, and run again. Worker
+	 * thread only.
 	 */
 	List<ConsumerRecord<Object, Object>> decode(RecordDecoder decoder, Gate gate) {
 		List<Delivery> leftOut = new ArrayList<>();
@@ -150,7 +155,10 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 		return false;
 	}
 
-	/** One of the attempts was cancelled. */
+	/**
+	 * Called when an attempt is cancelled. Cancels the call if no attempt needs it any
+	 * more.
+	 */
 	private void cancelled() {
 		Runnable action;
 		this.lock.lock();
@@ -210,7 +218,7 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 		this.awaited = true;
 	}
 
-	/** Worker thread only. */
+	/** Whether the result arrives after the handler has returned. Worker thread only. */
 	boolean isAwaited() {
 		return this.awaited;
 	}
@@ -231,7 +239,9 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 	}
 
 	/**
-	 * On the worker, the handler may still throw the exception that caused the rollback.
+	 * Handles the rollback of a transaction in which records were acknowledged. On the
+	 * worker it is only noted, because the handler may still throw the exception that
+	 * caused the rollback.
 	 */
 	private void rolledBack() {
 		if (isOnWorker()) {
@@ -252,7 +262,10 @@ final class BatchCall implements HandlerCall, Acknowledgment, TransactionGuard.C
 		}
 	}
 
-	/** Worker thread only. */
+	/**
+	 * Whether the handler acknowledged in a transaction that was then rolled back. Worker
+	 * thread only.
+	 */
 	boolean isRolledBack() {
 		return this.rolledBack;
 	}

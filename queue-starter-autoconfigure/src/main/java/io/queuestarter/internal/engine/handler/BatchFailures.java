@@ -13,7 +13,11 @@ import io.queuestarter.internal.engine.delivery.attempt.Attempt;
 import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 
 /**
- * Finds the failed records of a batch in the handler's exception.
+ * The failed records of a batch, as the handler's exception names them. A {@code
+ * QueueBatchException} lists all failed records, and Spring Kafka's {@code
+ * BatchListenerFailedException} names the record at which the handler stopped. With any
+ * other exception, or an invalid index, a batch of several records has failed as a whole.
+ * An {@code OutOfMemoryError} is reported for each record.
  *
  * @param named failures by record index; empty if the batch failed as a whole
  * @param reached number of records that the handler reached; records from this index on
@@ -35,7 +39,10 @@ record BatchFailures(Map<Integer, Throwable> named, int reached) {
 		return (records.size() == 1) ? each(error, 1) : WHOLE;
 	}
 
-	/** Exception getters are user code. If one throws, the batch failed as a whole. */
+	/**
+	 * Reads the exception, whose getters are user code. If a getter throws, the batch has
+	 * failed as a whole.
+	 */
 	private static BatchFailures asked(Throwable error, List<Attempt> records) {
 		try {
 			return told(error, records);

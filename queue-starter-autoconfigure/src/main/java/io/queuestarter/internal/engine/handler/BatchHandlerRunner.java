@@ -35,11 +35,8 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 
 	/**
 	 * Creates a runner.
-	 * @param decoder decodes records
 	 * @param listener calls the handler method
 	 * @param consumer placeholder that Spring Kafka passes as the consumer
-	 * @param opener starts the attempts
-	 * @param environment sets up the worker thread
 	 */
 	public BatchHandlerRunner(RecordDecoder decoder,
 			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> listener, Consumer<?, ?> consumer,
@@ -51,6 +48,7 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 		this.environment = environment;
 	}
 
+	/** Runs a batch, and returns the tasks whose slots the caller must release. */
 	@Override
 	public Collection<TaskInSlot<Delivery>> run(List<TaskInSlot<Delivery>> batch) {
 		List<TaskInSlot<Delivery>> ended = new ArrayList<>(batch.size());
@@ -64,8 +62,9 @@ public final class BatchHandlerRunner implements BatchRunner<Delivery> {
 				attempts.add(attempt);
 			}
 			else if (taken.task().waitedFor(WaitReason.FETCH)) {
-				// With slots that are released one by one, later batches would stay
-				// small.
+				// The record's content must be fetched again. Its slot is released with
+				// the others, because later batches would stay small if slots became
+				// free one by one.
 				leftOut.add(taken.task());
 				ended.add(taken);
 			}

@@ -12,13 +12,17 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Kotlin's coroutines, by reflection, because most applications lack them.
+ * Supports handlers that are Kotlin {@code suspend} functions or return a {@code Job}. It
+ * uses reflection, because most applications do not have Kotlin's libraries.
  *
  * @since 0.1.0
  */
 public final class Coroutines {
 
-	/** What Spring needs to call a {@code suspend} function: a class of each library. */
+	/**
+	 * The libraries that Spring needs to call a {@code suspend} function, each by a class
+	 * that shows its presence.
+	 */
 	private static final Map<String, String> LIBRARIES = Map.of("kotlin.reflect.full.KClasses",
 			"org.jetbrains.kotlin:kotlin-reflect", "kotlinx.coroutines.reactor.MonoKt",
 			"org.jetbrains.kotlinx:kotlinx-coroutines-reactor", "reactor.core.publisher.Mono",
@@ -42,8 +46,7 @@ public final class Coroutines {
 	}
 
 	/**
-	 * Dependencies without which a method cannot be called.
-	 * @param method a handler
+	 * The missing dependencies without which a handler method cannot be called.
 	 * @return group and artifact of each; empty unless it is a {@code suspend} function
 	 */
 	public static List<String> missingFor(Method method) {
@@ -64,7 +67,10 @@ public final class Coroutines {
 		return AS_FUTURE != null && isJob(type);
 	}
 
-	/** Starts a lazy job. Cancelling the result cancels the job. */
+	/**
+	 * Converts a job to a future, and starts the job if it is lazy. Cancelling the future
+	 * cancels the job.
+	 */
 	static CompletionStage<?> toStage(Object job) {
 		ReflectionUtils.invokeMethod(Objects.requireNonNull(START), job);
 		return (CompletionStage<?>) Objects

@@ -16,7 +16,8 @@ import io.queuestarter.handler.UndecodableRecordException;
 import io.queuestarter.internal.base.log.Errors;
 
 /**
- * Classifies the exceptions of attempts.
+ * Unwraps the exceptions of failed attempts, and recognizes those that need special
+ * treatment: records that cannot be deserialized or converted, and a lack of memory.
  */
 public final class Failures {
 
@@ -28,7 +29,6 @@ public final class Failures {
 
 	/**
 	 * Removes the wrapper exceptions that Spring and futures add.
-	 * @param error the failure of the attempt
 	 * @return the exception that the handler, a converter or a deserializer threw
 	 */
 	public static Throwable unwrap(Throwable error) {
@@ -43,11 +43,7 @@ public final class Failures {
 		return current;
 	}
 
-	/**
-	 * An exception and its causes.
-	 * @param error the exception
-	 * @return the exception and up to 19 causes, outermost first
-	 */
+	/** An exception and up to 19 of its causes, the outermost first. */
 	public static List<Throwable> chain(Throwable error) {
 		List<Throwable> chain = new ArrayList<>();
 		for (Throwable current = error; current != null
@@ -64,9 +60,8 @@ public final class Failures {
 	}
 
 	/**
-	 * Whether the key or value could not be deserialized.
-	 * @param error an unwrapped exception
-	 * @return {@code true} if a deserializer failed
+	 * Whether an unwrapped exception means that the key or value could not be
+	 * deserialized.
 	 */
 	public static boolean isUndecodable(Throwable error) {
 		return error instanceof UndecodableRecordException;
@@ -84,9 +79,8 @@ public final class Failures {
 	}
 
 	/**
-	 * Whether an exception or one of its causes is an {@link OutOfMemoryError}.
-	 * @param error the failure of the attempt
-	 * @return {@code true} if the failure says nothing about the record
+	 * Whether an exception or one of its causes is an {@link OutOfMemoryError}. Such a
+	 * failure need not be the fault of the record.
 	 */
 	public static boolean isOutOfMemory(Throwable error) {
 		Throwable current = error;

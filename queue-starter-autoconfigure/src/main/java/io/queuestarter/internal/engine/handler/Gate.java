@@ -9,20 +9,23 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.outage.Circuit;
 
 /**
- * Decides whether a record that has a slot may start. <em>Thread-safe.</em>
+ * Decides whether a record that has got a slot may start. This is checked at the last
+ * moment, because a pause may have begun or a circuit breaker may have opened while the
+ * record was queued. <em>Thread-safe.</em>
  */
 @FunctionalInterface
 public interface Gate {
 
 	/**
 	 * Lets a record start, or makes it wait. May call user code.
-	 * @param delivery the record
-	 * @return the circuit that counts its attempt, or {@code null} if it must not start
+	 * @return the circuit breaker that counts the attempt's outcome, or {@code null} if
+	 * the record must not start
 	 */
 	@Nullable Circuit pass(Delivery delivery);
 
 	/**
-	 * Whether a record of a batch must wait for one that was left out of it.
+	 * Whether a record must stay out of a batch in order to keep the order of its key or
+	 * partition.
 	 * @param delivery the record
 	 * @param leftOut records before it that did not start
 	 * @return {@code false} if the queue is unordered
@@ -31,10 +34,7 @@ public interface Gate {
 		return false;
 	}
 
-	/**
-	 * Returns a record of a batch to its queue without an attempt.
-	 * @param delivery the record
-	 */
+	/** Returns a record of a batch to its queue without an attempt. */
 	default void giveBack(Delivery delivery) {
 		Objects.requireNonNull(delivery.queue()).giveBack(delivery);
 	}

@@ -17,8 +17,9 @@ import io.queuestarter.internal.engine.delivery.attempt.AttemptOutcome;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 
 /**
- * Sets up worker threads for the handlers of one queue: MDC, observation and the headers
- * to propagate. <em>Thread-safe.</em>
+ * Sets up worker threads for the handlers of one queue: the MDC, the observation, and the
+ * lane and zone headers that are passed on to records which a handler sends.
+ * <em>Thread-safe.</em>
  */
 public final class HandlerEnvironment {
 
@@ -149,7 +150,10 @@ public final class HandlerEnvironment {
 		this.problems.warn(LOGGER, "MDC of {} is incomplete; the record is processed anyway", attempt, error);
 	}
 
-	/** Observation conventions, predicates and handlers are user code and may throw. */
+	/**
+	 * Starts an observation, or returns null. Observation conventions, predicates and
+	 * handlers are user code, so their exceptions are only logged, unless memory ran out.
+	 */
 	private @Nullable ObservedAttempt observe(Attempt attempt) {
 		if (this.observer == null) {
 			return null;

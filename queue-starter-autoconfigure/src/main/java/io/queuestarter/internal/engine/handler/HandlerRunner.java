@@ -27,11 +27,8 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 
 	/**
 	 * Creates a runner.
-	 * @param decoder decodes records
 	 * @param listener calls the handler method
 	 * @param consumer placeholder that Spring Kafka passes as the consumer
-	 * @param opener starts the attempts
-	 * @param environment sets up the worker thread
 	 */
 	public HandlerRunner(RecordDecoder decoder, AcknowledgingConsumerAwareMessageListener<Object, Object> listener,
 			Consumer<?, ?> consumer, AttemptOpener opener, HandlerEnvironment environment) {
@@ -42,6 +39,7 @@ public final class HandlerRunner implements TaskRunner<Delivery> {
 		this.environment = environment;
 	}
 
+	/** Runs a record, and returns whether the caller must release the slot. */
 	@Override
 	public boolean run(Delivery delivery, int slot) {
 		Attempt attempt = this.opener.open(delivery, slot);

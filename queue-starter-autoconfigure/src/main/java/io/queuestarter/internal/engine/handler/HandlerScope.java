@@ -11,8 +11,11 @@ import io.queuestarter.internal.engine.delivery.attempt.AttemptScope;
 import io.queuestarter.internal.engine.delivery.attempt.IdentityRule;
 
 /**
- * MDC, observation and propagated headers of one attempt. <em>Thread-safe</em>, except
- * that only the worker opens and closes it.
+ * The thread context of one attempt: its MDC entries, its observation, and the lane and
+ * zone headers that are passed on to records which the handler sends. The worker opens
+ * the scope before it calls the handler, and closes it afterwards. {@link #run} gives the
+ * same MDC to another thread, such as one that reports an asynchronous result.
+ * <em>Thread-safe</em>, except that only the worker opens and closes it.
  */
 final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 
@@ -43,7 +46,8 @@ final class HandlerScope implements AttemptScope, TransactionGuard.Call {
 		TransactionGuard.set(this);
 		if (this.observed != null) {
 			this.observed.enter();
-			// Before the record's entries, which would be expensive to copy.
+			// Copies the MDC before the record's entries are added, because those would
+			// be expensive to copy.
 			this.traced = LogContext.current();
 		}
 		try {

@@ -14,8 +14,9 @@ import io.queuestarter.internal.engine.handler.AttemptObserver.Observed;
  * known. Exceptions of an observer do not affect the record. <em>Thread-safe.</em>
  */
 /*
- * Each side first sets its own flag, then checks the other one. So at least one side sees
- * both flags, and removing the observation atomically ensures that it ends only once.
+ * The worker sets "left", and the thread that decides the result sets "conclusion". Each
+ * then checks the other field, so at least one of them sees both. Removing the
+ * observation atomically ensures that it ends only once.
  */
 final class ObservedAttempt {
 
@@ -36,7 +37,8 @@ final class ObservedAttempt {
 	}
 
 	/**
-	 * Throws if memory runs out, because the handler must not be called then.
+	 * Called before the handler. Throws only if memory runs out, because the handler must
+	 * not be called then.
 	 */
 	void enter() {
 		Observed current = this.observed.get();
@@ -62,7 +64,11 @@ final class ObservedAttempt {
 		endIfOver();
 	}
 
-	/** Observers are user code, which must not run on the timer or consumer thread. */
+	/**
+	 * Records the outcome. After a timeout or cancellation, the observation ends in the
+	 * common pool, because observers are user code and must not run on the timer or
+	 * consumer thread.
+	 */
 	void concluded(AttemptOutcome outcome, @Nullable Throwable error) {
 		if (!this.conclusion.compareAndSet(null, new Conclusion(outcome, error)) || !this.left) {
 			return;

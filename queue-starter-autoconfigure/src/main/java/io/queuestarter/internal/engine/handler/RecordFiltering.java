@@ -27,25 +27,22 @@ import io.queuestarter.internal.engine.handler.decode.RecordDecoder;
 
 /**
  * Passes decoded records through the application's interceptors and filter. A record that
- * they drop is settled without a call of the handler. They cannot drop its retries: one
- * that drops what it has seen before would lose every record that fails once.
- * <em>Thread-safe.</em>
+ * they drop is settled without a call of the handler. Once they have accepted a record,
+ * they cannot drop its retries. Otherwise a filter for duplicates would lose every record
+ * that fails once. <em>Thread-safe.</em>
  *
- * @param interceptors the interceptors, or {@code null}
+ * @param interceptors the consumer interceptors, or {@code null}
  * @param ofFactory the interceptor of the container factory, for single records
  * @param filter the filter, or {@code null}
- * @param readBefore the headers that interceptors must not set, besides lane and zone
+ * @param readBefore the headers, besides lane and zone, that interceptors must not set
+ * because the queue has already read them
  */
 public record RecordFiltering(@Nullable Interception interceptors, RecordInterception ofFactory,
 		@Nullable RecordFilterStrategy<Object, Object> filter, List<String> readBefore) {
 
 	private static final boolean HAS_NEXT_OFFSETS = ClassUtils.hasMethod(ConsumerRecords.class, "nextOffsets");
 
-	/**
-	 * Guards a handler of single records.
-	 * @param handler the handler
-	 * @return a handler that screens first
-	 */
+	/** Wraps a handler of single records, so that interceptors and filter run first. */
 	public AcknowledgingConsumerAwareMessageListener<Object, Object> guard(
 			AcknowledgingConsumerAwareMessageListener<Object, Object> handler) {
 		return isEmpty() ? handler : (record, acknowledgment, consumer) -> {
@@ -74,11 +71,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		}
 	}
 
-	/**
-	 * Guards a handler of batches.
-	 * @param handler the handler
-	 * @return a handler that screens first
-	 */
+	/** Wraps a handler of batches, so that interceptors and filter run first. */
 	public BatchAcknowledgingConsumerAwareMessageListener<Object, Object> guard(
 			BatchAcknowledgingConsumerAwareMessageListener<Object, Object> handler) {
 		return isEmpty() ? handler : (records, acknowledgment, consumer) -> {
@@ -94,7 +87,10 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		return this.interceptors == null && this.ofFactory.interceptor() == null && this.filter == null;
 	}
 
-	/** The indexes of the result are those of the call's remaining attempts. */
+	/**
+	 * Returns the accepted records of a batch, and removes the others from the call. So
+	 * the records and the call's attempts keep the same indexes.
+	 */
 	private List<ConsumerRecord<Object, Object>> screen(List<ConsumerRecord<Object, Object>> records,
 			HandlerCall call) {
 		List<Attempt> attempts = call.attempts();
@@ -126,7 +122,9 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		fresh.keySet().removeIf((attempt) -> attempt.delivery().isWanted());
 		List<ConsumerRecord<Object, Object>> passed = fresh.isEmpty() ? List.of()
 				: filter.filterBatch(new ArrayList<>(fresh.values()));
-		// A filter may replace records. A merged one has the place of its original.
+		// A filter may replace records with new objects, which are matched by position.
+		// All others are matched by identity, because a merged record has the same
+		// position as its original.
 		Map<String, ConsumerRecord<Object, Object>> replacements = new HashMap<>();
 		passed.stream()
 			.filter((record) -> !fresh.containsValue(record))
@@ -150,11 +148,14 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 					null);
 		}
 		result.forEach((changed) -> refuseOtherRoute(changed, attempt));
-		// One may also have emptied the list that it was given.
+		// A retry is kept even if an interceptor has emptied the list that it was given.
 		return !result.isEmpty() ? result.get(0) : attempt.delivery().isWanted() ? record : null;
 	}
 
-	/** Interceptors may change the lists. Kafka 3 knows no next offsets. */
+	/**
+	 * Wraps a record as the result of a poll. The collections are mutable, because
+	 * interceptors may change them. Kafka 3 has no constructor with next offsets.
+	 */
 	@SuppressWarnings({ "deprecation", "removal" })
 	public static ConsumerRecords<Object, Object> polled(ConsumerRecord<Object, Object> record) {
 		TopicPartition partition = new TopicPartition(record.topic(), record.partition());
@@ -165,7 +166,7 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 				: new ConsumerRecords<>(one);
 	}
 
-	/** A batch as the result of a poll, in its order. */
+	/** Wraps a batch as the result of a poll, and keeps its order. */
 	@SuppressWarnings({ "deprecation", "removal" })
 	public static ConsumerRecords<Object, Object> polled(List<ConsumerRecord<Object, Object>> records) {
 		Map<TopicPartition, List<ConsumerRecord<Object, Object>>> partitions = new LinkedHashMap<>();
@@ -175,7 +176,11 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		return new ConsumerRecords<>(partitions);
 	}
 
-	/** Otherwise a record that it marks as a test would run in production's lane. */
+	/**
+	 * Fails a record if an interceptor has changed a header that the queue has already
+	 * used. Otherwise a record that the interceptor marks as a test would run in the
+	 * production lane.
+	 */
 	private void refuseOtherRoute(ConsumerRecord<?, ?> changed, Attempt attempt) {
 		Stream.concat(attempt.delivery().context().headers().stream(), this.readBefore.stream()).forEach((name) -> {
 			String value = TypedHeaders.text(changed.headers(), name);
@@ -188,16 +193,14 @@ public record RecordFiltering(@Nullable Interception interceptors, RecordInterce
 		});
 	}
 
-	/**
-	 * The application's interceptors.
-	 */
+	/** The application's consumer interceptors. */
 	public interface Interception {
 
 		/**
-		 * Passes a record through all of them.
-		 * @param records one record
-		 * @param mayDrop whether an empty result counts, or is ignored
-		 * @return what they have made of it
+		 * Passes a record through all interceptors.
+		 * @param records exactly one record
+		 * @param mayDrop whether an interceptor may drop the record; if not, its empty
+		 * result is ignored
 		 */
 		ConsumerRecords<Object, Object> apply(ConsumerRecords<Object, Object> records, boolean mayDrop);
 

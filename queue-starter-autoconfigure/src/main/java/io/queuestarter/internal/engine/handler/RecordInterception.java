@@ -8,8 +8,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.kafka.listener.RecordInterceptor;
 
 /**
- * Calls a {@link RecordInterceptor} as Spring Kafka's container does. Each call has its
- * own thread state, because the next may run on another thread.
+ * Calls a {@link RecordInterceptor} as Spring Kafka's container does. But the
+ * interceptor's thread state is set up and cleared for each record, because the next
+ * record may run on another thread.
  *
  * @param interceptor the interceptor, or {@code null}
  */
@@ -23,7 +24,10 @@ public record RecordInterception(@Nullable RecordInterceptor<Object, Object> int
 		return (this.interceptor != null) ? this.interceptor.intercept(record, consumer) : record;
 	}
 
-	/** Runs all work for a record, including that of an error handler. */
+	/**
+	 * Runs all work for a record, including that of an error handler, between the
+	 * interceptor's {@code setupThreadState} and {@code clearThreadState}.
+	 */
 	public void withThreadState(ConsumerRecord<Object, Object> record, Consumer<Object, Object> consumer,
 			Runnable work) {
 		RecordInterceptor<Object, Object> present = this.interceptor;
@@ -41,7 +45,7 @@ public record RecordInterception(@Nullable RecordInterceptor<Object, Object> int
 		}
 	}
 
-	/** Runs a call, and tells the interceptor how it ended. */
+	/** Runs a call, and reports its success or failure to the interceptor. */
 	public void reporting(ConsumerRecord<Object, Object> record, Consumer<Object, Object> consumer, Runnable call) {
 		RecordInterceptor<Object, Object> present = this.interceptor;
 		try {
@@ -58,7 +62,10 @@ public record RecordInterception(@Nullable RecordInterceptor<Object, Object> int
 		}
 	}
 
-	/** Runs a callback that cannot change the result of a call. */
+	/**
+	 * Runs an interceptor's callback, and only logs its exception, because it must not
+	 * change the result of the call.
+	 */
 	public static void tell(Runnable callback) {
 		try {
 			callback.run();

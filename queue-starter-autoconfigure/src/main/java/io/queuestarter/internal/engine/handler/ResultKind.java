@@ -19,7 +19,10 @@ import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
 
 /**
- * Event that settles the record of a handler method.
+ * How a handler method signals that its work is done, so that its record can be settled.
+ * The kind follows from the method's signature. Results that the queue cannot await, such
+ * as a {@code Flux} or a plain {@code Future}, are refused, because the record would be
+ * committed before its work is done.
  */
 enum ResultKind {
 
@@ -40,10 +43,10 @@ enum ResultKind {
 	/** Completion of the Kotlin {@code Job} returned. */
 	JOB,
 
-	/** Completion of all such results in the collection returned. */
+	/** Completion of all futures, monos and jobs in the collection returned. */
 	ALL;
 
-	/** Work that is still running, and whose failure nobody can learn. */
+	/** Types that stand for running work, but cannot report its failure. */
 	private static final Pattern DETACHED = Pattern
 		.compile("java\\.lang\\.Thread|(reactor\\.core|io\\.reactivex\\..*)\\.Disposable");
 
@@ -90,7 +93,10 @@ enum ResultKind {
 		}
 	}
 
-	/** Spring knows the last two only if Reactor is present. */
+	/**
+	 * Whether a type is a reactive stream. The two flow types are checked here, because
+	 * Spring's registry knows them only if Reactor is present.
+	 */
 	private static boolean isStream(Class<?> type) {
 		return ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null
 				|| Flow.Publisher.class.isAssignableFrom(type) || type.getName().equals("kotlinx.coroutines.flow.Flow");
@@ -123,7 +129,8 @@ enum ResultKind {
 
 	/** The kind of what a future or a {@code suspend} function has completed with. */
 	static ResultKind ofValue(@Nullable Object value) {
-		// Only the JDK's own collections: reading a lazy one of JPA may fail.
+		// Only the JDK's own collections are searched, because reading a lazy JPA
+		// collection may fail.
 		boolean hasWork = value instanceof Collection<?> results && results.getClass().getName().startsWith("java.")
 				&& results.stream().anyMatch((each) -> RETURN.given(each) != RETURN);
 		return hasWork ? ALL : RETURN.given(value);
@@ -138,7 +145,10 @@ enum ResultKind {
 		};
 	}
 
-	/** Cancelling the whole cancels each. */
+	/**
+	 * Combines the asynchronous results in a collection. Cancelling the combined future
+	 * cancels each of them.
+	 */
 	private static CompletionStage<?> allOf(Collection<?> results) {
 		CompletableFuture<?>[] parts = results.stream()
 			.filter((each) -> RETURN.given(each) != RETURN)

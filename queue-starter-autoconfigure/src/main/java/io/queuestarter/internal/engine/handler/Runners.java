@@ -12,8 +12,9 @@ import io.queuestarter.internal.engine.dispatch.TaskInSlot;
 import io.queuestarter.internal.engine.dispatch.TaskRunner;
 
 /**
- * Passes the records of a lane to its handler, which is known later than its dispatcher.
- * <em>Thread-safe.</em>
+ * Forwards the records of a lane from its dispatcher to the runner that calls its
+ * handler. The dispatcher is created before the handler is known, so it gets this object,
+ * and the real runner is bound later. <em>Thread-safe.</em>
  */
 public final class Runners implements TaskRunner<Delivery>, BatchRunner<Delivery> {
 
@@ -23,18 +24,12 @@ public final class Runners implements TaskRunner<Delivery>, BatchRunner<Delivery
 	/** Set once before the container starts, if the handler takes batches. */
 	private volatile @Nullable BatchRunner<Delivery> batch;
 
-	/**
-	 * Sets the runner for single records. Call once, before the container starts.
-	 * @param runner processes one record at a time
-	 */
+	/** Sets the runner for single records. Call once, before the container starts. */
 	public void bind(TaskRunner<Delivery> runner) {
 		this.single = runner;
 	}
 
-	/**
-	 * Sets the runner for batches. Call once, before the container starts.
-	 * @param runner processes several records in one call
-	 */
+	/** Sets the runner for batches. Call once, before the container starts. */
 	public void bind(BatchRunner<Delivery> runner) {
 		this.batch = runner;
 	}

@@ -26,18 +26,22 @@ import io.queuestarter.internal.engine.handler.SendTransactions.Turn;
 
 /**
  * The Kafka transaction of one handler call, as the container of a {@code @KafkaListener}
- * provides it. It begins with the first send, because each needs a producer of its own.
- * <em>Worker thread only.</em>
+ * provides it. The transaction begins only with the first send, because each transaction
+ * needs a producer of its own. <em>Worker thread only.</em>
  */
 /*
- * A KafkaTemplate finds it as a resource of the thread. It covers only sends that have no
- * other transaction. Otherwise a rollback that the handler catches would undo all of its
- * sends, or none.
+ * A KafkaTemplate finds a proxy of a producer among the thread's transaction resources.
+ * The first call of that proxy creates the real producer.
+ *
+ * While the handler has a transaction of its own, the proxy is unbound, so that its sends
+ * belong to that transaction. Otherwise a rollback that the handler catches would undo
+ * all of the call's sends, or none.
  */
 final class SendTransaction implements InvocationHandler {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(SendTransaction.class);
 
+	/** Number of stack frames that {@code isVoid()} searches for its caller. */
 	private static final int LOOKUP_FRAMES = 4;
 
 	private static final Duration CLOSE = ProducerFactory.DEFAULT_PHYSICAL_CLOSE_TIMEOUT;
@@ -99,7 +103,10 @@ final class SendTransaction implements InvocationHandler {
 		}
 	}
 
-	/** Spring Kafka synchronizes sends with a transaction that the handler begins. */
+	/**
+	 * Unbinds this thread's producer when the handler begins its own transaction, so that
+	 * Spring Kafka synchronizes the sends with that transaction.
+	 */
 	static void stepAside(TransactionExecution transaction) {
 		SendTransaction current = CURRENT.get();
 		if (current != null && current.own == null
@@ -109,6 +116,7 @@ final class SendTransaction implements InvocationHandler {
 		}
 	}
 
+	/** Binds the producer again when the handler's own transaction has ended. */
 	static void comeBack(TransactionExecution transaction) {
 		SendTransaction current = CURRENT.get();
 		if (current != null && current.own == transaction) {
@@ -142,7 +150,8 @@ final class SendTransaction implements InvocationHandler {
 		if (used == null) {
 			return;
 		}
-		// After a timeout, the interrupt would end the abort, too.
+		// Clears the interrupt of a timeout for now, because it would make the abort
+		// fail.
 		boolean isInterrupted = Thread.interrupted();
 		try {
 			if (!isCommitted) {
@@ -197,8 +206,10 @@ final class SendTransaction implements InvocationHandler {
 		}
 
 		/**
-		 * Spring drops a void resource when it is looked up. A transaction manager for
-		 * Kafka would join this one, and tells no listener before.
+		 * Hides the unused producer from a {@code KafkaTransactionManager}: Spring
+		 * unbinds a void resource when it is looked up. The manager would otherwise join
+		 * this transaction instead of beginning its own. Only the stack shows that case,
+		 * because no listener is called before the lookup.
 		 */
 		@Override
 		public boolean isVoid() {

@@ -11,8 +11,10 @@ import org.springframework.kafka.core.ProducerFactory;
 import io.queuestarter.QueueException;
 
 /**
- * Limits how many handlers begin a Kafka transaction at a time. Each needs a producer
- * with a thread and connections, and a backlog would create one for every slot.
+ * Limits how many handlers are in a Kafka transaction at a time. Each transaction needs a
+ * producer with a thread and connections, and a backlog would otherwise create a producer
+ * for every slot. There are 32 permits. A handler that still runs 200 ms after it got its
+ * producer returns its permit early, so slow handlers can exceed the limit.
  * <em>Thread-safe.</em>
  */
 public final class SendTransactions {
@@ -27,8 +29,7 @@ public final class SendTransactions {
 	private final Semaphore turns = new Semaphore(TURNS, true);
 
 	/**
-	 * Creates a limit.
-	 * @param producers those of the application's transaction manager for Kafka
+	 * Creates a limiter for the producers of the application's Kafka transaction manager.
 	 */
 	public SendTransactions(ProducerFactory<?, ?> producers) {
 		this.producers = producers;
@@ -38,7 +39,7 @@ public final class SendTransactions {
 		return this.producers;
 	}
 
-	/** The timeout of the attempt ends the wait. */
+	/** Waits for a permit. If the attempt times out, its interrupt ends the wait. */
 	Turn awaitTurn() {
 		try {
 			this.turns.acquire();
@@ -50,7 +51,7 @@ public final class SendTransactions {
 		}
 	}
 
-	/** The turn of one transaction. */
+	/** The permit of one transaction, which is returned only once. */
 	final class Turn {
 
 		private final AtomicBoolean isOver = new AtomicBoolean();
@@ -58,7 +59,10 @@ public final class SendTransactions {
 		/** Volatile; whether the handler has its producer and is still running. */
 		private volatile boolean isInHandler;
 
-		/** Time spent in Kafka's own calls before and after does not count. */
+		/**
+		 * Starts the 200 ms once the handler has its producer. The time to create the
+		 * producer and to commit does not count.
+		 */
 		void handlerContinues() {
 			this.isInHandler = true;
 			LATER.execute(() -> {

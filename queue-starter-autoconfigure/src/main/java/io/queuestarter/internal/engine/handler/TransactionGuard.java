@@ -17,9 +17,11 @@ import io.queuestarter.internal.engine.delivery.transaction.AfterCommit;
 import io.queuestarter.internal.engine.delivery.transaction.HiddenRollback;
 
 /**
- * Prevents commits after an attempt has timed out or was cancelled. Its record may run
- * again, and a commit would then duplicate the work. Also fails attempts whose
- * transaction is rolled back without an exception. <em>Thread-safe.</em>
+ * Prevents a handler's transaction from committing after its attempt has timed out or was
+ * cancelled. The record may run again, and a commit would then duplicate the work. The
+ * guard also fails attempts whose transaction is rolled back without an exception. It
+ * adds itself as a listener to the application's transaction managers, and passes their
+ * events on to {@link AfterCommit} and {@link SendTransaction}. <em>Thread-safe.</em>
  */
 /*
  * Spring's rollback rules are not enough. A handler interrupted while it waits for a
@@ -78,7 +80,7 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 		if (failure != null) {
 			SendTransaction.comeBack(transaction);
 		}
-		// A reactive transaction may end on another thread.
+		// Reactive transactions are not tracked, because they may end on another thread.
 		if (failure == null && transaction instanceof TransactionStatus) {
 			AfterCommit.begun(transaction);
 		}
@@ -117,8 +119,9 @@ public final class TransactionGuard implements TransactionExecutionListener, Bea
 	}
 
 	/**
-	 * For the rest of this thread's call, a commit that the database ignores is no
-	 * failure.
+	 * Turns off the {@link HiddenRollback} check for the rest of this thread's call. As
+	 * for a plain {@code @KafkaListener}, it is then no failure if the database silently
+	 * rolls back instead of committing.
 	 */
 	public static void allowHiddenRollback() {
 		Call call = needed ? CURRENT.get() : null;
