@@ -25,8 +25,9 @@ import org.springframework.core.NestedExceptionUtils;
 import io.queuestarter.internal.engine.handler.decode.DecodedText.Cause;
 
 /**
- * Decodes the keys or the payloads of one lane for operators, with the queue's
- * deserializer. <em>Thread-safe.</em>
+ * Turns the keys or the payloads of one lane into text with the queue's deserializer, so
+ * that operators can read and search binary formats such as Avro or Protobuf.
+ * <em>Thread-safe.</em>
  */
 /*
  * The application's deserializer runs on a thread of this class, so that a request can
@@ -55,8 +56,8 @@ public final class ContentDecoder {
 
 	/**
 	 * Creates a decoder, but no thread yet.
-	 * @param own returns a decoder like that of the handler, with instances of its own if
-	 * the deserializer is configured by its class
+	 * @param own returns a decoder like the handler's, with separate deserializer
+	 * instances if the deserializer is configured by its class
 	 * @param protobuf the generated class to which the handler's bytes are converted, or
 	 * {@code null}
 	 */
@@ -92,7 +93,10 @@ public final class ContentDecoder {
 		return await(this.thread.submit(() -> decodeWith(this.own, topic, copy, content)));
 	}
 
-	/** Such a document says more than the {@code toString()} of its object. */
+	/**
+	 * Whether the content looks like JSON or XML. It is then shown as stored, which is
+	 * more informative than the {@code toString()} of its object.
+	 */
 	private static boolean isJsonOrXml(byte[] content) {
 		return content.length > 0 && "{[<".indexOf(content[0]) >= 0 && StoredText.isText(content);
 	}
@@ -126,7 +130,7 @@ public final class ContentDecoder {
 		}
 	}
 
-	/** The message of the error may quote the content. */
+	/** Logs only the class of the error, because its message may quote the content. */
 	private static DecodedText failed(Throwable error) {
 		LOGGER.debug("A record could not be decoded for an operator: {}",
 				NestedExceptionUtils.getMostSpecificCause(error).getClass().getName());
@@ -140,6 +144,7 @@ public final class ContentDecoder {
 		}
 		String text = (value instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8)
 				: Protobufs.print(value);
+		// Recognizes the text of Object.toString().
 		if (text.startsWith(value.getClass().getName() + "@") && text.endsWith(Integer.toHexString(value.hashCode()))) {
 			return DecodedText.missing(Cause.NO_TEXT);
 		}

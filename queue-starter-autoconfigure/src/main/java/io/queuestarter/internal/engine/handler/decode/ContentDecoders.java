@@ -6,7 +6,8 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Supplier;
 
 /**
- * What decodes the records of one lane for operators.
+ * The two decoders that turn the records of one lane into text for operators, with the
+ * same deserializers as the lane's handler.
  *
  * @param keys decodes their keys
  * @param payloads decodes their values
@@ -15,8 +16,9 @@ public record ContentDecoders(ContentDecoder keys, ContentDecoder payloads) {
 
 	/**
 	 * Creates the decoders that match a handler.
-	 * @param own returns a decoder like that of the handler; it is called on first use
-	 * @param methods the handler's methods
+	 * @param own returns a separate decoder like the handler's; it is not called before
+	 * the first use
+	 * @param methods the handler's methods, whose parameters may name a Protobuf class
 	 */
 	public static ContentDecoders of(RecordDecoder ofHandler, Supplier<RecordDecoder> own, List<Method> methods,
 			ThreadFactory threads) {

@@ -3,7 +3,8 @@ package io.queuestarter.internal.engine.handler.decode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key or payload as its handler gets it, in the form of text.
+ * The result of deserializing a key or payload for an operator: the text of the object
+ * that the handler would get, or the reason why there is no text.
  *
  * @param text the text, or {@code null} if only the stored bytes are available
  * @param problem why it was not decoded, or {@code null}
@@ -18,8 +19,8 @@ public record DecodedText(@Nullable String text, @Nullable Cause problem) {
 	}
 
 	/**
-	 * Whether a limit kept the deserializer from the content, so that it is unknown what
-	 * the handler would see.
+	 * Whether decoding was skipped or stopped because of its size, time or risk. It is
+	 * then unknown what the handler would see.
 	 */
 	public boolean isLeftOut() {
 		return this.problem != null && this.problem != Cause.FAILED && this.problem != Cause.NO_TEXT;
@@ -40,7 +41,7 @@ public record DecodedText(@Nullable String text, @Nullable Cause problem) {
 		/** See {@link ContentDecoder#TIMEOUT}. */
 		TOO_SLOW("the deserializer needs more than 5 seconds"),
 
-		/** Its deserializer may have been the cause of a crash or a timeout. */
+		/** Deserializing this record may have caused a crash or a timeout before. */
 		DANGEROUS("decoding could crash or block the process");
 
 		private final String description;

@@ -15,8 +15,11 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.delivery.TimeSource;
 
 /**
- * Lends deserializers to one thread at a time. Each instance has its own cache of
- * schemas, so there is only one, unless it stays slow or hangs. <em>Thread-safe.</em>
+ * A pool that lends each deserializer to one thread at a time, because deserializers need
+ * not be thread-safe. Each instance has its own cache of schemas, so the pool starts with
+ * one instance and grows reluctantly. A waiting thread adds an instance if calls take 2
+ * ms or more on average, or if no instance has been lent for 5 seconds, which suggests
+ * that they all hang. <em>Thread-safe.</em>
  */
 final class Deserializers {
 
@@ -25,9 +28,10 @@ final class Deserializers {
 	/** The first calls of an instance look up schemas, and are not measured. */
 	private static final int WARM_UP_CALLS = 32;
 
-	/** A few slow calls may be pauses of the JVM. */
+	/** Minimum number of slow calls, because a few may be due to pauses of the JVM. */
 	private static final int SLOW_CALLS = 10;
 
+	/** The measurement restarts after this many calls. */
 	private static final int MEASURED_CALLS = 1000;
 
 	private static final long HANGING_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -36,7 +40,9 @@ final class Deserializers {
 
 	private final BlockingDeque<Deserializer<?>> idle = new LinkedBlockingDeque<>();
 
-	/** Null if there cannot be more than one. */
+	/**
+	 * Creates a further instance; null if the application has supplied the only instance.
+	 */
 	private final @Nullable Supplier<Deserializer<?>> more;
 
 	@GuardedBy("this")
@@ -51,7 +57,7 @@ final class Deserializers {
 	@GuardedBy("this")
 	private long usedNanos;
 
-	/** Time at which one was last lent. */
+	/** Time at which an instance was last lent. */
 	private final AtomicLong lentNanos = new AtomicLong(TimeSource.SYSTEM.nanoTime());
 
 	Deserializers(Deserializer<?> first, @Nullable Supplier<Deserializer<?>> more) {
@@ -70,7 +76,10 @@ final class Deserializers {
 		return deserializer;
 	}
 
-	/** Only one of the waiting threads is told so. */
+	/**
+	 * Whether to add an instance. It resets the measurement that it has used, so that
+	 * only one of the waiting threads gets {@code true}.
+	 */
 	private boolean needsAnother() {
 		long lent = this.lentNanos.get();
 		long now = TimeSource.SYSTEM.nanoTime();

@@ -13,9 +13,9 @@ import org.springframework.kafka.support.KafkaNull;
 import org.springframework.kafka.support.converter.ConversionException;
 
 /**
- * Converts a value that a handler takes within a batch or a record. Spring converts and
- * checks only a parameter itself, so a {@code List<Long>} would hold text.
- * <em>Thread-safe.</em>
+ * Converts a value that a handler takes as an element of a batch, or inside a {@code
+ * ConsumerRecord}. Spring converts and checks only the parameter itself, so a {@code
+ * List<Long>} would otherwise hold strings. <em>Thread-safe.</em>
  *
  * @param converters the application's own converters
  * @since 0.1.0
@@ -25,11 +25,10 @@ public record ElementConverter(Supplier<ConversionService> converters) {
 	private static final ConversionService STANDARD = new DefaultFormattingConversionService();
 
 	/**
-	 * Converts text or bytes. Objects of a deserializer stay as they are.
+	 * Converts text or bytes to the type that the handler takes. Objects that a
+	 * deserializer has created stay as they are.
 	 * @param value the value after the message converter
-	 * @param type what the handler takes
-	 * @return the value for the handler
-	 * @throws ConversionException if it does not fit
+	 * @throws ConversionException if the value cannot be converted
 	 */
 	public Object convert(Object value, Class<?> type) {
 		if (!isNeeded(value, type)) {
@@ -48,10 +47,8 @@ public record ElementConverter(Supplier<ConversionService> converters) {
 	}
 
 	/**
-	 * Whether a value is still text or bytes, although the handler takes another type.
-	 * @param value a value
-	 * @param type what the handler takes
-	 * @return {@code false} also for a tombstone
+	 * Whether a value is still text or bytes, although the handler takes another type. A
+	 * tombstone needs no conversion.
 	 */
 	public static boolean isNeeded(@Nullable Object value, Class<?> type) {
 		return (value instanceof String || value instanceof byte[]) && !type.isInstance(value);

@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes payloads with the application's JSON mapper. Spring Boot 3 has Jackson
- * 2, Spring Boot 4 has Jackson 3.
+ * Reads and writes payloads with the application's JSON mapper. The interface hides the
+ * mapper's version, because Spring Boot 3 has Jackson 2, and Spring Boot 4 has Jackson 3.
  */
 public interface JsonPayloads {
 
@@ -26,11 +26,8 @@ public interface JsonPayloads {
 	@Nullable Object read(byte[] json, Type type) throws Exception;
 
 	/**
-	 * Reads a payload, but refuses any number with a decimal point for a whole number.
-	 * @param json the JSON
-	 * @param type the type of the payload
-	 * @return the payload, or {@code null} for JSON's {@code null}
-	 * @throws Exception if the JSON is malformed or does not match the type
+	 * Reads a payload like {@link #read}, but refuses any number with a decimal point
+	 * where the type has a whole number.
 	 */
 	default @Nullable Object readStrictly(byte[] json, Type type) throws Exception {
 		return read(json, type);
@@ -46,12 +43,7 @@ public interface JsonPayloads {
 		return null;
 	}
 
-	/**
-	 * Writes a payload.
-	 * @param payload the payload
-	 * @return bytes in UTF-8
-	 * @throws Exception if the payload cannot be written as JSON
-	 */
+	/** Writes a payload as JSON in UTF-8. */
 	byte[] write(Object payload) throws Exception;
 
 }

@@ -12,8 +12,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads JSON without cutting off fractions. Jackson would read 25.99 as the {@code int}
- * 25, or refuse 25.0 as well. <em>Thread-safe.</em>
+ * Reads JSON without silently cutting off fractions: an {@code int} accepts 25.0, but not
+ * 25.99. Jackson can only accept both or refuse both. So the JSON is first read strictly.
+ * If it does not fit, it is checked again with numbers such as 25.0 rewritten to 25. This
+ * class also describes failures for the user. <em>Thread-safe.</em>
  *
  * @param json the application's mapper
  */
@@ -21,6 +23,10 @@ record JsonReader(JsonPayloads json) {
 
 	static final String NOT_UTF8 = "The value is not valid UTF-8. Send JSON in UTF-8, or set the consumer property value.deserializer.encoding, such as to ISO-8859-1";
 
+	/**
+	 * Matches a number as group 1, or a whole string, so that digits in strings are
+	 * skipped.
+	 */
 	private static final Pattern STRING_OR_NUMBER = Pattern.compile(
 			"\"(?:[^\"\\\\]++|\\\\.)*+\"?|(?<![\\d.])(\\d{1,40}+(?:\\.\\d{1,40}+)?+(?:[eE][+-]?\\d{1,2}+)?+)(?![\\d.eE])");
 
@@ -32,13 +38,17 @@ record JsonReader(JsonPayloads json) {
 			if (this.json.fieldOf(ex) == null) {
 				throw ex;
 			}
-			// Only a check: the original keeps the scale of a BigDecimal.
+			// The rewritten JSON is only checked. The payload is read from the original,
+			// which keeps the scale of a BigDecimal.
 			this.json.readStrictly(withoutZeroFractions(bytes), type);
 			return this.json.read(bytes, type);
 		}
 	}
 
-	/** Latin-1 leaves all other bytes as they are. */
+	/**
+	 * Rewrites numbers such as 25.0 to 25. Latin-1 is used because it leaves all other
+	 * bytes as they are.
+	 */
 	private static byte[] withoutZeroFractions(byte[] bytes) {
 		return STRING_OR_NUMBER.matcher(new String(bytes, StandardCharsets.ISO_8859_1))
 			.replaceAll((token) -> Matcher.quoteReplacement(whole(token)))
@@ -47,12 +57,13 @@ record JsonReader(JsonPayloads json) {
 
 	private static String whole(MatchResult token) {
 		BigDecimal number = (token.group(1) != null) ? new BigDecimal(token.group(1)).stripTrailingZeros() : null;
-		// Jackson reads it as a double, which has 15 exact digits.
+		// Longer numbers are not rewritten, because Jackson reads the original as a
+		// double, which has 15 exact digits.
 		return (number != null && number.scale() <= 0 && number.precision() - number.scale() <= 15)
 				? number.toPlainString() : token.group();
 	}
 
-	/** What is wrong with a value, without its data. */
+	/** Describes why a value could not be read, without quoting its data. */
 	String problem(Exception error, Type type, Object value) {
 		if (error instanceof CharacterCodingException) {
 			return NOT_UTF8;

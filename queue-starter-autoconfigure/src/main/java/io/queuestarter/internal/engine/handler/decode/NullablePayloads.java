@@ -13,7 +13,8 @@ import org.springframework.messaging.handler.invocation.InvocableHandlerMethod;
 
 /**
  * Lets a nullable payload parameter receive tombstones. Spring passes {@code null} only
- * to one with {@code @Payload(required = false)}.
+ * to a parameter with {@code @Payload(required = false)}, so this class makes nullable
+ * parameters appear to have that annotation.
  */
 public final class NullablePayloads {
 
@@ -24,8 +25,8 @@ public final class NullablePayloads {
 	}
 
 	/**
-	 * Only the resolver of payloads reads that annotation, so it does not matter on other
-	 * parameters.
+	 * Adds the annotation to all nullable parameters of a method. That is harmless for
+	 * parameters that are not the payload, because only the payload resolver reads it.
 	 */
 	public static InvocableHandlerMethod allow(InvocableHandlerMethod method) {
 		MethodParameter[] parameters = method.getMethodParameters();
@@ -39,7 +40,10 @@ public final class NullablePayloads {
 		return method;
 	}
 
-	/** Spring 6 does not know annotations of types, such as JSpecify's. */
+	/**
+	 * Whether a parameter accepts null. Type annotations such as JSpecify's are checked
+	 * here, because Spring 6 ignores them.
+	 */
 	@SuppressWarnings("deprecation")
 	public static boolean isNullable(MethodParameter parameter) {
 		return (parameter.isOptional() && parameter.getParameterType() != Optional.class)

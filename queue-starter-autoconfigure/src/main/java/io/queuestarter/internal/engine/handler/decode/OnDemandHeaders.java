@@ -8,10 +8,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.MessageHeaders;
 
 /**
- * Message headers that are created on first access. <em>Thread-safe.</em>
+ * Message headers that are created on first access, because most handlers only use the
+ * payload. <em>Thread-safe.</em>
  * <p>
- * They equal other headers with the same content. The reverse does not hold:
- * {@code equals} of a plain {@link MessageHeaders} returns {@code false} for these.
+ * They equal other headers with the same content. The reverse does not hold: {@code
+ * equals} of a plain {@link MessageHeaders} returns {@code false} for these.
  */
 final class OnDemandHeaders extends MessageHeaders {
 

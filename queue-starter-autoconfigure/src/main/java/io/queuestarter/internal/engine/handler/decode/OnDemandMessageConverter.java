@@ -131,7 +131,11 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 				: super.extractAndConvertValue(record, type);
 	}
 
-	/** The application may have a converter for the class, or a module for its mapper. */
+	/**
+	 * Reads a Protobuf message. If the application has a converter for the class, the
+	 * value is left to that converter. A value that looks like JSON is first tried with
+	 * the JSON mapper, which may have a module for Protobuf.
+	 */
 	private Object fromProtobuf(byte[] bytes, Class<?> type, ConsumerRecord<?, ?> record) {
 		if (this.converters.get().canConvert(byte[].class, type)) {
 			return bytes;
@@ -141,7 +145,8 @@ public final class OnDemandMessageConverter extends MessagingMessageConverter im
 		}
 		Object payload = (this.json != null && bytes.length > 0 && bytes[0] == '{') ? fromJson(bytes, type, record)
 				: null;
-		// Without such a module, Jackson ignores all fields.
+		// Without such a module, Jackson ignores all fields and returns an empty
+		// message.
 		boolean isRead = payload != null && (bytes.length == "{}".length() || Protobufs.write(payload).length > 0);
 		return (payload != null && isRead) ? payload : Protobufs.read(bytes, type);
 	}

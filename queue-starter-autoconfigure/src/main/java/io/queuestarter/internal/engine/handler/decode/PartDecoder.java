@@ -25,9 +25,9 @@ import io.queuestarter.delivery.TimeSource;
 import io.queuestarter.handler.UndecodableRecordException;
 
 /**
- * Deserializes keys or values on worker threads. Kafka deserializers need not be
- * thread-safe, so two threads never share an instance at the same time.
- * <em>Thread-safe.</em>
+ * Deserializes one part of records, either their keys or their values, on worker threads.
+ * Kafka deserializers need not be thread-safe, so an instance is used by one thread at a
+ * time, unless it is known to be stateless. <em>Thread-safe.</em>
  */
 public final class PartDecoder {
 
@@ -39,7 +39,10 @@ public final class PartDecoder {
 	private static final Set<Class<?>> STATELESS = Set.of(ByteArrayDeserializer.class, StringDeserializer.class,
 			LongDeserializer.class, IntegerDeserializer.class, UUIDDeserializer.class);
 
-	/** By instance, because queues and lanes may share one. */
+	/**
+	 * The pool of each deserializer instance that the application has supplied. It is
+	 * static, because several queues and lanes may use the same instance.
+	 */
 	private static final Map<Deserializer<?>, WeakReference<Deserializers>> SHARED = new WeakHashMap<>();
 
 	private final String part;
@@ -48,7 +51,9 @@ public final class PartDecoder {
 
 	private final Deserializer<?> first;
 
-	/** Null if threads share the first. */
+	/**
+	 * Null if the deserializer is stateless, so that all threads use the first instance.
+	 */
 	private final @Nullable Deserializers instances;
 
 	private final boolean isUtf8;
@@ -65,10 +70,10 @@ public final class PartDecoder {
 	}
 
 	/**
-	 * Creates a decoder that adds instances if one is too slow.
+	 * Creates a decoder that adds deserializer instances if a single instance is too
+	 * slow.
 	 * @param part "key" or "value"
 	 * @param supplier creates a configured instance
-	 * @return the decoder
 	 */
 	public static PartDecoder pooled(String part, Supplier<Deserializer<?>> supplier) {
 		Deserializer<?> first = supplier.get();
@@ -78,18 +83,12 @@ public final class PartDecoder {
 	/**
 	 * Creates a decoder with one instance, used by one thread at a time.
 	 * @param part "key" or "value"
-	 * @param deserializer the instance
-	 * @return the decoder
 	 */
 	public static PartDecoder single(String part, Deserializer<?> deserializer) {
 		return new PartDecoder(part, deserializer, () -> shared(deserializer));
 	}
 
-	/**
-	 * Whether it has a certain deserializer.
-	 * @param type its class
-	 * @return {@code false} also for a subclass
-	 */
+	/** Whether the deserializer is of exactly this class. */
 	public boolean uses(Class<?> type) {
 		return this.first.getClass() == type;
 	}
@@ -117,8 +116,10 @@ public final class PartDecoder {
 	}
 
 	/**
-	 * Deserializes a key or a value. As in Kafka's consumer, no deserializer sees
-	 * {@code null}.
+	 * Deserializes a key or a value. As in Kafka's consumer, no deserializer sees {@code
+	 * null}.
+	 * @param isPlain whether the failure of an {@code ErrorHandlingDeserializer} stays in
+	 * its header, as for a plain listener, instead of being thrown
 	 */
 	@Nullable Object decode(String topic, Headers headers, byte @Nullable [] data, boolean isPlain) {
 		Header before = headers.lastHeader(this.exceptionHeader);
@@ -173,7 +174,8 @@ public final class PartDecoder {
 			}
 			throw ex;
 		}
-		// A handler may modify the byte array it gets.
+		// The polled array is copied, because a handler may modify the array that it
+		// gets.
 		return (decoded == data) ? data.clone() : decoded;
 	}
 

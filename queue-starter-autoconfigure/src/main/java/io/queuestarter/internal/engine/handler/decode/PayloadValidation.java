@@ -24,8 +24,9 @@ import org.springframework.validation.Validator;
 import io.queuestarter.internal.base.reflect.PrivateField;
 
 /**
- * Validates the {@code @Valid} payloads of queues. Spring Kafka has one validator for all
- * listeners, so setting that would change the plain ones. <em>Thread-safe.</em>
+ * Validates the {@code @Valid} payloads of queues. The validator is added to each handler
+ * of a queue, because Spring Kafka's own setting is global, and would also change plain
+ * {@code @KafkaListener} methods. <em>Thread-safe.</em>
  *
  * @since 0.1.0
  */
@@ -51,9 +52,8 @@ public final class PayloadValidation implements KafkaListenerConfigurer {
 	}
 
 	/**
-	 * Adds the validation to a class with a default handler, whose payloads pass no
-	 * resolver.
-	 * @param endpoint the endpoint of a queue
+	 * Adds the validation to a listener class with a default handler, whose payloads do
+	 * not pass through an argument resolver.
 	 */
 	public void addTo(MultiMethodKafkaListenerEndpoint<?, ?> endpoint) {
 		if (isNeeded()) {
@@ -61,11 +61,7 @@ public final class PayloadValidation implements KafkaListenerConfigurer {
 		}
 	}
 
-	/**
-	 * Adds the validation to a method.
-	 * @param method a handler of a queue
-	 * @return the same handler
-	 */
+	/** Adds the validation to a handler method, and returns that method. */
 	public InvocableHandlerMethod addTo(InvocableHandlerMethod method) {
 		if (isNeeded() && Stream.of(method.getMethodParameters()).anyMatch(MethodParameter::hasParameterAnnotations)) {
 			var resolvers = (HandlerMethodArgumentResolverComposite) PrivateField.ARGUMENT_RESOLVERS.required(method);
@@ -80,7 +76,10 @@ public final class PayloadValidation implements KafkaListenerConfigurer {
 		return method;
 	}
 
-	/** The application may have given Spring Kafka a validator itself. */
+	/**
+	 * Returns false if the application has given Spring Kafka its own validator or
+	 * handler method factory.
+	 */
 	private boolean isNeeded() {
 		KafkaListenerEndpointRegistrar endpoints = this.registrar;
 		return endpoints == null
@@ -112,7 +111,10 @@ public final class PayloadValidation implements KafkaListenerConfigurer {
 
 	}
 
-	/** It inherits Spring's rules for annotations, groups and the exception. */
+	/**
+	 * Validates what another resolver returns. It extends Spring's resolver in order to
+	 * inherit the rules for annotations, groups and the exception.
+	 */
 	private static final class ValidatingResolver extends PayloadMethodArgumentResolver {
 
 		private final HandlerMethodArgumentResolver payloads;

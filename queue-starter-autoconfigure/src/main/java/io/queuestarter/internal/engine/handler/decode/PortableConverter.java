@@ -14,34 +14,21 @@ import org.springframework.messaging.Message;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * A converter for Spring Kafka 3 and 4, which declare {@code toMessage} with different
- * parameter types.
+ * A message converter that works with both Spring Kafka 3 and 4. They declare {@code
+ * toMessage} with different parameter types, so an implementation has both methods, and
+ * calls other converters by reflection.
  */
 public interface PortableConverter extends RecordMessageConverter {
 
-	/**
-	 * The method as the Spring Kafka at run time declares it.
-	 */
+	/** {@code toMessage} as the Spring Kafka version on the classpath declares it. */
 	Method TO_MESSAGE = Objects
 		.requireNonNull(BeanUtils.findDeclaredMethodWithMinimalParameters(RecordMessageConverter.class, "toMessage"));
 
-	/**
-	 * The method of Spring Kafka 3.
-	 * @param record the record
-	 * @param acknowledgment its acknowledgment
-	 * @param consumer its consumer
-	 * @param type type of the payload
-	 * @return the message
-	 */
+	/** The method of Spring Kafka 3. */
 	Message<?> toMessage(ConsumerRecord<?, ?> record, @Nullable Acknowledgment acknowledgment,
 			@Nullable Consumer<?, ?> consumer, @Nullable Type type);
 
-	/**
-	 * Calls another converter.
-	 * @param converter the converter
-	 * @param arguments those of {@code toMessage}
-	 * @return the message
-	 */
+	/** Calls {@code toMessage} of any converter, in either version of Spring Kafka. */
 	static Message<?> call(RecordMessageConverter converter, @Nullable Object... arguments) {
 		return (Message<?>) Objects.requireNonNull(ReflectionUtils.invokeMethod(TO_MESSAGE, converter, arguments));
 	}

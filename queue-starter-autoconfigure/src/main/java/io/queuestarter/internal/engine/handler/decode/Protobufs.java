@@ -46,18 +46,14 @@ public final class Protobufs {
 				|| (type.getSuperclass() != null && isMessage(type.getSuperclass()));
 	}
 
-	/**
-	 * Whether a class is a generated message.
-	 * @param type any class
-	 * @return {@code true} if {@link #write} takes its instances
-	 */
+	/** Whether a class is a generated message. */
 	public static boolean isGenerated(Class<?> type) {
 		return PARSERS.get(type).isPresent();
 	}
 
 	/**
-	 * The generated class that some methods take, also within a list or message; null
-	 * unless there is exactly one.
+	 * The generated class that handler methods take as a parameter, or as a type argument
+	 * such as that of a list; null unless there is exactly one such class.
 	 */
 	static @Nullable Class<?> takenBy(List<Method> methods) {
 		List<Class<?>> types = methods.stream()
@@ -76,8 +72,9 @@ public final class Protobufs {
 	}
 
 	/**
-	 * The text of any object. Protobuf would print each letter beyond ASCII as octal
-	 * numbers, for which nobody searches.
+	 * The {@code toString()} of any object. Protobuf prints non-ASCII characters as octal
+	 * escapes, which are turned back into characters, so that operators can search for
+	 * them.
 	 */
 	static String print(Object value) {
 		String text = value.toString();
@@ -90,7 +87,9 @@ public final class Protobufs {
 		return new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
 	}
 
-	/** Fails with a {@link ConversionException} if the bytes are no such message. */
+	/**
+	 * Parses a message, or throws a {@link ConversionException} if the bytes are invalid.
+	 */
 	static Object read(byte[] bytes, Class<?> type) {
 		try {
 			return PARSERS.get(type).orElseThrow().invoke(null, (Object) bytes);
@@ -99,7 +98,8 @@ public final class Protobufs {
 			if (ex.getCause() instanceof Error error) {
 				throw error;
 			}
-			// Not the cause itself: an IOException would look like an outage.
+			// The cause is not attached, because an IOException would be classified as
+			// an outage.
 			throw new ConversionException("The value is not valid Protobuf for " + type.getName() + ": "
 					+ ((bytes.length > 0 && bytes[0] == 0)
 							? "it begins with the id of a schema; configure the deserializer of its registry"
@@ -108,11 +108,7 @@ public final class Protobufs {
 		}
 	}
 
-	/**
-	 * Writes a message.
-	 * @param message an instance of a generated class
-	 * @return its binary form
-	 */
+	/** Returns the binary form of an instance of a generated class. */
 	public static byte[] write(Object message) {
 		return (byte[]) Objects.requireNonNull(
 				ReflectionUtils.invokeMethod(ClassUtils.getMethod(message.getClass(), "toByteArray"), message));

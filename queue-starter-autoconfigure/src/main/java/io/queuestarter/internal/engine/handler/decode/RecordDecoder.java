@@ -19,13 +19,9 @@ public final class RecordDecoder {
 
 	private final PartDecoder values;
 
+	/** See {@link #plain()}. */
 	private final boolean isPlain;
 
-	/**
-	 * Creates a decoder.
-	 * @param keys deserializes keys
-	 * @param values deserializes values
-	 */
 	public RecordDecoder(PartDecoder keys, PartDecoder values) {
 		this(keys, values, false);
 	}
@@ -44,7 +40,10 @@ public final class RecordDecoder {
 		return decode(asSent(attempt), this.isPlain ? null : attempt);
 	}
 
-	/** Deserializes any record. Its schedule is checked only for an attempt. */
+	/**
+	 * Deserializes any record. If an attempt is given, an invalid schedule header fails,
+	 * too.
+	 */
 	public ConsumerRecord<Object, Object> decode(ConsumerRecord<byte[], byte[]> record, @Nullable Attempt attempt) {
 		Headers headers = new RecordHeaders();
 		// toArray() is cheap for records without headers.
@@ -72,14 +71,18 @@ public final class RecordDecoder {
 		return this.values;
 	}
 
-	/** The record of an attempt, at the place to which it was sent. */
+	/**
+	 * The record of an attempt, with the topic, partition and offset that it had in its
+	 * source topic.
+	 */
 	public static ConsumerRecord<byte[], byte[]> asSent(Attempt attempt) {
 		return attempt.delivery().range().role().original(attempt.record());
 	}
 
 	/**
-	 * A decoder that refuses only what Kafka's consumer would. The failure of an
-	 * {@code ErrorHandlingDeserializer} stays in its header.
+	 * Returns a decoder that behaves as for a plain {@code @KafkaListener}, and fails
+	 * only where Kafka's consumer would. The schedule header is not checked, and the
+	 * failure of an {@code ErrorHandlingDeserializer} stays in its header.
 	 */
 	public RecordDecoder plain() {
 		return new RecordDecoder(this.keys, this.values, true);

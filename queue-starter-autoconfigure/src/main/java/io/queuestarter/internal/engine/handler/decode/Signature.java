@@ -24,8 +24,9 @@ import io.queuestarter.QueueContext;
 import io.queuestarter.QueueDeadLetter;
 
 /**
- * The types in which a handler method takes its values. Spring Kafka's own inference
- * stops at wildcards, type variables, {@code @Valid} and a leading {@link QueueContext}.
+ * Finds the type to which the values of records must be converted for a handler method.
+ * Spring Kafka's own inference fails for wildcards, type variables, {@code @Valid} and a
+ * leading {@link QueueContext} parameter.
  *
  * @param method the handler
  * @param bean class of its bean, which binds the type variables of a base class
@@ -34,10 +35,14 @@ import io.queuestarter.QueueDeadLetter;
  */
 public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 
+	/** Classes of the frameworks, which are never a payload. */
 	private static final Pattern INFRASTRUCTURE = Pattern
 		.compile("(org\\.springframework\\.(kafka|messaging)|org\\.apache\\.kafka\\.clients|kotlin\\.coroutines)\\..*");
 
-	/** Any other annotation may belong to a resolver of the application. */
+	/**
+	 * The annotations that a payload parameter may have. Any other annotation may belong
+	 * to an argument resolver of the application.
+	 */
 	private static final Pattern ON_PAYLOADS = Pattern
 		.compile("jakarta\\.validation\\..*|.*[.$](Valid\\w*|Nullable|No[nt][Nn]ull)");
 
@@ -80,12 +85,19 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 		return classOf(type) == byte[].class || Protobufs.isGenerated(classOf(type));
 	}
 
-	/** They include the annotations of an interface. */
+	/**
+	 * The method's parameters, including the annotations that an interface declares for
+	 * them.
+	 */
 	private Stream<MethodParameter> parameters() {
 		return Stream.of(new AnnotatedMethod(this.method).getMethodParameters());
 	}
 
-	/** The lowest rank is the payload; a negative one never is. */
+	/**
+	 * Ranks a candidate for the payload: 0 for {@code @Payload} or the list of a batch, 1
+	 * without annotations, and 2 with only validation or nullness annotations. The lowest
+	 * rank wins; -1 means that the parameter is no payload.
+	 */
 	private int rank(MethodParameter parameter) {
 		if (parameter.hasParameterAnnotation(Payload.class) || (this.takesBatch
 				&& parameter.getParameterType() == List.class && !parameter.hasParameterAnnotation(Header.class))) {
@@ -117,7 +129,10 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 				: Object.class;
 	}
 
-	/** Kotlin compiles {@code List<Event>} to {@code List<? extends Event>}. */
+	/**
+	 * Resolves type variables and wildcards. Wildcards are common, because Kotlin
+	 * compiles {@code List<Event>} to {@code List<? extends Event>}.
+	 */
 	private Type resolve(Type type) {
 		if (type instanceof WildcardType wildcard) {
 			return resolve(wildcard.getUpperBounds()[0]);
@@ -126,11 +141,7 @@ public record Signature(Method method, Class<?> bean, boolean takesBatch) {
 		return (bound instanceof TypeVariable<?> variable) ? variable.getBounds()[0] : bound;
 	}
 
-	/**
-	 * The class of a type.
-	 * @param type any type
-	 * @return {@code Object} if it is unknown
-	 */
+	/** The raw class of a type, or {@code Object} if it is unknown. */
 	public static Class<?> classOf(@Nullable Type type) {
 		return ResolvableType.forType(type).toClass();
 	}

@@ -4,19 +4,22 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Tells text from binary content.
+ * Decides whether the stored bytes of a key or payload are text that operators can read,
+ * or binary content.
  */
 public final class StoredText {
 
-	/** Besides white space, FIX and HL7 separate their fields with control characters. */
+	/**
+	 * The control characters that text may contain: white space, and the field separators
+	 * of formats such as FIX and HL7.
+	 */
 	private static final String SEPARATORS = "\t\n\r\f\1\13\34\35\36\37";
 
 	private StoredText() {
 	}
 
 	/**
-	 * Whether bytes are UTF-8 without those control characters that binary formats are
-	 * full of.
+	 * Whether bytes are valid UTF-8, and have no control characters except separators.
 	 */
 	public static boolean isText(byte[] content) {
 		boolean isAscii = true;

@@ -25,9 +25,13 @@ final class TextRecord extends ConsumerRecord<Object, Object> {
 		this.polled = record.value();
 	}
 
-	/** The text in UTF-8. Do not change the bytes: a dead letter may contain them. */
+	/**
+	 * Returns the polled bytes. Do not change them, because a dead letter may need them.
+	 * @throws CharacterCodingException if they are not valid UTF-8
+	 */
 	byte[] utf8() throws CharacterCodingException {
-		// The producer may have sent that character itself.
+		// Decoding turns invalid bytes into this character, but the producer may also
+		// have sent it. A strict decoder throws only in the first case.
 		if (((String) value()).indexOf(REPLACEMENT) >= 0) {
 			StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(this.polled));
 		}

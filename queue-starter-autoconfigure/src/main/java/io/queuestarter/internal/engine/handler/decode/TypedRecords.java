@@ -13,8 +13,10 @@ import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.Message;
 
 /**
- * Gives a {@code ConsumerRecord<K, Trip>} a trip, if the deserializer has left text or
- * bytes in it. <em>Thread-safe.</em>
+ * Converts the value inside a {@code ConsumerRecord} parameter to its declared type.
+ * Spring Kafka passes such a record on as the deserializer left it, so a {@code
+ * ConsumerRecord<String, Trip>} would otherwise hold JSON text or bytes instead of a
+ * {@code Trip}. <em>Thread-safe.</em>
  *
  * @since 0.1.0
  */
@@ -43,10 +45,10 @@ public final class TypedRecords {
 
 	/**
 	 * Creates the conversion for a handler.
-	 * @param signature types of the handler
 	 * @param messages reads JSON
-	 * @param values converts what is no JSON
-	 * @return {@code null} if the handler takes no records, or records of any value
+	 * @param values converts values that are not JSON
+	 * @return {@code null} if the handler has no {@code ConsumerRecord} parameter, or
+	 * accepts any value in it
 	 */
 	public static @Nullable TypedRecords of(Signature signature, RecordMessageConverter messages,
 			ElementConverter values) {
@@ -88,7 +90,8 @@ public final class TypedRecords {
 		}
 		catch (ConversionException ex) {
 			if (this.hasPayload) {
-				// Such a method may take the record for its headers alone.
+				// A method that also has a payload parameter may want only the record's
+				// headers, so the value stays unconverted.
 				return record.value();
 			}
 			throw ex;

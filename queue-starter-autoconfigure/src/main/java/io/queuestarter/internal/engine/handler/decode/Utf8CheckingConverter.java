@@ -13,22 +13,20 @@ import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.messaging.Message;
 
 /**
- * Keeps text with replaced bytes from one of Spring Kafka's JSON converters, which would
- * read it without an error.
+ * Refuses values that are not valid UTF-8 before one of Spring Kafka's JSON converters
+ * reads them. A {@code StringDeserializer} silently replaces invalid bytes, and the
+ * converter would accept the damaged text.
  *
  * @param converter the application's converter
  * @since 0.1.0
  */
 public record Utf8CheckingConverter(RecordMessageConverter converter) implements PortableConverter {
 
-	/**
-	 * Adds the check.
-	 * @param converter any converter
-	 * @return the same one unless it reads JSON
-	 */
+	/** Adds the check to a JSON converter, and returns any other converter unchanged. */
 	public static RecordMessageConverter around(RecordMessageConverter converter) {
 		for (Class<?> type = converter.getClass(); type != null; type = type.getSuperclass()) {
-			// By name, because each version of Jackson has its own.
+			// Compared by name, because each version of Jackson has its own converter
+			// class.
 			if (type.getName().endsWith("JsonMessageConverter")) {
 				return new Utf8CheckingConverter(converter);
 			}
