@@ -3,7 +3,8 @@ package io.queuestarter.internal.engine.deadletter;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
- * Data for the headers of a record that is moved to another topic.
+ * The data from which the headers of a copy are built, when a record is written to a
+ * dead-letter, side or schedule topic, or to another lane.
  *
  * @param record the record
  * @param isFromOwnTopic whether the record was read from a topic that the queue itself

@@ -10,12 +10,13 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.setting.TooLarge;
 
 /**
- * Settings for the dead letters of one queue.
+ * Settings for the copies that one queue writes to dead-letter, side and schedule topics,
+ * and to the topics of other lanes.
  *
  * @param listener id of the queue
  * @param group its consumer group
- * @param fallback destination of a record that a side topic or another lane refuses, also
- * as too large; {@code null} if there is none
+ * @param fallback returns where a record goes if a side topic or another lane refuses it
+ * or finds it too large, or {@code null} if there is no such topic
  * @param written called with the name of a side or schedule topic after a record was
  * written to it; must be quick
  * @param onTooLarge action for a record that is too large for the dead-letter topic

@@ -6,17 +6,13 @@ package io.queuestarter.internal.engine.deadletter;
 @FunctionalInterface
 public interface CopyTopics {
 
-	/**
-	 * Checks nothing, because there is no broker.
-	 */
+	/** Checks nothing; for queues that run without a broker. */
 	CopyTopics NONE = (source, topic, kind) -> {
 	};
 
 	/**
 	 * Checks that a topic exists, or creates it. May block until the broker responds.
 	 * @param source source topic of the record to write
-	 * @param topic the topic
-	 * @param kind type of the topic
 	 * @throws Exception if the topic does not exist and was not created; the message
 	 * contains the cause and the fix
 	 */

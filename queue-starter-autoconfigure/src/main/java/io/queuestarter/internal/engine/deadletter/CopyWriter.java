@@ -4,8 +4,9 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.DeliveryState;
 
 /**
- * Writes records to other topics: dead-letter topics, side topics and topics of other
- * lanes.
+ * Writes copies of records to other topics: dead-letter, side and schedule topics, and
+ * the topics of other lanes. A record is settled only once its copy is stored, so a
+ * failed write cannot lose it.
  */
 @FunctionalInterface
 public interface CopyWriter {
@@ -14,20 +15,19 @@ public interface CopyWriter {
 	 * Writes a record to another topic, and settles it when the broker acknowledges the
 	 * write. Thread-safe; never blocks and never throws because of a failed write.
 	 * <p>
-	 * A failed write is repeated until it succeeds or the record is released. After the
-	 * publisher is closed, records are released at once.
-	 * @param delivery a delivery in state {@code DEAD_LETTERING}
+	 * A failed write is repeated until it succeeds or the record is released unsettled,
+	 * for example in a rebalance. After the writer is closed, records are released at
+	 * once.
+	 * @param delivery a polled record in state {@code COPYING}
 	 * @param failure why the record is moved
-	 * @param destination the topic to write to
 	 */
 	void publish(Delivery delivery, Failure failure, Destination destination);
 
 	/**
-	 * The same for a record that may as well stay. Its write is tried at most once.
-	 * @param delivery the record
-	 * @param failure why it is moved
-	 * @param destination topic to write to
-	 * @param otherwise gets the record back, in state {@code DECIDED}
+	 * Like {@link #publish}, for a record that can also wait in memory. The write is
+	 * tried at most once; the default implementation does not try it.
+	 * @param otherwise runs if the copy is not written; the record is then in state
+	 * {@code DECIDING}
 	 */
 	default void offer(Delivery delivery, Failure failure, Destination destination, Runnable otherwise) {
 		if (delivery.move(DeliveryState.DEAD_LETTERING, DeliveryState.DECIDED)) {

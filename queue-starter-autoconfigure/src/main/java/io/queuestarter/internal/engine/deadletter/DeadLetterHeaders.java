@@ -54,8 +54,9 @@ public final class DeadLetterHeaders {
 	public static final String MERGES = HeaderHistory.MERGES;
 
 	/**
-	 * Size of the value that a stub left out, in bytes; decimal text. The value can be
-	 * read from the original topic until it is deleted there.
+	 * Size of the original value in bytes, as decimal text. Only a stub has this header:
+	 * a dead letter that was written without its value, because it was too large. The
+	 * value can be read from the original topic until it is deleted there.
 	 */
 	public static final String DROPPED_BYTES = "kafka_queue-dropped-bytes";
 
@@ -96,9 +97,10 @@ public final class DeadLetterHeaders {
 	private static final byte[] USUAL_TIMESTAMP_TYPE = text(TimestampType.CREATE_TIME.toString());
 
 	/**
-	 * The record's own headers, followed by its origin and failure. A header that the
-	 * producer named like one of ours is kept, but does not count: the last one of each
-	 * name is always ours, empty if there is nothing to say.
+	 * Headers for the copy of a failed record: its own headers, followed by its origin
+	 * and failure. If the producer has used one of the queue's header names, that header
+	 * is kept, but the queue adds its own after it, with an empty value if necessary. So
+	 * readers can trust the last header of each name.
 	 */
 	static Headers of(CopyDetails details, Form form, String listener, String group) {
 		List<Header> kept = headersOf(details);
@@ -143,8 +145,9 @@ public final class DeadLetterHeaders {
 	}
 
 	/**
-	 * Returns the origin of a record, in Spring Kafka's format, and removes it from the
-	 * headers of a record that the queue itself wrote.
+	 * Returns the queue's headers for the origin, group, format and merge count. If the
+	 * record is already a copy, its first origin is kept, and the queue's earlier headers
+	 * are removed from {@code kept}.
 	 */
 	private static Map<String, byte[]> origin(List<Header> kept, CopyDetails details, String group) {
 		Map<String, byte[]> ours = new HashMap<>();
@@ -210,22 +213,14 @@ public final class DeadLetterHeaders {
 		return headers;
 	}
 
-	/**
-	 * Headers that a record had before it was dead-lettered.
-	 * @param letter a dead letter
-	 * @return a copy of its headers, without those that the queue added
-	 */
+	/** A copy of a dead letter's headers, without those that the queue has added. */
 	public static Headers original(ConsumerRecord<?, ?> letter) {
 		List<Header> kept = RetryState.withoutDueTime(letter);
 		takeOurs(kept);
 		return new RecordHeaders(kept);
 	}
 
-	/**
-	 * Whether a dead letter has no value because it was too large.
-	 * @param letter a dead letter
-	 * @return {@code true} if the record in the source topic had a value
-	 */
+	/** Whether a dead letter has no value because it was too large. */
 	public static boolean isStub(ConsumerRecord<?, ?> letter) {
 		return HeaderHistory.number(letter, DROPPED_BYTES) > 0;
 	}

@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Why a record was dead-lettered.
+ * Why a record was dead-lettered. The reason is stored in a header of the dead letter,
+ * and is a tag of the meters.
  */
 public enum DeadLetterReason {
 

@@ -3,21 +3,17 @@ package io.queuestarter.internal.engine.deadletter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Topic that a record is moved to.
+ * The topic to which the copy of a record is written.
  *
  * @param kind type of the topic
- * @param topic the topic
+ * @param topic name of the topic
  * @param partition partition of a side topic, otherwise {@code null}
- * @param dueNanos for a schedule topic, when the record is due. It decides the partition
- * when the record is written, which may be much later.
+ * @param dueNanos for a schedule topic, when the record is due. The partition depends on
+ * the time that is left, so it is chosen only at the write, which may be much later.
  */
 public record Destination(Kind kind, String topic, @Nullable Integer partition, long dueNanos) {
 
-	/**
-	 * Creates a destination in any partition.
-	 * @param kind type of the topic
-	 * @param topic name of the topic
-	 */
+	/** Creates a destination in any partition. */
 	public Destination(Kind kind, String topic) {
 		this(kind, topic, null, 0);
 	}
@@ -42,7 +38,7 @@ public record Destination(Kind kind, String topic, @Nullable Integer partition, 
 		/** Name in log lines. */
 		final String text;
 
-		/** Its records, in log lines. */
+		/** Description of the topic's records in log lines. */
 		final String records;
 
 		/** Properties that select another topic, in log lines. */
@@ -59,8 +55,8 @@ public record Destination(Kind kind, String topic, @Nullable Integer partition, 
 		}
 
 		/**
-		 * Whether the queue also consumes such a topic.
-		 * @return {@code true} for side and schedule topics
+		 * Whether the queue also consumes such a topic, as it does side and schedule
+		 * topics.
 		 */
 		public boolean isRead() {
 			return this.isRead;

@@ -6,32 +6,32 @@ import io.queuestarter.QueueException;
 import io.queuestarter.internal.engine.delivery.headers.RetryState;
 
 /**
- * Failure that is described in the headers of a copy.
+ * Why a record is written to another topic, as the headers of its copy describe it.
  *
- * @param reason why it was dead-lettered or moved
+ * @param reason why the record is dead-lettered or moved
  * @param attempts number of attempts made
  * @param error failure of the last attempt
- * @param retry how it is retried, or {@code null} for a dead letter
+ * @param retry failure counts and time of the next attempt, or {@code null} for a dead
+ * letter
  */
 public record Failure(DeadLetterReason reason, int attempts, Throwable error, @Nullable RetryState retry) {
 
 	/**
-	 * For a record that is moved although it has not failed here. Its values are written
-	 * only if the record is refused and dead-lettered instead.
+	 * Marks a record that is moved although it has not failed here. The attempts and the
+	 * error are written only if the topic refuses the record, and it is dead-lettered
+	 * instead.
 	 */
 	public static final Failure NONE = new Failure(DeadLetterReason.REFUSED, 0,
 			new QueueException("Could not be moved to the side or schedule topic", null));
 
-	/** The same for a failed copy whose retry delay an operator has ended. */
+	/**
+	 * Marks a copy that moves to the side topic because an operator has ended its retry
+	 * delay. As with {@link #NONE}, its values are written only to a dead letter.
+	 */
 	public static final Failure DUE_NOW = new Failure(DeadLetterReason.REFUSED, 0,
 			new QueueException("Could not be moved to the side topic", null));
 
-	/**
-	 * Creates the failure of a dead letter.
-	 * @param reason why it was dead-lettered
-	 * @param attempts number of attempts made
-	 * @param error failure of the last attempt
-	 */
+	/** Creates the failure of a dead letter. */
 	public Failure(DeadLetterReason reason, int attempts, Throwable error) {
 		this(reason, attempts, error, null);
 	}

@@ -25,20 +25,23 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 
 /**
- * A record that is being written to another topic. <em>Thread-safe.</em>
+ * A copy that is waiting for its write to another topic, or for the broker's
+ * acknowledgement. It builds the record to write, and changes the state of the original
+ * as the write proceeds. <em>Thread-safe.</em>
  *
- * @param delivery delivery of the record
- * @param failure why it is moved
+ * @param delivery the polled record with its state
+ * @param failure why the record is moved
  * @param destination topic to write to
- * @param log log context of its log lines
- * @param withdrawn whether an operator has taken the record back; it may have a new
- * letter
- * @param otherwise takes the record back if it cannot be written, or {@code null} if it
- * must be
+ * @param log log context for log lines about the copy
+ * @param withdrawn whether this copy is no longer wanted, for example because an operator
+ * has taken the record back; the record may have a new pending copy
+ * @param otherwise takes the record back if an optional copy cannot be written; {@code
+ * null} if the write must be repeated until it succeeds
  */
 /*
- * A waiting letter is DEAD_LETTER_HELD, and a drain releases its record at once. From the
- * write until the broker's response it is DEAD_LETTERING, and a drain waits for it.
+ * While the copy waits for another write, its record is COPY_FAILED, and a rebalance or
+ * stop releases the record at once. From the write until the broker's response the record
+ * is COPYING, and a rebalance or stop waits for it.
  *
  * A producer may throw although it has accepted the record, so an acknowledgement may
  * arrive in either state. Both can be settled.
@@ -46,26 +49,34 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 record PendingCopy(Delivery delivery, Failure failure, Destination destination, LogContext log, AtomicBoolean withdrawn,
 		@Nullable Runnable otherwise) {
 
-	/** So long ago is also the past for an instance whose clock is behind. */
+	/**
+	 * A copy that must run at once gets a due time this far in the past, so that it is
+	 * also due on an instance whose clock is behind.
+	 */
 	private static final Duration LONG_AGO = Duration.ofDays(1);
 
-	/** Creates a letter with the log context of the calling thread. */
+	/** Creates a pending copy with the log context of the calling thread. */
 	static PendingCopy of(Delivery delivery, Failure failure, Destination destination) {
 		return new PendingCopy(delivery, failure, destination, LogContext.current(), new AtomicBoolean(), null);
 	}
 
+	/** Makes the copy optional. The action runs if it cannot be written. */
 	PendingCopy orElse(Runnable action) {
 		return new PendingCopy(this.delivery, this.failure, this.destination, this.log, this.withdrawn, action);
 	}
 
-	/** The same record with another destination, which replaces this letter. */
+	/**
+	 * Returns the dead letter that replaces this copy after its topic has refused it.
+	 */
 	PendingCopy to(Destination other, DeadLetterReason reason) {
 		this.delivery.waits(WaitReason.DEAD_LETTER, Delivery.NOT_KNOWN);
 		return new PendingCopy(this.delivery, new Failure(reason, this.failure.attempts(), this.failure.error()), other,
 				this.log, this.withdrawn, null);
 	}
 
-	/** Whether the record only changes the topic in which it waits. */
+	/**
+	 * Whether the record only changes the topic in which it waits, without a new failure.
+	 */
 	boolean isHealthy() {
 		return (this.failure.equals(Failure.NONE) || this.failure.equals(Failure.DUE_NOW))
 				&& this.destination.kind().isRead;
@@ -82,8 +93,8 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	}
 
 	/**
-	 * Marks the letter as waiting; a drain may release its record. One that may stay is
-	 * withdrawn instead.
+	 * Lets the record wait for another write. An optional copy is withdrawn instead, and
+	 * its record is given back.
 	 */
 	void hold() {
 		if (this.otherwise == null) {
@@ -96,7 +107,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	}
 
 	/**
-	 * Marks the letter as being written.
+	 * Marks the copy as being written.
 	 * @return the record, or null if it was settled, released or taken back
 	 */
 	@Nullable ConsumerRecord<byte[], byte[]> take() {
@@ -107,8 +118,8 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 	}
 
 	/**
-	 * Settles the record after the broker has acknowledged the letter. The letter may be
-	 * held at that time, if the write seemed to fail.
+	 * Settles the record after the broker has acknowledged its copy. The copy may be
+	 * waiting for another write at that time, if this write seemed to fail.
 	 * @return {@code false} if the record was settled, released or taken back before
 	 */
 	boolean settle() {
@@ -128,13 +139,17 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 				&& this.delivery.waitsUntil() != Delivery.NOT_KNOWN;
 	}
 
-	/** Whether a record that was to wait elsewhere should run here by now. */
+	/**
+	 * Whether the record's wait has ended before its copy was written, so that it should
+	 * run here instead.
+	 */
 	boolean isDue(TimeSource time) {
 		ConsumerRecord<byte[], byte[]> record = this.delivery.record();
 		if (record == null || !mayRunHere()) {
 			return false;
 		}
-		// The time of day may have jumped since the move began.
+		// A schedule is compared with the wall clock, which may have jumped since the
+		// move began.
 		long scheduled = this.failure.equals(Failure.NONE) ? Schedule.dueMillis(record, time) : 0;
 		return (scheduled > 0) ? scheduled <= time.now().toEpochMilli()
 				: this.delivery.waitsUntil() - time.nanoTime() <= 0;
@@ -194,7 +209,7 @@ record PendingCopy(Delivery delivery, Failure failure, Destination destination, 
 				: DeadLetterHeaders.healthy(details, settings.group());
 	}
 
-	/** Amount of detail in a letter. */
+	/** How much a copy contains. A copy that is too large is tried in a smaller form. */
 	enum Form {
 
 		FULL(""), BRIEF(" without exception message and stack trace"), STUB(" without its value");

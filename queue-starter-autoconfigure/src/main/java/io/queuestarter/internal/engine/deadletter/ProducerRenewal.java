@@ -10,13 +10,13 @@ import io.queuestarter.QueueException;
 import io.queuestarter.internal.base.cluster.CopyProducers;
 
 /**
- * Replaces the producers if they may be unusable. That fails the writes which they still
- * hold, so they are kept while an outage explains the trouble. <em>Publisher thread
- * only.</em>
+ * Replaces the producers that write a queue's copies if they may be unusable. Replacing
+ * them fails the writes that they still hold, so they are kept as long as an outage of
+ * the cluster explains the errors. <em>Only for the thread that writes the copies.</em>
  */
 /*
- * For example, if authentication fails while a producer requests its id, it never asks
- * again, even with a corrected password.
+ * A producer can become unusable for good. For example, if authentication fails while it
+ * requests its id, it never asks again, even with a corrected password.
  */
 final class ProducerRenewal {
 
@@ -26,7 +26,7 @@ final class ProducerRenewal {
 
 	private final CopyProducers producers;
 
-	/** The last failure that may be the producer's own. */
+	/** The last write error that may be caused by the producer itself. */
 	private @Nullable Throwable suspect;
 
 	ProducerRenewal(String queue, CopyProducers producers) {
@@ -40,7 +40,10 @@ final class ProducerRenewal {
 		}
 	}
 
-	/** Call it before failed writes are repeated. */
+	/**
+	 * Replaces the producers if the last error may be their fault. Call it before failed
+	 * writes are repeated.
+	 */
 	void renewIfFailed(String topic) {
 		Throwable error = this.suspect;
 		this.suspect = null;

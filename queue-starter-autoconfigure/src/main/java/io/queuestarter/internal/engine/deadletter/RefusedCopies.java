@@ -10,14 +10,16 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.Delivery;
 
 /**
- * Letters that their topic does not accept, for one reason. Other letters for the topic
- * are not affected. <em>Thread-safe.</em>
+ * Tracks the records whose copies a topic does not accept for one reason, such as their
+ * size, in order to describe that problem to operators. Other copies for the topic are
+ * not affected. <em>Thread-safe.</em>
  */
 final class RefusedCopies {
 
+	/** The words before the topic in the description, such as "too large for". */
 	private final String reason;
 
-	/** Volatile; the fix for the last letter. */
+	/** Volatile; how to fix the last refusal. */
 	private volatile String advice = "";
 
 	/** Destination topic by delivery. */
@@ -37,7 +39,8 @@ final class RefusedCopies {
 	}
 
 	/**
-	 * Describes the number of letters and the fix. Released records are not counted.
+	 * Describes the number of refused records and the fix. Records that were settled or
+	 * released meanwhile are not counted.
 	 * @return the description, or {@code null} if there are none
 	 */
 	@Nullable String problem() {

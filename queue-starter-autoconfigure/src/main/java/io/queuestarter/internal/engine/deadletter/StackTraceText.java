@@ -8,7 +8,10 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
-/** Shortens and reads stack traces as {@link Throwable#printStackTrace()} writes them. */
+/**
+ * Shortens a stack trace to fit into the header of a dead letter, and finds the root
+ * cause in such a header. The text is that of {@link Throwable#printStackTrace()}.
+ */
 public final class StackTraceText {
 
 	private static final String CAUSE = "\nCaused by: ";
@@ -17,15 +20,22 @@ public final class StackTraceText {
 
 	private static final String CUT = "\n\t... (shortened)";
 
-	/** Of more exceptions, those after the first are left out. */
+	/**
+	 * Of a longer chain of causes, the outermost exception and the seven innermost are
+	 * kept.
+	 */
 	private static final int MOST_EXCEPTIONS = 8;
 
+	/** The start of an exception. Its groups are the class and the optional message. */
 	private static final Pattern HEADING = Pattern.compile("(?s)([\\w$]{1,100}\\.[\\w$.]{1,300})(?:: (.*))?");
 
 	private StackTraceText() {
 	}
 
-	/** Gives each exception a share of the length, so that the root cause stays. */
+	/**
+	 * Shortens a trace to a length. Each exception gets a share of it, because cutting
+	 * off the end would lose the root cause.
+	 */
 	static String shortened(String trace, int length) {
 		if (trace.length() <= length) {
 			return trace;
@@ -45,7 +55,10 @@ public final class StackTraceText {
 		return text.toString();
 	}
 
-	/** A long message leaves half of the room to the frames. */
+	/**
+	 * Shortens one exception. A long message is cut to half of the length, so that some
+	 * frames remain.
+	 */
 	private static String shortenedException(String text, int length) {
 		int frames = text.indexOf(FRAME);
 		String kept = (text.length() > length && frames > length / 2)

@@ -15,7 +15,10 @@ import io.queuestarter.internal.base.cluster.WrittenTopics;
 import io.queuestarter.internal.engine.delivery.headers.Schedule;
 
 /**
- * A topic that a queue writes copies to.
+ * A topic that a queue writes copies to, such as its dead-letter topic. This record
+ * checks that the topic is usable, and creates it if it is missing. A new topic is
+ * modelled on the source topics, and has as many partitions as the largest of them; a
+ * schedule topic has a fixed number.
  *
  * @param name name of the topic
  * @param kind type of the topic
@@ -88,10 +91,7 @@ public record TargetTopic(String name, Destination.Kind kind, List<String> sourc
 		}
 	}
 
-	/**
-	 * What happens while the topic cannot be written.
-	 * @return a text for operators
-	 */
+	/** Describes for operators what happens while the topic cannot be written. */
 	public String consequence() {
 		return this.kind.records + " stay in memory";
 	}

@@ -11,13 +11,17 @@ import io.queuestarter.internal.base.clock.CopyTimestamps;
 import io.queuestarter.internal.base.cluster.WriteWindow;
 
 /**
- * Letters that wait for their topic, because a write has failed or its window is full.
- * <em>Publisher thread only</em>, except where a method says otherwise.
+ * The copies that wait to be written to one topic, in two lists. "Queued" copies wait
+ * because the {@link WriteWindow} is full, which limits the bytes that the broker has not
+ * acknowledged yet. "Held" copies wait because the topic is failing. After a failed
+ * write, all its copies wait for one common retry delay, which is called a pause here.
+ * <em>Only for the thread that writes the copies</em>, except where a method says
+ * otherwise.
  */
 final class TopicBacklog {
 
 	/**
-	 * Time after a failure in which the window is ignored, because letters for one broken
+	 * Time after a failure in which the window is ignored, because copies for one broken
 	 * partition would fill it.
 	 */
 	private static final long UNLIMITED_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -25,7 +29,7 @@ final class TopicBacklog {
 	private final ArrayDeque<PendingCopy> held = new ArrayDeque<>();
 
 	/**
-	 * Retry delays in a row; increased by the publisher thread and reset by the producer
+	 * Retry delays in a row; increased by the writing thread and reset by the producer's
 	 * thread.
 	 */
 	private final AtomicInteger pauses = new AtomicInteger();
@@ -36,7 +40,7 @@ final class TopicBacklog {
 	/** Volatile; error of the last write, or null after a successful one. */
 	private volatile @Nullable String problem;
 
-	/** Letters that wait for room in the window. */
+	/** Copies that wait for space in the window. */
 	private final ArrayDeque<PendingCopy> queued = new ArrayDeque<>();
 
 	private final WriteWindow window;
@@ -76,12 +80,15 @@ final class TopicBacklog {
 		return this.window;
 	}
 
-	/** Returns false if the letter need not wait for the window. */
+	/**
+	 * Queues a copy if it must wait for the window or behind others, and returns whether
+	 * it was queued.
+	 */
 	boolean queue(PendingCopy letter) {
 		return (!this.queued.isEmpty() || !(this.pausing || hasRoom())) && this.queued.add(letter);
 	}
 
-	/** The next queued letter, if it has room. */
+	/** Removes the next queued copy if it may be written now; otherwise returns null. */
 	@Nullable PendingCopy next() {
 		return (!this.queued.isEmpty() && !this.pausing && hasRoom()) ? this.queued.remove() : null;
 	}
@@ -92,8 +99,10 @@ final class TopicBacklog {
 	}
 
 	/**
-	 * Whether a letter must not be given to the producer, from which it cannot be taken
-	 * back.
+	 * Whether a copy must be held instead of written. That applies to all copies during a
+	 * retry delay. While writes are overdue, it applies if the window is at its maximum,
+	 * or if the record could run here instead, because a copy cannot be taken back from
+	 * the producer.
 	 */
 	boolean holdsBack(PendingCopy letter) {
 		return !letter.isOver() && (this.pausing
@@ -104,7 +113,7 @@ final class TopicBacklog {
 		this.held.add(letter);
 	}
 
-	/** Lets records run here that are due by now. */
+	/** Lets held records run here without a copy if their wait has ended meanwhile. */
 	private void takeBack() {
 		this.held.removeIf((letter) -> {
 			boolean isDue = letter.isDue(this.time);
@@ -115,7 +124,7 @@ final class TopicBacklog {
 		});
 	}
 
-	/** Removes and returns the next held letter. */
+	/** Removes and returns the next held copy. */
 	PendingCopy remove() {
 		return this.held.remove();
 	}
@@ -141,7 +150,8 @@ final class TopicBacklog {
 	 */
 	void resume() {
 		this.pausing = false;
-		// Only now, so that they stay behind the letters that were in flight.
+		// Queued copies join the held ones only now, so that they stay behind the failed
+		// copies that were in flight.
 		this.queued.forEach(PendingCopy::hold);
 		this.held.addAll(this.queued);
 		this.queued.clear();

@@ -10,14 +10,17 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writes to one topic that the producer still holds. <em>Publisher thread only</em>,
- * except where a method says otherwise.
+ * Tracks the writes to one topic that the producer has neither acknowledged nor failed.
+ * After 15 seconds they are overdue, and the topic counts as failing. If they then make
+ * no progress for a minute although the cluster works, the producer counts as stuck.
+ * <em>Only for the thread that writes the copies</em>, except where a method says
+ * otherwise.
  */
 /*
- * The broker may have stored such a write. The producer repeats it without a duplicate,
- * and a new write would be one. So the queue waits for as long as the cluster has an
- * outage. Only if the cluster works and the producer still gets nowhere is the producer
- * replaced, which fails its writes.
+ * The broker may already have stored such a write. The producer repeats it without a
+ * duplicate, whereas a new write by the queue would create one. So the queue waits for as
+ * long as the cluster has an outage. Only a stuck producer is replaced, which fails its
+ * writes.
  */
 final class UnansweredWrites {
 
@@ -27,7 +30,10 @@ final class UnansweredWrites {
 	/** After this time, the topic counts as failing. */
 	static final Duration OVERDUE = Duration.ofSeconds(15);
 
-	/** Longer than a producer needs to connect again after an outage. */
+	/**
+	 * After this time, the producer counts as stuck. It is longer than a producer needs
+	 * to connect again after an outage.
+	 */
 	static final Duration PATIENCE = Duration.ofMinutes(1);
 
 	private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -35,10 +41,13 @@ final class UnansweredWrites {
 	/** The writes of each interval, the oldest first. */
 	private final Deque<Period> periods = new ArrayDeque<>();
 
-	/** Volatile; the oldest period if it was overdue at the last look. */
+	/** Volatile; the oldest period if it was overdue at the last refresh. */
 	private volatile @Nullable Period overdue;
 
-	/** The last time at which waiting had a good reason. */
+	/**
+	 * The last time at which the writes became overdue or made progress, or the cluster
+	 * had an outage.
+	 */
 	private long excusedNanos;
 
 	private long askedNanos;
@@ -47,7 +56,10 @@ final class UnansweredWrites {
 		return this.periods.isEmpty();
 	}
 
-	/** Notes a write. Returns what any thread must run once, at its answer. */
+	/**
+	 * Notes a write. The returned action must run once, on any thread, when the write is
+	 * answered.
+	 */
 	Runnable add(long nowNanos) {
 		if (isEmpty() || nowNanos - this.periods.getLast().startNanos() >= INTERVAL.toNanos()) {
 			this.periods.add(new Period(nowNanos, new AtomicInteger()));
@@ -71,7 +83,7 @@ final class UnansweredWrites {
 		return isOverdue() && !wasOverdue;
 	}
 
-	/** As of the last look. */
+	/** Whether writes were overdue at the last refresh. */
 	boolean isOverdue() {
 		return this.overdue != null;
 	}

@@ -4,8 +4,9 @@ import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
 
 /**
- * Classifies write errors of refused records. If a broker refuses one record, it refuses
- * the whole batch and names that record.
+ * Recognizes the producer errors that concern a single record instead of its topic. If a
+ * broker refuses one record, it refuses the whole batch and names that record, so the
+ * other records fail too, although they are valid.
  */
 public final class WriteErrors {
 
@@ -13,19 +14,17 @@ public final class WriteErrors {
 	}
 
 	/**
-	 * Whether the record itself was refused. A refused timestamp does not count, because
-	 * it is that of this host's clock.
-	 * @param error the write error
-	 * @return {@code true} if the topic may accept other records
+	 * Whether the record itself was refused, so that the topic may accept other records.
+	 * A refused timestamp does not count, because all copies get theirs from this host's
+	 * clock.
 	 */
 	public static boolean isOfRecord(Throwable error) {
 		return error instanceof InvalidRecordException;
 	}
 
 	/**
-	 * Whether a record failed only because another record of its batch was refused.
-	 * @param error the write error
-	 * @return {@code true} if the record can be written again at once
+	 * Whether a record failed only because another record of its batch was refused. It
+	 * can be written again at once.
 	 */
 	public static boolean isOfAnother(Throwable error) {
 		// The Kafka client has no exception class for this case.

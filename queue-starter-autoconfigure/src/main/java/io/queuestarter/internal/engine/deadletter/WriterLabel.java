@@ -13,16 +13,19 @@ import org.springframework.kafka.support.KafkaHeaders;
 import io.queuestarter.internal.base.cluster.TopicState;
 
 /**
- * Says that a queue wrote a record to a topic for its own purposes. The topic pattern of
- * another service may match that topic.
+ * Marks a record that a queue has written for its own purposes, such as a copy in its
+ * side topic. Another service whose topic pattern happens to match that topic can then
+ * skip the record, instead of processing it a second time.
  * <p>
  * Applications send records on with all their headers, and the result is a new record. So
  * a label counts only in the topic that it names. A copy in a topic with a default name
- * needs no header: its origin and that name imply the label, in all versions.
+ * needs no header, because its origin headers and that name imply the label, in all
+ * versions.
  *
  * @param group consumer group of the queue
- * @param source topic of the original, if others may want the copy, such as a dead
- * letter; empty for a record that only the group reads
+ * @param source topic of the original, if other groups may want the copy, such as a dead
+ * letter; they skip it only if they also read that topic. It is empty for a record that
+ * only the queue's own group reads
  */
 public record WriterLabel(String group, String source) {
 
@@ -38,9 +41,8 @@ public record WriterLabel(String group, String source) {
 	public static final Pattern SIDE_SUFFIX = Pattern.compile("-(.+)-(retry|retry-scheduled|retry-[0-9]+|park)");
 
 	/**
-	 * The label of a waiting record, a note or a report.
-	 * @param group the group that writes and reads it
-	 * @return the label
+	 * The label of a record that only the writing group reads: a waiting copy, a note on
+	 * resolved dead letters, or a report.
 	 */
 	public static WriterLabel internal(String group) {
 		return new WriterLabel(group, "");
@@ -48,9 +50,8 @@ public record WriterLabel(String group, String source) {
 
 	/**
 	 * Reads the label of a record.
-	 * @param topic its topic
-	 * @param headers its headers
-	 * @return the label, or {@code null} if no queue is known to have written it there
+	 * @return the label, or {@code null} if no queue is known to have written the record
+	 * to this topic
 	 */
 	public static @Nullable WriterLabel of(String topic, Headers headers) {
 		String[] fields = text(headers, HEADER).split("/", 3);
@@ -58,6 +59,10 @@ public record WriterLabel(String group, String source) {
 				: implied(topic, headers);
 	}
 
+	/**
+	 * Derives the label from a default topic name and the origin headers, or returns
+	 * null.
+	 */
 	private static @Nullable WriterLabel implied(String topic, Headers headers) {
 		String source = text(headers, KafkaHeaders.DLT_ORIGINAL_TOPIC);
 		String group = text(headers, KafkaHeaders.DLT_ORIGINAL_CONSUMER_GROUP);
@@ -73,8 +78,9 @@ public record WriterLabel(String group, String source) {
 		if (!queue.isEmpty()) {
 			return side.group(1).equals(TopicState.legal(queue)) ? internal(group) : null;
 		}
-		// Spring Kafka's copies have an exception. Without a queue's id the name proves
-		// little, so only a reader of the source may skip the record.
+		// Without a queue's id, this is either the copy of a record that has not failed,
+		// or a copy by Spring Kafka, which has an exception. The topic's name alone
+		// proves little, so only a group that also reads the source may skip the record.
 		return text(headers, KafkaHeaders.DLT_EXCEPTION_FQCN).isEmpty() ? new WriterLabel(group, source) : null;
 	}
 
@@ -84,14 +90,14 @@ public record WriterLabel(String group, String source) {
 	}
 
 	/**
-	 * Gives a record this label.
-	 * @param record a record that is about to be sent; its headers are changed
-	 * @return the record
+	 * Adds this label to the headers of a record that is about to be sent, unless the
+	 * label is implied.
 	 */
 	public ProducerRecord<byte[], byte[]> addTo(ProducerRecord<byte[], byte[]> record) {
 		Headers headers = record.headers().remove(HEADER);
 		WriterLabel implied = implied(record.topic(), headers);
-		// Small records are moved by the million, so any implied label suffices for them.
+		// For an internal record any implied label is enough. That saves a header,
+		// because small records are moved by the million.
 		if (implied == null || !(this.source.isEmpty() || equals(implied))) {
 			headers.add(HEADER,
 					String.join("/", record.topic(), this.source, this.group).getBytes(StandardCharsets.UTF_8));

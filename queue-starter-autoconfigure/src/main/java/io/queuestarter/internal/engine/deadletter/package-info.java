@@ -1,5 +1,6 @@
 /**
- * Writes records to dead-letter topics, side topics and topics of other lanes.
+ * Writes copies of records to dead-letter, side and schedule topics, and to the topics of
+ * other lanes.
  */
 @NullMarked
 package io.queuestarter.internal.engine.deadletter;
