@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * Neighbouring records of a source partition to which the same has happened.
+ * An entry of the journal, in which operators look up how records have ended. A block
+ * covers 1,024 consecutive offsets of a source partition, and has one bit for each record
+ * to which the event in its {@link Key} has happened. For example, if offset 2050 is
+ * processed, bit 2 is set in the PROCESSED block that starts at 2048.
  * <em>Thread-safe.</em>
  */
 public final class JournalBlock {
@@ -37,7 +40,10 @@ public final class JournalBlock {
 		this.key = key;
 	}
 
-	/** Returns false if the reader may have missed the record. */
+	/**
+	 * Adds a record. Returns false if the block was closed, so that its reader may have
+	 * missed the record. The caller must then add the record to a new block.
+	 */
 	boolean add(long offset, long timestamp) {
 		if (timestamp < this.earliest.get()) {
 			this.earliest.accumulateAndGet(timestamp, Math::min);
@@ -96,13 +102,14 @@ public final class JournalBlock {
 	 * What the records of a block have in common.
 	 *
 	 * @param source their source partition
-	 * @param topicId short id of its topic; empty if it is unknown
+	 * @param topicId short id of the source topic; empty if it is unknown
 	 * @param start lowest offset that the block can hold
-	 * @param assignment differs after the topic was created again or truncated
-	 * @param lane their lane; empty if a job noted them
+	 * @param assignment identifies the partition's assignment, and so differs after the
+	 * topic was recreated or truncated; 0 for the events of a job
+	 * @param lane their lane; empty for the events of a job
 	 * @param kind what happened
 	 * @param cause class of the exception with which they failed, or {@code null}
-	 * @param action who wanted it, or {@code null}
+	 * @param action the operator's request that caused the event, or {@code null}
 	 * @param isMerged whether they were dead letters before
 	 */
 	public record Key(TopicPartition source, String topicId, long start, int assignment, String lane,

@@ -5,7 +5,9 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who has changed the outcome of records.
+ * An operator's request that has changed the outcome of records: a command to skip them,
+ * or a job on their dead letters. It is kept so that a search can show who did it and
+ * why.
  *
  * @param at when it was requested
  * @param by the operator

@@ -5,7 +5,9 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that decides the outcome of a record.
+ * Something that has happened to a record, as the journal stores it. A search derives the
+ * outcome of a record from all its events. An adopted listener is a plain
+ * {@code @KafkaListener} method that runs as a queue.
  *
  * @param kind what happened
  * @param at when an operator requested it, or {@code null}
@@ -17,16 +19,25 @@ import org.jspecify.annotations.Nullable;
 public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, @Nullable String reason,
 		@Nullable String job, @Nullable String target) {
 
-	/** What can happen. The names are stored. */
+	/**
+	 * What can happen to a record. The names are stored, and a search sorts events by the
+	 * order of the constants.
+	 */
 	public enum Kind {
 
 		/** Its handler returned after the attempt had timed out or was cancelled. */
 		LATE,
 
-		/** An attempt got past filters and interceptors, and did not finish it. */
+		/**
+		 * An attempt got past the filters and interceptors, but did not settle the
+		 * record.
+		 */
 		ATTEMPTED,
 
-		/** An adopted listener failed for its batch, perhaps after the work for it. */
+		/**
+		 * An adopted listener failed for the record's batch, perhaps after it had
+		 * processed this record.
+		 */
 		BATCH_FAILED,
 
 		/** The broker acknowledged its dead letter. */
@@ -38,7 +49,7 @@ public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, 
 		/** A job passed its dead letter to the handler or to a topic. */
 		MERGED,
 
-		/** The same with changes. */
+		/** A job passed its dead letter on with changes. */
 		REPLAYED,
 
 		/** A job resolved its dead letter without processing it. */
@@ -65,7 +76,8 @@ public record RecordEvent(Kind kind, @Nullable Instant at, @Nullable String by, 
 		UNACKNOWLEDGED,
 
 		/**
-		 * That listener acknowledged it afterwards. It is processed, and already counted.
+		 * An adopted listener acknowledged the record after its {@link #UNACKNOWLEDGED}
+		 * event. The record is processed, but must not be counted again.
 		 */
 		ACKNOWLEDGED,
 

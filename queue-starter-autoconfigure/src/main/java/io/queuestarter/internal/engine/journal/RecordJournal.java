@@ -17,13 +17,22 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.headers.Origin;
 
 /**
- * Collects the events of one queue's records until the reports take them. A record is
- * named by its place in the source topic. If an event is lost, the outcome of its record
- * is unknown; processing never depends on it. <em>Thread-safe; never blocks.</em>
+ * Collects what happens to the records of one queue, because a commit does not show
+ * whether a record was processed, skipped or dead-lettered (ADR 12). Once a second, the
+ * events are taken out in order to be written to the report topic, where operators can
+ * look them up.
+ * <p>
+ * A record is identified by its position in the source topic. Equal events of
+ * neighbouring records share a {@link JournalBlock}. If an event is lost, the outcome of
+ * its record is unknown; processing never depends on the journal. <em>Thread-safe; never
+ * blocks.</em>
  */
 public final class RecordJournal {
 
-	/** About 10 MB, and far more than a queue fills in the second between two takes. */
+	/**
+	 * With this many blocks, events that need a new block are lost. It is about 10 MB,
+	 * and far more than a queue fills in a second.
+	 */
 	private static final int MOST_BLOCKS = 32_000;
 
 	private final Map<JournalBlock.Key, JournalBlock> blocks = new ConcurrentHashMap<>();
@@ -35,8 +44,8 @@ public final class RecordJournal {
 	}
 
 	/**
-	 * Notes a record that has failed for good. A rejection counts under its cause, as in
-	 * the list of dead letters.
+	 * Notes a record that has failed for good, with the class of its exception. For a
+	 * rejection, the class of the cause is used, as in the list of dead letters.
 	 */
 	public void failed(Delivery delivery, RecordEvent.Kind kind, Throwable error) {
 		Throwable cause = (error.getClass() == QueueRejectException.class) ? Errors.causeOf(error) : null;
@@ -72,13 +81,17 @@ public final class RecordJournal {
 
 	private void add(JournalBlock.Key key, long offset, long timestamp) {
 		JournalBlock block = this.blocks.get(key);
+		// Repeats if take() has closed the block meanwhile.
 		while ((block == null || !block.add(offset, timestamp)) && this.blocks.size() < MOST_BLOCKS) {
 			block = this.blocks.computeIfAbsent(key,
 					(absent) -> new JournalBlock(absent, this.created.incrementAndGet()));
 		}
 	}
 
-	/** Removes the events so far. One that is added meanwhile may be returned again. */
+	/**
+	 * Removes and returns all blocks, the oldest first. An event that is added meanwhile
+	 * may be returned by the next call, too.
+	 */
 	public List<JournalBlock> take() {
 		List<JournalBlock> taken = this.blocks.values()
 			.stream()
