@@ -25,7 +25,7 @@ import io.queuestarter.internal.engine.queue.Queue;
 /**
  * Finds queues that can overload the brokers: a consumer has too many partitions, a topic
  * pattern keeps growing, or consumers restart again and again. <em>Confined to the
- * doctor's task.</em>
+ * periodic task of {@link Doctor}.</em>
  */
 /*
  * A fetch that finds less data than fetch.min.bytes waits on the broker. Each write to
@@ -40,10 +40,15 @@ final class BrokerLoadCheck {
 	/** Maximum number of partitions per consumer. */
 	private static final int PARTITIONS = 300;
 
-	/** The same, if {@code fetch.min.bytes} is above 1. */
+	/**
+	 * Maximum number of partitions per consumer if {@code fetch.min.bytes} is above 1.
+	 */
 	private static final int PARTITIONS_OF_LONG_FETCHES = 100;
 
-	/** During a deployment, fewer consumers share the partitions. */
+	/**
+	 * Too many partitions are reported only after this time, because fewer consumers
+	 * share them during a deployment.
+	 */
 	private static final Duration DEPLOYMENT = Duration.ofMinutes(10);
 
 	/** By queue id. */
@@ -74,7 +79,8 @@ final class BrokerLoadCheck {
 			catch (ClusterException ex) {
 				LOGGER.debug("Topics and members of queue '{}' stay unknown until the next check", queue.id(), ex);
 				if (ex.isUnanswered()) {
-					// Without a broker, one queue has waited long enough.
+					// Skips the other queues of this cluster, because each would wait
+					// for a timeout too.
 					silent.add(cluster);
 				}
 			}
@@ -123,7 +129,7 @@ final class BrokerLoadCheck {
 		return problems;
 	}
 
-	/** What is wrong with the fetches of a consumer. */
+	/** Describes the problem and its fix if a consumer fetches too many partitions. */
 	static Optional<String> width(int partitions, int minBytes) {
 		boolean isLong = minBytes > 1;
 		if (partitions <= (isLong ? PARTITIONS_OF_LONG_FETCHES : PARTITIONS)) {

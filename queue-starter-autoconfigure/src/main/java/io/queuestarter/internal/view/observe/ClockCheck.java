@@ -7,7 +7,8 @@ import io.queuestarter.internal.base.finding.Finding;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Finds that the clock of this host differs from that of the brokers.
+ * Reports a finding if the clock of this host differs from the brokers' clock by ten
+ * seconds or more, because scheduled and delayed records would run early or late.
  */
 final class ClockCheck {
 

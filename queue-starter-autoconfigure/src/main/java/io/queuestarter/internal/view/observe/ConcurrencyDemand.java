@@ -10,17 +10,20 @@ import io.queuestarter.internal.engine.queue.Queue;
 
 /**
  * Estimates how many records a queue should process at a time, so that its backlog is
- * gone within a minute. <em>Thread-safe.</em>
+ * gone within a minute. A gauge shows the estimate for autoscaling. <em>Thread-safe.</em>
  */
 /*
  * Little's law: the number in flight is the rate times the time that each record takes.
- * That time follows from how many were in flight, and how many attempts ended.
+ * That time follows from how many records were in flight, and how many attempts ended.
+ * For example, with 0.5 s for each record, 100 new records a second and a backlog of
+ * 6,000, the estimate is 0.5 * (100 + 6,000 / 60) = 100.
  *
- * More slots help only while records wait for one. An outage, a pause, a rate limit,
- * ordering and an overloaded service all leave slots free.
+ * More slots help only while records wait for a slot. An outage, a pause, a rate limit,
+ * ordering and an overloaded service all leave slots free. So unless slots were short in
+ * most samples, the estimate is the number of slots in use.
  *
- * Nothing is remembered for long: after a scale-out, the old estimate of one instance
- * would be added to the new ones of the others.
+ * Nothing is remembered for long, because after a scale-out the old estimate of one
+ * instance would be added to the new estimates of the others.
  */
 final class ConcurrencyDemand {
 
@@ -34,12 +37,12 @@ final class ConcurrencyDemand {
 	private int fullSamples;
 
 	/**
-	 * Time that records have spent in flight since the last look at which attempts had
-	 * ended.
+	 * Total time that records have spent in flight since the last update that found ended
+	 * attempts.
 	 */
 	private double busySeconds;
 
-	/** Records per second that arrived before the last look. */
+	/** Records per second that arrived in the interval before the last update. */
 	private double arrived;
 
 	private Counts last;
@@ -55,14 +58,16 @@ final class ConcurrencyDemand {
 		this.lookedNanos = nowNanos;
 	}
 
-	/** Notes how many records are in flight. Call it several times between two looks. */
+	/**
+	 * Notes how many records are in flight. Call it several times between two updates.
+	 */
 	synchronized void sample(int number, boolean isShortOfSlots) {
 		this.inFlight += number;
 		this.samples++;
 		this.fullSamples += isShortOfSlots ? 1 : 0;
 	}
 
-	/** Estimates again. */
+	/** Computes a new estimate from the samples since the last update. */
 	synchronized void look(Counts counts, long nowNanos) {
 		double seconds = (double) (nowNanos - this.lookedNanos) / TimeUnit.SECONDS.toNanos(1);
 		if (this.samples == 0 || seconds <= 0) {
@@ -71,11 +76,12 @@ final class ConcurrencyDemand {
 		double used = this.inFlight / this.samples;
 		long ended = counts.attempts() - this.last.attempts();
 		this.busySeconds += used * seconds;
-		// If none has ended, each takes at least as long as it has run.
+		// If no attempt has ended, each takes at least as long as it has run so far.
 		double secondsPerRecord = this.busySeconds / ((ended > 0) ? ended : Math.max(1, used));
 		double arriving = Math.max(0,
 				counts.finished() - this.last.finished() + counts.unfinished() - this.last.unfinished()) / seconds;
-		// A burst is part of the backlog. Only traffic that lasts is expected to go on.
+		// Uses the lower of the last two arrival rates, because a single burst already
+		// counts as backlog and is not expected to continue.
 		double needed = secondsPerRecord * (Math.min(arriving, this.arrived) + counts.runnable() / TARGET_SECONDS);
 		this.wanted = (2 * this.fullSamples > this.samples) ? Math.min(needed, (double) counts.runnable()) : used;
 		this.busySeconds = (ended > 0 || used == 0) ? 0 : this.busySeconds;

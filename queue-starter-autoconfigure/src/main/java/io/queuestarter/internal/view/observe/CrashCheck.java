@@ -12,7 +12,9 @@ import io.queuestarter.internal.engine.consumer.snapshot.OpenRecords;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Reports partitions that hold records back because their owners have crashed.
+ * Reports a finding for each partition in a crash search. After its owners have crashed
+ * repeatedly, the records that may be the cause (suspects) run a few at a time or wait.
+ * The finding explains to operators why the partition is slow.
  */
 final class CrashCheck {
 

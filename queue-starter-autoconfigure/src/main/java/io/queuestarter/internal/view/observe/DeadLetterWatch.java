@@ -46,12 +46,13 @@ public final class DeadLetterWatch {
 
 	private final RecurringTask task;
 
+	/** Whether the next count must run even if all queues are idle. */
 	private final AtomicBoolean isUrgent = new AtomicBoolean();
 
 	/** Ids of the queues that have asked for their first count. */
 	private final Set<String> seen = ConcurrentHashMap.newKeySet();
 
-	/** By queue id; the start of the last count, if that has found nothing. */
+	/** By queue id; when the last count started, if it found no dead letter. */
 	private final Map<String, Long> emptyNanos = new ConcurrentHashMap<>();
 
 	private final InboxCheck inbox;
@@ -100,15 +101,15 @@ public final class DeadLetterWatch {
 	}
 
 	/**
-	 * Does not wait for the next interval, because the last count is misleading. Never
-	 * blocks.
+	 * Starts a count without waiting for the interval, for callers that know that the
+	 * last count is outdated. Never blocks.
 	 */
 	void countSoon() {
 		this.isUrgent.set(true);
 		this.task.wake();
 	}
 
-	/** The same when a queue first has its topics. */
+	/** Starts the first count for a queue as soon as its source partitions are known. */
 	void countIfNew(Queue queue) {
 		if (!this.seen.contains(queue.id()) && !queue.sourcePartitions().isEmpty()
 				&& queue.topics().writesDeadLetters()) {
@@ -126,7 +127,10 @@ public final class DeadLetterWatch {
 		return (nanos != null) ? Duration.ofNanos(this.time.nanoTime() - nanos) : null;
 	}
 
-	/** Counts for all queues. Waits for the broker. */
+	/**
+	 * Counts for all queues, and waits for the broker. While all queues are idle, every
+	 * other count is skipped.
+	 */
 	public void count() {
 		try {
 			boolean isCounting = this.isUrgent.getAndSet(false)
@@ -149,7 +153,8 @@ public final class DeadLetterWatch {
 	}
 
 	/**
-	 * A partial or old count would look complete and current.
+	 * Stores a complete count. Otherwise the queue has no count, because a partial or old
+	 * count would look complete and current.
 	 */
 	private void note(Queue queue, SourceOverview overview) {
 		QueueException error = overview.error();
@@ -180,7 +185,6 @@ public final class DeadLetterWatch {
 
 	/**
 	 * Number of unresolved dead letters of a queue, over all partitions.
-	 * @param queue the queue
 	 * @return the last count, or {@code null} if it is unfinished or failed
 	 */
 	public @Nullable Long depth(Queue queue) {
@@ -188,17 +192,13 @@ public final class DeadLetterWatch {
 		return (depth != null) ? depth.depth() : null;
 	}
 
-	/**
-	 * Age of the counts.
-	 * @return the time since the last one was complete
-	 */
+	/** The time since a count was last complete. */
 	public Duration age() {
 		return Duration.ofNanos(this.time.nanoTime() - this.countedNanos);
 	}
 
 	/**
 	 * Age of the oldest unresolved dead letter of a queue.
-	 * @param queue the queue
 	 * @return the age, zero without dead letters, or {@code null} without a count
 	 */
 	public @Nullable Duration oldestAge(Queue queue) {

@@ -37,10 +37,10 @@ public final class Doctor {
 
 	private final Queues queues;
 
-	/** Confined to its task. */
+	/** Confined to the task that calls {@link #check()}. */
 	private final SourceCheck sources = new SourceCheck();
 
-	/** Confined to its task. */
+	/** Confined to the task that calls {@link #check()}. */
 	private final BrokerLoadCheck load = new BrokerLoadCheck();
 
 	private final DoctorSettings settings;
@@ -56,10 +56,16 @@ public final class Doctor {
 	/** By queue id. */
 	private final Map<String, ConcurrencyDemand> demands = new ConcurrentHashMap<>();
 
-	/** Confined to its task. */
+	/**
+	 * The findings that are logged and have not cleared, by subject. Confined to the task
+	 * that calls {@link #check()}.
+	 */
 	private Map<String, String> known = Map.of();
 
-	/** Confined to its task; queues whose retention was asked for in vain. */
+	/**
+	 * Queues for which {@link #checkNewGaps()} has already asked the broker, so that it
+	 * does not repeat a failing request. Confined to that method's task.
+	 */
 	private List<Queue> asked = List.of();
 
 	public Doctor(Queues queues, DoctorSettings settings, TimeSource time) {
@@ -92,7 +98,10 @@ public final class Doctor {
 		this.queues.all().forEach((queue) -> demand(queue).sample(queue.inFlight(), queue.isShortOfSlots()));
 	}
 
-	/** Retention may threaten a new gap, so it cannot wait for the next check. */
+	/**
+	 * Reads the log offsets and retention for queues with a new gap. That cannot wait for
+	 * the next regular check, because retention may be about to delete the gap's records.
+	 */
 	public void checkNewGaps() {
 		List<Queue> behind = this.queues.all()
 			.stream()
@@ -106,12 +115,15 @@ public final class Doctor {
 		this.asked = behind;
 	}
 
-	/** One at a time, or an older answer could replace a newer one. */
+	/** Synchronized, because an older answer could otherwise replace a newer one. */
 	private synchronized void readLogBounds(Collection<Queue> wanted) {
 		LogBoundsReader.look(wanted);
 	}
 
-	/** Asks the broker, and logs the findings that have changed. */
+	/**
+	 * Asks the broker, and logs the findings that have changed. While all queues are idle
+	 * and no logged finding remains, only every other call asks the broker.
+	 */
 	public void check() {
 		if (!QueueControl.skips(this.queues.all(), "doctor") || !this.known.isEmpty()) {
 			this.sourceFindings = this.sources.look(this.queues.all());
@@ -135,7 +147,8 @@ public final class Doctor {
 	}
 
 	/**
-	 * Number of instances that the partitions of this one need. Each needs a partition.
+	 * Number of instances that are needed for the partitions of this instance. It is at
+	 * most the number of these partitions, because each instance needs one.
 	 */
 	double wantedInstances(Queue queue) {
 		return Math.min(wanted(queue) / queue.mostInFlight(),
@@ -167,11 +180,7 @@ public final class Doctor {
 		this.known = current;
 	}
 
-	/**
-	 * Current findings of a queue.
-	 * @param queue the queue
-	 * @return the findings; empty if the queue is healthy
-	 */
+	/** The current findings of a queue; empty if it is healthy. */
 	public List<Finding> findings(Queue queue) {
 		List<Finding> findings = new ArrayList<>();
 		for (CircuitState circuit : queue.circuitStates()) {
@@ -192,7 +201,7 @@ public final class Doctor {
 		}
 		findings.addAll(CrashCheck.findings(queue));
 		findings.addAll(unloggedFindings(queue));
-		// Without a broker, all state is unknown.
+		// If the broker is unreachable, findings about unknown state add nothing.
 		boolean isConnected = findings.stream().noneMatch((finding) -> finding.kind() == Kind.BROKER);
 		queue.findings()
 			.all()

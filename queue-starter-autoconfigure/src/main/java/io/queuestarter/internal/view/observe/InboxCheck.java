@@ -21,8 +21,9 @@ import io.queuestarter.internal.control.browse.TopicOverview;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Finds dead letters that outlive the ids of an inbox. Their merge can repeat work that
- * the inbox no longer knows.
+ * Reports a finding if a queue's dead letters are kept for longer than its inbox keeps
+ * the ids of processed records. Merging such a letter can repeat work, because the inbox
+ * no longer recognizes the duplicate.
  *
  * @param retention how long the inbox keeps ids
  */
@@ -55,6 +56,7 @@ record InboxCheck(Duration retention) {
 		}
 	}
 
+	/** Describes how a topic's letters outlive the ids, if they do or may. */
 	private Optional<String> excess(TopicOverview topic, @Nullable Config config, Instant now) {
 		Instant oldest = topic.oldest();
 		if (oldest != null && oldest.plus(this.retention).isBefore(now)) {

@@ -9,7 +9,8 @@ import io.micrometer.core.instrument.Tags;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A meter that reads its value from a subject on demand.
+ * The definition of a Micrometer gauge or counter that reads its value on demand from a
+ * subject, such as a queue or a lane.
  *
  * @param <T> type of the subject
  * @param name name of the meter

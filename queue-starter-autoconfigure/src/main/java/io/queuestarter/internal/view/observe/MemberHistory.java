@@ -12,12 +12,14 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.MemberDescription;
 
 /**
- * Members that a consumer group had during the last hour, by host. <em>Not
- * thread-safe.</em>
+ * Detects consumers that restart again and again, from the members that a consumer group
+ * had on each host during the last hour. For example, a host with two members at a time
+ * is reported once it has had more than eight member ids. <em>Not thread-safe.</em>
  */
 /*
- * A consumer gets a new member id when it restarts. During a deployment each host has
- * about twice as many members as usual. Several instances may appear as one host.
+ * A consumer gets a new member id when it restarts. The limit is a ratio, because several
+ * instances may appear as one host. It allows for a deployment, during which each host
+ * has about twice as many members as usual.
  */
 final class MemberHistory {
 
@@ -41,7 +43,7 @@ final class MemberHistory {
 		this.hosts.values().removeIf((host) -> host.isForgotten(now));
 	}
 
-	/** What is wrong. */
+	/** Describes the first host whose consumers restart too often, if any. */
 	Optional<String> problem() {
 		return this.hosts.entrySet()
 			.stream()
@@ -65,6 +67,10 @@ final class MemberHistory {
 			members.forEach((member) -> this.lastSeen.put(member.consumerId(), now));
 		}
 
+		/**
+		 * Removes the members that were last seen over an hour ago, and returns whether
+		 * none is left.
+		 */
 		boolean isForgotten(Instant now) {
 			this.lastSeen.values().removeIf((seen) -> seen.plus(WINDOW).isBefore(now));
 			return this.lastSeen.isEmpty();

@@ -13,12 +13,15 @@ import io.queuestarter.internal.base.context.ContextRules;
 import io.queuestarter.internal.engine.journal.JournalBlock;
 
 /**
- * How some records have ended. Old records count in part, so the numbers have fractions.
+ * Counts how some records have ended, in order to judge whether too many fail. The
+ * numbers have fractions, because older records may count with a lower weight.
  *
  * @param processed records whose handler succeeded
- * @param deadLettered records that failed and have a dead letter, by exception
- * @param dropped records that failed and have none, by what happened to them
- * @param passed records that were meant to end without their handler, likewise
+ * @param deadLettered records that failed and have a dead letter, by exception class
+ * @param dropped records that failed and have no dead letter, by a description of what
+ * happened to them
+ * @param passed records that were passed over on purpose, such as filtered ones, by a
+ * description of what happened to them
  */
 public record OutcomeCounts(double processed, Map<String, Double> deadLettered, Map<String, Double> dropped,
 		Map<String, Double> passed) {
@@ -26,10 +29,13 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 	/** No records. */
 	public static final OutcomeCounts NONE = new OutcomeCounts(0, Map.of(), Map.of(), Map.of());
 
-	/** Share of failed records from which somebody must act. The alert has it, too. */
+	/**
+	 * Share of failed records from which an operator must act. The alert rule uses the
+	 * same value.
+	 */
 	public static final double BAD_SHARE = 0.25;
 
-	/** So many records say nothing about the queue. */
+	/** Up to this number, records are too few to judge a queue by. */
 	public static final int FEW = 10;
 
 	static OutcomeCounts of(JournalBlock block) {
@@ -37,7 +43,8 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 		double count = (double) block.offsets().count();
 		boolean hasNoLane = key.lane().equals(ContextRules.UNKNOWN_LANE);
 		return switch (key.kind()) {
-			// A listener may acknowledge only every nth record.
+			// Unacknowledged records count as processed, because a listener may
+			// acknowledge only every nth record.
 			case PROCESSED, UNACKNOWLEDGED -> new OutcomeCounts(count, Map.of(), Map.of(), Map.of());
 			case DEAD_LETTERED -> (key.cause() != null || hasNoLane) ? new OutcomeCounts(0,
 					Map.of(Objects.requireNonNullElse(key.cause(), QueueException.class.getName()), count), Map.of(),
@@ -90,8 +97,8 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 	}
 
 	/**
-	 * Records that were meant for the handler. A filter that drops most records must not
-	 * hide their failures.
+	 * Number of records that were processed or failed. Passed records are left out, so
+	 * that a filter that drops most records does not hide the failures of the rest.
 	 */
 	double tried() {
 		return this.processed + failed();
@@ -101,12 +108,18 @@ public record OutcomeCounts(double processed, Map<String, Double> deadLettered, 
 		return tried() + sum(this.passed);
 	}
 
-	/** Whether more than a few records have failed, and at least a share of all. */
+	/**
+	 * Whether more than a few records have failed, and at least this share of the
+	 * {@linkplain #tried() tried} records.
+	 */
 	public boolean fails(double share) {
 		return Math.round(failed()) > FEW && failed() >= share * tried();
 	}
 
-	/** The exception of most dead letters, or null if most failed records have none. */
+	/**
+	 * The most frequent exception of the dead letters, or null if most failed records
+	 * have no dead letter.
+	 */
 	public @Nullable String leadingException() {
 		return (!this.deadLettered.isEmpty() && sum(this.deadLettered) >= sum(this.dropped))
 				? largest(this.deadLettered) : null;

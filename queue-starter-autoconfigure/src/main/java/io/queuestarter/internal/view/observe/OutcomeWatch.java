@@ -20,24 +20,32 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.outage.CircuitState;
 
 /**
- * Watches how the records of one queue end on this instance, and reports a finding if
- * many fail. Each topic and lane is judged alone, so that a busy one hides no other.
- * <em>Thread-safe.</em>
+ * Watches how the records of one queue end on this instance, and reports a finding if a
+ * quarter or more of the latest records fail. Each topic and lane is judged separately,
+ * so that a busy topic does not hide the failures of a quiet one. The input is the events
+ * of the queue's journal. Each second, the watch also produces the {@link RecentOutcomes}
+ * for the queue's verdict. <em>Thread-safe.</em>
  */
 public final class OutcomeWatch {
 
-	/** The finding ends below this share, so that it does not come and go. */
+	/** The finding ends only below this lower share, so that it does not flap. */
 	private static final double RECOVERED_SHARE = 0.8 * OutcomeCounts.BAD_SHARE;
 
+	/** Expired records are reported until this long after the last of them. */
 	private static final int EXPIRED_SECONDS = 600;
 
+	/** An unusual number of retries is reported once it has lasted this long. */
 	private static final int RETRYING_SECONDS = 20;
 
 	/** More retries than this for each record that ends are unusual. */
 	private static final int MOST_RETRIES = 3;
 
+	/** Minimum time before new dead letters cause another count. */
 	private static final int RECOUNT_SECONDS = 5;
 
+	/**
+	 * An unacknowledged record is reported once it has held back the commit this long.
+	 */
 	private static final int UNACKNOWLEDGED_SECONDS = 60;
 
 	private final Queue queue;
@@ -50,10 +58,13 @@ public final class OutcomeWatch {
 
 	private final CountSince retried = new CountSince();
 
-	/** The second since which each of these records holds a commit. */
+	/**
+	 * For each unacknowledged record that holds back a commit, the second since which it
+	 * does.
+	 */
 	private Map<String, Long> unacknowledged = Map.of();
 
-	/** Records that have ended since the retries are counted. */
+	/** Number of records that have ended since the count of retries was reset. */
 	private double endedBesideRetries;
 
 	private boolean isFailing;
@@ -63,12 +74,14 @@ public final class OutcomeWatch {
 
 	private long resolvedSecond;
 
-	/** The same for dead letters that this instance has written. */
+	/**
+	 * Whether this instance has written dead letters since the last count was asked for.
+	 */
 	private boolean hasNewLetters;
 
 	private long nextCount = Long.MIN_VALUE;
 
-	/** Volatile; the result of the last look. */
+	/** Volatile; the result of the last refresh. */
 	private volatile RecentOutcomes recent = RecentOutcomes.NONE;
 
 	public OutcomeWatch(Queue queue, DeadLetterWatch deadLetters) {
@@ -98,7 +111,7 @@ public final class OutcomeWatch {
 		}
 	}
 
-	/** Call it every second. */
+	/** Updates the finding and the recent outcomes. Call it every second. */
 	public synchronized void look() {
 		long now = second();
 		followDeadLetters(now);
@@ -117,8 +130,9 @@ public final class OutcomeWatch {
 	}
 
 	/**
-	 * Asks for a count if the last one misleads. A job commits within a second, so a
-	 * count after two sees its work.
+	 * Asks for a new count of the dead letters if the last count is outdated. After a job
+	 * has resolved letters, it waits two seconds, because the job commits within one. If
+	 * a count finds no letters, earlier dead letters no longer count as failures.
 	 */
 	private void followDeadLetters(long now) {
 		boolean isTooLow = this.hasNewLetters && now >= this.nextCount
@@ -140,7 +154,8 @@ public final class OutcomeWatch {
 		double share = this.isFailing ? RECOVERED_SHARE : OutcomeCounts.BAD_SHARE;
 		Optional<String> text = parts.entrySet()
 			.stream()
-			// Records without a lane always fail, so only their share of all counts.
+			// Records without a lane always fail, so they are judged only as a share of
+			// all records.
 			.filter((part) -> (this.queue.topics().sources().size() > 1 || !this.queue.servedLanes().isEmpty())
 					&& part.getValue().fails(share) && !part.getKey().lane().equals(ContextRules.UNKNOWN_LANE))
 			.max(Comparator.comparingDouble((part) -> part.getValue().failed()))
@@ -164,6 +179,10 @@ public final class OutcomeWatch {
 		return this.expired.count();
 	}
 
+	/**
+	 * The number of retries if they have far outnumbered the ended records for some time,
+	 * otherwise 0.
+	 */
 	private long retriedInVain(long now) {
 		this.retried.follow(this.queue.outcomes().retriedCount(), now);
 		if (this.retried.count() <= MOST_RETRIES * this.endedBesideRetries
@@ -193,6 +212,10 @@ public final class OutcomeWatch {
 			.orElse(null);
 	}
 
+	/**
+	 * The exception class that has opened a circuit breaker: the first word of its
+	 * reason.
+	 */
 	private @Nullable String outageCause() {
 		for (CircuitState circuit : this.queue.circuitStates()) {
 			if (circuit.reason() != null) {

@@ -10,14 +10,18 @@ import java.util.TreeMap;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * The latest records of a topic and lane: those of the last minute. If these are few,
- * older ones fill up, so that a quiet queue is judged, too, and silence is no recovery.
- * <em>Not thread-safe.</em>
+ * The outcomes of the latest records of a topic and lane, counted by second. The latest
+ * records are those of the last minute. If they are fewer than 20, older records of the
+ * last hour are added up to that number. So a quiet queue can be judged too, and a
+ * failing queue does not seem to recover when its traffic stops. <em>Not
+ * thread-safe.</em>
  */
 /*
- * Retries make the failed records of a burst end last. A minute later, they alone would
- * be the latest. So a failure counts in the second in which a later offset of its
- * partition succeeded, if that was shortly before.
+ * Because of their retries, the failed records of a burst end last. A minute later they
+ * alone would be the latest, and the queue would seem to fail completely. So a failure is
+ * backdated by up to ten seconds, to the first second in which a higher offset of its
+ * partition succeeded. For example, if offset 8 succeeds in second 100 and offset 7 is
+ * dead-lettered in second 104, both count in second 100.
  */
 final class OutcomeWindow {
 
@@ -55,7 +59,9 @@ final class OutcomeWindow {
 		return this.seconds.computeIfAbsent(now, (key) -> new Second());
 	}
 
-	/** The dead letters from before a second are resolved. */
+	/**
+	 * Stops counting the dead letters from before a second, because they are resolved.
+	 */
 	void forgetDeadLetters(long end) {
 		for (Second second : this.seconds.values()) {
 			if (second.changed < end) {
@@ -64,7 +70,7 @@ final class OutcomeWindow {
 		}
 	}
 
-	/** Also forgets what no longer counts. */
+	/** Adds up the latest records, and removes the seconds that no longer count. */
 	OutcomeCounts latest(long now) {
 		OutcomeCounts sum = OutcomeCounts.NONE;
 		Iterator<Map.Entry<Long, Second>> all = this.seconds.entrySet().iterator();
@@ -82,7 +88,8 @@ final class OutcomeWindow {
 			else if (age < HOUR && room >= 1 && counts.tried() > 0) {
 				sum = sum.plus(counts, Math.min(1, room / counts.tried()));
 			}
-			// Passed records fill up only while no later one was meant for the handler.
+			// Older records that were passed over on purpose, such as filtered ones, are
+			// added only if no later record was processed or failed.
 			else if (age < HOUR && sum.tried() == 0 && sum.total() < LEAST_RECORDS && counts.total() > 0) {
 				sum = sum.plus(counts);
 			}
@@ -109,7 +116,7 @@ final class OutcomeWindow {
 
 		private OutcomeCounts counts = OutcomeCounts.NONE;
 
-		/** When the last of them ended. */
+		/** The second in which the last of these records really ended. */
 		private long changed;
 
 	}

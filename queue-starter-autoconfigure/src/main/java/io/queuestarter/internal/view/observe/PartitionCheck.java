@@ -15,7 +15,9 @@ import io.queuestarter.internal.engine.delivery.headers.CopyFormat;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Finds stuck watermarks, failing commits and records close to expiry.
+ * Derives findings from the snapshots of a queue's partitions: a stuck watermark, failing
+ * commits, a record in an unknown format, and records that retention may delete before
+ * they are processed. It sends no request to the broker.
  */
 final class PartitionCheck {
 
@@ -84,6 +86,7 @@ final class PartitionCheck {
 				: "no records are fetched";
 	}
 
+	/** The share of the retention after which an unsettled record is reported. */
 	private static Duration scaled(Duration retention, DoctorSettings settings) {
 		return Duration.ofMillis((long) (retention.toMillis() * settings.retentionShare()));
 	}

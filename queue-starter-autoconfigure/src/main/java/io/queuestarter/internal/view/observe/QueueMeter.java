@@ -48,7 +48,7 @@ public enum QueueMeter {
 	/** Records polled but not settled. */
 	OUTSTANDING("outstanding", Kind.GAUGE, sum(PartitionView::outstanding)),
 
-	/** Fill level of the fullest partition ledger, from 0 to 1. */
+	/** Fill level of the fullest partition's window, from 0 to 1. */
 	LEDGER_FILL("ledger.fill", Kind.GAUGE, max(PartitionView::fill)),
 
 	/** Shortest time until the broker may delete the record at a watermark. */
@@ -57,7 +57,9 @@ public enum QueueMeter {
 	/** Age of the oldest record at a watermark, since it was polled. */
 	HEAD_AGE("head.age", Kind.GAUGE, "seconds", (queue) -> queue.headAge().toMillis() / 1000.0),
 
-	/** Longest time for which a fault has held a watermark; intended waiting is none. */
+	/**
+	 * Longest time for which a watermark has been stuck. Intended waiting does not count.
+	 */
 	STUCK("stuck", Kind.GAUGE, "seconds",
 			(queue) -> max((view) -> (double) view.stuckFor(queue.time().now()).toSeconds()).applyAsDouble(queue)),
 
@@ -81,7 +83,9 @@ public enum QueueMeter {
 	/** Old records that fresh-first reads beside the new ones. */
 	FRESH_BACKLOG("fresh.backlog", Kind.GAUGE, (queue) -> queue.freshFirst().backlog()),
 
-	/** Time until these old records are finished; NaN while that is unknown. */
+	/**
+	 * Time until the old records of fresh-first are finished; NaN while that is unknown.
+	 */
 	FRESH_CATCH_UP("fresh.catch.up", Kind.GAUGE, "seconds",
 			(queue) -> Objects.requireNonNullElse(queue.freshFirst().secondsLeft(), Double.NaN)),
 
@@ -91,7 +95,9 @@ public enum QueueMeter {
 	/** Records skipped because the inbox contains their id. */
 	DUPLICATES("duplicates", Kind.COUNTER, (queue) -> queue.outcomes().duplicateCount()),
 
-	/** Failed records that the recoverer of an adopted listener has taken. */
+	/**
+	 * Failed records that the recoverer of an adopted {@code @KafkaListener} has taken.
+	 */
 	RECOVERED("recovered", Kind.COUNTER, (queue) -> queue.outcomes().recoveredCount()),
 
 	/** Polled records from other zones. */
@@ -103,7 +109,9 @@ public enum QueueMeter {
 	/** Attempts that timed out. */
 	TIMEOUTS("timeouts", Kind.COUNTER, (queue) -> queue.outcomes().timedOutCount()),
 
-	/** Late results, which were ignored. */
+	/**
+	 * Results that were ignored, because their attempt had timed out or was cancelled.
+	 */
 	LATE("late", Kind.COUNTER, (queue) -> queue.outcomes().lateCount()),
 
 	/** Attempts cancelled by a rebalance or stop; their records run again. */
@@ -150,7 +158,7 @@ public enum QueueMeter {
 		return circuits.stream().filter(CircuitState::paused).count();
 	}
 
-	/** NaN if no watermark record can expire. */
+	/** Seconds until the first record at a watermark may expire, or NaN if none can. */
 	private static double secondsLeft(Queue queue) {
 		Instant now = queue.time().now();
 		return queue.partitions()

@@ -109,11 +109,7 @@ public final class QueueMeters implements MeterBinder {
 
 	/**
 	 * Creates a binder.
-	 * @param queues the queues
-	 * @param doctor provides the findings
-	 * @param deadLetters provides the counts of unresolved dead letters
-	 * @param jobs the jobs on dead letters
-	 * @param latest provides the outcomes of the latest records
+	 * @param latest provides the outcomes of a queue's latest records
 	 */
 	public QueueMeters(Queues queues, Doctor doctor, DeadLetterWatch deadLetters, DeadLetterJobs jobs,
 			Function<Queue, OutcomeCounts> latest) {

@@ -14,7 +14,8 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.outage.CircuitState;
 
 /**
- * Makes the snapshots that applications see. <em>Thread-safe.</em>
+ * Implements the public {@link QueueMonitor}: it copies the current figures of this
+ * instance's queues into the snapshots that applications see. <em>Thread-safe.</em>
  *
  * @param queues the queues of this instance
  */

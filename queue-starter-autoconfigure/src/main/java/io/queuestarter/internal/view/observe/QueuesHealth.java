@@ -14,7 +14,9 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 
 /**
- * Health of all queues, read without requests to the broker.
+ * Provides the status and details of each queue for the health endpoint, without requests
+ * to the broker. A queue is down only if a failure has stopped it; findings appear in the
+ * details.
  */
 public final class QueuesHealth {
 
@@ -22,20 +24,14 @@ public final class QueuesHealth {
 
 	private final Doctor doctor;
 
-	/**
-	 * Creates a health view.
-	 * @param queues the queues
-	 * @param doctor provides the findings
-	 */
 	public QueuesHealth(Queues queues, Doctor doctor) {
 		this.queues = queues;
 		this.doctor = doctor;
 	}
 
 	/**
-	 * Names of the queues in the path of the health endpoint, where a slash separates
-	 * components.
-	 * @return the id for each name
+	 * The id of each queue, by its name in the health endpoint. A slash in an id becomes
+	 * an underscore, because it would separate components in the endpoint's path.
 	 */
 	public Map<String, String> components() {
 		Map<String, String> ids = new TreeMap<>();
@@ -43,11 +39,7 @@ public final class QueuesHealth {
 		return ids;
 	}
 
-	/**
-	 * Health of one queue.
-	 * @param id id of an existing queue
-	 * @return its health
-	 */
+	/** Health of the queue with this id. */
 	public QueueHealth of(String id) {
 		// A queue may have been removed since it was listed.
 		return this.queues.find(id)
@@ -59,10 +51,7 @@ public final class QueuesHealth {
 		return queue.state() == QueueState.FAILED;
 	}
 
-	/**
-	 * Health of each queue.
-	 * @return health by queue id
-	 */
+	/** Health of each queue, by its id. */
 	public Map<String, QueueHealth> byQueue() {
 		Map<String, QueueHealth> health = new TreeMap<>();
 		this.queues.all().forEach((queue) -> health.put(queue.id(), health(queue)));
@@ -92,8 +81,7 @@ public final class QueuesHealth {
 	/**
 	 * Why a queue stopped. Messages of other libraries may contain payloads and are left
 	 * out.
-	 * @param queue the queue
-	 * @return the cause, or {@code null} if it has not failed
+	 * @return the cause, or {@code null} if the queue has not failed
 	 */
 	public static @Nullable String failure(Queue queue) {
 		Throwable failure = queue.failure();

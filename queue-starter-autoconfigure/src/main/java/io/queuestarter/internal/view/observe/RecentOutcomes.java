@@ -3,23 +3,26 @@ package io.queuestarter.internal.view.observe;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a queue gets work done on one instance.
+ * The figures that show whether a queue gets work done on one instance. Instances
+ * exchange them in their reports, and add them up for the verdict.
  *
- * @param counts how its latest records have ended
- * @param lastMinute the same without the older records that fill up
- * @param expired records that the broker has deleted unread, up to ten minutes ago
+ * @param counts how the latest records have ended: those of the last minute, and older
+ * ones if these are few
+ * @param lastMinute how the records of the last minute alone have ended
+ * @param expired records that the broker has deleted unread; reset ten minutes after the
+ * last of them
  * @param retriedInVain failed attempts, if they have far outnumbered the ended records
- * for some time
- * @param unacknowledged a record whose listener returned over a minute ago without
- * acknowledging it, or {@code null}
- * @param lacksLetterCount whether it writes dead letters, and has no count of them
- * @param outageCause class of the exception after which records were paused, or
- * {@code null}
+ * for some time; otherwise 0
+ * @param unacknowledged position of a record whose listener returned over a minute ago
+ * without acknowledging it, or {@code null}
+ * @param lacksLetterCount whether the queue writes dead letters, but has no count of them
+ * @param outageCause class of the exception after which records were paused, or {@code
+ * null}
  */
 public record RecentOutcomes(OutcomeCounts counts, OutcomeCounts lastMinute, long expired, long retriedInVain,
 		@Nullable String unacknowledged, boolean lacksLetterCount, @Nullable String outageCause) {
 
-	/** Before the first look, and of an earlier version. */
+	/** The value before the first figures exist, and for reports of earlier versions. */
 	public static final RecentOutcomes NONE = new RecentOutcomes(OutcomeCounts.NONE, OutcomeCounts.NONE, 0, 0, null,
 			false, null);
 

@@ -12,10 +12,12 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Counts of a queue that several gauges show, such as its findings by kind. They are
- * computed once for each scrape. <em>Thread-safe.</em>
+ * Caches counts of a queue that several gauges show, such as its findings by kind, so
+ * that they are computed once for each scrape instead of once for each gauge. They are
+ * computed again when a gauge is read for the second time, or after 500 ms.
+ * <em>Thread-safe.</em>
  *
- * @param <K> what the gauges differ in
+ * @param <K> the key that selects the count of one gauge
  */
 final class ScrapedCounts<K> {
 

@@ -9,8 +9,8 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.settings.QueueSettings;
 
 /**
- * Names the setting that keeps slow records from delaying quick ones, if it is missing or
- * wrong.
+ * Reports a finding if slow records hold most slots of a lane while quick records wait,
+ * and no tenants separate them. The finding names the setting that would separate them.
  */
 final class SlowRecordCheck {
 

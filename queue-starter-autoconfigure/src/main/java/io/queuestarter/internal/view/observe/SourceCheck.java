@@ -21,15 +21,19 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueState;
 
 /**
- * Asks the broker whether each running queue has something to read. Otherwise a queue
- * with a wrong topic name looks like one that has processed everything. <em>Confined to
- * the doctor's task.</em>
+ * Asks the broker whether each running queue has something to read: its topics must
+ * exist, and its group must have partitions. Otherwise a queue with a wrong topic name
+ * would look like a queue that has processed everything. <em>Confined to the periodic
+ * task of {@link Doctor}.</em>
  */
 final class SourceCheck {
 
 	private Map<String, List<Finding>> last = Map.of();
 
-	/** Queues whose group has no partitions, perhaps only because of a rebalance. */
+	/**
+	 * Queues whose group had no partitions at the last check. That is reported only the
+	 * second time in a row, because it may be due to a rebalance.
+	 */
 	private Set<String> idle = Set.of();
 
 	/** Returns the findings by queue id. */
@@ -42,7 +46,8 @@ final class SourceCheck {
 				KafkaCluster cluster = queue.cluster();
 				String silence = silent.get(cluster);
 				try {
-					// Without a broker, the first queue has waited long enough.
+					// An unreachable cluster is asked only once, because each queue
+					// would wait for a timeout.
 					found.put(queue.id(), (silence != null) ? List.of(finding(queue, Kind.BROKER, null, silence))
 							: examine(queue, cluster, idleNow));
 				}
@@ -88,7 +93,10 @@ final class SourceCheck {
 				? queue.topics().subscription() : List.of();
 	}
 
-	/** A spare instance has no partitions either, but others of its group have them. */
+	/**
+	 * Whether no member of the group has partitions. This instance alone may have none
+	 * because it is a spare.
+	 */
 	private static boolean isUnread(String group, KafkaCluster cluster) {
 		return cluster.groups()
 			.quietly()
@@ -97,7 +105,9 @@ final class SourceCheck {
 			.allMatch((member) -> member.assignment().topicPartitions().isEmpty());
 	}
 
-	/** A finding of the last check keeps its time. */
+	/**
+	 * Creates a finding. If the last check had the same finding, its start time is kept.
+	 */
 	private Finding finding(Queue queue, Kind kind, @Nullable String topic, String text) {
 		Instant since = this.last.getOrDefault(queue.id(), List.of())
 			.stream()

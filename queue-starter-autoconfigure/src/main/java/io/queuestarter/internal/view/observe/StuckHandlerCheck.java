@@ -10,7 +10,9 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.settle.StuckHandlers.Blockage;
 
 /**
- * Reports slots that stuck handlers keep, because no more of them may be released.
+ * Reports a finding if stuck handlers block slots. A handler is stuck if it ignores the
+ * interrupt of its cancelled attempt. The queue normally releases its slot anyway, but
+ * only up to a maximum number of extra threads. Further stuck handlers keep their slots.
  */
 final class StuckHandlerCheck {
 

@@ -7,19 +7,25 @@ import java.util.Deque;
 import java.util.Optional;
 
 /**
- * Number of topics that a pattern matched during the last day, counted once an hour.
- * <em>Not thread-safe.</em>
+ * Detects a topic pattern that matches more and more topics, each of which adds
+ * partitions to the consumers. The topics are counted once an hour. It is a problem if a
+ * day has added at least ten, in at least three different hours. <em>Not
+ * thread-safe.</em>
  */
 final class TopicGrowth {
 
 	private static final Duration INTERVAL = Duration.ofHours(1);
 
+	/** This many hourly counts span a day. */
 	private static final int COUNTS = 25;
 
 	/** New topics within a day that are too many. */
 	private static final long NEW_TOPICS = 10;
 
-	/** Hours with new topics. A deployment adds its topics in one or two. */
+	/**
+	 * Minimum number of hours with new topics, because a deployment adds its topics
+	 * within one or two.
+	 */
 	private static final int HOURS = 3;
 
 	private final String pattern;
@@ -44,7 +50,7 @@ final class TopicGrowth {
 		}
 	}
 
-	/** What is wrong. */
+	/** Describes the growth if it is a problem. */
 	Optional<String> problem() {
 		if (this.counts.isEmpty()) {
 			return Optional.empty();
