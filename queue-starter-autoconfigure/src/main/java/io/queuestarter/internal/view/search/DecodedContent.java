@@ -3,8 +3,8 @@ package io.queuestarter.internal.view.search;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Key and payload as the queue's deserializers read them, masked and shortened like the
- * stored ones.
+ * The key and payload of a record for operators, as the queue's deserializers read them.
+ * They are shown beside the stored bytes, and are masked and shortened in the same way.
  *
  * @param key the key, or {@code null} if there is only the stored form
  * @param payload the payload, or {@code null} if there is only the stored form

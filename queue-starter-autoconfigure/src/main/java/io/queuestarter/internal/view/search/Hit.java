@@ -15,20 +15,25 @@ import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * A record that was found.
+ * A record that a search has found, in its source topic or as a copy in another topic.
  *
- * @param place where it is now, or the copy that stands for it
- * @param origin where the queue first read it
- * @param isFromOtherTopic whether that was a deleted topic with this name, or one of
- * another cluster
- * @param id its id as its handler sees it
- * @param fate what has become of it
- * @param excerpts what is shown of its content
+ * @param place position at which the record or its copy was found, such as {@code
+ * trips-dlq-0@7}
+ * @param origin position of the record in its source topic
+ * @param isFromOtherTopic whether the origin is in a deleted topic with the same name, or
+ * in a topic of another cluster
+ * @param id the record's id as its handler sees it
+ * @param fate what has become of the record
+ * @param excerpts provides what is shown of its content
  */
 public record Hit(String place, Origin origin, boolean isFromOtherTopic, String id, RecordStatus fate,
 		Supplier<Excerpts> excerpts) {
 
-	/** A larger record is not kept, although most hits are never shown. */
+	/**
+	 * Excerpts are created on demand, because most hits are never shown. For a record
+	 * above this size they are created at once, so that the hit does not keep the record
+	 * in memory.
+	 */
 	private static final int KEPT_BYTES = 16 * 1024;
 
 	/**
@@ -51,12 +56,15 @@ public record Hit(String place, Origin origin, boolean isFromOtherTopic, String 
 		return this.origin.topic() + "-" + this.origin.partition() + "@" + this.origin.offset();
 	}
 
-	/** Tells it from the record that has its position now. */
+	/**
+	 * A unique name among the hits: the position, plus the topic's id if the record is
+	 * from another topic with the same name.
+	 */
 	String name() {
 		return position() + (this.isFromOtherTopic ? " of " + this.origin.topicId() : "");
 	}
 
-	/** Its timestamp at that position. */
+	/** The record's timestamp in its source topic. */
 	public Instant timestamp() {
 		return Instant.ofEpochMilli(this.origin.timestamp());
 	}

@@ -20,7 +20,8 @@ import io.queuestarter.internal.engine.delivery.headers.TopicRole;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * What to search for. All conditions must hold.
+ * The conditions of an operator's search for records in the topics of a queue. All
+ * conditions must hold.
  *
  * @param content conditions on key, headers and payload
  * @param id the id of a record as its handler sees it, or its first position such as
@@ -42,14 +43,15 @@ public record Query(LetterFilter content, @Nullable String id, boolean isSchedul
 	}
 
 	/**
-	 * Whether the query has the id that handlers see.
-	 * @return {@code false} also for a position
+	 * Whether the query has the UUID that handlers see, instead of a position or no id.
 	 */
 	public boolean hasIdentity() {
 		return this.id != null && this.id.indexOf('@') < 0;
 	}
 
-	/** Whether no settled record can match. */
+	/**
+	 * Whether the query finds only waiting records, so that no settled record can match.
+	 */
 	boolean isForWaiting() {
 		return this.isScheduled || this.isRetrying;
 	}
@@ -64,6 +66,10 @@ public record Query(LetterFilter content, @Nullable String id, boolean isSchedul
 		return isHere ? new LogSpan(offset, offset + 1) : new LogSpan(log.end(), log.end());
 	}
 
+	/**
+	 * Whether a record from any of the queue's topics matches. The caller checks {@code
+	 * isRetrying}, which depends on the record's status.
+	 */
 	boolean matches(DeadLetter record, TopicRole role, Queue queue) {
 		return this.content.matches(record) && (!this.isScheduled || isEarly(role.original(record.record()), queue))
 				&& (this.id == null || this.id.equalsIgnoreCase(hasIdentity() ? Hit.idOf(record.record(), role, queue)
@@ -76,7 +82,7 @@ public record Query(LetterFilter content, @Nullable String id, boolean isSchedul
 				&& Instant.ofEpochMilli(original.timestamp()).plus(delay).isAfter(queue.time().now()));
 	}
 
-	/** The same on each instance. */
+	/** A hash that ties a cursor to its query. It is equal on all instances. */
 	int fingerprint() {
 		return Objects.hash(this.content.toString(), this.id, this.isScheduled) + (this.isRetrying ? 1 : 0);
 	}

@@ -13,35 +13,38 @@ import io.queuestarter.internal.control.jobs.model.JobTarget;
 import io.queuestarter.internal.engine.journal.RecordEvent;
 
 /**
- * Whether the work for a record was done. It claims only what the journal or a dead
- * letter shows.
+ * Answers an operator's question whether the work for a record was done. A commit does
+ * not show that, so the answer is derived from the journal, which stores events such as
+ * "processed" or "skipped" for each record. The outcome claims only what the journal or a
+ * dead letter proves, and is unknown otherwise.
  *
  * @param kind the answer
- * @param text the same in words
- * @param events what the journal has on the record
- * @param mayHaveRun whether the handler may have had its effect, although the kind is no
- * success
+ * @param text the answer in words, with any warnings
+ * @param events the record's events in the journal
+ * @param mayHaveRun whether the handler may have had its effect, although the kind is not
+ * a success
  */
 public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, boolean mayHaveRun) {
 
-	/** Of each record that is not settled. */
+	/** The outcome of every record that is not settled. */
 	public static final RecordOutcome UNFINISHED = new RecordOutcome(Kind.UNFINISHED, Kind.UNFINISHED.text, List.of(),
 			false);
 
 	/**
-	 * Outcomes that one event decides. If a record was delivered twice, the first of
-	 * these counts.
+	 * Outcomes that follow from one event of the same name. If a record was delivered
+	 * twice and has several such events, the first in this list counts.
 	 */
 	private static final List<Kind> DECIDED = List.of(Kind.PROCESSED, Kind.DUPLICATE, Kind.SKIPPED, Kind.RECOVERED,
 			Kind.UNACKNOWLEDGED, Kind.FILTERED, Kind.OTHER_LANE);
 
-	/** After each of these, the work may be done. */
+	/** Events after which the handler's work may be done. */
 	private static final Set<RecordEvent.Kind> POSSIBLE_EFFECTS = Set.of(RecordEvent.Kind.PROCESSED,
 			RecordEvent.Kind.LATE, RecordEvent.Kind.UNACKNOWLEDGED, RecordEvent.Kind.BATCH_FAILED,
 			RecordEvent.Kind.MERGE_BEGUN);
 
 	/**
-	 * If a filtered record has one of these, the filter has only dropped a later attempt.
+	 * Events that prove an attempt. If a filtered record has one, the filter has only
+	 * dropped a later attempt.
 	 */
 	private static final Set<RecordEvent.Kind> ATTEMPTS = Set.of(RecordEvent.Kind.ATTEMPTED, RecordEvent.Kind.LATE,
 			RecordEvent.Kind.BATCH_FAILED, RecordEvent.Kind.DEAD_LETTERED);
@@ -68,7 +71,11 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 				isInDoubt && kind != Kind.PROCESSED && kind != Kind.MERGED);
 	}
 
-	/** The events that tell an operator something, in their order. */
+	/**
+	 * The events that matter to an operator, in their order. Only the actions of
+	 * operators have a time, so the other events go first or last according to their
+	 * kind.
+	 */
 	private static List<RecordEvent> shown(Set<RecordEvent> found) {
 		return found.stream()
 			.filter((event) -> event.kind() != RecordEvent.Kind.ATTEMPTED)
@@ -123,7 +130,8 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 		if (targets.stream().anyMatch((target) -> !target.equals(JobTarget.HANDLER.toString()))) {
 			return Kind.SENT;
 		}
-		// A purge that was not committed leaves its letter to the next merge.
+		// Only the last job counts, because a purge that was not committed leaves its
+		// dead letter to the next merge.
 		boolean isPurgedLast = events.stream()
 			.filter((event) -> event.job() != null)
 			.reduce((first, later) -> later)
@@ -166,23 +174,29 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 		/** Merged to a topic. */
 		SENT("Its dead letter was merged to a topic. The new record there has its own outcome."),
 
-		/** It waits for an operator. */
+		/** Its dead letter waits for an operator. */
 		DEAD_LETTERED("Its dead letter is unresolved."),
 
-		/** Given up as a dead letter. */
+		/** An operator discarded its dead letter. */
 		PURGED("It was dead-lettered, and an operator purged it."),
 
-		/** Given up while it waited or ran. */
+		/** An operator skipped it while it waited or ran. */
 		SKIPPED("An operator skipped it. An attempt before that may have done a part of its work."),
 
-		/** Left to the error handler of an adopted listener. */
+		/**
+		 * Taken by the error handler of a plain {@code @KafkaListener} that runs as a
+		 * queue.
+		 */
 		RECOVERED("Its listener failed, and an error handler or recoverer took the record."),
 
-		/** Left to a later acknowledgement by an adopted listener. */
+		/**
+		 * A plain {@code @KafkaListener} that runs as a queue returned without
+		 * acknowledging it.
+		 */
 		UNACKNOWLEDGED(
 				"Its listener returned without an error, but did not acknowledge it. It may have been processed."),
 
-		/** Unwanted by the application. */
+		/** Dropped by the application's filter or interceptor. */
 		FILTERED("A filter or interceptor dropped it before its handler."),
 
 		/** Stopped by the inbox. */
@@ -191,7 +205,7 @@ public record RecordOutcome(Kind kind, String text, List<RecordEvent> events, bo
 		/** Meant for another deployment. */
 		OTHER_LANE("It was skipped or forwarded, because this group does not serve its lane."),
 
-		/** The evidence is gone. */
+		/** The journal has no event that decides the outcome. */
 		UNKNOWN("The queue is past it, but nothing shows that its handler succeeded.");
 
 		private final String text;

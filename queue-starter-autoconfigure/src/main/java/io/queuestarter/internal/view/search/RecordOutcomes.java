@@ -26,14 +26,20 @@ import io.queuestarter.internal.view.report.JournalLookup;
 import io.queuestarter.internal.view.report.Reports;
 
 /**
- * Tells the outcomes of records from the journal. <em>Thread-safe.</em>
+ * Looks up how settled records have ended, such as processed or skipped. It reads the
+ * journal: the events of all records, which the instances write to the report topic in
+ * batches called pages. If an outcome is unknown, it reads again for up to 2.5 seconds,
+ * because another instance may not have written its page yet. <em>Thread-safe.</em>
  *
- * @param reports has the journal
+ * @param reports gives access to the journal
  * @param browser provides a consumer
  */
 public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 
-	/** A commit can come before its page, which an instance writes within two seconds. */
+	/**
+	 * A record can be committed before its page is written, which takes up to two
+	 * seconds.
+	 */
 	private static final Duration NEXT_PAGE = Duration.ofMillis(2_500);
 
 	private static final Duration PAUSE = Duration.ofMillis(500);
@@ -45,7 +51,10 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 		return of(queue, hits.stream().collect(Collectors.toMap(Hit::origin, (hit) -> hit.fate().state())));
 	}
 
-	/** Looks up the settled ones among records in these states. Waits for the broker. */
+	/**
+	 * Looks up the outcomes of those records whose state is settled. Waits for the
+	 * broker.
+	 */
 	public Map<Origin, RecordOutcome> of(Queue queue, Map<Origin, RecordStatus.State> states) {
 		Map<Origin, RecordStatus.State> settled = new HashMap<>(states);
 		settled.values().removeIf((state) -> !state.isSettled());
@@ -72,8 +81,10 @@ public record RecordOutcomes(Reports reports, DeadLetterBrowser browser) {
 	}
 
 	/**
-	 * A crash takes the last second of a merge's journal along. So any letter that was
-	 * unresolved at its start may have run.
+	 * Adds a {@code MERGE_BEGUN} event for each silent merge that may have reached the
+	 * record. A merge is silent if its instance stopped reporting before the end. A crash
+	 * loses the last second of the journal, so any dead letter that was unresolved at the
+	 * start of that merge may have run.
 	 */
 	private static Set<RecordEvent> withSilentMerges(Origin record, RecordStatus.State state, Set<RecordEvent> found,
 			Supplier<List<JobView>> silent) {

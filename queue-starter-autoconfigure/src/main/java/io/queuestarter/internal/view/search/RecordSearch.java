@@ -46,8 +46,9 @@ import io.queuestarter.internal.view.report.Reports;
 import io.queuestarter.internal.view.search.RecordStatus.State;
 
 /**
- * One step of a search. It reads a limited number of records, for a limited time. <em>Not
- * thread-safe.</em>
+ * One step of an operator's search for records in all topics of a queue. A step reads a
+ * limited number of records for a limited time. It returns its hits with their status,
+ * and a cursor with which the next request continues. <em>Not thread-safe.</em>
  */
 /*
  * A settled record may have been processed, or copied to another topic. Its copy is
@@ -73,11 +74,12 @@ public final class RecordSearch {
 
 	private final Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view;
 
-	/** The best ones, by name. */
+	/** The latest hits, or those that are due first, by {@link Hit#name()}. */
 	private final Map<String, Hit> hits = new HashMap<>();
 
 	private final Comparator<Hit> order;
 
+	/** Descriptions of what could not be searched. */
 	private final List<String> gaps = new ArrayList<>();
 
 	/** Short ids of the topics, by name. */
@@ -99,15 +101,12 @@ public final class RecordSearch {
 
 	/**
 	 * Starts or continues a search. Waits for the broker.
-	 * @param queue the queue
-	 * @param query what to search for
 	 * @param from the cursor of the last step, or {@code null} to start
-	 * @param reports tells what the instances do
+	 * @param reports shows which records run or wait on the instances
 	 * @param browser provides the consumer
-	 * @param reader decodes for the query and the view; it is told which records to leave
-	 * out
+	 * @param reader decodes content for the query and the excerpts; this method sets
+	 * which records it must not decode
 	 * @param view shortens the content of a record
-	 * @return what this step has found
 	 */
 	public static Step step(Queue queue, Query query, @Nullable String from, Reports reports, DeadLetterBrowser browser,
 			ContentReader reader, Function<ConsumerRecord<byte[], byte[]>, Hit.Excerpts> view) {
@@ -124,7 +123,8 @@ public final class RecordSearch {
 		Map<TopicPartition, LogSpan> sources = new HashMap<>();
 		Map<TopicPartition, LogSpan> copies = new HashMap<>();
 		List<TopicPartition> partitions = partitions();
-		// Asked first: a lower end afterwards means that a transaction is open.
+		// The uncommitted ends are read first. If a readable end is lower afterwards, a
+		// transaction is open.
 		Map<TopicPartition, Long> written = this.queue.cluster()
 			.topics()
 			.within(SCAN)
@@ -187,7 +187,10 @@ public final class RecordSearch {
 		}
 	}
 
-	/** Returns the number of offsets that are left. */
+	/**
+	 * Reads the side, schedule and dead-letter topics forwards, and returns the number of
+	 * offsets that are left.
+	 */
 	private long scanCopies(LetterScanner scanner, Map<TopicPartition, LogSpan> spans,
 			Map<TopicPartition, LetterLog> dead) {
 		Map<TopicPartition, Long> starts = new HashMap<>();
@@ -217,13 +220,15 @@ public final class RecordSearch {
 		return offsets.values().stream().mapToLong(Long::longValue).sum();
 	}
 
+	/** The end of the offsets in a source partition that are not searched yet. */
 	private long highest(TopicPartition partition, LogSpan span) {
 		return Math.max(span.start(), Math.min(span.end(), this.cursor.positions.getOrDefault(partition, span.end())));
 	}
 
 	/**
-	 * A window that is not read in time is read again in smaller parts. So it doubles
-	 * only if half the time was enough.
+	 * Reads the next window of offsets in each source partition, going back from the
+	 * latest records. A window that is not finished in time must be read again in smaller
+	 * parts. So its size doubles only if half of the time was enough.
 	 */
 	private void scanSources(LetterScanner scanner, Map<TopicPartition, LogSpan> spans) {
 		Map<TopicPartition, Long> starts = new HashMap<>();
@@ -293,12 +298,20 @@ public final class RecordSearch {
 		}
 	}
 
-	/** A stub has no payload, so its record may match although it does not. */
+	/**
+	 * The cursor's entry for a source record that may have a copy which is not among the
+	 * hits for its position. Such a record is shown as settled instead of processed. For
+	 * example, a stub (a dead letter without its payload) may fail a query that its
+	 * original matches. The hash is inverted to differ from the entry of a found copy.
+	 */
 	private static int stubOf(ConsumerRecord<?, ?> original) {
 		return ~Hit.positionOf(original).hashCode();
 	}
 
-	/** Whether a record has crashed the process, or is suspected of it. */
+	/**
+	 * Whether a record must not be decoded, because it may have crashed the process or
+	 * blocked its deserializer.
+	 */
 	private boolean isDangerous(ConsumerRecord<byte[], byte[]> record) {
 		if (this.cursor.dangerous.contains(Hit.positionOf(record).hashCode())) {
 			return true;
@@ -311,7 +324,8 @@ public final class RecordSearch {
 	private Hit hit(DeadLetter found, TopicRole role, RecordStatus status) {
 		ConsumerRecord<byte[], byte[]> record = found.record();
 		Hit hit = Hit.of(record, role, this.topicIds.getOrDefault(role.source(), ""), this.queue, status, this.view);
-		// A mirror may have its original at the same position.
+		// If the source topic is a mirror, it may have this copy's original at the same
+		// position.
 		if (hit.isFromOtherTopic() && this.cursor.copies.size() < SearchCursor.MOST_COPIES) {
 			this.cursor.copies.add(stubOf(role.original(record)));
 		}
@@ -328,7 +342,8 @@ public final class RecordSearch {
 			this.cursor.copies.add(position);
 		}
 		this.matched += this.hits.containsKey(name) ? 0 : 1;
-		// A letter that was merged has a later copy if it is not finished.
+		// A resolved letter never replaces another hit, because a merged record that is
+		// not finished has a later copy.
 		this.hits.merge(name, hit, (first, later) -> (later.fate().state() == State.RESOLVED) ? first : later);
 		if (this.hits.size() > MOST_HITS) {
 			this.hits.remove(Collections.max(this.hits.values(), this.order).name());

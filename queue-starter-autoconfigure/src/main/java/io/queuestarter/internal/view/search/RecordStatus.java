@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
- * What has become of a record.
+ * The current status of a record that a search has found.
  *
  * @param state its state
  * @param waitsFor what it waits for, or {@code null}
  * @param until when that wait ends, or {@code null} if unknown
- * @param instance the instance that reads its partition, or {@code null} if unknown or
- * over
+ * @param instance the instance that reads its partition, or {@code null} if that is
+ * unknown or the record is settled
  * @param error error of its last attempt, or {@code null} if there is none or it is
  * unknown
  */
@@ -25,7 +25,8 @@ public record RecordStatus(State state, @Nullable WaitReason waitsFor, @Nullable
 	}
 
 	/**
-	 * State of a record.
+	 * State of a record. The order matters: all states from {@link #PROCESSED} on are
+	 * settled.
 	 */
 	public enum State {
 
@@ -38,10 +39,13 @@ public record RecordStatus(State state, @Nullable WaitReason waitsFor, @Nullable
 		/** It waits for the reason that is given. */
 		WAITING,
 
-		/** It is not committed, and no instance reports more. */
+		/** It is not committed, and no report shows whether it runs or waits. */
 		UNFINISHED,
 
-		/** It is settled, and has no copy that waits and no dead letter. */
+		/**
+		 * It is settled, and has no copy that waits and no dead letter. This includes
+		 * skipped records.
+		 */
 		PROCESSED,
 
 		/** It is settled, but a topic that may hold its copy could not be searched. */

@@ -22,8 +22,10 @@ import io.queuestarter.internal.view.report.RecordDetail;
 import io.queuestarter.internal.view.search.RecordStatus.State;
 
 /**
- * Tells the fate of records in source, side and schedule topics, from the reports and
- * commits of one moment. <em>Not thread-safe.</em>
+ * Determines whether a record of a source, side or schedule topic is settled, running,
+ * waiting or not read yet. It uses a snapshot of the group's commits and of the
+ * instances' reports. The commit is checked first, then the report of the partition's
+ * owner, and last the record's own due time. <em>Not thread-safe.</em>
  */
 final class RecordStatusResolver {
 
@@ -31,6 +33,7 @@ final class RecordStatusResolver {
 
 	private final Group group;
 
+	/** The owner's report for each partition, by partition name; only fresh reports. */
 	private final Map<String, Group.Owned> owned;
 
 	private final Map<TopicPartition, OffsetAndMetadata> commits;
@@ -64,7 +67,10 @@ final class RecordStatusResolver {
 				&& this.owned.values().stream().allMatch((owner) -> owner.status().listedTo() >= owner.status().next());
 	}
 
-	/** Returns null if the record is settled. */
+	/**
+	 * The status of a record, or null if it is settled. A report lists all unsettled
+	 * records below its {@code listedTo} offset, so the others below it are settled.
+	 */
 	@Nullable RecordStatus of(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
 		long offset = record.offset();
 		if (isCommitted(partition, offset)) {
@@ -101,7 +107,10 @@ final class RecordStatusResolver {
 			.contains(offset));
 	}
 
-	/** Without its owner's word, the record itself may tell why it waits. */
+	/**
+	 * The status of a record that no report lists. If the record is not due, it is known
+	 * to wait for that time.
+	 */
 	private RecordStatus unpolled(ConsumerRecord<byte[], byte[]> record, State otherwise, @Nullable String instance) {
 		Instant due = due(record);
 		if (due == null) {
@@ -112,7 +121,7 @@ final class RecordStatusResolver {
 				null);
 	}
 
-	/** Returns null if the record is due. */
+	/** The time at which a record becomes due, or null if it is already due. */
 	private @Nullable Instant due(ConsumerRecord<byte[], byte[]> record) {
 		long delayed = this.queue.topics().consumes(record.topic())
 				? record.timestamp() + this.queue.settings().properties().delay().toMillis() : 0;

@@ -23,12 +23,14 @@ import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.control.browse.InvalidParameterException;
 
 /**
- * How far a search has come. The client carries it, so that any instance can continue.
+ * The progress of a search for records, which takes several requests. The client sends it
+ * back as compressed Base64 text, so that any instance can continue. A search reads the
+ * side, schedule and dead-letter topics forwards, and then the source topics backwards.
  * <em>Not thread-safe.</em>
  */
 final class SearchCursor {
 
-	/** Keeps the text within what servers accept in an address. */
+	/** Keeps the text short enough for a URL. */
 	static final int MOST_COPIES = 200;
 
 	private static final int MOST_DANGEROUS = 200;
@@ -36,18 +38,25 @@ final class SearchCursor {
 	private static final int MOST_PARTITIONS = 10_000;
 
 	/**
-	 * For a source partition, the lowest offset that is searched; for others, the next
-	 * one to search.
+	 * For a source partition, the lowest offset searched so far; for other partitions,
+	 * the next offset to search.
 	 */
 	final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
 
-	/** Hash codes of the positions of records that were found as copies. */
+	/**
+	 * Hash codes of the source positions of records that were found as copies, so that
+	 * their originals are not shown as processed. An inverted hash code marks a record
+	 * that may have a copy.
+	 */
 	final Set<Integer> copies = new HashSet<>();
 
-	/** Hash codes of the positions of records that must not be decoded. */
+	/**
+	 * Hash codes of the positions of records that must not be decoded, because they may
+	 * have caused a crash or a timeout.
+	 */
 	final Set<Integer> dangerous = new HashSet<>();
 
-	/** Number of offsets that are searched. */
+	/** Number of offsets searched so far. */
 	long scanned;
 
 	/** Number of source records to read in the next step. */
@@ -74,12 +83,12 @@ final class SearchCursor {
 				Assert.isTrue(topic.length() <= TopicState.LONGEST_NAME, "No topic");
 				cursor.positions.put(new TopicPartition(topic, in.readInt()), in.readLong());
 			}
-			// Without any, the text ends here, as earlier versions expect.
+			// Without dangerous records the text ends here, as earlier versions expect.
 			for (int left = (cursor.positions.size() < MOST_PARTITIONS) ? Math.min(in.read(), MOST_DANGEROUS)
 					: 0; left > 0; left--) {
 				cursor.dangerous.add(in.readInt());
 			}
-			// The checksum is compared at the end.
+			// Reading to the end also makes the stream verify its checksum.
 			Assert.isTrue(cursor.positions.size() == MOST_PARTITIONS || in.read() < 0, "Too long");
 			return cursor;
 		}
@@ -90,8 +99,8 @@ final class SearchCursor {
 	}
 
 	/**
-	 * Half of the room is kept for crashes, because one outage can cause thousands of
-	 * timeouts.
+	 * Notes a record that must not be decoded. Half of the entries are reserved for
+	 * crashes, because one outage can cause thousands of timeouts.
 	 */
 	void addDangerous(String position, boolean hasCrashed) {
 		if (this.dangerous.size() < (hasCrashed ? MOST_DANGEROUS : MOST_DANGEROUS / 2)) {
