@@ -10,8 +10,8 @@ import io.queuestarter.internal.control.commands.Commands;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Whether a queue has had nothing to do for a while. Its background checks then ask the
- * broker less often. <em>Thread-safe.</em>
+ * Tracks whether a queue has been idle for ten seconds. Its background checks then run
+ * less often, so that idle queues put little load on the broker. <em>Thread-safe.</em>
  */
 public final class IdleTracker {
 
@@ -19,14 +19,15 @@ public final class IdleTracker {
 
 	private final Queue queue;
 
-	/** Checks that were left out at their last turn. */
+	/** Names of the checks whose last run was skipped. */
 	private final Set<String> skipped = ConcurrentHashMap.newKeySet();
 
 	/** Volatile; when the queue last had something to do. */
 	private volatile long busyNanos;
 
 	/**
-	 * For the thread that looks; changes with each polled record, rebalance and command.
+	 * Hash of the poll positions and the commands, which changes with each polled record,
+	 * rebalance and command. Only the thread that calls {@link #look} uses it.
 	 */
 	private int outline;
 
@@ -35,7 +36,10 @@ public final class IdleTracker {
 		markBusy();
 	}
 
-	/** Call it every few seconds. Returns whether the queue has just become busy. */
+	/**
+	 * Checks the queue for activity. Call it every few seconds.
+	 * @return whether the queue had been idle for ten seconds, and is busy now
+	 */
 	boolean look(Commands commands) {
 		int current = Objects.hash(
 				this.queue.partitions().stream().map((view) -> List.of(view.partition(), view.next())).toList(),
@@ -60,8 +64,8 @@ public final class IdleTracker {
 	}
 
 	/**
-	 * Whether a check may leave out its turn.
-	 * @param check its name
+	 * Whether a recurring check may skip its current run.
+	 * @param check name of the check
 	 * @return {@code true} at every other call while the queue is idle
 	 */
 	public boolean skips(String check) {

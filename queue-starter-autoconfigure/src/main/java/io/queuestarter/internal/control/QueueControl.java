@@ -21,8 +21,13 @@ import io.queuestarter.internal.engine.queue.Queue;
 import io.queuestarter.internal.engine.queue.QueueEvents;
 
 /**
- * The control of one queue: its commands, and the tasks that read them and check its
- * topics. It hears the queue's events, and answers with directives. <em>Thread-safe.</em>
+ * The background work of one queue. Three recurring tasks read the commands of operators,
+ * check the topics and permissions (the "survey"), and decide with which source partition
+ * each side and schedule partition is read (the "placement").
+ * <p>
+ * The queue knows this class only as its event listener. An event wakes the tasks that it
+ * concerns, and the tasks pass their results, such as pauses and limits, to the queue.
+ * <em>Thread-safe.</em>
  */
 public final class QueueControl implements QueueEvents {
 
@@ -67,7 +72,7 @@ public final class QueueControl implements QueueEvents {
 		});
 	}
 
-	/** The control of a queue, also after its removal. */
+	/** Returns the control of a queue, even if the queue has been removed. */
 	public static QueueControl of(Queue queue) {
 		if (queue.events() instanceof QueueControl control) {
 			return control;
@@ -75,7 +80,10 @@ public final class QueueControl implements QueueEvents {
 		throw new IllegalStateException("Queue '" + queue.id() + "' has no control; pass it to Queues.prepare");
 	}
 
-	/** Whether a check of several queues may leave out its turn. */
+	/**
+	 * Whether a recurring check that covers several queues may skip its current run. It
+	 * may skip every other run while all of them are idle.
+	 */
 	public static boolean skips(Collection<Queue> queues, String check) {
 		return !queues.isEmpty() && queues.stream().allMatch((queue) -> of(queue).idle.isLongIdle())
 				&& of(queues.iterator().next()).idle.skips(check);
@@ -114,8 +122,8 @@ public final class QueueControl implements QueueEvents {
 	}
 
 	/**
-	 * Ends the pauses and limits whose time is over. It never waits for the broker, so
-	 * they also end while that is away.
+	 * Ends the pauses and limits that have expired, and checks whether the queue is idle.
+	 * This never waits for the broker, so commands also expire while the broker is down.
 	 */
 	public void expireCommands() {
 		if (!this.queue.isStarted() || this.queue.isClosed()) {
@@ -141,7 +149,9 @@ public final class QueueControl implements QueueEvents {
 		this.commands.renew();
 	}
 
-	/** Dead-letter topics that another queue of this instance has, too. */
+	/**
+	 * The dead-letter topics that this queue shares with another queue of this instance.
+	 */
 	public Set<String> sharedDeadLetterTopics() {
 		return this.catalog.sharedDeadLetterTopics(this.queue);
 	}

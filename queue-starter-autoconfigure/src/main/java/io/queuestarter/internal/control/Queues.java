@@ -12,7 +12,8 @@ import io.queuestarter.internal.control.topics.TopicCatalog;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * All queues of this instance. <em>Thread-safe.</em>
+ * The registry of all queues of this instance. Queues can be added and removed while the
+ * application runs, so other components register listeners here. <em>Thread-safe.</em>
  */
 public final class Queues implements AutoCloseable {
 
@@ -24,35 +25,28 @@ public final class Queues implements AutoCloseable {
 
 	private final TopicCatalog catalog = new TopicCatalog();
 
-	/** Gives a new queue its control. Afterwards, add or discard it. */
+	/**
+	 * Attaches a {@link QueueControl} to a new queue. The caller must then either
+	 * {@link #add} the queue or call {@link QueueControl#discard()}.
+	 */
 	public Queue prepare(Queue queue) {
 		queue.tell(new QueueControl(queue, this.catalog));
 		this.catalog.add(queue);
 		return queue;
 	}
 
-	/**
-	 * Adds a queue.
-	 * @param queue the queue
-	 */
 	public void add(Queue queue) {
 		this.queues.put(queue.id(), queue);
 		this.listeners.forEach((listener) -> listener.accept(queue));
 	}
 
-	/**
-	 * Calls a listener for each existing queue and for each queue added later.
-	 * @param listener the listener
-	 */
+	/** Calls a listener for each existing queue and for each queue added later. */
 	public void forEach(Consumer<Queue> listener) {
 		this.listeners.add(listener);
 		all().forEach(listener);
 	}
 
-	/**
-	 * Removes and discards a queue. Its container must have stopped.
-	 * @param queue the queue
-	 */
+	/** Removes and discards a queue. Its container must have stopped. */
 	public void remove(Queue queue) {
 		this.queues.remove(queue.id(), queue);
 		QueueControl.of(queue).discard();
@@ -60,26 +54,18 @@ public final class Queues implements AutoCloseable {
 	}
 
 	/**
-	 * Calls a listener for each queue that is removed. Another with its id may follow.
-	 * @param listener the listener
+	 * Calls a listener for each queue that is removed. A new queue with the same id may
+	 * be added later.
 	 */
 	public void onRemoval(Consumer<Queue> listener) {
 		this.removals.add(listener);
 	}
 
-	/**
-	 * All queues, by id.
-	 * @return the queues
-	 */
+	/** All queues, sorted by id. */
 	public Collection<Queue> all() {
 		return List.copyOf(this.queues.values());
 	}
 
-	/**
-	 * Finds a queue.
-	 * @param id id of the queue
-	 * @return the queue, if it exists
-	 */
 	public Optional<Queue> find(String id) {
 		return Optional.ofNullable(this.queues.get(id));
 	}

@@ -1,6 +1,6 @@
 /**
- * What runs beside the engine and tells it what to do: commands, checks of topics, and
- * jobs.
+ * Background work that controls the engine: commands of operators, checks of topics, and
+ * dead-letter jobs.
  */
 @NullMarked
 package io.queuestarter.internal.control;
