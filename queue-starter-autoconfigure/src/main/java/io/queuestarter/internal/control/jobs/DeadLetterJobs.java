@@ -32,7 +32,8 @@ import io.queuestarter.internal.control.jobs.run.JobRun;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Starts, cancels and lists the jobs of this instance. <em>Thread-safe.</em>
+ * Starts, pauses, cancels and lists the jobs of this instance. A job merges, replays or
+ * purges dead letters. <em>Thread-safe.</em>
  * <p>
  * Only one job at a time can run per consumer group, across all instances. Each job has
  * its own thread. At shutdown, jobs are cancelled before the queues stop.
@@ -66,14 +67,6 @@ public final class DeadLetterJobs implements SmartLifecycle {
 
 	private final TimeSource time;
 
-	/**
-	 * Creates the job registry.
-	 * @param clients creates Kafka clients
-	 * @param instance name of this instance
-	 * @param rules which dead letters can be merged
-	 * @param listeners called when jobs start, are cancelled or end
-	 * @param time the clock
-	 */
 	public DeadLetterJobs(JobClients clients, String instance, MergeRules rules, List<JobListener> listeners,
 			TimeSource time) {
 		this.time = time;
@@ -83,35 +76,22 @@ public final class DeadLetterJobs implements SmartLifecycle {
 		this.listeners = List.copyOf(listeners);
 	}
 
-	/**
-	 * Name of this instance.
-	 * @return the name
-	 */
+	/** Name of this instance. */
 	public String instance() {
 		return this.instance;
 	}
 
-	/**
-	 * Which dead letters can be merged.
-	 * @return the rules
-	 */
+	/** Which dead letters can be merged. */
 	public MergeRules rules() {
 		return this.rules;
 	}
 
-	/**
-	 * Results of all jobs since startup.
-	 * @return live counters
-	 */
+	/** Results of all jobs since startup. */
 	public JobTotals totals() {
 		return this.totals;
 	}
 
-	/**
-	 * Number of active jobs of a queue on this instance.
-	 * @param queue id of the queue
-	 * @return the number
-	 */
+	/** Number of active jobs of a queue on this instance. */
 	public synchronized long active(String queue) {
 		return this.jobs.values()
 			.stream()
@@ -122,9 +102,6 @@ public final class DeadLetterJobs implements SmartLifecycle {
 	/**
 	 * Starts a job in the background. First asks the broker whether another instance runs
 	 * a job for the same consumer group, which can take seconds.
-	 * @param queue queue of the dead letters
-	 * @param request parameters of the job
-	 * @return the job
 	 * @throws JobRunningException if another job is running
 	 */
 	public JobView start(Queue queue, JobRequest request) {
@@ -160,6 +137,7 @@ public final class DeadLetterJobs implements SmartLifecycle {
 		return job.view();
 	}
 
+	/** Throws if the commits that say which dead letters are resolved cannot be read. */
 	private static void refuseUnreadable(Queue queue) {
 		KafkaCluster cluster = queue.cluster();
 		LetterSource source = LetterSource.of(queue);
@@ -212,8 +190,6 @@ public final class DeadLetterJobs implements SmartLifecycle {
 	/**
 	 * Cancels a job. The job first waits for dead letters in flight. This takes seconds,
 	 * or up to a minute if the broker does not respond.
-	 * @param id id of the job
-	 * @param by who cancels it
 	 * @return {@code false} if the job is unknown or has already ended
 	 */
 	public boolean cancel(String id, String by) {
@@ -228,9 +204,6 @@ public final class DeadLetterJobs implements SmartLifecycle {
 	/**
 	 * Pauses or resumes a job. A paused job finishes the dead letters in flight and keeps
 	 * other jobs from starting.
-	 * @param id id of the job
-	 * @param paused {@code false} to resume it
-	 * @param by who does that
 	 * @return {@code false} if the job is unknown or not in a status that allows it
 	 */
 	public boolean pause(String id, boolean paused, String by) {
@@ -246,19 +219,11 @@ public final class DeadLetterJobs implements SmartLifecycle {
 		return this.jobs.get(id);
 	}
 
-	/**
-	 * Finds a job.
-	 * @param id id of the job
-	 * @return the job, if it is known
-	 */
 	public Optional<JobView> find(String id) {
 		return Optional.ofNullable(job(id)).map(Job::view);
 	}
 
-	/**
-	 * Active and recently ended jobs of this instance.
-	 * @return the jobs, newest first
-	 */
+	/** Active and recently ended jobs of this instance, newest first. */
 	public List<JobView> all() {
 		List<Job> known;
 		synchronized (this) {

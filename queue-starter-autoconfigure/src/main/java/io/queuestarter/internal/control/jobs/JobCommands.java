@@ -5,29 +5,25 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.control.commands.Command;
 
 /**
- * Carries out commands for the jobs of this instance that other instances have received.
- * <em>Thread-safe.</em>
+ * Carries out stored commands that pause, resume or cancel a job. An operator's request
+ * may reach another instance than the one that runs the job. It is then stored as a
+ * command, which every instance reads and passes to this class. <em>Thread-safe.</em>
  *
- * @param jobs the jobs
+ * @param jobs the jobs of this instance
  */
 public record JobCommands(DeadLetterJobs jobs) {
 
 	private static final String TARGET = "/job ";
 
-	/**
-	 * Target of the commands for a job.
-	 * @param id id of the job
-	 * @return the target
-	 */
+	/** Target of the commands for a job. */
 	public static String target(String id) {
 		return TARGET + id;
 	}
 
 	/**
 	 * Pauses, resumes or cancels a job.
-	 * @param command the command
-	 * @return 1 if it did, 0 if the job refused, or {@code null} if this instance does
-	 * not have the job
+	 * @return 1 if it did, 0 if the status of the job does not allow it, or {@code null}
+	 * if this instance does not have the job
 	 */
 	public @Nullable Integer carryOut(Command command) {
 		String id = command.target().replace(TARGET, "");

@@ -8,23 +8,16 @@ import io.queuestarter.internal.control.jobs.model.JobView;
  */
 public interface JobListener {
 
-	/**
-	 * A job was started.
-	 * @param job the job
-	 */
+	/** A job was started. */
 	void started(JobView job);
 
 	/**
 	 * A job was cancelled. It may still wait for dead letters in flight.
-	 * @param job the job
 	 * @param by who cancelled it
 	 */
 	void cancelled(JobView job, String by);
 
-	/**
-	 * A job has ended.
-	 * @param job the job
-	 */
+	/** A job has ended. */
 	void ended(JobView job);
 
 }

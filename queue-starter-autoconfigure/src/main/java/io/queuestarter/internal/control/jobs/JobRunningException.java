@@ -22,18 +22,12 @@ public final class JobRunningException extends QueueException {
 		this.instance = instance;
 	}
 
-	/**
-	 * Id of the other job.
-	 * @return the id
-	 */
+	/** Id of the other job. */
 	public String getJob() {
 		return this.job;
 	}
 
-	/**
-	 * Instance that runs the other job.
-	 * @return name of the instance
-	 */
+	/** Instance that runs the other job. */
 	public String getInstance() {
 		return this.instance;
 	}
