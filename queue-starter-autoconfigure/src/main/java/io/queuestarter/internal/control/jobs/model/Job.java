@@ -20,7 +20,9 @@ import io.queuestarter.internal.base.repeatable.OrderedCopy;
 import io.queuestarter.internal.control.browse.DeadLetter;
 
 /**
- * State and counters of a job. <em>Thread-safe.</em>
+ * The status and counters of a job that merges, replays or purges dead letters. The job's
+ * thread updates them, and other threads pause or cancel the job and take {@link #view()
+ * snapshots}. <em>Thread-safe.</em>
  */
 public final class Job {
 
@@ -137,6 +139,7 @@ public final class Job {
 		return this.status == JobStatus.CANCELLING;
 	}
 
+	/** Notes that the job has begun to read, and between which offsets. */
 	public synchronized void running(Instant now, Map<TopicPartition, Long> starts,
 			Map<TopicPartition, Long> snapshot) {
 		if (this.status == JobStatus.PENDING) {
@@ -148,17 +151,31 @@ public final class Job {
 		snapshot.forEach((partition, end) -> this.toScan += Math.max(0, end - starts.getOrDefault(partition, 0L)));
 	}
 
+	/**
+	 * Notes the current progress.
+	 * @param obstacle what the job waits for, or {@code null}
+	 */
 	public synchronized void progress(Map<TopicPartition, Long> positions, int underWay, @Nullable String obstacle) {
 		this.positions = OrderedCopy.of(positions);
 		this.inFlight = underWay;
 		this.waitsFor = obstacle;
 	}
 
+	/**
+	 * Counts a record that was read.
+	 * @param isPurgedButKept whether a purge of all can only mark it as resolved, because
+	 * letters of other queues come before it
+	 */
 	public synchronized void scanned(boolean isPurgedButKept) {
 		this.scanned++;
 		this.notDeleted += isPurgedButKept ? 1 : 0;
 	}
 
+	/**
+	 * Counts a resolved dead letter.
+	 * @param again whether the handler failed again, so that a new dead letter replaces
+	 * it
+	 */
 	public synchronized void moved(boolean again) {
 		this.moved++;
 		this.failedAgain += again ? 1 : 0;
@@ -236,6 +253,7 @@ public final class Job {
 				view.scanned(), view.toScan(), view.ratePerSecond());
 	}
 
+	/** Resolved dead letters per second, rounded to one decimal place. */
 	private double rate(Instant now) {
 		Instant begin = this.started;
 		if (begin == null || this.moved == 0) {

@@ -27,9 +27,8 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 		@Nullable Edit edit, @Nullable PlanEnds ends, @Nullable String by, @Nullable String reason) {
 
 	/**
-	 * Returns a copy limited to the end offsets of a plan.
-	 * @param limits end offsets of the plan
-	 * @return the copy
+	 * Returns a copy that stops at the end offsets of a plan, which is a dry run of the
+	 * job.
 	 */
 	public JobRequest until(PlanEnds limits) {
 		return new JobRequest(this.action, this.filter, this.target, this.rate, this.max, this.edit, limits, this.by,
@@ -37,7 +36,8 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 	}
 
 	/**
-	 * Determines where the job stops.
+	 * Determines where the job stops in each partition: at the current end, the end of
+	 * the plan, or after the last offset of the filter, whichever comes first.
 	 * @param begins start offsets
 	 * @param now end offsets when the job starts
 	 * @return end offsets of the job, exclusive
@@ -55,9 +55,7 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 
 	/**
 	 * Returns a copy with another requester.
-	 * @param who the new requester
 	 * @param why the new reason, or {@code null} to keep the current one
-	 * @return the request
 	 */
 	public JobRequest by(@Nullable String who, @Nullable String why) {
 		return new JobRequest(this.action, this.filter, this.target, this.rate, this.max, this.edit, this.ends, who,
@@ -65,9 +63,8 @@ public record JobRequest(JobAction action, LetterFilter filter, JobTarget target
 	}
 
 	/**
-	 * Whether this is a purge of whole topics. It deletes the records instead of marking
-	 * them as resolved.
-	 * @return {@code false} for a purge with a filter, and for a merge
+	 * Whether this is a purge of whole topics. It also deletes the records, whereas a
+	 * purge with a filter or a maximum only marks them as resolved.
 	 */
 	public boolean isPurgeOfAll() {
 		return this.action == JobAction.PURGE && isOfAll();

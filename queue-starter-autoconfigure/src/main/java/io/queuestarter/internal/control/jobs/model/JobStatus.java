@@ -26,10 +26,6 @@ public enum JobStatus {
 	/** Stopped by an error. */
 	FAILED;
 
-	/**
-	 * Whether the job has ended.
-	 * @return {@code true} if it has ended
-	 */
 	public boolean isEnded() {
 		return this == CANCELLED || this == COMPLETED || this == FAILED;
 	}

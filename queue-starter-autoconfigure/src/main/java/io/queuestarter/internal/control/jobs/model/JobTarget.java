@@ -16,11 +16,6 @@ public record JobTarget(Kind kind, @Nullable String topic) {
 	/** The source topic of each dead letter. */
 	public static final JobTarget SOURCE = new JobTarget(Kind.SOURCE, null);
 
-	/**
-	 * Creates a target for a named topic.
-	 * @param topic name of the topic
-	 * @return the target
-	 */
 	public static JobTarget topic(String topic) {
 		return new JobTarget(Kind.TOPIC, topic);
 	}

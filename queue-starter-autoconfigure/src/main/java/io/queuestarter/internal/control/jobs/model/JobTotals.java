@@ -17,13 +17,7 @@ public final class JobTotals {
 		return this.counts.computeIfAbsent(new Key(queue, action, result), (key) -> new LongAdder());
 	}
 
-	/**
-	 * Number of dead letters with a given result.
-	 * @param queue id of the queue
-	 * @param action action of the jobs
-	 * @param result the result
-	 * @return the number
-	 */
+	/** Number of dead letters with a given result. */
 	public long count(String queue, JobAction action, Result result) {
 		LongAdder count = this.counts.get(new Key(queue, action, result));
 		return (count != null) ? count.sum() : 0;
@@ -46,10 +40,7 @@ public final class JobTotals {
 		/** It could not be moved and stays. */
 		FAILED;
 
-		/**
-		 * The result as a meter tag.
-		 * @return lower case with underscores
-		 */
+		/** The result as a meter tag. */
 		public String tag() {
 			return name().toLowerCase(Locale.ROOT);
 		}

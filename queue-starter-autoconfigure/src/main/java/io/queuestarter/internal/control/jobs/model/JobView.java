@@ -53,15 +53,17 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 		long failed, int inFlight, double ratePerSecond, @Nullable Duration eta, @Nullable String waitsFor,
 		@Nullable String lastError) {
 
-	/** Stands for a condition that is not shown. */
+	/** Replaces the value of a filter condition that must not be shown. */
 	public static final String HIDDEN = "(hidden)";
 
-	/** Conditions that may quote records. */
+	/** Filter conditions whose values may contain data of records. */
 	private static final Set<String> CONTENT = Set.of("key", "contains", "header");
 
 	/**
-	 * Replaces the conditions that may quote records.
-	 * @param shown gets the name and the text of each
+	 * Returns a copy in which the filter values that may contain data of records are
+	 * replaced.
+	 * @param shown gets the name and value of each such condition, and returns the text
+	 * to show
 	 */
 	public JobView withContent(BinaryOperator<String> shown) {
 		Map<String, Object> conditions = new LinkedHashMap<>(this.filter);
@@ -69,14 +71,7 @@ public record JobView(String id, String queue, JobAction action, JobStatus statu
 		return with(conditions, this.status, this.ended, this.lastError);
 	}
 
-	/**
-	 * Copies the snapshot for another instance.
-	 * @param shownFilter the conditions that it may see
-	 * @param newStatus status of the job
-	 * @param newEnd when it ended, or {@code null}
-	 * @param newError the last error, or {@code null}
-	 * @return the copy
-	 */
+	/** Returns a copy with another filter, status, end time and last error. */
 	public JobView with(Map<String, Object> shownFilter, JobStatus newStatus, @Nullable Instant newEnd,
 			@Nullable String newError) {
 		return new JobView(this.id, this.queue, this.action, newStatus, this.by, this.reason, shownFilter, this.target,

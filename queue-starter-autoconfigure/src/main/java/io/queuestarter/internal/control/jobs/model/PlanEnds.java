@@ -8,7 +8,8 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * End offsets when a plan was made.
+ * The end offsets of a plan, which is the dry run of a job. The job stops there, so that
+ * it affects only the dead letters that the plan has counted.
  *
  * @param offsets end offsets by partition
  * @param topics topic ids by name; the offsets are invalid if a topic is created again
@@ -16,11 +17,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record PlanEnds(Map<TopicPartition, Long> offsets, Map<String, Uuid> topics, @Nullable Instant made) {
 
-	/**
-	 * Creates ends without a time.
-	 * @param offsets end offsets by partition
-	 * @param topics topic ids by name
-	 */
 	public PlanEnds(Map<TopicPartition, Long> offsets, Map<String, Uuid> topics) {
 		this(offsets, topics, null);
 	}

@@ -25,10 +25,7 @@ public enum SkipReason {
 	/** A later version wrote it, in a format that this one cannot read. */
 	UNREADABLE;
 
-	/**
-	 * The reason as shown in responses.
-	 * @return lower case with underscores
-	 */
+	/** The reason as shown in responses. */
 	public String tag() {
 		return name().toLowerCase(Locale.ROOT);
 	}
