@@ -15,9 +15,10 @@ import io.queuestarter.internal.control.jobs.model.JobFailedException;
 import io.queuestarter.internal.control.jobs.model.PlanEnds;
 
 /**
- * Checks that a job may move its dead letters: no other job works on them, and their
- * topics were not deleted or created again since the job or its plan began. <em>Job
- * thread only.</em>
+ * Checks that a job may move its dead letters. The job's consumer must own all their
+ * partitions, which is the lock against other jobs. Their topics also must not have been
+ * deleted or created again since the job or its plan (dry run) began. <em>Job thread
+ * only.</em>
  */
 public final class JobGuard {
 
@@ -91,14 +92,19 @@ public final class JobGuard {
 		return true;
 	}
 
-	/** Throws if partitions were revoked. Does not ask the broker. */
+	/**
+	 * Throws if partitions were revoked. The check itself needs no request to the broker.
+	 */
 	public void check() {
 		if (!this.lock.owns(this.partitions)) {
 			throw lost(owner());
 		}
 	}
 
-	/** Also asks the broker whether a topic was deleted or created again. */
+	/**
+	 * Throws if partitions were revoked, or if a topic was deleted or created again.
+	 * Waits for the broker.
+	 */
 	public void checkAll() {
 		check();
 		this.ids.check();

@@ -30,7 +30,10 @@ public final class JobLock implements ConsumerRebalanceListener {
 	/** Time until the group removes a crashed instance. */
 	static final Duration SESSION = Duration.ofSeconds(10);
 
-	/** Job id of the member that {@code ResolvedGroupMember} creates; it is no job. */
+	/**
+	 * Takes the place of the job id for a {@code ResolvedGroupMember}. That member only
+	 * keeps the group's commits from expiring, and never blocks a job.
+	 */
 	public static final String KEEPER = "keeper";
 
 	private static final String CLIENT_ID_PREFIX = "queue-job-";
@@ -68,7 +71,10 @@ public final class JobLock implements ConsumerRebalanceListener {
 		return all;
 	}
 
-	/** Consumer properties of a job. */
+	/**
+	 * Consumer properties of a job. The client id names the job and its instance, so that
+	 * {@link #owner} can find both.
+	 */
 	public static Map<String, Object> settings(String group, String job, String instance, long startMillis) {
 		Map<String, Object> settings = new HashMap<>();
 		settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
@@ -95,7 +101,7 @@ public final class JobLock implements ConsumerRebalanceListener {
 		this.owned.removeAll(partitions);
 	}
 
-	/** Whether the group has assigned partitions, even none. */
+	/** Whether this member has received an assignment, even an empty one. */
 	public boolean isDecided() {
 		return this.decided;
 	}
@@ -109,8 +115,7 @@ public final class JobLock implements ConsumerRebalanceListener {
 	}
 
 	/**
-	 * Finds the job that is a member of a group.
-	 * @param cluster asks the broker
+	 * Asks the broker which job is a member of a group.
 	 * @param group group that stores the resolved offsets
 	 * @param except id of a job to ignore, or {@code null}
 	 * @return the job, or {@code null} if there is none

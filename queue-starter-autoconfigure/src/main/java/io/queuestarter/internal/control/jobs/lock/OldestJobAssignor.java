@@ -25,7 +25,10 @@ public final class OldestJobAssignor implements ConsumerPartitionAssignor, Confi
 	/** Consumer property with the start time and id of the job. */
 	public static final String JOB = "kafka-queue.job";
 
-	/** Its value for a member that yields to every job. It sorts after all jobs. */
+	/**
+	 * The value of {@link #JOB} for a member that is no job, and must lose its partitions
+	 * to any job. It sorts after all start times.
+	 */
 	public static final String NO_JOB = "none";
 
 	private String job = "";
@@ -49,7 +52,8 @@ public final class OldestJobAssignor implements ConsumerPartitionAssignor, Confi
 
 	@Override
 	public List<RebalanceProtocol> supportedProtocols() {
-		// An eager member releases its partitions before each rebalance, so any job wins.
+		// A member without a job is eager. It releases its partitions before each
+		// rebalance, so it never wins as their current owner.
 		return List.of(this.job.equals(NO_JOB) ? RebalanceProtocol.EAGER : RebalanceProtocol.COOPERATIVE);
 	}
 
@@ -76,6 +80,10 @@ public final class OldestJobAssignor implements ConsumerPartitionAssignor, Confi
 		return new GroupAssignment(assignments);
 	}
 
+	/**
+	 * Chooses the subscriber with the lowest rank: a current owner first, then by start
+	 * time, then by member id.
+	 */
 	private static String ownerOf(String topic, Map<String, Subscription> members) {
 		String owner = null;
 		String first = "";

@@ -23,7 +23,7 @@ final class TopicIds {
 
 	/**
 	 * Reads topic ids from the broker.
-	 * @param known ids that are already known
+	 * @param known ids from the job's dry run, which are used instead of the broker's
 	 */
 	TopicIds(KafkaCluster cluster, Collection<String> topics, Map<String, Uuid> known) {
 		this.cluster = cluster;
