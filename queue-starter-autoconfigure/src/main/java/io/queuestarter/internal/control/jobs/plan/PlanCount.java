@@ -20,8 +20,9 @@ import io.queuestarter.internal.control.jobs.model.SkipReason;
 import io.queuestarter.internal.control.jobs.run.LetterSelector;
 
 /**
- * What a job would do with the dead letters that were read so far. <em>Not
- * thread-safe.</em>
+ * Counts what a job would do, for its {@link Plan} (dry run). The count can continue over
+ * several requests, because one request may be too short to read all dead letters.
+ * <em>Not thread-safe.</em>
  */
 final class PlanCount {
 
@@ -40,7 +41,8 @@ final class PlanCount {
 	private final Map<String, Long> skipped = new HashMap<>();
 
 	/**
-	 * Where the dead letters end that the maximum allows.
+	 * For each partition, the offset after the last letter that the job would move. The
+	 * job ends there if the request's maximum is reached.
 	 */
 	private final Map<TopicPartition, Long> reached = new HashMap<>();
 
@@ -50,10 +52,18 @@ final class PlanCount {
 
 	private long moves;
 
+	/**
+	 * Letters that a purge of all could only mark as resolved, because letters of other
+	 * queues come before them.
+	 */
 	private long notDeleted;
 
 	private long old;
 
+	/**
+	 * Letters that a purge of all would delete before the dead-letter listener has
+	 * finished them.
+	 */
 	private long unseen;
 
 	PlanCount(JobRequest request, LetterSelector selector, Predicate<DeadLetter> awaitsListener) {
@@ -97,8 +107,9 @@ final class PlanCount {
 	}
 
 	/**
-	 * The plan for the counted letters. Its job ends where they do, even if somebody
-	 * repeats it.
+	 * The plan for the letters counted so far. Its request has their end offsets, so the
+	 * job affects no later letters, even if somebody repeats it.
+	 * @param obstacles why records cannot be deleted, by partition
 	 */
 	Plan plan(Map<String, String> obstacles) {
 		PlanEnds ends = new PlanEnds(

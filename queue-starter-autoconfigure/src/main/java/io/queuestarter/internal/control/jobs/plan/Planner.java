@@ -24,8 +24,8 @@ import io.queuestarter.internal.engine.queue.Queue;
 public final class Planner {
 
 	/**
-	 * How long a partial count waits for the next request. That limits their number,
-	 * because each takes the time of a search.
+	 * How long a partial count is kept for the next request. This also limits the number
+	 * of partial counts, because it takes a whole search timeout to make one.
 	 */
 	private static final Duration PATIENCE = Duration.ofMinutes(5);
 
@@ -35,21 +35,14 @@ public final class Planner {
 
 	private final MergeRules rules;
 
-	/**
-	 * Creates a planner.
-	 * @param browser reads dead letters
-	 * @param rules which dead letters can be merged
-	 */
 	public Planner(DeadLetterBrowser browser, MergeRules rules) {
 		this.browser = browser;
 		this.rules = rules;
 	}
 
 	/**
-	 * Creates a plan. If the time of a search is too short, the plan is partial, and the
-	 * same request counts on.
-	 * @param queue queue of the dead letters
-	 * @param request parameters of the job
+	 * Creates a plan. If not all dead letters can be read within the search timeout, the
+	 * plan is partial, and repeating the request continues the count.
 	 * @return the plan; its job covers the counted letters and no others
 	 */
 	public Plan plan(Queue queue, JobRequest request) {
@@ -76,7 +69,11 @@ public final class Planner {
 		return plan;
 	}
 
-	/** Only a purge of all takes letters away from a dead-letter listener. */
+	/**
+	 * Returns a test for letters that would be deleted before the dead-letter listener
+	 * has finished them. Only a purge of all deletes letters, so the test is false for
+	 * other jobs.
+	 */
 	private static Predicate<DeadLetter> awaitsListener(Queue queue, JobRequest request) {
 		LetterSource source = LetterSource.of(queue);
 		String group = queue.deadLetters().listenerGroup();
