@@ -28,13 +28,15 @@ import io.queuestarter.internal.control.jobs.model.JobFailedException;
 import io.queuestarter.internal.engine.ledger.OffsetRanges;
 
 /**
- * Reads and writes the {@link ResolvedNotes} of a job. Its clients are created when they
- * are needed. <em>Job thread only.</em>
+ * Reads and writes the {@link ResolvedNotes} of a job. A note is a record in the
+ * dead-letter partition that lists resolved offsets which do not fit into the commit
+ * metadata. The Kafka clients are created only when they are needed. <em>Job thread
+ * only.</em>
  */
 final class NoteStore implements AutoCloseable {
 
 	/**
-	 * The job must poll within a minute to keep its lock.
+	 * Well below a minute, because the job must poll within a minute to keep its lock.
 	 */
 	private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -47,6 +49,7 @@ final class NoteStore implements AutoCloseable {
 		this.producers = source.cluster().newJobProducers();
 	}
 
+	/** Returns the resolved offsets in the notes that the commits refer to. */
 	Map<TopicPartition, OffsetRanges> read(Map<TopicPartition, OffsetAndMetadata> commits) {
 		List<LetterScanner> opened = new ArrayList<>();
 		try {
@@ -62,8 +65,8 @@ final class NoteStore implements AutoCloseable {
 
 	/**
 	 * Writes notes and waits for the broker.
-	 * @return where they are
-	 * @throws JobFailedException if they are refused
+	 * @return the offsets from the first written note to just after the last
+	 * @throws JobFailedException if the notes are refused
 	 * @throws QueueException if another attempt may succeed
 	 */
 	LogSpan write(TopicPartition partition, OffsetRanges offsets) {

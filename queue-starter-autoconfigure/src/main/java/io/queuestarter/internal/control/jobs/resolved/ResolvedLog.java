@@ -30,7 +30,9 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
 
 /**
- * Tracks and commits the resolved offsets of a job. <em>Job thread only.</em>
+ * Tracks which dead letters a job has resolved, and commits their offsets. Offsets that
+ * do not fit into the commit metadata are first written as "notes", which are records in
+ * the dead-letter partition. <em>Job thread only.</em>
  * <p>
  * At most one commit is in flight. After a crash, the next job repeats everything that
  * was not committed. Callers therefore limit {@link #unsaved()}.
@@ -48,9 +50,7 @@ public final class ResolvedLog implements AutoCloseable {
 
 	private static final Duration POLL = Duration.ofMillis(50);
 
-	/**
-	 * Enough for a commit that only refers to notes.
-	 */
+	/** This metadata length is enough for a commit that only refers to notes. */
 	private static final int LEAST_ROOM = 256;
 
 	private final Consumer<byte[], byte[]> consumer;
@@ -84,9 +84,7 @@ public final class ResolvedLog implements AutoCloseable {
 
 	/**
 	 * Reads the offsets that earlier jobs resolved.
-	 * @param source the dead letters
-	 * @param consumer reads and commits offsets
-	 * @param starts start offsets by partition
+	 * @param starts start offsets of the partitions
 	 * @param check throws if this job must no longer commit
 	 */
 	public ResolvedLog(LetterSource source, Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> starts,
@@ -159,6 +157,7 @@ public final class ResolvedLog implements AutoCloseable {
 		});
 	}
 
+	/** Notes a failure, and returns whether the failures have lasted too long. */
 	private boolean hasFailedForLong() {
 		long now = this.time.nanoTime();
 		if (!this.failing) {
@@ -169,8 +168,9 @@ public final class ResolvedLog implements AutoCloseable {
 	}
 
 	/**
-	 * Lowers the length of metadata if the broker has refused it. Its limit cannot be
-	 * read without a permission for the cluster.
+	 * If the broker has refused the metadata as too large, lowers its maximum length to a
+	 * quarter and returns true. The broker's limit cannot be read without a permission
+	 * for the cluster.
 	 */
 	private boolean shortens(Exception error, int tried) {
 		if (error instanceof OffsetMetadataTooLarge && tried > LEAST_ROOM) {
@@ -186,12 +186,18 @@ public final class ResolvedLog implements AutoCloseable {
 				|| error instanceof RebalanceInProgressException;
 	}
 
-	/** Checks only at intervals, because a check takes about as long as a commit. */
+	/**
+	 * Checks whether this job may still commit, but only at intervals, because a check
+	 * takes about as long as a commit.
+	 */
 	private boolean mayCommit() {
 		return this.time.nanoTime() - this.nextCheck < 0 || isChecked();
 	}
 
-	/** Returns false if the broker does not respond; nothing is committed then. */
+	/**
+	 * Runs the check now. Returns false if the broker does not respond; nothing is
+	 * committed then.
+	 */
 	private boolean isChecked() {
 		return succeeds(() -> {
 			this.check.run();
@@ -199,6 +205,10 @@ public final class ResolvedLog implements AutoCloseable {
 		});
 	}
 
+	/**
+	 * Runs a request, and returns false after a temporary failure. Throws if the failure
+	 * is final or has lasted too long.
+	 */
 	private boolean succeeds(Runnable request) {
 		try {
 			request.run();
@@ -235,7 +245,10 @@ public final class ResolvedLog implements AutoCloseable {
 		}
 	}
 
-	/** Returns false if it may succeed after another poll. */
+	/**
+	 * Commits all partitions. Returns false if that failed, but may succeed after another
+	 * poll.
+	 */
 	private boolean saveAll() {
 		this.partitions.values().forEach(ResolvedOffsets::touch);
 		Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();

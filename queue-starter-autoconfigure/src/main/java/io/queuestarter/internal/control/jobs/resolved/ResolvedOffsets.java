@@ -16,14 +16,18 @@ import io.queuestarter.internal.engine.ledger.OffsetRanges;
 import io.queuestarter.internal.engine.ledger.PartitionStamp;
 
 /**
- * Resolved offsets of one partition, updated by a job. The commit lists the recent ones,
- * and notes hold the rest. <em>Job thread only.</em>
+ * The resolved offsets of one dead-letter partition, as a job updates them. If 0 to 9, 12
+ * and 13 are resolved, the commit has the watermark 10, and its metadata lists 12 and 13.
+ * <p>
+ * When the metadata is full, its list moves into "notes", which are records in the
+ * dead-letter partition itself. The commit then refers to the notes, and lists only what
+ * was resolved since. <em>Job thread only.</em>
  */
 public final class ResolvedOffsets {
 
 	/**
-	 * Readers scan from the first note to the last. With more other records in between,
-	 * all notes are written anew.
+	 * Readers must scan from the first note to the last. If more than this many other
+	 * records lie in between, all notes are written again at the end of the partition.
 	 */
 	private static final int MOST_BETWEEN = 2_000;
 
@@ -37,10 +41,11 @@ public final class ResolvedOffsets {
 	private final TreeMap<Long, Long> recent = new TreeMap<>();
 
 	/**
-	 * The offsets in the notes. It may repeat recent ones.
+	 * The resolved offsets that the notes list. They may overlap with {@link #recent}.
 	 */
 	private OffsetRanges noted = OffsetRanges.EMPTY;
 
+	/** Where the notes are in the partition, or null if there are none. */
 	private @Nullable LogSpan notes;
 
 	/**
@@ -52,10 +57,12 @@ public final class ResolvedOffsets {
 
 	/**
 	 * Continues from the offsets that earlier jobs resolved.
-	 * @param before all of them
+	 * @param before these offsets, from both the commit and its notes
 	 * @param commit their commit, or {@code null}
-	 * @param start start offset of the partition
-	 * @param stamp stamp of the partition
+	 * @param start start offset of the partition; the deleted offsets below it count as
+	 * resolved
+	 * @param stamp identifies the partition in the commit, so that a commit copied from
+	 * another topic is recognized
 	 */
 	ResolvedOffsets(Resolved before, @Nullable ResolvedCommit commit, long start, PartitionStamp stamp) {
 		this.stamp = stamp;
@@ -108,11 +115,9 @@ public final class ResolvedOffsets {
 	}
 
 	/**
-	 * Returns what to commit.
-	 * @param codec encodes the metadata
-	 * @param room maximum length of the metadata
-	 * @param writer writes notes and returns their offsets, if the metadata has no room
-	 * @return offset and metadata, or {@code null} if nothing has changed
+	 * Returns what to commit, or {@code null} if nothing has changed.
+	 * @param writer writes notes and returns where they are; called only if the metadata
+	 * would be too long
 	 */
 	@Nullable OffsetAndMetadata changes(AckedSetCodec codec, int room, Function<OffsetRanges, LogSpan> writer) {
 		if (!this.changed) {
@@ -134,9 +139,7 @@ public final class ResolvedOffsets {
 		return commit;
 	}
 
-	/**
-	 * Changes nothing if a write fails.
-	 */
+	/** Moves the listed offsets into notes. Changes nothing if a write fails. */
 	private void note(OffsetRanges listed, Function<OffsetRanges, LogSpan> writer) {
 		OffsetRanges all = OffsetRanges.union(List.of(this.noted, listed));
 		LogSpan written = writer.apply(listed);
