@@ -17,10 +17,15 @@ import io.queuestarter.internal.engine.delivery.Delivery;
 import io.queuestarter.internal.engine.delivery.WaitReason;
 
 /**
- * Delivers dead letters to the handler of their queue.
+ * The {@link Mover} of a merge or replay that passes dead letters directly to the handler
+ * of their queue. Each letter becomes a {@link Delivery}, as a polled record does, and
+ * the job polls the state of that delivery for the result. <em>Job thread only.</em>
  */
 public final class HandlerMover implements Mover {
 
+	/**
+	 * After this time without a result, the job shows what its oldest letter waits for.
+	 */
 	private static final long HELD_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
 	private final Redelivery redelivery;
@@ -29,7 +34,7 @@ public final class HandlerMover implements Mover {
 
 	private final List<Pending> pending = new ArrayList<>();
 
-	/** Time of the last result, or at which none was expected. */
+	/** When the last result came, or when no letter was in flight. */
 	private long movedNanos;
 
 	private final TimeSource time;
@@ -106,6 +111,10 @@ public final class HandlerMover implements Mover {
 	 */
 	private record Pending(DeadLetter letter, Delivery delivery) {
 
+		/**
+		 * The result, or null if there is none yet. A copied letter was either moved to a
+		 * side partition, whose owner runs it, or was dead-lettered again.
+		 */
 		@Nullable MoveResult result() {
 			return switch (this.delivery.state()) {
 				case SETTLED -> MoveResult.DONE;

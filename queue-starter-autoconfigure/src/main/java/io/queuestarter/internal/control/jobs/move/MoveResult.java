@@ -39,13 +39,15 @@ public record MoveResult(End end, @Nullable Throwable error) {
 		/** The handler failed again, and the broker acknowledged the new dead letter. */
 		FAILED_AGAIN,
 
-		/** Cancelled; it stays. */
+		/** The move was cancelled; the dead letter stays unresolved. */
 		LET_GO,
 
-		/** The target topic does not accept this record; it stays. */
+		/**
+		 * The target topic does not accept this record; the dead letter stays unresolved.
+		 */
 		UNFIT,
 
-		/** The move failed for another reason; it stays. */
+		/** The move failed for another reason; the dead letter stays unresolved. */
 		FAILED
 
 	}

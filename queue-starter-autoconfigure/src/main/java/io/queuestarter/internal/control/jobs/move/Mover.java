@@ -7,7 +7,9 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.control.browse.DeadLetter;
 
 /**
- * Moves dead letters to the target of a job. <em>Job thread only.</em>
+ * Moves dead letters to the target of a job: the handler, a topic, or nowhere for a
+ * purge. Moves are asynchronous. The job starts them with {@link #move}, and polls their
+ * results with {@link #collect}. <em>Job thread only.</em>
  */
 public interface Mover extends AutoCloseable {
 

@@ -28,13 +28,20 @@ import io.queuestarter.internal.engine.queue.QueueState;
 import io.queuestarter.setting.QueueProperties;
 
 /**
- * Delivers dead letters to a queue's handler. They take turns with the partitions of
- * their priority, and use only a share of the slots while new records wait. Their offsets
- * are tracked for this job only and never committed. <em>Job thread only.</em>
+ * Feeds the dead letters of a job into a queue's engine, as if they had been polled. They
+ * take turns with the partitions of their priority, and use only a share of the slots
+ * while new records wait.
+ * <p>
+ * The engine tracks each record in the ledger of a {@link PartitionRange}. So this class
+ * creates a range for each source topic and dead-letter partition. These ranges exist for
+ * this job only, and are never committed. <em>Job thread only.</em>
  */
 public final class Redelivery implements AutoCloseable {
 
-	/** Larger than the number of dead letters a job has in flight. */
+	/**
+	 * The window of each range. It is larger than the number of dead letters a job has in
+	 * flight.
+	 */
 	private static final int WINDOW = 10_000;
 
 	private static final Runnable NOBODY = () -> {
@@ -43,8 +50,8 @@ public final class Redelivery implements AutoCloseable {
 	private final Queue queue;
 
 	/**
-	 * The job reads only a few letters ahead. For {@code priority.max-delta}, all wait
-	 * since its start.
+	 * For {@code priority.max-delta}, all letters count as waiting since the job started,
+	 * because the job reads only a few letters ahead.
 	 */
 	private final long startedNanos;
 
@@ -74,7 +81,8 @@ public final class Redelivery implements AutoCloseable {
 			return "commands of operators are not read yet";
 		}
 		if (paused && ranges().anyMatch((range) -> range.outstanding() > 0)) {
-			// One dead letter is tried: if it succeeds, the pause ends.
+			// In an outage pause, one dead letter at a time is tried. If it succeeds,
+			// the pause ends.
 			return "queue is PAUSED because record after record failed";
 		}
 		return this.queue.bytes().isSpent() ? "buffer.max-size is reached" : null;
@@ -96,8 +104,8 @@ public final class Redelivery implements AutoCloseable {
 	}
 
 	/**
-	 * Removes cancelled dead letters, which stay in their topic, when the ledger is half
-	 * full.
+	 * Whether the ledger of a range is less than half full. If it is not, cancelled dead
+	 * letters are first removed from it; they stay in their topic.
 	 */
 	private static boolean hasRoom(PartitionRange range) {
 		PartitionLedger<Delivery> ledger = range.ledger();
@@ -151,7 +159,7 @@ public final class Redelivery implements AutoCloseable {
 	}
 
 	/**
-	 * Submits the dead letters whose batch is not full. Call it when no further one can
+	 * Submits the dead letters whose batch is not full. Call it when no more letters can
 	 * be delivered now.
 	 */
 	void flush() {

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.control.browse.DeadLetter;
 
 /**
- * Moves nothing, so that dead letters are only marked as resolved.
+ * The {@link Mover} of a purge. It moves nothing and reports every dead letter as done,
+ * so that the job only marks it as resolved.
  */
 public final class ResolveOnlyMover implements Mover {
 

@@ -32,13 +32,13 @@ import io.queuestarter.internal.engine.delivery.headers.Provenance;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 
 /**
- * Writes dead letters to a named topic or to their source topics. The result of each is
- * the broker's response to its write. The idempotent producer retries writes within its
- * delivery timeout. This class only repeats writes that need compression or another
- * timestamp, or failed for a passing reason before they were written.
+ * Writes dead letters to a named topic or to their source topics. The result for a letter
+ * is the broker's response to its write. The idempotent producer retries writes within
+ * its delivery timeout. This class only repeats writes that need compression or another
+ * timestamp, or failed for a transient reason before they were written.
  * <p>
  * When the write latency rises, the job reduces the number of writes in flight. This uses
- * the gradient limit of Netflix's concurrency-limits.
+ * the gradient limit of Netflix's concurrency-limits. <em>Job thread only.</em>
  */
 public final class TopicMover implements Mover {
 
@@ -49,7 +49,8 @@ public final class TopicMover implements Mover {
 	private static final double TOLERANCE = 4;
 
 	/**
-	 * Maximum number of writes of one record whose batch is refused because of others.
+	 * Maximum number of writes of one record after transient errors or refused
+	 * timestamps. For example, its batch may be refused because of another record.
 	 */
 	private static final int MOST_TIMES = 5;
 
@@ -71,8 +72,8 @@ public final class TopicMover implements Mover {
 	private final Map<String, CopyTimestamps> timestamps = new HashMap<>();
 
 	/**
-	 * Failed writes that are not collected yet. Later records must not overtake their
-	 * repeats.
+	 * Failed writes that are not collected yet. While there are any, no new letter is
+	 * sent, because it would overtake the repeated write.
 	 */
 	private final AtomicInteger failures = new AtomicInteger();
 
