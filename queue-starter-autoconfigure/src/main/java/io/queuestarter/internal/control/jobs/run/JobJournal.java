@@ -10,15 +10,20 @@ import io.queuestarter.internal.engine.journal.RecordEvent;
 import io.queuestarter.internal.engine.journal.RecordJournal;
 
 /**
- * Notes in the journal of a queue which dead letters a job resolves.
+ * Records in the journal of a queue which dead letters a job resolves. The journal stores
+ * how records have ended, so a later search can show who merged, replayed or purged a
+ * record, and why.
  *
- * @param journal the journal
- * @param kind what the job does
- * @param action who has started it
+ * @param journal the journal of the queue
+ * @param kind the event for a resolved letter
+ * @param action who has started the job, when and why
  */
 record JobJournal(RecordJournal journal, RecordEvent.Kind kind, OperatorAction action) {
 
-	/** The reason is stored once for each source partition. */
+	/**
+	 * The operator's reason is cut to this length, because it is stored once for each
+	 * source partition.
+	 */
 	private static final int LONGEST_REASON = 300;
 
 	static JobJournal of(Job job, RecordJournal journal) {
@@ -33,7 +38,10 @@ record JobJournal(RecordJournal journal, RecordEvent.Kind kind, OperatorAction a
 				new OperatorAction(view.created(), view.by(), reason, view.id(), view.target()));
 	}
 
-	/** The handler may run although the job never learns the result. */
+	/**
+	 * Records that a merge or replay of a letter begins, because the handler may run
+	 * although the job never learns the result.
+	 */
 	void begins(DeadLetter letter) {
 		if (this.kind != RecordEvent.Kind.PURGED) {
 			this.journal.ofJob(letter.record(), RecordEvent.Kind.MERGE_BEGUN, this.action);

@@ -38,23 +38,28 @@ import io.queuestarter.internal.control.jobs.resolved.ResolvedLog;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Runs one job on its own thread.
+ * Runs one job on its own thread. It joins the consumer group that serves as the lock
+ * against other jobs, reads which dead letters are already resolved, and runs a
+ * {@link LetterLoop} over the others. A "purge of all", which covers whole topics,
+ * finally deletes the records.
  */
 public final class JobRun implements Runnable {
 
 	private static final Logger LOGGER = LoggerFactory.getLogger(JobRun.class);
 
 	/**
-	 * Maximum number of dead letters in flight or uncommitted. Limits duplicates after a
-	 * crash and the time a cancelled job needs to end.
+	 * Maximum number of dead letters in flight or uncommitted, in a merge to the handler.
+	 * Limits duplicates after a crash and the time a cancelled job needs to end.
 	 */
 	static final int BATCH = 500;
 
-	/** The same for writes to topics, which are faster than handlers. */
+	/**
+	 * The maximum for writes to topics is higher, because they are faster than handlers.
+	 */
 	static final int TOPIC_BATCH = 5_000;
 
 	/**
-	 * The same for a purge, which does no harm if it is repeated.
+	 * The maximum for a purge is the highest, because repeating a purge does no harm.
 	 */
 	private static final int PURGE_BATCH = 100_000;
 
@@ -139,7 +144,7 @@ public final class JobRun implements Runnable {
 		}
 	}
 
-	/** The target may have been deleted since the plan was made. */
+	/** Fails if the target topic was deleted since the job's dry run. */
 	private void checkTarget() {
 		String topic = this.job.request().target().topic();
 		if (topic != null && !this.cluster.writtenTopics().state(topic).exists()) {
@@ -186,12 +191,14 @@ public final class JobRun implements Runnable {
 	}
 
 	/**
-	 * Returns the offsets below which a purge of all may delete.
+	 * Moves or purges the selected dead letters. Returns the offsets below which a purge
+	 * of all may delete.
 	 */
 	private Map<TopicPartition, Long> move(JobGuard ownership, Consumer<byte[], byte[]> consumer,
 			Map<TopicPartition, Long> begins, ResolvedLog resolved) {
 		Map<TopicPartition, Long> ends = this.job.request().bounds(begins, consumer.endOffsets(begins.keySet()));
-		// Letters of other queues may lie below the watermark, too.
+		// A purge of all reads from the start, because letters of other queues, which it
+		// must not delete, may also lie below the watermark.
 		LetterFeed feed = new LetterFeed(consumer,
 				this.job.request().isPurgeOfAll() ? begins : starts(consumer, ends, resolved), ends,
 				this.job.request().action() != JobAction.PURGE || this.job.request().max() < Long.MAX_VALUE,
@@ -256,6 +263,10 @@ public final class JobRun implements Runnable {
 						this.cluster.newJobProducers(), request.target(), request.edit(), batch(), this.queue.time());
 	}
 
+	/**
+	 * Maximum number of dead letters in flight or uncommitted. With a rate, it is at most
+	 * the letters of one second.
+	 */
 	private int batch() {
 		JobRequest request = this.job.request();
 		int most = (request.action() == JobAction.PURGE) ? PURGE_BATCH

@@ -22,16 +22,19 @@ import org.jspecify.annotations.Nullable;
 import io.queuestarter.internal.engine.delivery.range.RangeMemory;
 
 /**
- * Supplies the dead letters of all partitions, oldest first, up to given end offsets.
- * While its memory is full, it supplies the oldest of those that it has polled. <em>Job
- * thread only.</em>
+ * Reads the dead letters of a job up to given end offsets, and merges the partitions by
+ * timestamp, oldest first. To know which letter is the oldest, it waits until each
+ * unfinished partition has a polled record. While its buffer is full, it does not wait,
+ * and supplies the oldest letter that it has. <em>Job thread only.</em>
  */
 final class LetterFeed {
 
 	/** Polled records to buffer, over all partitions. */
 	private static final int AHEAD = 5_000;
 
-	/** Maximum size of those records, if the heap has room. */
+	/**
+	 * Maximum size of the buffered records. The job's share of the heap may lower it.
+	 */
 	private static final long AHEAD_BYTES = 32L * 1024 * 1024;
 
 	private final Consumer<byte[], byte[]> consumer;
@@ -41,7 +44,8 @@ final class LetterFeed {
 	private final long aheadBytes;
 
 	/**
-	 * Whether to wait for the first record of each partition. A purge needs no order.
+	 * Whether to wait for the first record of each partition. A purge without a maximum
+	 * needs no order.
 	 */
 	private final boolean isOrdered;
 
@@ -69,7 +73,10 @@ final class LetterFeed {
 	/** Partitions with nothing left to poll. */
 	private final Set<TopicPartition> exhausted = new HashSet<>();
 
-	/** Partitions that were polled up to their end offset. */
+	/**
+	 * Partitions that were polled up to their end offset. Unlike {@link #exhausted}, this
+	 * excludes those that had nothing to read.
+	 */
 	private final Set<TopicPartition> read = new HashSet<>();
 
 	LetterFeed(Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends,
@@ -118,7 +125,8 @@ final class LetterFeed {
 		this.consumer.pause(others);
 		this.consumer.resume(wanted);
 		ConsumerRecords<byte[], byte[]> records = this.consumer.poll(timeout);
-		// A poll is small, and the steps around it take time for each partition.
+		// Polls repeatedly, because one poll returns few records, and the steps around
+		// it take time for each partition.
 		for (int count = add(records); !records.isEmpty() && count < AHEAD / 2
 				&& this.bytes < this.aheadBytes; count += add(records)) {
 			records = this.consumer.poll(Duration.ZERO);
@@ -179,8 +187,8 @@ final class LetterFeed {
 	}
 
 	/**
-	 * Reports the offsets after the last record of each partition that was read
-	 * completely.
+	 * For each completely read partition, reports the offsets between its last record and
+	 * its end offset, such as transaction markers.
 	 * @param sink receives the partition and the first and last of these offsets
 	 */
 	void forEachTail(TailSink sink) {

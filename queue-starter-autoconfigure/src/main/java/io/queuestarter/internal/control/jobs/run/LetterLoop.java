@@ -83,14 +83,8 @@ final class LetterLoop {
 
 	/**
 	 * Creates a loop.
-	 * @param job the job
 	 * @param batch maximum number of dead letters in flight or resolved but not committed
 	 * @param lockCheck throws if the partitions no longer belong to this job
-	 * @param feed supplies the dead letters
-	 * @param resolved stores which are resolved
-	 * @param mover moves them
-	 * @param selector decides which to skip
-	 * @param journal notes who has resolved them
 	 */
 	LetterLoop(Job job, int batch, Runnable lockCheck, LetterFeed feed, ResolvedLog resolved, Mover mover,
 			LetterSelector selector, JobJournal journal) {
@@ -165,7 +159,10 @@ final class LetterLoop {
 		return false;
 	}
 
-	/** Returns false if the dead letter must wait. */
+	/**
+	 * Moves or skips the next record. Returns false if it must wait for the rate or for
+	 * other letters, and stays in the feed.
+	 */
 	private boolean take(ConsumerRecord<byte[], byte[]> record) {
 		DeadLetter letter = DeadLetter.of(record);
 		TopicPartition partition = letter.partition();
@@ -177,9 +174,13 @@ final class LetterLoop {
 			return false;
 		}
 		long expected = this.feed.take(record);
+		// Offsets without a record count as resolved, so that the watermark can pass
+		// them.
 		if (expected < record.offset()) {
 			this.resolved.of(partition).add(expected, record.offset() - 1);
 		}
+		// A note is no dead letter, but a list of resolved offsets that a job has
+		// written.
 		if (!matches && ResolvedNotes.isNote(letter)) {
 			this.resolved.of(partition).add(record.offset(), record.offset());
 		}

@@ -27,8 +27,10 @@ import io.queuestarter.internal.engine.delivery.headers.Schedule;
 import io.queuestarter.internal.engine.queue.Queue;
 
 /**
- * Decides what a job does with each dead letter. A plan asks it, too, so that both agree.
- * <em>Not thread-safe.</em>
+ * Decides for each dead letter whether a job selects it, and whether the job must skip or
+ * refuse it. For a "purge of all", which deletes the records of whole topics, it also
+ * finds how far each partition may be deleted. The job's plan (dry run) uses this class
+ * too, so that both agree. <em>Not thread-safe.</em>
  */
 public final class LetterSelector {
 
@@ -42,6 +44,7 @@ public final class LetterSelector {
 
 	private final LetterSource source;
 
+	/** Dead-letter topics that another queue of this instance also uses. */
 	private final Set<String> shared;
 
 	/**
@@ -69,7 +72,8 @@ public final class LetterSelector {
 
 	/**
 	 * Whether a purge of all must leave a record in its topic. Kafka can only delete the
-	 * start of a partition. Call it for each record, in order.
+	 * start of a partition, so everything stays from the first record that another queue
+	 * may need. Call it for each record, in order.
 	 */
 	public boolean keeps(DeadLetter letter) {
 		if (this.deletes && (!this.source.mayDelete(letter)
@@ -80,8 +84,8 @@ public final class LetterSelector {
 	}
 
 	/**
-	 * The offsets below which a purge of all may delete, after it has read up to some
-	 * ends.
+	 * The offsets below which a purge of all may delete, after it has read up to the
+	 * given offsets.
 	 */
 	Map<TopicPartition, Long> deletable(Map<TopicPartition, Long> ends) {
 		Map<TopicPartition, Long> limits = new HashMap<>(ends);
@@ -108,11 +112,7 @@ public final class LetterSelector {
 		return (millis > 0) ? "it is scheduled for later" : wasEarly ? "it was not due when the plan was made" : null;
 	}
 
-	/**
-	 * Checks a dead letter.
-	 * @param letter the dead letter
-	 * @return why it must be skipped, or {@code null}
-	 */
+	/** Why a dead letter must be skipped, or {@code null} if it need not be. */
 	public @Nullable SkipReason reasonToStay(DeadLetter letter) {
 		if (!CopyFormat.isReadable(letter.record()) && !this.deletes) {
 			return SkipReason.UNREADABLE;
@@ -131,8 +131,9 @@ public final class LetterSelector {
 	}
 
 	/**
-	 * Whether services may have forgotten the idempotency key of a dead letter. After a
-	 * merge, only the original record tells when it was first used.
+	 * Whether services may have forgotten the idempotency key of a dead letter. For a
+	 * letter that was merged before, the age counts from the original record, because the
+	 * key was used before this letter was written.
 	 */
 	public boolean isOld(DeadLetter letter) {
 		if (this.request.action() == JobAction.PURGE) {

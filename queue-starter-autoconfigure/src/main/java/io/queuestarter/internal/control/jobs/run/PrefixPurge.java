@@ -22,8 +22,9 @@ import io.queuestarter.internal.base.cluster.TopicState;
 import io.queuestarter.internal.control.jobs.model.JobFailedException;
 
 /**
- * Deletes the start of dead-letter partitions, after a purge of all has marked their
- * letters as resolved.
+ * Deletes the records at the start of dead-letter partitions, with Kafka's {@code
+ * deleteRecords}. This is the last step of a purge of whole topics, after it has marked
+ * the letters as resolved.
  */
 public final class PrefixPurge {
 
